@@ -21,8 +21,13 @@ const KIND = 'stele-custodian'
 
 /** The 32-byte master key of a custodian's data folder, from its keystore file; made with a fresh one when there is no file. Throws KEYSTORE_*. */
 export async function openMasterKey(path: string, passphrase: string, cost?: KdfParameters): Promise<Uint8Array> {
-  if (!existsSync(path)) await writeKeystore(path, await sealJson(KIND, {}, { master: toHex(newSeed()) }, passphrase, cost))
-  const { secret } = await openKeystoreFile(path, KIND, passphrase)
+  if (!existsSync(path)) await writeKeystore(path, await sealNewMasterKey(passphrase, cost))
+  return masterKeyIn((await openKeystoreFile(path, KIND, passphrase)).secret, path)
+}
+
+export const sealNewMasterKey = (passphrase: string, cost?: KdfParameters): Promise<string> => sealJson(KIND, {}, { master: toHex(newSeed()) }, passphrase, cost)
+
+export function masterKeyIn(secret: unknown, path: string): Uint8Array {
   const hex = typeof secret === 'object' && secret !== null && 'master' in secret ? secret.master : undefined
   const master = typeof hex === 'string' ? maybeFromHex(hex) : undefined
   if (master?.length !== 32) throw new SteleError({ code: 'KEYSTORE_MALFORMED', message: 'the key file does not hold the keys of its kind', details: { path, kind: 'custodian', key: 'master' } })

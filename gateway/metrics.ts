@@ -26,3 +26,18 @@ export function createGatewayMetrics(register: MetricsRegister) {
     })
   }
 }
+
+export function createActiveMetric(register: MetricsRegister) {
+  const active = register.gauge(
+    'stele_gateway_active',
+    '1 if this gateway holds the lease in the database',
+  )
+  const eligible = register.gauge(
+    'stele_gateway_eligible',
+    '1 if this gateway itself reaches a node and the custodian, as a takeover needs',
+  )
+  return ({ isActive, isHealthy }: { isActive: boolean; isHealthy: boolean }): void => {
+    active.set(Number(isActive))
+    eligible.set(Number(isHealthy))
+  }
+}

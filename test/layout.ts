@@ -166,7 +166,8 @@ export function keepsAddOnsApart(from: string, target: string, typeOnly: boolean
 /** Each row may import only the rows below it. */
 const GATEWAY_ROWS = [
   ['gateway.ts'],
-  ['failover'],
+  ['shared.ts'],
+  ['work.ts', 'failover'],
   ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
   Object.keys(ADD_ONS),
   ['apps', 'credentials', 'health-links', 'mllp'],

@@ -1,23 +1,61 @@
 // `stele gateway`: serves an institution's portal and FHIR API.
 import type { Command } from 'commander'
-import { print, printJson } from '../support/output.ts'
+import { print, printJson, say } from '../support/output.ts'
 
-export function register(program: Command): void {
-  program
-    .command('gateway')
-    .description("serve the institution's portal and its FHIR API")
-    .requiredOption('--config <file>', 'gateway configuration file (gateway.yaml)')
-    .option('--json', 'print one line of JSON when the gateway listens')
-    .addHelpText(
-      'after',
-      `
+const HELP = `
 Examples:
   stele gateway --config hospital-a/gateway.yaml
 
-The gateway runs in the foreground, on the machine of the institution's custodian. It signs with
-the operator key, so protect it as you do the custodian. See docs/operators/gateway.md.`,
-    )
+The gateway runs in the foreground. It signs with the operator key, so protect it as you do the
+custodian. See docs/operators/gateway.md.`
+
+const MOVE_HELP = `
+Examples:
+  stele gateway move --config hospital-a/gateway.yaml
+
+Stop the gateway first. The database must be empty. If the move is interrupted, run it again.
+Afterwards no gateway starts on the folder. See docs/operators/high-availability.md.`
+
+export function register(program: Command): void {
+  const gateway = program
+    .command('gateway')
+    .description("serve the institution's portal and its FHIR API")
+    .addHelpText('after', HELP)
+  gateway
+    .command('serve', { isDefault: true })
+    .description('run the gateway (the default)')
+    .requiredOption('--config <file>', 'gateway configuration file (gateway.yaml)')
+    .option('--json', 'print one line of JSON when the gateway listens')
+    .addHelpText('after', HELP)
     .action(run)
+  gateway
+    .command('move')
+    .description("move the gateway's folder into the PostgreSQL database of its configuration")
+    .requiredOption('--config <file>', 'gateway configuration file, with `database` set')
+    .option('--json', 'print JSON')
+    .addHelpText('after', MOVE_HELP)
+    .action(move)
+}
+
+async function move({ config: path, json }: { config: string; json?: boolean }): Promise<void> {
+  const config = (await import('../../gateway/config/config.ts')).loadGatewayConfig(path)
+  const { loadCustodianConfig } = await import('../../custodian/config.ts')
+  const { keyPassphrase } = await import('../../keystore/key-passphrase.ts')
+  const { moveIntoDatabase } = await import('../../gateway/database/move.ts')
+  const custodian = loadCustodianConfig(config.file(config.custodian))
+  const moved = await moveIntoDatabase(
+    config,
+    await keyPassphrase('operator', custodian),
+    (rows) => {
+      if (rows % 5_000 === 0) say(`${rows} rows copied`)
+    },
+  )
+  if (json === true) return printJson(moved)
+  print(
+    `copied and verified ${moved.rows} rows; files of earlier releases: ${moved.earlierReleases}`,
+  )
+  say(`Start the gateways and make a backup. Then empty ${config.file(config.dataDir)}, except for`)
+  say('key.json, because erasures no longer reach that folder.')
 }
 
 async function run({ config: path, json }: { config: string; json?: boolean }): Promise<void> {

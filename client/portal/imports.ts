@@ -1,5 +1,6 @@
 /** Previews and imports a file through the institution's gateway, as an administrator or clerk. */
 import { SteleError } from '../../primitives/error.ts'
+import { retry } from '../../primitives/retry.ts'
 import type { Client } from '../create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
 import { uploadSigned } from '../gateway/upload.ts'
@@ -106,7 +107,9 @@ export async function runImport(
 ): Promise<ImportResult & { readonly stored: number }> {
   const { job } = await upload<{ job: string }>(client, at, 'startImport', file, choices)
   for (;;) {
-    const status = await callPortalSigned<ImportStatus>(client, at, 'importStatus', { job })
+    // Another gateway may be taking the import over.
+    const ask = () => callPortalSigned<ImportStatus>(client, at, 'importStatus', { job })
+    const status = await retry(ask, { attempts: 10, pauseMs: 1_000 })
     onProgress?.(status)
     if (status.error !== undefined) throw new SteleError(status.error)
     if (status.result !== undefined) return { ...status.result, stored: status.stored }

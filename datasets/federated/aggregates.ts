@@ -99,7 +99,7 @@ async function readAsked(client: Client, state: RemoteState, request: Uint8Array
   return { spent, query, ...(await termsAt(state, spent.dataset, spent.version, form)) }
 }
 
-export interface SiteKeys { readonly member: number; readonly sealSecret: Uint8Array; readonly store: EncryptedFiles }
+export interface SiteKeys { readonly member: number; readonly sealSecret: Uint8Array; readonly store: Pick<EncryptedFiles, 'get' | 'put'> }
 /** For a question that links persons: how long another site may be silent, ms, and who is told how far it is. */
 export interface Patience { readonly waitMs: number; readonly onStage?: (stage: string) => void }
 

@@ -6,9 +6,9 @@ import { openNewFile } from '../anonymize/new-file.ts'
 import { decodeText } from '../../host/text.ts'
 
 /** A JSON file of that form. Throws `DEFINITION_INVALID` naming path and rule, `TABLE_UNREADABLE`. */
-export async function readForm<T>(path: string, schema: Schema<T>, what: string): Promise<T> {
+export async function readForm<T>(path: string, schema: Schema<T>, what: string, content?: Uint8Array): Promise<T> {
   try {
-    return fromJson(schema, JSON.parse(decodeText(await readFile(path))))
+    return fromJson(schema, JSON.parse(decodeText(content ?? await readFile(path))))
   } catch (cause) {
     if (cause instanceof SteleError || cause instanceof SyntaxError) throw new SteleError({ code: 'DEFINITION_INVALID', message: 'the file is not of the expected kind', details: { file: path, what, ...(cause instanceof SteleError ? cause.details : { rule: 'JSON' }) }, cause })
     throw new SteleError({ code: 'TABLE_UNREADABLE', message: 'the file cannot be read', details: { file: path, reason: errorCode(cause) }, cause })

@@ -26,7 +26,7 @@ const SPEAKING_MS = 43_200_000
 
 export interface LinkedSite {
   readonly member: number
-  readonly store: EncryptedFiles
+  readonly store: Pick<EncryptedFiles, 'get' | 'put'>
   readonly waitMs: number
   readonly onStage?: (stage: string) => void
   /** The contribution: its columns and rows. */

@@ -13,6 +13,16 @@ export const databaseSchema = Type.Object(
     user: text('A role that may create tables in it.'),
     passwordFile: Type.Optional(text("File with the role's password, read for each connection.")),
     ca: Type.Optional(text("PEM file with the server's authority. It turns TLS on for loopback.")),
+    leaseSeconds: Type.Optional(
+      Type.Integer({
+        minimum: 1,
+        maximum: 60,
+        description: 'How long a silent gateway stays active, if not 3.',
+      }),
+    ),
+    exportGiB: Type.Optional(
+      Type.Integer({ minimum: 4, description: 'The largest export that it may hold, if not 16.' }),
+    ),
   },
   CLOSED,
 )

@@ -1,14 +1,15 @@
 /** What every part of the gateway shares: the institution, its stores, and background work. */
-import { join } from 'node:path'
 import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
 import { repeat } from '../../host/repeat.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { hkdfSha256 } from '../../primitives/hmac.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { GatewayConfig } from '../config/config.ts'
+import { deriveSecret } from '../database/key.ts'
+import type { Term } from '../database/lease.ts'
+import { folderStorage, type Storage } from '../database/storage.ts'
 import { Store, type Migration } from './store.ts'
 
 export interface ContextParts {
@@ -17,6 +18,9 @@ export interface ContextParts {
   readonly rpc: string
   readonly masterKey: Uint8Array
   readonly logger: Logger
+  /** Both are set with a database. */
+  readonly storage?: Storage
+  readonly term?: Term
 }
 
 const FAILURE = 'background work failed'
@@ -27,8 +31,7 @@ const failureFields = (task: string, error: unknown): { task: string; code: stri
   code: errorCode(error) ?? (error instanceof Error ? error.name : typeof error),
 })
 
-export const deriveSecret = (masterKey: Uint8Array, label: string): Uint8Array =>
-  hkdfSha256(masterKey, Buffer.from('stele/gateway/v1'), label)
+export { deriveSecret }
 
 export class GatewayContext {
   readonly config: GatewayConfig
@@ -37,12 +40,19 @@ export class GatewayContext {
   readonly logger: Logger
   /** For work that must not overlap, such as the enrolment of patients. */
   readonly locks = new KeyedLock()
+  /** Set if another gateway can take over. Require it just before an effect outside the network. */
+  readonly term: Term | undefined
+  readonly #storage: Storage | undefined
   readonly #masterKey: Uint8Array
   readonly #stopping = new AbortController()
   readonly #shared = new Map<unknown, unknown>()
   readonly #tasks = new Set<Promise<void>>()
 
-  constructor(config: GatewayConfig, { institution, rpc, masterKey, logger }: ContextParts) {
+  constructor(config: GatewayConfig, parts: ContextParts) {
+    const { institution, rpc, masterKey, logger } = parts
+    this.term = parts.term
+    this.term?.signal.addEventListener('abort', () => this.#stopping.abort())
+    this.#storage = parts.storage
     this.config = config
     this.institution = institution
     this.rpc = rpc
@@ -55,6 +65,10 @@ export class GatewayContext {
     return this.#stopping.signal
   }
 
+  get storage(): Storage {
+    return this.#storage ?? folderStorage(this.config.file(this.config.dataDir))
+  }
+
   get isDevelopment(): boolean {
     return this.institution.client.chain.genesis.kind === 'development'
   }
@@ -64,14 +78,13 @@ export class GatewayContext {
     return deriveSecret(this.#masterKey, label)
   }
 
-  /** Opens the folder `name` of `dataDir`, once. The first call's limit and migrations apply. */
+  /** Opens the store `name`, once. The first call's limit and migrations apply. */
   store<T>(
     name: string,
     valueBytesMax?: number,
     migrations?: readonly Migration[],
   ): Promise<Store<T>> {
-    const directory = join(this.config.file(this.config.dataDir), name)
-    const options = { directory, valueBytesMax, migrations }
+    const options = { directory: name, storage: this.storage, valueBytesMax, migrations }
     return this.#once(`store ${name}`, () => Store.open<T>(options, this.secret(`store ${name}`)))
   }
 

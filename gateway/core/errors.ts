@@ -26,5 +26,9 @@ export const GATEWAY_ERRORS = {
     "A newer release wrote a value in the gateway's `dataDir`. This release does not read, overwrite or delete it, even for an erasure. Run the newer release again.",
   GATEWAY_DATABASE_UNAVAILABLE:
     "The gateway cannot use PostgreSQL, and the message says why. Start the server, or correct `database` in the gateway's configuration.",
+  GATEWAY_DATA_MISPLACED:
+    "The gateway's data is not where its configuration says, or cannot be moved there. The message says what to do. See docs/operators/high-availability.md.",
+  GATEWAY_INTERRUPTED:
+    'The active gateway failed during the request. Repeat a read, an update, a conditional create or an HL7 v2 message. Before you repeat anything else, check whether it took effect.',
   GATEWAY_INTERNAL: "The gateway failed. Its log has the cause under the response's trace id.",
 } as const

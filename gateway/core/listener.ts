@@ -11,6 +11,12 @@ const BODY_BYTES_MAX = 1024 * 1024
 const REQUEST_MS_MAX = 600_000
 export const HANDSHAKE_MS_MAX = 10_000
 
+type EarlyErrors = Pick<FastifyServerOptions, 'frameworkErrors' | 'clientErrorHandler'>
+const routing = () => ({
+  bodyLimit: BODY_BYTES_MAX,
+  routerOptions: { maxParamLength: 256, ignoreTrailingSlash: true },
+})
+
 export const isLoopback = (host: string): boolean =>
   ['localhost', '::1', '[::1]'].includes(host) || /^127(?:\.\d{1,3}){3}$/.test(host)
 
@@ -26,7 +32,7 @@ function tlsFor(config: GatewayConfig, listener: ListenerConfig): ServerTls | un
 export function createListener(
   config: GatewayConfig,
   listener: ListenerConfig,
-  errors: Pick<FastifyServerOptions, 'frameworkErrors' | 'clientErrorHandler'> = {},
+  errors: EarlyErrors = {},
 ): FastifyInstance {
   const { host, url, trustedProxies } = listener
   const { hostname, protocol } = new URL(url)
@@ -38,15 +44,30 @@ export function createListener(
   const https = tls && { ...tls.options, handshakeTimeout: HANDSHAKE_MS_MAX }
   const settings = {
     ...errors,
-    bodyLimit: BODY_BYTES_MAX,
+    ...routing(),
     requestTimeout: REQUEST_MS_MAX,
     forceCloseConnections: true,
     // A loopback listener with a public name can only be reached through a proxy on this machine.
     trustProxy: trustedProxies ?? (isLoopback(host) && !isLoopback(hostname) && 'loopback'),
-    routerOptions: { maxParamLength: 256, ignoreTrailingSlash: true },
   } as const
   const app = (https ? Fastify({ ...settings, https }) : Fastify(settings)) as FastifyInstance
   tls?.attach(app.server)
+  return guard(app, url)
+}
+
+/** It has no port. The gateway that took a request has put the caller's address into a header. */
+export function createRelayedApp({ url }: ListenerConfig, errors: EarlyErrors): FastifyInstance {
+  const app = Fastify({ ...errors, ...routing(), trustProxy: (_address, hop) => hop === 0 })
+  // Closing the link while a refused body still arrives could lose the refusal.
+  app.addHook('onSend', (_request, reply, _payload, done) => {
+    reply.removeHeader('connection')
+    done()
+  })
+  return guard(app, url)
+}
+
+function guard(app: FastifyInstance, url: string): FastifyInstance {
+  const { hostname, protocol } = new URL(url)
   app.addHook('onRequest', async (request, reply) => {
     reply.headers({
       'cache-control': 'no-store',

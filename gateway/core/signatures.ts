@@ -41,11 +41,17 @@ export class Signatures {
   readonly #context: GatewayContext
   /** Nonce → when it can be forgotten, oldest first. */
   readonly #used = new Map<string, number>()
-  /** Nonces are not stored, so nothing signed before this start counts. */
+  /** Only a database stores nonces, so nothing signed before this start counts. */
   readonly #startedMs = Date.now() - performance.now()
 
   constructor(context: GatewayContext) {
     this.#context = context
+    if (context.term === undefined) return
+    context.every('forgetting old nonces', REQUEST_TOLERANCE_MS, async () => {
+      const stored = await context.store<number>('nonces')
+      for await (const [nonce, untilMs] of stored.entries())
+        if (untilMs < Date.now()) await stored.delete(nonce)
+    })
   }
 
   /** Throws `GATEWAY_UNAUTHENTICATED`, or `GATEWAY_FORBIDDEN` for a suspended account. */
@@ -58,7 +64,7 @@ export class Signatures {
     const { client, member } = this.#context.institution
     const auth = this.#authentic(header, method, params)
     if (await this.#isOperatorBeforeFirstBlock(auth)) {
-      this.#use(toHex(auth.account) + toHex(auth.nonce))
+      await this.#use(toHex(auth.account) + toHex(auth.nonce))
       return {
         account: auth.account,
         key: auth.signer,
@@ -75,7 +81,7 @@ export class Signatures {
     if (found === undefined || hasKey !== true)
       throw unauthenticated('the key does not belong to an active account')
     if (found.suspended) throw barred('suspended', 'the account is suspended')
-    this.#use(toHex(auth.account) + toHex(auth.nonce))
+    await this.#use(toHex(auth.account) + toHex(auth.nonce))
     const { kind, role } = found
     if (kind !== openTo && LIMITED_KINDS.some((each) => each === kind))
       throw forbidden('a coin account or an anonymous account cannot do that')
@@ -116,7 +122,7 @@ export class Signatures {
     }
   }
 
-  #use(nonce: string): void {
+  async #use(nonce: string): Promise<void> {
     const nowMs = Date.now()
     for (const [each, untilMs] of this.#used) {
       if (untilMs > nowMs) break
@@ -126,6 +132,10 @@ export class Signatures {
     if (this.#used.size >= NONCES_MAX)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many signed requests')
     this.#used.set(nonce, nowMs + 2 * REQUEST_TOLERANCE_MS)
+    if (this.#context.term === undefined) return
+    const stored = await this.#context.store<number>('nonces')
+    if (await stored.get(nonce)) throw unauthenticated('the request has been sent before')
+    await stored.put(nonce, nowMs + 3 * REQUEST_TOLERANCE_MS)
   }
 }
 

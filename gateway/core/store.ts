@@ -8,51 +8,48 @@ import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { isUnreadable } from '../../vault/disk/disk.ts'
-import { ENCRYPTED_VALUE_BYTES_MAX, EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { ENCRYPTED_VALUE_BYTES_MAX } from '../../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { folderStorage, type Storage, type Table } from '../database/storage.ts'
 
 /** Turns a value of one version into a value of the next. */
 export type Migration = (value: never) => unknown
 
 export interface StoreOptions {
+  /** Its name in `storage`, or else the path of its folder. */
   readonly directory: string
+  readonly storage?: Storage
   /** For the JSON of a key and its value. */
   readonly valueBytesMax?: number | undefined
   /** The first leads from version 1 to 2, and so on. Only ever append to this list. */
   readonly migrations?: readonly Migration[] | undefined
 }
 
-/** Reading has no limit of its own, because a newer release may allow larger values. */
-const FILE_BYTES_MAX = 0xffff_ffff
 const VERSION_LINE = /^v(\d{1,9})\n/
 const VERSION_LINE_BYTES_MAX = 11
 
 /**
- * Each value is one file, and each write syncs the disk. An older value is migrated when it is read,
+ * Each value is one file or row, and writes are durable. An older value is migrated when it is read,
  * and its file changes with the next `put`. A newer value throws `GATEWAY_STORE_TOO_NEW`, also in
  * `put` and `delete`.
  */
 export class Store<T> {
-  readonly #files: EncryptedFiles
+  readonly #files: Table
   readonly #options: StoreOptions
   readonly #version: number
   readonly #taskLocks = new KeyedLock()
   /** Keeps the operations on one key in the order of the calls, although a write reads first. */
   readonly #fileLocks = new KeyedLock()
 
-  private constructor(files: EncryptedFiles, options: StoreOptions) {
+  private constructor(files: Table, options: StoreOptions) {
     this.#files = files
     this.#options = options
     this.#version = 1 + (options.migrations?.length ?? 0)
   }
 
   static async open<T>(options: StoreOptions, key: Uint8Array): Promise<Store<T>> {
-    const files = new EncryptedFiles(
-      { directory: options.directory, valueBytesMax: FILE_BYTES_MAX },
-      key,
-    )
-    await files.start()
-    return new Store(files, options)
+    const { directory, storage = folderStorage('') } = options
+    return new Store(await storage.open(directory, key), options)
   }
 
   async get(key: string): Promise<T | undefined> {

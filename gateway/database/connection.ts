@@ -21,7 +21,7 @@ const TABLES = `DO $$ BEGIN
     CREATE TABLE stele_rows (path text COLLATE "C" PRIMARY KEY, bytes bytea NOT NULL);
     ALTER TABLE stele_rows ALTER bytes SET STORAGE EXTERNAL;
     CREATE TABLE stele_lease (term uuid PRIMARY KEY, beat bigint NOT NULL DEFAULT 0,
-      session integer, host text, port integer, healthy boolean);
+      session integer, host text, port integer, healthy boolean, millis integer);
     INSERT INTO stele_lease (term) VALUES (gen_random_uuid());
   END IF;
 END $$`

@@ -22,13 +22,14 @@ export async function readRow(from: Pool | PoolClient, path: string): Promise<Bu
 export async function* scan(
   from: Pool | PoolClient,
   prefix: string,
+  valueBytesMax: number = PAGE.valueBytesMax,
 ): AsyncGenerator<{ path: string; bytes: Buffer | null }> {
   for (let after: string | undefined = prefix; after !== undefined;) {
     const page: { path: string; bytes: Buffer | null }[] = await query(
       from,
       `SELECT path, CASE WHEN length(bytes) <= $3 THEN bytes END AS bytes
        FROM stele_rows WHERE path > $1 AND path < $2 ORDER BY path LIMIT $4`,
-      [after, `${prefix}~`, PAGE.valueBytesMax, PAGE.rows],
+      [after, `${prefix}~`, valueBytesMax, PAGE.rows],
     )
     yield* page
     after = page[PAGE.rows - 1]?.path

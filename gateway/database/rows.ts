@@ -25,6 +25,14 @@ export const openRows = async (config: GatewayConfig): Promise<Rows> =>
     ? folderRows(config.file(config.dataDir))
     : new DatabaseRows(await openPool(settingsOf(config)))
 
+export async function withDatabase<T>(
+  config: GatewayConfig,
+  task: (rows: DatabaseRows) => Promise<T>,
+): Promise<T> {
+  const rows = new DatabaseRows(await openPool(settingsOf(config)))
+  return task(rows).finally(() => rows.close())
+}
+
 const unlessGone = (error: unknown): undefined => {
   if (!isMissing(error)) throw error
 }

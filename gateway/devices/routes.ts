@@ -1,6 +1,4 @@
 /** The methods `device_*` of the portal's API, and their background work (docs/add-ons/devices.md). */
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { Type, type Static, type TObject, type TProperties } from 'typebox'
 import { DEVICE_LABEL_CHARS_MAX } from '../../client/devices/api.ts'
 import { BATCH_LIMITS, type Reading } from '../../client/devices/batch.ts'
@@ -38,11 +36,10 @@ const BACKGROUND = [
 ] as const
 
 export function serveDevices(api: PortalApi, context: GatewayContext): void {
-  const { config } = context
   for (const [name, pauseMs, work] of BACKGROUND) {
     context.every(name, pauseMs, async () => {
       // A gateway that has never had a device does not load the writer.
-      if (!existsSync(join(config.file(config.dataDir), 'device-owners'))) return
+      if (!(await context.storage.has('device-owners'))) return
       await context.service((await import('./writer.ts')).DeviceWriter)[work]()
     })
   }

@@ -145,5 +145,5 @@ export async function watchFeed(
   await statistics.start(register)
   context.every("senders' statistics", PAUSE_MS, () => statistics.publish())
   context.every('the review queue', PAUSE_MS, () => queue.sweep())
-  return () => statistics.publish()
+  return async () => (context.term?.signal.aborted ? undefined : statistics.publish())
 }

@@ -11,23 +11,30 @@ import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { HANDSHAKE_MS_MAX, isLoopback } from '../core/listener.ts'
 import type { MllpConfig } from '../config/mllp.ts'
-import { frameOf, FrameReader } from './frames.ts'
+import { frameOf, FrameReader, type Frame } from './frames.ts'
 import { FRAME_BYTES_MAX, receive } from './receive.ts'
 
 const CONNECTIONS_MAX = 32
 /** Without a complete frame, so a trickle of bytes does not keep a connection either. */
 const IDLE_MS_MAX = 600_000
 
+export function senderGrant({ clients }: GatewayConfig, mllp: MllpConfig): Grant {
+  const client = clients.find(({ id }) => id === mllp.client)
+  if (client === undefined) throw invalidConfig('mllp.client', 'must be an id in `clients`')
+  return { profile: profileOf(client), scope: client.scopes }
+}
+
 /** Resolves once it listens, with the function that closes it. */
 export async function serveMllp(
   context: GatewayContext,
   mllp: MllpConfig,
+  answer = receive,
 ): Promise<() => Promise<void>> {
-  const client = context.config.clients.find(({ id }) => id === mllp.client)
-  if (client === undefined) throw invalidConfig('mllp.client', 'must be an id in `clients`')
-  const grant = { profile: profileOf(client), scope: client.scopes }
+  const grant = senderGrant(context.config, mllp)
   const accept = (socket: Socket): void =>
-    context.spawn('an MLLP connection', () => converse(context, grant, socket))
+    context.spawn('an MLLP connection', () =>
+      converse(socket, (frame) => answer(context, grant, frame)),
+    )
   const tls = mutualTlsFor(context.config, mllp)
   // A sender may close its side and still wait for the acknowledgements.
   const options = { allowHalfOpen: true, noDelay: true, keepAlive: true }
@@ -71,14 +78,17 @@ function mutualTlsFor(
 }
 
 /** Reads nothing while a message is being stored, which keeps the order and slows the sender. */
-async function converse(context: GatewayContext, grant: Grant, socket: Socket): Promise<void> {
+async function converse(
+  socket: Socket,
+  answer: (frame: Frame) => AsyncIterable<Uint8Array>,
+): Promise<void> {
   const reader = new FrameReader(FRAME_BYTES_MAX)
   const idle = setTimeout(() => socket.destroy(), IDLE_MS_MAX)
   try {
     for await (const chunk of socket as AsyncIterable<Buffer>) {
       for (const frame of reader.read(chunk)) {
         idle.refresh()
-        for await (const ack of receive(context, grant, frame)) {
+        for await (const ack of answer(frame)) {
           await new Promise<void>((resolve, reject) => {
             socket.write(frameOf(ack), (error) => (error ? reject(error) : resolve()))
           })

@@ -49,7 +49,7 @@ export async function* receive(
 }
 
 /** Only a batch may hold several. Otherwise a second header shows that the first was cut off. */
-function messagesOf({ bytes, isTooLarge }: Frame): Uint8Array[] {
+export function messagesOf({ bytes, isTooLarge }: Frame): Uint8Array[] {
   if (isTooLarge) {
     const message = `a frame may have at most ${FRAME_BYTES_MAX} bytes`
     throw new SteleError({ code: 'HL7_TOO_LARGE', message })

@@ -1,8 +1,8 @@
-/** Takes a file from an administrator or clerk, and previews or imports it. It stays in memory. */
+/** Takes a file from an administrator or clerk, and previews or imports it. */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FastifyRequest } from 'fastify'
-import { Type } from 'typebox'
+import { Type, type Static } from 'typebox'
 import { UPLOAD_BYTES_MAX, type ImportStatus, type Upload } from '../../client/portal/imports.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { actorOf, mayStillAct, type Actor } from '../core/acting.ts'
@@ -16,6 +16,8 @@ import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 
 /** Each holds a file and its plan in memory. */
 const UPLOADS_AT_ONCE = 2
+/** The file itself may be what brings the gateways down. */
+const STARTS_MAX = 4
 const STATUS_WAIT_MS = 1_000
 const RECHECK_MS = 1_000
 /** A result can name patients. */
@@ -38,9 +40,20 @@ interface Job {
   status: ImportStatus
 }
 
+/** With a database, the next gateway runs an unfinished import again, which skips what is stored. */
+interface Saved {
+  readonly params: Static<typeof uploadParams>
+  readonly actor: Actor
+  readonly starts: number
+  readonly end?: { readonly status: ImportStatus; readonly atMs: number }
+}
+
 export async function serveImports(api: PortalApi, context: GatewayContext): Promise<void> {
   const jobs = new Map<string, Job>()
   let uploads = 0
+  const { term, storage } = context
+  const store = term && (await context.store<Saved>('imports', UPLOAD_BYTES_MAX))
+  const files = term && (await storage.open('import-files', context.secret('import files')))
 
   /** Checks the signed header before it reads the body. The caller must lower `uploads` again. */
   async function receive(request: FastifyRequest, method: string) {
@@ -66,6 +79,68 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
       stop.abort(forbidden('the person who started the import was suspended, or lost the role'))
   }
 
+  function run(id: string, saved: Saved, read: () => Promise<Uint8Array>): void {
+    const { params, actor } = saved
+    const report = (change: Partial<ImportStatus>): void => {
+      job.status = { ...job.status, ...change }
+    }
+    const stop = new AbortController()
+    const signal = AbortSignal.any([context.signal, stop.signal])
+    const watch = setInterval(
+      () => context.spawn('checking an importer', () => stopUnlessActing(actor, stop)),
+      RECHECK_MS,
+    )
+    const ended = stopUnlessActing(actor, stop)
+      .then(() => import('./import-run.ts'))
+      .then(async ({ importFile }) =>
+        importFile(
+          context,
+          { name: params.name, bytes: await read() },
+          { ...params, writer: fromHex(actor.account) },
+          { report, signal },
+        ),
+      )
+      .then(
+        (result) => report({ result }),
+        (error: unknown) => {
+          if (context.signal.aborted) return
+          const { code, message, retryable } = refusalOf(error, context.logger)
+          report({ error: { code, message, retryable } })
+        },
+      )
+      .then(async () => {
+        if (context.signal.aborted) return
+        await store?.put(id, { ...saved, end: { status: job.status, atMs: Date.now() } })
+        await files?.delete(fromHex(id))
+      })
+      .finally(() => {
+        clearInterval(watch)
+        uploads--
+        setTimeout(() => jobs.delete(id), RESULT_KEPT_MS).unref()
+      })
+    const job: Job = { owner: actor.account, ended, status: { records: 0, stored: 0 } }
+    jobs.set(id, job)
+    context.spawn('importing a file', () => ended)
+  }
+
+  for await (const [id, saved] of store?.entries() ?? []) {
+    if (saved.end !== undefined) continue
+    uploads++
+    run(id, saved, async () => {
+      await store!.put(id, { ...saved, starts: saved.starts + 1 })
+      const bytes = saved.starts < STARTS_MAX && (await files!.get(fromHex(id)))
+      return bytes || Promise.reject(notFound('the import was interrupted; import the file again'))
+    })
+  }
+  if (store && files)
+    context.every('deleting the results of imports', 60_000, async () => {
+      for await (const [id, { end }] of store.entries()) {
+        if (end === undefined || Date.now() - end.atMs < RESULT_KEPT_MS) continue
+        await files.delete(fromHex(id))
+        await store.delete(id)
+      }
+    })
+
   await api.app.register(async (app) => {
     app.removeAllContentTypeParsers()
     app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
@@ -80,41 +155,10 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
     app.post('/api/startImport', async (request) => {
       const { params, actor, file } = await receive(request, 'startImport')
       const id = randomBytes(16).toString('hex')
-      const report = (change: Partial<ImportStatus>): void => {
-        job.status = { ...job.status, ...change }
-      }
-      const stop = new AbortController()
-      const signal = AbortSignal.any([context.signal, stop.signal])
-      const watch = setInterval(
-        () => context.spawn('checking an importer', () => stopUnlessActing(actor, stop)),
-        RECHECK_MS,
-      )
-      const ended = stopUnlessActing(actor, stop)
-        .then(() => import('./import-run.ts'))
-        .then(({ importFile }) =>
-          importFile(
-            context,
-            file,
-            { ...params, writer: fromHex(actor.account) },
-            { report, signal },
-          ),
-        )
-        .then(
-          (result) => report({ result }),
-          (error: unknown) => {
-            if (context.signal.aborted) return
-            const { code, message, retryable } = refusalOf(error, context.logger)
-            report({ error: { code, message, retryable } })
-          },
-        )
-        .finally(() => {
-          clearInterval(watch)
-          uploads--
-          setTimeout(() => jobs.delete(id), RESULT_KEPT_MS).unref()
-        })
-      const job: Job = { owner: actor.account, ended, status: { records: 0, stored: 0 } }
-      jobs.set(id, job)
-      context.spawn('importing a file', () => ended)
+      const saved = { params, actor, starts: 1 }
+      await store?.put(id, saved)
+      await files?.put(fromHex(id), file.bytes)
+      run(id, saved, async () => file.bytes)
       return { job: id }
     })
   })
@@ -122,6 +166,8 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
   api.signed('importStatus', Type.Object({ job: hex(16) }, CLOSED), async (params, signer) => {
     requireRole(signer, RECORDS_OFFICE)
     const job = jobs.get(params.job)
+    const saved = job ? undefined : await store?.get(params.job)
+    if (saved?.end && saved.actor.account === toHex(signer.account)) return saved.end.status
     if (job?.owner !== toHex(signer.account))
       throw notFound('the gateway no longer knows this import; import the file again')
     await Promise.race([job.ended, sleep(STATUS_WAIT_MS)])

@@ -14,11 +14,12 @@ import { equalBytes, fromHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { toJson } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { EARLIER_RELEASES } from '../database/move.ts'
 import { awaitLedger } from './ledger.ts'
 import { fromBase64, offeredStudies, studyFiles, toBase64, valuesIn } from './stores.ts'
 
 /** In `dataDir`. An operator puts the documents and `--kept-out` files of `stele dataset` there. */
-const FOLDER = 'earlier-releases'
+const { folder: FOLDER, table: TABLE } = EARLIER_RELEASES
 
 export async function earlierTable(
   context: GatewayContext,
@@ -34,20 +35,34 @@ export async function earlierTable(
   return { document, persons }
 }
 
+/** Those in the folder, and those that `stele gateway move` has stored. */
+export async function* operatorFiles(
+  context: GatewayContext,
+): AsyncGenerator<[string, Uint8Array]> {
+  const { config, storage } = context
+  const folder = join(config.file(config.dataDir), FOLDER)
+  const names = existsSync(folder) ? readdirSync(folder) : []
+  for (const name of names) yield [join(folder, name), await readFile(join(folder, name))]
+  if (!(await storage.has(TABLE))) return
+  for await (const { value } of (await storage.open(TABLE, context.secret(TABLE))).entries()) {
+    const end = value.indexOf('/'.charCodeAt(0))
+    const name = new TextDecoder().decode(value.subarray(0, end))
+    if (!names.includes(name)) yield [name, value.subarray(end + 1)]
+  }
+}
+
 async function fromFolder(
   context: GatewayContext,
   release: string,
 ): ReturnType<typeof earlierTable> {
   const { client, member } = context.institution
-  const folder = join(context.config.file(context.config.dataDir), FOLDER)
-  const paths = existsSync(folder) ? readdirSync(folder).map((name) => join(folder, name)) : []
-  const isKept = (path: string): boolean => path.endsWith('.json')
-  const documents = await Promise.all(
-    paths.filter((path) => !isKept(path)).map((path) => readFile(path)),
-  )
-  const kept = await Promise.all(
-    paths.filter(isKept).map((path) => readForm(path, keptFile, 'a --kept-out file')),
-  )
+  const documents: Uint8Array[] = []
+  const kept = []
+  for await (const [path, bytes] of operatorFiles(context)) {
+    if (path.endsWith('.json'))
+      kept.push(await readForm(path, keptFile, 'a --kept-out file', bytes))
+    else documents.push(bytes)
+  }
   const claimed = await awaitLedger(context, (reader) => reader.get(releases, fromHex(release)))
   try {
     const persons = await placed(remoteState(client, 'final'), fromHex(release), member, {

@@ -1,6 +1,5 @@
 /** A site's part in a weekly count: commit to the week's rows, then answer with noise. */
 import { randomBytes } from 'node:crypto'
-import { join } from 'node:path'
 import { readSpent } from '../../client/actions/ask-aggregate.ts'
 import { definitionForm } from '../../contracts/anonymization/definition-forms.ts'
 import { contributions } from '../../contracts/anonymization/tables.ts'
@@ -12,8 +11,8 @@ import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { queryHash } from '../../primitives/calls/aggregate-query.ts'
 import { REQUEST_TOLERANCE_MS } from '../../primitives/request.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import type { GatewayContext } from '../core/context.ts'
+import type { Table } from '../database/storage.ts'
 import { buildCohort } from './cohort.ts'
 import { pack, unpack } from './files.ts'
 import { demandApprovedTerms, readLedger, sendOnce } from './ledger.ts'
@@ -25,12 +24,10 @@ const rowsKey = ({ id }: Offered, week: number): string => `${id} ${week}`
 
 /** The noisy counts of each answer. Drawing the noise again would let it be averaged away. */
 class NoiseStore {
-  readonly files: Promise<EncryptedFiles>
+  readonly files: Promise<Table>
 
   constructor(context: GatewayContext) {
-    const directory = join(context.config.file(context.config.dataDir), 'studies-noise')
-    const files = new EncryptedFiles({ directory }, context.secret('studies noise'))
-    this.files = files.start().then(() => files)
+    this.files = context.storage.open('studies-noise', context.secret('studies noise'))
   }
 }
 

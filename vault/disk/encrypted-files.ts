@@ -1,21 +1,16 @@
-import { createCipheriv, createDecipheriv, createSecretKey, randomBytes, type KeyObject } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { concatBytes, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { bytes, decode, encode, struct } from '../../primitives/codec.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
 import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
 import { diskError, fileExists, isMissing, namesIn, withFile, writeFully } from './disk.ts'
+import { fileCipher } from './file-cipher.ts'
 import { KeyedLock } from './keyed-lock.ts'
 import { ObjectLog } from './object-log.ts'
 
 /** Bytes of one value at most, by default. */
 export const ENCRYPTED_VALUE_BYTES_MAX = 256 * 1024
-const SALT_BYTES = 32
-const TAG_BYTES = 16
-
-const contentSchema = (valueBytesMax: number) => struct({ id: bytes({ max: 256 }), value: bytes({ max: valueBytesMax }) })
 
 /**
  * Small secrets on disk, one encrypted file each: what is kept under which id is hidden, each can be destroyed alone, and a kill at any moment
@@ -27,8 +22,7 @@ const contentSchema = (valueBytesMax: number) => struct({ id: bytes({ max: 256 }
  */
 export class EncryptedFiles {
   readonly #directory: string
-  readonly #masterKey: Uint8Array
-  readonly #content: ReturnType<typeof contentSchema>
+  readonly #cipher: ReturnType<typeof fileCipher>
   readonly #locks = new KeyedLock()
   readonly #log: ObjectLog | undefined
   #temporary = 0
@@ -37,9 +31,8 @@ export class EncryptedFiles {
   constructor(options: { readonly directory: string; readonly valueBytesMax?: number; readonly appended?: boolean }, masterKey: Uint8Array) {
     if (masterKey.length !== 32) throw new SteleError({ code: 'KEY_STORE_WRONG_KEY', message: 'a master key has 32 bytes', details: { length: masterKey.length } })
     this.#directory = options.directory
-    this.#masterKey = masterKey
     this.#log = options.appended ? new ObjectLog({ directory: join(options.directory, 'objects') }) : undefined
-    this.#content = contentSchema(options.valueBytesMax ?? ENCRYPTED_VALUE_BYTES_MAX)
+    this.#cipher = fileCipher(masterKey, options.valueBytesMax ?? ENCRYPTED_VALUE_BYTES_MAX)
   }
 
   /** Opens or makes the folder. `KEY_STORE_WRONG_KEY` when it was made under another master key. Finishes destructions a crash interrupted. */
@@ -50,7 +43,7 @@ export class EncryptedFiles {
       await mkdir(join(this.#directory, 'shred'), { recursive: true, mode: 0o700 })
       await mkdir(join(this.#directory, 'files'), { recursive: true, mode: 0o700 })
       for (const name of await namesIn(join(this.#directory, 'shred'))) await shred(join(this.#directory, 'shred', name))
-      const check = this.#mac('check', new Uint8Array(0))
+      const check = this.#cipher.mac('check', new Uint8Array(0))
       const path = join(this.#directory, 'check')
       const found = await readFile(path).catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
       if (found === undefined) await replaceFile(path, this.#temporaryPath(), check)
@@ -63,14 +56,14 @@ export class EncryptedFiles {
   async put(id: Uint8Array, value: Uint8Array): Promise<void> {
     const path = this.#pathOf(id)
     await this.#exclusive(path, 'write a key', async () => {
-      if (this.#log !== undefined && !fileExists(path)) return this.#log.put(logKeyOf(path), this.#encrypt(id, value))
+      if (this.#log !== undefined && !fileExists(path)) return this.#log.put(logKeyOf(path), this.#cipher.encrypt(id, value))
       // Both exist if a release without the log ran in between.
       await this.#log?.delete(logKeyOf(path))
       const folder = join(path, '..')
       if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(join(folder, '..'))
       const old = await open(path, 'r+').catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
       try {
-        await replaceFile(path, this.#temporaryPath(), this.#encrypt(id, value))
+        await replaceFile(path, this.#temporaryPath(), this.#cipher.encrypt(id, value))
         if (old !== undefined) await overwrite(old)
       } finally {
         await old?.close()
@@ -131,12 +124,8 @@ export class EncryptedFiles {
     }
   }
 
-  #mac(purpose: 'check' | 'name', id: Uint8Array): Uint8Array {
-    return hmacSha256(this.#masterKey, utf8Bytes(`stele/key-store/${purpose}/v1\0`), id)
-  }
-
   #pathOf(id: Uint8Array): string {
-    return this.#pathOfName(toHex(this.#mac('name', id)))
+    return this.#pathOfName(toHex(this.#cipher.mac('name', id)))
   }
 
   #pathOfName(name: string): string {
@@ -145,29 +134,12 @@ export class EncryptedFiles {
 
   #temporaryPath(): string { return join(this.#directory, 'temporary', String(++this.#temporary)) }
 
-  #keyOf(salt: Uint8Array): KeyObject { return createSecretKey(hkdfSha256(this.#masterKey, salt, 'stele/key-store/file/v1')) }
-
-  #encrypt(id: Uint8Array, value: Uint8Array): Uint8Array {
-    const salt = new Uint8Array(randomBytes(SALT_BYTES))
-    // The nonce may be fixed: every file has its own key.
-    const cipher = createCipheriv('aes-256-gcm', this.#keyOf(salt), new Uint8Array(12))
-    cipher.setAAD(this.#mac('name', id))
-    return concatBytes(salt, cipher.update(encode(this.#content, { id, value })), cipher.final(), cipher.getAuthTag())
-  }
-
   async #readFile(path: string): Promise<{ readonly id: Uint8Array; readonly value: Uint8Array } | undefined> {
     const raw = this.#log !== undefined && !fileExists(path)
       ? this.#log.get(logKeyOf(path))
       : await readFile(path).catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
     if (raw === undefined) return undefined
-    try {
-      const decipher = createDecipheriv('aes-256-gcm', this.#keyOf(raw.subarray(0, SALT_BYTES)), new Uint8Array(12), { authTagLength: TAG_BYTES })
-      decipher.setAAD(Buffer.from(nameOf(path), 'hex'))
-      decipher.setAuthTag(raw.subarray(Math.max(SALT_BYTES, raw.length - TAG_BYTES)))
-      return decode(this.#content, concatBytes(decipher.update(raw.subarray(SALT_BYTES, -TAG_BYTES)), decipher.final()), { maxBytes: raw.length })
-    } catch (cause) {
-      throw new SteleError({ code: 'KEY_STORE_DAMAGED', message: 'a stored key does not open', details: { file: nameOf(path), reason: errorCode(cause) }, cause })
-    }
+    return this.#cipher.decrypt(nameOf(path), raw)
   }
 
   async #exclusive<T>(path: string, operation: string, task: () => Promise<T>): Promise<T> {

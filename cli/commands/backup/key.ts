@@ -1,6 +1,7 @@
 /** `stele key passphrase`: changes the passphrase of one of an institution's keys. */
 import { dirname, join, resolve } from 'node:path'
 import { Argument, type Command } from 'commander'
+import type { GatewayConfig } from '../../../gateway/config/config.ts'
 import { exists } from '../../../host/files.ts'
 import { readTextFile } from '../../../host/text.ts'
 import { changePassphrase, type KeyFile } from '../../../keystore/change-passphrase.ts'
@@ -23,6 +24,8 @@ interface Options {
 
 /** The files under one passphrase, and how the service finds that passphrase today. */
 interface Target {
+  /** A gateway whose key file is in its database. */
+  readonly shared?: GatewayConfig
   readonly files: readonly KeyFile[]
   readonly current: () => Promise<string>
 }
@@ -64,12 +67,18 @@ export function register(program: Command): void {
 }
 
 async function change(key: Key, path: string, options: Options): Promise<void> {
-  const { files, current } = await targetOf(key, path, options)
+  const { files, current, shared } = await targetOf(key, path, options)
   const { passphraseFile: file } = options
   const old = await (file === undefined ? current() : readPassphrase({ file }))
   // STELE_PASSPHRASE holds the old one.
   const next = await readNewPassphrase(options.newPassphraseFile, {})
-  const changed = await changePassphrase(files, { old, next })
+  const withDatabaseKey = async (copy: string) =>
+    (
+      await changePassphrase([...files, { path: copy, kind: 'stele-custodian' }], { old, next })
+    ).map((each) => (each.path === copy ? { ...each, path: "the gateway's database" } : each))
+  const changed = shared
+    ? await (await import('../../../gateway/database/key.ts')).editKeyFile(shared, withDatabaseKey)
+    : await changePassphrase(files, { old, next })
   if (options.json === true) return printJson({ key, files: changed })
   print(table(changed.map(({ path, state }) => [path, state])))
   say(`The ${key} key has the new passphrase. ${NEXT[key]}`)
@@ -113,6 +122,7 @@ async function targetOf(key: Key, path: string, options: Options): Promise<Targe
         'the gateway uses another custodian configuration; name the right one with --gateway'
       throw new SteleError({ code: 'USAGE_CHOICE', message, details: { gateway: gatewayPath } })
     }
+    if (gateway.database) return { files, current: operator, shared: gateway }
     const keyFile = join(gateway.file(gateway.dataDir), 'key.json')
     if (exists(keyFile)) files.push({ path: keyFile, kind: 'stele-custodian' })
   } else say('note: no gateway.yaml was found; if you run a gateway, repeat this with --gateway')

@@ -47,11 +47,11 @@ async function clientsIn(
   const config = loadGatewayConfig(path)
   if (!config.clients.some(({ readBack }) => readBack)) return []
   const keyFile = join(config.file(config.dataDir), 'key.json')
-  if (!existsSync(keyFile))
+  if (config.database === undefined && !existsSync(keyFile))
     throw usage(`${keyFile} is missing; start the gateway once to create it`)
-  const { openMasterKey } = await import('../../../custodian/master-key.ts')
+  const { gatewayKeyOf } = await import('../../../gateway/database/key.ts')
   const { readBackClients } = await import('../../../gateway/auth/read-back-clients.ts')
-  const masterKey = await openMasterKey(keyFile, institutionPassphrase(options))
+  const masterKey = await gatewayKeyOf(config, institutionPassphrase(options))
   return readBackClients(config.clients, masterKey, institution)
 }
 

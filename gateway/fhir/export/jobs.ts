@@ -1,12 +1,15 @@
 /** The exports of this gateway: their owners, limits, progress and expiry. */
 import { randomUUID } from 'node:crypto'
 import type { Purpose } from '../../../primitives/calls/purposes.ts'
-import type { Caller } from '../../auth/caller.ts'
+import { retry } from '../../../primitives/retry.ts'
+import { callerOf, type Caller, type Grant } from '../../auth/caller.ts'
+import { Tokens } from '../../auth/tokens.ts'
 import { Clients } from '../../clients/clients.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { notFound, Refusal, refusalOf } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
-import type { ExportRequest } from './request.ts'
+import { baseUrlOf } from '../http.ts'
+import { parseExportRequest, type ExportRequest } from './request.ts'
 import { runExport } from './run.ts'
 import { deleteParts, SpoolWriter, type Spooled } from './spool.ts'
 
@@ -17,6 +20,13 @@ const LIMITS = {
 const RUN_MS_MAX = 12 * 3_600_000
 const KEPT_MS = 3_600_000
 const SWEEP_MS = 60_000
+/** The export itself may be what brings the gateways down. */
+const RESTARTS_MAX = 3
+
+interface Asked {
+  readonly params: string
+  readonly isLenient: boolean
+}
 
 export interface Job extends Spooled {
   /** The id of the caller's profile. */
@@ -25,10 +35,14 @@ export interface Job extends Spooled {
   readonly url: string
   readonly transactionTime: string
   percent: number
+  /** With a database: what the next gateway needs to run it again. */
+  readonly restart?: Asked & { readonly grant: Grant; count: number }
   /** Undefined while it runs. */
   expiresMs?: number
   failure?: { readonly code: string; readonly message: string }
 }
+
+type Prepare = (signal: AbortSignal) => Promise<{ caller: Caller; request: ExportRequest }>
 
 export class ExportJobs {
   readonly #context: GatewayContext
@@ -39,7 +53,7 @@ export class ExportJobs {
     this.#context = context
   }
 
-  /** A job that was running has no token to go on with, so it fails. */
+  /** A job that was running fails, unless it can run again under its client's registration. */
   async load(): Promise<void> {
     const clients = this.#context.service(Clients)
     clients.onChange(async () => {
@@ -49,6 +63,7 @@ export class ExportJobs {
     for await (const [id, job] of (await this.#store()).entries()) this.#jobs.set(id, job)
     for (const job of this.#jobs.values()) {
       if (job.expiresMs !== undefined) continue
+      if (this.#restart(job)) continue
       const message = 'the gateway stopped during the export; start a new one'
       await this.#end(job, { code: 'EXPORT_INTERRUPTED', message })
     }
@@ -57,8 +72,9 @@ export class ExportJobs {
     })
   }
 
-  async start(caller: Caller, url: string, request: ExportRequest): Promise<Job> {
-    const { institution, signal } = this.#context
+  async start(caller: Caller, url: string, asked: Asked): Promise<Job> {
+    const request = await this.#parse(caller, asked)
+    const { institution, signal, term } = this.#context
     // Versions carry their block's time. Whatever this export misses is in a later block.
     const { committed } = await institution.client.call('chain_head', {}, { signal })
     const transactionTime = new Date(committed.timeMs + 1).toISOString()
@@ -72,16 +88,14 @@ export class ExportJobs {
       transactionTime,
       percent: 0,
       parts: [],
+      ...(term && { restart: { ...asked, grant: caller.grant, count: 0 } }),
     }
     this.#jobs.set(job.id, job)
     await this.#save(job).catch((error: unknown) => {
       this.#jobs.delete(job.id)
       throw error
     })
-    const cancel = new AbortController()
-    const ended = this.#run(job, caller, request, cancel.signal)
-    this.#running.set(job.id, { cancel, ended })
-    this.#context.spawn('an export', () => ended.finally(() => this.#running.delete(job.id)))
+    this.#launch(job, async () => ({ caller, request }))
     return job
   }
 
@@ -105,6 +119,32 @@ export class ExportJobs {
     this.#jobs.delete(job.id)
   }
 
+  #parse(caller: Caller, { params, isLenient }: Asked) {
+    const options = { isLenient, baseUrl: baseUrlOf(this.#context) }
+    return parseExportRequest(caller, new URLSearchParams(params), options)
+  }
+
+  #restart(job: Job): boolean {
+    const [context, { restart }] = [this.#context, job]
+    const grant = restart && context.service(Tokens).renewGrant(restart.grant)
+    if (!restart || !grant || ++restart.count > RESTARTS_MAX) return false
+    this.#launch(job, async (signal) => {
+      await deleteParts(context, job)
+      job.parts.length = 0
+      await this.#save(job)
+      const caller = await retry(() => callerOf(context, grant), { pauseMs: 1_000, signal })
+      return { caller, request: await this.#parse(caller, restart) }
+    })
+    return true
+  }
+
+  #launch(job: Job, prepare: Prepare): void {
+    const cancel = new AbortController()
+    const ended = this.#run(job, prepare, cancel.signal)
+    this.#running.set(job.id, { cancel, ended })
+    this.#context.spawn('an export', () => ended.finally(() => this.#running.delete(job.id)))
+  }
+
   #checkLimits(owner: string): void {
     const kept = [...this.#jobs.values()].filter((job) => !isExpired(job))
     const lists = { kept, running: kept.filter(({ expiresMs }) => expiresMs === undefined) }
@@ -117,15 +157,15 @@ export class ExportJobs {
     }
   }
 
-  async #run(job: Job, caller: Caller, request: ExportRequest, cancel: AbortSignal): Promise<void> {
+  async #run(job: Job, prepare: Prepare, cancel: AbortSignal): Promise<void> {
     const context = this.#context
     const overdue = AbortSignal.timeout(RUN_MS_MAX)
+    const signal = AbortSignal.any([context.signal, cancel, overdue])
     try {
       await runExport(context, {
-        caller,
-        request,
+        ...(await prepare(signal)),
         spool: new SpoolWriter(context, job, () => this.#save(job)),
-        signal: AbortSignal.any([context.signal, cancel, overdue]),
+        signal,
         onProgress: (percent) => (job.percent = percent),
       })
     } catch (error) {
@@ -150,7 +190,7 @@ export class ExportJobs {
   }
 
   #store(): Promise<Store<Job>> {
-    return this.#context.store('exports', 1024 * 1024)
+    return this.#context.store('exports', 4 * 1024 * 1024)
   }
 }
 

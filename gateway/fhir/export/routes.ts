@@ -6,7 +6,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, refuseApplications } from '../http.ts'
 import { ExportJobs, type Job } from './jobs.ts'
-import { parseExportRequest, postedParameters } from './request.ts'
+import { postedParameters } from './request.ts'
 import { OUTCOMES } from './run.ts'
 import { download } from './spool.ts'
 
@@ -30,7 +30,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
     const posted = postedParameters(request.body as Buffer | undefined)
     const params = new URLSearchParams([...url.searchParams, ...posted])
     const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
-    const asked = await parseExportRequest(caller, params, { isLenient, baseUrl })
+    const asked = { params: params.toString(), isLenient }
     // The export's time is later than the admission, so its reads must be too.
     const job = await jobs.start({ ...caller, freshness: () => ({}) }, url.href, asked)
     return reply.code(202).header('content-location', urlOf(job)).send()

@@ -31,7 +31,12 @@ export interface Spooled {
 const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
   context.store('export-parts', PART_BYTES_MAX)
 
-async function requireRoom({ config }: GatewayContext): Promise<void> {
+async function requireRoom({ config }: GatewayContext, characters: number): Promise<void> {
+  // PostgreSQL does not tell how much room it has.
+  if (config.database !== undefined) {
+    if (characters <= (config.database.exportGiB ?? 16) * 1024 ** 3) return
+    throw new Refusal(413, 'EXPORT_TOO_LARGE', 'the export exceeds database.exportGiB; narrow it')
+  }
   const { bavail, blocks } = await statfs(config.file(config.dataDir))
   if (bavail < LARGE.freeShare * blocks)
     throw new Refusal(
@@ -77,7 +82,7 @@ export class SpoolWriter {
       return { lines, number: this.#job.parts.push(type) - 1 }
     })
     return (this.#writing = this.#writing.then(async () => {
-      if (this.#characters > LARGE.characters) await requireRoom(this.#context)
+      if (this.#characters > LARGE.characters) await requireRoom(this.#context, this.#characters)
       await this.#save()
       const store = await partsOf(this.#context)
       for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)

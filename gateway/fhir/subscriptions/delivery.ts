@@ -82,6 +82,7 @@ export class Delivery {
     for (const served of matches) {
       await this.#persist(async () => {
         if (!(await permitted()).has(versionKey(served.record, served.version))) return
+        this.#context.term?.require()
         await send(url, this.#subscription, served, this.#signal)
         if (this.#subscription.failure) await this.#update({ failure: undefined })
       })

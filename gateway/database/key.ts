@@ -1,0 +1,91 @@
+/** The gateway's key file, in its folder or its database, and the marks that a move leaves. */
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { masterKeyIn, openMasterKey, sealNewMasterKey } from '../../custodian/master-key.ts'
+import { decodeText } from '../../host/text.ts'
+import type { KdfParameters } from '../../keystore/format.ts'
+import { openJson } from '../../keystore/keystore.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { hkdfSha256 } from '../../primitives/hmac.ts'
+import type { GatewayConfig } from '../config/config.ts'
+import { query } from './connection.ts'
+import type { DatabaseRows } from './database-rows.ts'
+import { folderRows, withDatabase } from './rows.ts'
+
+export const KEY = 'key.json'
+/** Holds the key file during a move, and becomes `KEY` in its last step. */
+export const MOVING_KEY = 'moving-key.json'
+/** Starts the key file of a moved folder, which no release can then open. */
+export const MOVED = 'This folder was moved into PostgreSQL.\n'
+
+export const deriveSecret = (masterKey: Uint8Array, label: string): Uint8Array =>
+  hkdfSha256(masterKey, Buffer.from('stele/gateway/v1'), label)
+
+export const misplaced = (message: string): SteleError =>
+  new SteleError({ code: 'GATEWAY_DATA_MISPLACED', message })
+
+export async function folderKey({ file, dataDir }: GatewayConfig): Promise<string | undefined> {
+  const bytes = await folderRows(file(dataDir)).get(KEY)
+  return bytes && decodeText(bytes)
+}
+
+export const unlock = async (text: string, passphrase: string): Promise<Uint8Array> =>
+  masterKeyIn((await openJson(text, passphrase)).secret, KEY)
+
+/** Creates the key file on the first start. */
+export async function gatewayKeyOf(
+  config: GatewayConfig,
+  passphrase: string,
+  cost?: KdfParameters,
+): Promise<Uint8Array> {
+  if (config.database) return withDatabase(config, (rows) => databaseKey(config, rows, passphrase))
+  if ((await folderKey(config))?.startsWith(MOVED))
+    throw misplaced(
+      "this folder was moved into PostgreSQL; set `database` in the gateway's configuration",
+    )
+  const folder = config.file(config.dataDir)
+  await mkdir(folder, { recursive: true, mode: 0o700 })
+  return openMasterKey(join(folder, KEY), passphrase, cost)
+}
+
+/** Creates the key in an empty database, unless the folder shows that there is one already. */
+export async function databaseKey(
+  config: GatewayConfig,
+  rows: DatabaseRows,
+  passphrase: string,
+): Promise<Uint8Array> {
+  const local = await folderKey(config)
+  if (local?.startsWith(MOVED) === false || (await rows.get(MOVING_KEY)))
+    throw misplaced("the gateway's folder is not in the database yet; run `stele gateway move`")
+  if (local === undefined && (await rows.get(KEY)) === undefined)
+    await addFirstRow(rows, KEY, await sealNewMasterKey(passphrase))
+  const stored = await rows.get(KEY)
+  if (stored === undefined)
+    throw misplaced("the database lacks this gateway's key; correct `database`, or restore it")
+  return unlock(decodeText(stored), passphrase)
+}
+
+/** Does nothing unless the database is empty. */
+export const addFirstRow = ({ pool }: DatabaseRows, path: string, text: string) =>
+  query(
+    pool,
+    'INSERT INTO stele_rows SELECT $1, $2 WHERE NOT EXISTS (SELECT FROM stele_rows) ON CONFLICT DO NOTHING',
+    [path, Buffer.from(text)],
+  )
+
+/** Lends the database's key file to `edit` as a file, and stores what that has become. */
+export const editKeyFile = <T>(config: GatewayConfig, edit: (path: string) => Promise<T>) =>
+  withDatabase(config, async (rows) => {
+    const stored = await rows.get(KEY)
+    if (stored === undefined) throw misplaced('the database has no key yet; start the gateway')
+    const folder = await mkdtemp(join(tmpdir(), 'stele-'))
+    try {
+      await writeFile(join(folder, KEY), stored, { mode: 0o600 })
+      const result = await edit(join(folder, KEY))
+      await rows.write([{ path: KEY, bytes: await readFile(join(folder, KEY)) }])
+      return result
+    } finally {
+      await rm(folder, { recursive: true })
+    }
+  })

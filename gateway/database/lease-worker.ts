@@ -1,0 +1,107 @@
+/** Takes and renews the lease, also while the main thread is busy. No two clocks are compared. */
+import { connect } from 'node:net'
+import { parentPort, workerData } from 'node:worker_threads'
+import pg from 'pg'
+import { errorCode } from '../../primitives/error.ts'
+import { sleep } from '../../primitives/retry.ts'
+import { clientConfig, databaseError } from './connection.ts'
+import type { Holder, LeaseOptions, LeaseView } from './lease.ts'
+
+const { database, host, port, leaseMs } = workerData as LeaseOptions
+const PAUSE_MS = 200
+const HUNG_MS = 60_000
+const UNHEALTHY_MS = 3 * leaseMs
+/** The holder stops a little before another may start. */
+const HELD_NS = BigInt(0.9e6 * leaseMs)
+
+const READ = `SELECT *, session IN (SELECT pid FROM pg_stat_get_activity(NULL)) AS connected FROM stele_lease`
+const TAKE = `UPDATE stele_lease SET term = gen_random_uuid(), session = pg_backend_pid(),
+  host = $3, port = $4, millis = $5 WHERE term = $1 AND beat = $2 RETURNING term, host, port`
+/** It does not wait for the disk: after a crash, all gateways start their count again. */
+const RENEW = `UPDATE stele_lease SET beat = beat + 1, healthy = $2
+  WHERE term = $1 AND session IS NOT NULL RETURNING set_config('synchronous_commit', 'off', true)`
+const REVOKE = 'UPDATE stele_lease SET session = NULL WHERE term = $1'
+const RELEASE = 'UPDATE stele_lease SET session = NULL, port = NULL WHERE term = $1'
+
+type LeaseRow = Holder & { beat: string; millis: number; healthy: boolean; connected: boolean }
+
+const main = { isStopping: false, isHealthy: true, heardMs: performance.now() }
+parentPort!.on('message', (said: boolean | 'stop') => {
+  if (said === 'stop') main.isStopping = true
+  else Object.assign(main, { isHealthy: said, heardMs: performance.now() })
+})
+const mayHold = (): boolean => !main.isStopping && performance.now() - main.heardMs < HUNG_MS
+
+let ownTerm: string | undefined
+let reported: string | undefined
+function report(view: LeaseView): void {
+  const state = view.holder?.term ?? view.failure
+  if (state !== reported) parentPort!.postMessage(view)
+  reported = state
+}
+
+function isRefused({ host, port }: Holder): Promise<boolean> {
+  const socket = connect({ host, port, signal: AbortSignal.timeout(PAUSE_MS) })
+  return new Promise<boolean>((resolve) => {
+    socket.on('connect', () => resolve(false))
+    socket.on('error', (error) => resolve(errorCode(error) === 'ECONNREFUSED'))
+  }).finally(() => socket.destroy())
+}
+
+/** Returns once the lease is free, has run out, or belongs to a process that is gone. */
+async function follow(client: pg.Client): Promise<LeaseRow | undefined> {
+  let [last, renewedMs, healthyMs] = [undefined as LeaseRow | undefined, 0, 0]
+  for (; !main.isStopping; await sleep(PAUSE_MS)) {
+    const row = (await client.query<LeaseRow>(READ)).rows[0]!
+    const [nowMs, isNew] = [performance.now(), row.term !== last?.term]
+    if (isNew || row.beat !== last?.beat) renewedMs = nowMs
+    if (isNew || row.healthy || !main.isHealthy) healthyMs = nowMs
+    last = row
+    report(row.port ? { holder: row } : {})
+    if (!mayHold()) continue
+    if (!row.port || nowMs - renewedMs > row.millis) return row
+    if (!row.connected && (await isRefused(row))) return row
+    if (nowMs - healthyMs > UNHEALTHY_MS) await client.query(REVOKE, [row.term])
+  }
+  return undefined
+}
+
+async function hold(client: pg.Client, { term, beat }: LeaseRow): Promise<void> {
+  let until = process.hrtime.bigint() + HELD_NS
+  const [holder] = (await client.query<Holder>(TAKE, [term, beat, host, port, leaseMs])).rows
+  if (holder === undefined) return
+  ownTerm = holder.term
+  const deadline = new BigInt64Array(new SharedArrayBuffer(8)).fill(until)
+  report({ holder, deadline })
+  try {
+    for (; mayHold(); await sleep(PAUSE_MS)) {
+      const next = process.hrtime.bigint() + HELD_NS
+      if ((await client.query(RENEW, [ownTerm, main.isHealthy])).rowCount === 0) break
+      if (Atomics.compareExchange(deadline, 0, until, next) !== until) break
+      until = next
+    }
+  } finally {
+    Atomics.store(deadline, 0, 0n)
+    report({})
+  }
+  await client.query(RELEASE, [ownTerm])
+  // Another gateway gets the first try.
+  if (!main.isStopping) await sleep(5 * PAUSE_MS)
+}
+
+for (; !main.isStopping; await sleep(PAUSE_MS)) {
+  let client: pg.Client | undefined
+  try {
+    const limits = { connectionTimeoutMillis: leaseMs, query_timeout: leaseMs }
+    client = new pg.Client({ ...clientConfig(database), ...limits, statement_timeout: leaseMs })
+    // The next query fails too, and that is reported.
+    await client.on('error', () => {}).connect()
+    await client.query(RELEASE, [ownTerm])
+    for (let row; (row = await follow(client));) await hold(client, row)
+  } catch (error) {
+    report({ failure: databaseError(error).message })
+  } finally {
+    client?.connection.stream.destroy()
+  }
+}
+parentPort!.close()

@@ -1,0 +1,99 @@
+/** Moves a gateway's folder into its database. At no moment can gateways run on both. */
+import { existsSync } from 'node:fs'
+import { readdir, readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { replaceFile } from '../../host/durable-file.ts'
+import { takeLock } from '../../host/lock.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { invalidConfig, type GatewayConfig } from '../config/config.ts'
+import { query } from './connection.ts'
+import type { DatabaseRows } from './database-rows.ts'
+import { addFirstRow, databaseKey, deriveSecret, folderKey, KEY, misplaced } from './key.ts'
+import { MOVED, MOVING_KEY, unlock } from './key.ts'
+import { folderRows, withDatabase, type Row } from './rows.ts'
+import { databaseStorage } from './storage.ts'
+
+/** An operator's own files in `dataDir`, and the table that holds each as its name, `/`, its bytes. */
+export const EARLIER_RELEASES = { folder: 'earlier-releases', table: 'earlier-files' } as const
+
+type Progress = (rows: number) => void
+const digestOf = (bytes: Uint8Array): string => toHex(sha256(bytes))
+
+/** Safe to repeat. Returns how many rows, and how many files of earlier releases, it has copied. */
+export async function moveIntoDatabase(
+  config: GatewayConfig,
+  passphrase: string,
+  onProgress: Progress = () => {},
+): Promise<{ rows: number; earlierReleases: number }> {
+  if (config.database === undefined) throw invalidConfig('database', 'must be set for a move')
+  const folder = config.file(config.dataDir)
+  const earlier = join(folder, EARLIER_RELEASES.folder)
+  const nothing = misplaced(`${folder} holds no gateway's data; check \`dataDir\``)
+  if (!existsSync(join(folder, KEY)) && !existsSync(earlier)) throw nothing
+  const release = await takeLock(join(folder, 'lock')).catch((error: unknown) => {
+    throw errorCode(error) === 'LEDGER_LOCKED' ? misplaced('stop the gateway first') : error
+  })
+  return withDatabase(config, async (database) => {
+    const key = await folderKey(config)
+    let rows = 0
+    if (key?.startsWith(MOVED) === false) {
+      await unlock(key, passphrase)
+      rows = await copy(folder, key, database, onProgress)
+      const note = utf8Bytes(MOVED + digestOf(utf8Bytes(key)))
+      await replaceFile(join(folder, KEY), join(folder, `${KEY}.new`), note)
+    }
+    const moving = await database.get(MOVING_KEY)
+    if (moving && (await folderKey(config)) === MOVED + digestOf(moving))
+      await query(database.pool, 'UPDATE stele_rows SET path = $1 WHERE path = $2', [
+        KEY,
+        MOVING_KEY,
+      ])
+    const masterKey = await databaseKey(config, database, passphrase)
+    return { rows, earlierReleases: await copyEarlier(earlier, database, masterKey) }
+  }).finally(release)
+}
+
+/** Copies what differs until nothing does. The folder may have been used since an earlier try. */
+async function copy(folder: string, key: string, database: DatabaseRows, onProgress: Progress) {
+  await addFirstRow(database, MOVING_KEY, key)
+  const moving = await database.get(MOVING_KEY)
+  if (!moving || digestOf(moving) !== digestOf(utf8Bytes(key)) || (await database.get(KEY)))
+    throw misplaced("the database already holds a gateway's data; move into an empty one")
+  let copied = 0
+  for (let pass = 0; pass < 2; pass++) {
+    const [stored, before] = [new Map<string, string>(), copied]
+    for await (const { path, bytes } of database.list(new Set([MOVING_KEY])))
+      stored.set(path, digestOf(bytes))
+    async function* differing(): AsyncGenerator<Row> {
+      for await (const row of folderRows(folder).list()) {
+        const isSame = row.path === KEY || stored.get(row.path) === digestOf(row.bytes)
+        stored.delete(row.path)
+        if (isSame) continue
+        yield row
+        onProgress(++copied)
+      }
+    }
+    await database.write(differing())
+    if (copied === before && stored.size === 0) return copied
+    await query(database.pool, 'DELETE FROM stele_rows WHERE path = ANY($1)', [[...stored.keys()]])
+  }
+  throw misplaced('the copy in the database differs from the folder, which is unchanged')
+}
+
+/** Makes the table equal to the folder, if there is one. */
+async function copyEarlier(folder: string, { pool }: DatabaseRows, masterKey: Uint8Array) {
+  if (!existsSync(folder)) return 0
+  const { table: label } = EARLIER_RELEASES
+  const table = await databaseStorage(pool).open(label, deriveSecret(masterKey, label))
+  const kept = new Set<string>()
+  for (const name of await readdir(folder)) {
+    const value = Buffer.concat([utf8Bytes(`${name}/`), await readFile(join(folder, name))])
+    await table.put(sha256(value), value)
+    kept.add(digestOf(value))
+  }
+  for await (const { value } of table.entries())
+    if (!kept.has(digestOf(value))) await table.delete(sha256(value))
+  return kept.size
+}

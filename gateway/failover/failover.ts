@@ -1,0 +1,113 @@
+/** One of several gateways on a database: it relays every request, and works while it has the lease. */
+import { once } from 'node:events'
+import type { RequestListener } from 'node:http'
+import type { AddressInfo, Socket } from 'node:net'
+import { json } from 'node:stream/consumers'
+import type { Client } from 'pg'
+import { PROBE_MS, type HealthCheck } from '../../custodian/health/checks.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { poll } from '../../primitives/retry.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { openPool, settingsOf } from '../database/connection.ts'
+import { Lease, type Term } from '../database/lease.ts'
+import { withDatabase } from '../database/rows.ts'
+import { databaseStorage, type Storage } from '../database/storage.ts'
+import { createRelayServer, Relay, type Service } from './relay.ts'
+
+export type Handlers = Partial<Record<Service, RequestListener>>
+
+/** Starts the work of one term, and leaves in `undo` what stops it. */
+export type Activate = (
+  parts: { term: Term; storage: Storage },
+  undo: AsyncDisposableStack,
+) => Promise<Handlers>
+
+const HEALTH_MS_MAX = 2 * PROBE_MS
+
+/** `local` has no stores. Resolves once this gateway or another is active. */
+export async function startFailover(
+  local: GatewayContext,
+  activate: Activate,
+  undo: AsyncDisposableStack,
+) {
+  const { config, logger } = local
+  const [psk, database] = [local.secret('relay'), settingsOf(config)]
+  let own: { term: Term; handlers: Promise<Handlers> } | undefined
+  const server = createRelayServer(psk, async (id, service) => {
+    const { term, handlers } = own ?? {}
+    const handle = term?.id === id ? (await handlers)![service] : undefined
+    term?.require()
+    return handle ?? Promise.reject(new Error('not served here'))
+  })
+  const { host = await addressTowardsDatabase(local), port = 0 } = config.relay ?? {}
+  await once(server.listen({ host, port }), 'listening').catch((cause: unknown) => {
+    const details = { host, port, reason: errorCode(cause) }
+    const message = 'the gateway could not open the port of its relay'
+    throw new SteleError({ code: 'GATEWAY_LISTEN_FAILED', message, details, cause })
+  })
+  undo.defer(() => server.close().closeAllConnections())
+
+  function begin(term: Term): void {
+    const work = new AsyncDisposableStack()
+    // Each term has its own connections, since those of the last may hang.
+    const handlers = openPool(database).then((pool) => {
+      work.defer(() => pool.end())
+      return activate({ term, storage: databaseStorage(pool, term) }, work)
+    })
+    own = { term, handlers }
+    const started = handlers.then(
+      () => logger.info({}, 'this gateway is now the active one'),
+      (error: unknown) => {
+        logger.error({ code: errorCode(error) }, 'this gateway could not take over')
+        term.end(error)
+      },
+    )
+    term.signal.addEventListener('abort', () => {
+      // At once, so that no caller gets an answer from work that the fence has broken.
+      server.closeAllConnections()
+      const { message: reason } = term.signal.reason as SteleError
+      logger.warn({ reason }, 'this gateway is no longer the active one')
+      local.spawn('ending a term', () => started.then(() => work.disposeAsync()))
+    })
+  }
+
+  const isWildcard = host === '0.0.0.0' || host === '::'
+  const address = {
+    host: config.relay?.announce ?? (isWildcard ? await addressTowardsDatabase(local) : host),
+    port: (server.address() as AddressInfo).port,
+  }
+  const lease = new Lease(
+    { database, leaseMs: 1000 * (database.leaseSeconds ?? 3), ...address },
+    begin,
+  )
+  const relay = new Relay(psk, lease)
+  undo.defer(() => lease.stop().finally(() => relay.close()))
+  await poll(async () => lease.view.holder, { until: Boolean, pauseMs: 20 })
+  await own?.handlers.catch((error: unknown) => {
+    if (!/^GATEWAY_(?:INTERRUPTED|DATABASE_UNAVAILABLE)$/.test(errorCode(error) ?? '')) throw error
+  })
+  return { lease, relay, health: () => healthOf(lease, relay) }
+}
+
+const addressTowardsDatabase = ({ config }: GatewayContext): Promise<string> =>
+  withDatabase(config, async ({ pool }) => {
+    const client = await pool.connect()
+    client.release()
+    return ((client as unknown as Client).connection.stream as Socket).localAddress ?? '127.0.0.1'
+  })
+
+/** Requests depend on the active gateway's node and custodian, so its checks count here. */
+async function healthOf(lease: Lease, relay: Relay): Promise<HealthCheck[]> {
+  const asked = { waitMs: PROBE_MS, signal: AbortSignal.timeout(HEALTH_MS_MAX) }
+  const { checks, fault } = await relay
+    .send('health', asked)
+    .then(async (response) => ({ checks: (await json(response)) as HealthCheck[], fault: '' }))
+    .catch(({ message }: Error) => ({ checks: [], fault: `: ${message}` }))
+  const { failure, holder, deadline } = lease.view
+  const active = deadline ? 'this gateway' : holder ? `${holder.host} port ${holder.port}` : 'none'
+  return [
+    { name: 'database', ok: failure === undefined, text: failure ?? 'responds' },
+    { name: 'active', ok: fault === '', text: active + fault },
+    ...checks,
+  ]
+}

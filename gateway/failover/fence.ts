@@ -1,0 +1,62 @@
+/** Keeps work that outlives its term away from the nodes, the custodian and the metrics. */
+import { withTransport } from '../../client/create-client.ts'
+import type { Transport } from '../../client/transports/transport.ts'
+import type { Institution } from '../../institution/institution.ts'
+import type { MetricsRegister } from '../../primitives/ports.ts'
+import type { Term } from '../database/lease.ts'
+
+export function fencedInstitution(institution: Institution, term: Term): Institution {
+  const known = new WeakMap<Transport, Transport>()
+  function fenced(transport: Transport): Transport {
+    const made: Transport = known.get(transport) ?? {
+      name: transport.name,
+      // An upload has no effect until a transaction names it.
+      bytes: (...args) => transport.bytes(...args),
+      close: () => transport.close(),
+      ...(transport.subscribe && { subscribe: transport.subscribe.bind(transport) }),
+      nodes: () => transport.nodes().map(fenced),
+      async request(method, params, options) {
+        term.require()
+        // The transport asks for the parameters before each attempt, so retries are fenced too.
+        const checked = (): object => {
+          term.require()
+          return typeof params === 'function' ? (params() as object) : params
+        }
+        return transport.request(method, checked, options)
+      },
+    }
+    known.set(transport, made)
+    return made
+  }
+  const door = new Proxy(institution.door, {
+    get(target, name) {
+      const member: unknown = Reflect.get(target, name)
+      if (typeof member !== 'function') return member
+      return async (...args: unknown[]) => {
+        term.require()
+        return Reflect.apply(member, target, args) as unknown
+      }
+    },
+  })
+  const client = withTransport(institution.client, fenced(institution.client.transport))
+  return { ...institution, client, door }
+}
+
+/** Gauges become NaN when the term ends, so that their last values raise no alert. */
+export function fencedMetrics(register: MetricsRegister, { signal }: Term): MetricsRegister {
+  const resets = new Map<string, () => void>()
+  signal.addEventListener('abort', () => resets.forEach((reset) => reset()))
+  return {
+    counter: (...args) => register.counter(...args),
+    histogram: (...args) => register.histogram(...args),
+    gauge(name, ...rest) {
+      const gauge = register.gauge(name, ...rest)
+      return {
+        set(value, labels) {
+          resets.set(JSON.stringify([name, labels]), () => gauge.set(NaN, labels))
+          if (!signal.aborted) gauge.set(value, labels)
+        },
+      }
+    },
+  }
+}

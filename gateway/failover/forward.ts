@@ -1,0 +1,77 @@
+/** Carries HTTP requests and MLLP frames over the relay. TLS and client certificates end before it. */
+import type { IncomingHttpHeaders, RequestListener } from 'node:http'
+import { Readable } from 'node:stream'
+import { buffer } from 'node:stream/consumers'
+import { pipeline } from 'node:stream/promises'
+import type { FastifyInstance } from 'fastify'
+import { readHeader } from '../../interop/hl7v2/ack.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal, refusalOf } from '../core/refusal.ts'
+import { sendRefusal } from '../fhir/http.ts'
+import { acknowledgementsOf } from '../mllp/acknowledge.ts'
+import { frameOf, FrameReader } from '../mllp/frames.ts'
+import { senderGrant } from '../mllp/listener.ts'
+import { FRAME_BYTES_MAX, messagesOf, receive } from '../mllp/receive.ts'
+import { interrupted, type Relay } from './relay.ts'
+
+const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'upgrade', 'te', 'trailer'])
+const endToEnd = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
+  Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_BY_HOP.has(name)))
+
+export function forwardHttp(
+  app: FastifyInstance,
+  service: 'portal' | 'fhir',
+  relay: Relay,
+  { logger }: GatewayContext,
+): void {
+  app.setErrorHandler((error, _request, reply) => {
+    const refusal = refusalOf(error, logger)
+    const { status, code, message, details, retryable } = refusal
+    // The allowed origins are in the database, and this answer holds nothing private.
+    if (retryable) reply.header('access-control-allow-origin', '*')
+    if (service === 'fhir') return sendRefusal(reply, refusal)
+    return reply.code(status).send({ error: { code, message, details, retryable } })
+  })
+  app.addHook('onRequest', async ({ raw: body, method, url: path, ip }, reply) => {
+    const headers = endToEnd({ ...body.headers, 'x-forwarded-for': ip })
+    if (headers['transfer-encoding'] === undefined) headers['content-length'] ??= '0'
+    const gone = new AbortController()
+    reply.raw.once('close', () => reply.raw.writableFinished || gone.abort())
+    const response = await relay.send(service, { method, path, headers, body, signal: gone.signal })
+    const { 'transfer-encoding': _, ...answered } = endToEnd(response.headers)
+    reply.hijack().raw.writeHead(response.statusCode!, answered)
+    // A cut connection tells the caller that the body is incomplete.
+    await pipeline(response, reply.raw).catch(() => reply.raw.destroy())
+  })
+}
+
+export const forwardFrames = (relay: Relay): typeof receive =>
+  async function* (_context, _grant, frame) {
+    const path = frame.isTooLarge ? '/too-large' : '/'
+    const [reader, body] = [new FrameReader(FRAME_BYTES_MAX), Readable.from([frame.bytes])]
+    let isAnswered = false
+    try {
+      for await (const chunk of await relay.send('mllp', { method: 'POST', path, body })) {
+        isAnswered = true
+        for (const { bytes } of reader.read(chunk as Buffer)) yield bytes
+      }
+    } catch (error) {
+      // Within a batch, closing the connection makes the sender repeat the rest.
+      if (isAnswered) throw error
+      const { code, message } = error instanceof Refusal ? error : interrupted()
+      for (const header of messagesOf(frame).map((bytes) => readHeader(bytes)))
+        if (header?.type !== 'ACK')
+          yield* acknowledgementsOf(header, { code, message, isPassing: true })
+    }
+  }
+
+export const answerFrames =
+  (context: GatewayContext): RequestListener =>
+  (request, response) => {
+    async function* acknowledgements(): AsyncGenerator<Uint8Array> {
+      const frame = { bytes: await buffer(request), isTooLarge: request.url === '/too-large' }
+      const grant = senderGrant(context.config, context.config.mllp!)
+      for await (const ack of receive(context, grant, frame)) yield frameOf(ack)
+    }
+    context.spawn('an MLLP frame', () => pipeline(acknowledgements, response))
+  }

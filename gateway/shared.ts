@@ -1,0 +1,78 @@
+/** Puts a gateway with a database together: its listeners, and behind the relay its work. */
+import type { HealthCheck } from '../custodian/health/checks.ts'
+import { loadValidator } from '../interop/validation/validate.ts'
+import { Tokens } from './auth/tokens.ts'
+import { Availability } from './core/availability.ts'
+import { GatewayContext, type ContextParts } from './core/context.ts'
+import { labellerOf } from './core/labeller.ts'
+import { createListener, createRelayedApp, listen } from './core/listener.ts'
+import { parametersOf } from './fhir/search/parameters.ts'
+import { gatewayHealth } from './health.ts'
+import { createActiveMetric, createGatewayMetrics } from './metrics.ts'
+import { serveMllp } from './mllp/listener.ts'
+import { servicesOf, startWork, type WorkOptions } from './work.ts'
+import { startFailover, type Activate, type Handlers } from './failover/failover.ts'
+import { fencedInstitution, fencedMetrics } from './failover/fence.ts'
+import { answerFrames, forwardFrames, forwardHttp } from './failover/forward.ts'
+
+const STANDBY_CHECK_MS = 2_000
+
+/** Finds mistakes in the configuration and loads the large modules, before a takeover needs them. */
+async function prepare(local: GatewayContext): Promise<void> {
+  labellerOf(local)
+  if (local.config.mllp) await import('./feed/pipeline.ts')
+  if (local.config.fhir === undefined) return
+  local.service(Tokens)
+  await Promise.all([loadValidator(), parametersOf('Patient'), import('./fhir/write/single.ts')])
+}
+
+/** Returns the gateway's checks. */
+export async function serveShared(
+  local: GatewayContext,
+  parts: ContextParts,
+  options: WorkOptions,
+  undo: AsyncDisposableStack,
+): Promise<() => Promise<HealthCheck[]>> {
+  const [{ config }, { metrics }] = [local, options]
+  const activate: Activate = async ({ term, storage }, ending) => {
+    const institution = fencedInstitution(parts.institution, term)
+    const context = new GatewayContext(config, { ...parts, institution, term, storage })
+    ending.defer(() => context.stop())
+    const health = await startWork(
+      context,
+      { ...options, metrics: fencedMetrics(metrics, term) },
+      ending,
+    )
+    const handlers: Handlers = {
+      ...(config.mllp && { mllp: answerFrames(context) }),
+      health: (_request, response) =>
+        context.spawn('a probe', async () => void response.end(JSON.stringify(await health()))),
+    }
+    for (const { name, listener, errors, serve } of servicesOf(config)) {
+      const app = createRelayedApp(listener, errors)
+      ending.defer(() => app.close())
+      await serve(app, context)
+      await app.ready()
+      handlers[name] = app.routing
+    }
+    return handlers
+  }
+  await prepare(local)
+  const { lease, relay, health } = await startFailover(local, activate, undo)
+  const show = createActiveMetric(metrics)
+  local.service(Availability).start(undefined)
+  local.every('checking this gateway', STANDBY_CHECK_MS, async () => {
+    lease.isHealthy = (await gatewayHealth(local)).every(({ ok }) => ok)
+    show({ isActive: lease.view.deadline !== undefined, isHealthy: lease.isHealthy })
+  })
+  const measure = createGatewayMetrics(metrics)
+  for (const { name, listener, errors } of servicesOf(config)) {
+    const app = createListener(config, listener, errors)
+    undo.defer(() => app.close())
+    measure(app, name)
+    forwardHttp(app, name, relay, local)
+    await listen(app, listener)
+  }
+  if (config.mllp) undo.defer(await serveMllp(local, config.mllp, forwardFrames(relay)))
+  return health
+}

@@ -1,0 +1,46 @@
+/** What only one of an institution's gateways does at a time: the services and the background jobs. */
+import type { HealthCheck } from '../custodian/health/checks.ts'
+import type { MetricsRegister } from '../primitives/ports.ts'
+import { Clients } from './clients/clients.ts'
+import type { GatewayConfig } from './config/config.ts'
+import { followAddresses } from './core/addresses.ts'
+import { Availability } from './core/availability.ts'
+import type { GatewayContext } from './core/context.ts'
+import { watchFeed } from './feed/statistics.ts'
+import { serveFhir } from './fhir-routes.ts'
+import { EARLY_ERRORS } from './fhir/http.ts'
+import { gatewayHealth } from './health.ts'
+import { servePortal } from './portal-routes.ts'
+import { StaffRenewals } from './portal/staff-renewals.ts'
+
+const SERVICES = [
+  { name: 'portal', serve: servePortal, errors: {} },
+  { name: 'fhir', serve: serveFhir, errors: EARLY_ERRORS },
+] as const
+
+export const servicesOf = (config: GatewayConfig) =>
+  SERVICES.flatMap((service) => {
+    const listener = config[service.name]
+    return listener ? { ...service, listener } : []
+  })
+
+export interface WorkOptions {
+  readonly metrics: MetricsRegister
+}
+
+/** With a database it runs at each takeover, on a new context. Returns the checks of the work. */
+export async function startWork(
+  context: GatewayContext,
+  { metrics }: WorkOptions,
+  undo: AsyncDisposableStack,
+): Promise<() => Promise<HealthCheck[]>> {
+  const { config } = context
+  await followAddresses(context)
+  await context.service(Clients).load()
+  // A broken list must stop the start. Without lists, the labeller loads on first use.
+  if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
+  context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
+  context.service(StaffRenewals).watch(metrics)
+  undo.defer(await watchFeed(context, metrics))
+  return () => gatewayHealth(context)
+}
