@@ -23,7 +23,7 @@ import { guardiansV2 } from './guardians/version-2.ts'
 import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
-import { announce, ANNOUNCE_CODES } from './membership/announce.ts'
+import { announce } from './membership/announce.ts'
 import { membership } from './membership/contract.ts'
 import { addresses, parameters, rosterTable } from './membership/tables.ts'
 import { policy } from './policy/contract.ts'
@@ -79,7 +79,6 @@ export const PROTOCOLS: readonly Contract[] = [
   {
     ...membership,
     version: 3,
-    codes: ANNOUNCE_CODES,
     calls: { ...membership.calls, announce },
     proofRights: [
       ...proofRights,

@@ -6,13 +6,7 @@ import { MEMBERSHIP_CODES } from './codes.ts'
 import { readRoster } from './members.ts'
 import { addresses } from './tables.ts'
 
-export const ANNOUNCE_CODES = {
-  ...MEMBERSHIP_CODES,
-  ADDRESSES_INVALID:
-    'an address record has version 1, https origins in their shortest form, and DER certificates',
-} as const
-
-const refuse = refuserOf(ANNOUNCE_CODES)
+const refuse = refuserOf(MEMBERSHIP_CODES)
 
 const ORIGIN = /^https:\/\/(?:[a-z0-9-]+(?:\.[a-z0-9-]+)*|\[[0-9a-f:]+\])(?::([1-9][0-9]{0,4}))?$/
 

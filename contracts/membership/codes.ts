@@ -22,4 +22,5 @@ export const MEMBERSHIP_CODES = {
   PARAMETER_FIXED: 'lifetimeMsMax cannot change after genesis, because the table of recent transactions depends on it',
   ACTIVATION_INVALID: 'the contract must exist, its versions must be activated in ascending order, and the height must be at least 100 blocks ahead',
   ACTIVATION_UNKNOWN: 'this contract version is not scheduled for activation, or is already active and cannot be deactivated',
+  ADDRESSES_INVALID: 'an address record needs version 1, https origins in their shortest form, and DER certificates',
 } as const

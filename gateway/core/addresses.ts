@@ -1,7 +1,7 @@
 /** The members' addresses as this gateway uses them: configured, or else announced. */
+import { failureOf } from '../../client/failed-call.ts'
 import type { MemberAddress } from '../../custodian/addresses/address-book.ts'
 import { repeat } from '../../host/repeat.ts'
-import { failureOf } from '../../client/failed-call.ts'
 import type { GatewayContext } from './context.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 5_000 }

@@ -93,10 +93,17 @@ export class Availability {
     this.#needs.reads = [network]
     this.#needs.writes = [network, node, disk, new Watch(() => custodianFault(context))]
     const failure = 'availability could not be checked'
-    for (const watch of this.#needs.writes)
-      context.spawn('availability', () =>
-        repeat(SCHEDULE, { signal, logger, failure }, () => watch.look()),
-      )
+    for (const watch of this.#needs.writes) {
+      let logged: string | undefined
+      const look = async (): Promise<void> => {
+        await watch.look()
+        const reason = watch.fault?.text
+        if (reason !== undefined && reason !== logged && !signal.aborted)
+          logger.warn({ reason }, 'writes are not possible')
+        logged = reason
+      }
+      context.spawn('availability', () => repeat(SCHEDULE, { signal, logger, failure }, look))
+    }
   }
 
   /** Throws in an outage. It looks again first, so that work resumes as soon as it can. */

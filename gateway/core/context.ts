@@ -1,6 +1,7 @@
 /** What every part of the gateway shares: the institution, its stores, and background work. */
 import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
+import { failureOf } from '../../client/failed-call.ts'
 import { repeat } from '../../host/repeat.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -28,6 +29,7 @@ const FAILURE = 'background work failed'
 /** Leaves out the error's text, which may quote a patient's data. */
 const failureFields = (task: string, error: unknown): { task: string; code: string } => ({
   task,
+  ...failureOf(error),
   code: errorCode(error) ?? (error instanceof Error ? error.name : typeof error),
 })
 

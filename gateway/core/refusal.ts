@@ -1,5 +1,6 @@
 /** Errors whose message is meant for the caller, and what a caller is told of any other error. */
 import { randomBytes } from 'node:crypto'
+import { failureOf } from '../../client/failed-call.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
 import { awaitsRecovery } from '../../institution/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -84,7 +85,10 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', 'a disk is full; try again later', { trace })
   }
   if (error instanceof SteleError && error.retryable) {
-    logger.warn({ trace, code }, 'a request found the network or the custodian unavailable')
+    logger.warn(
+      { trace, ...failureOf(error) },
+      'a request found the network or the custodian unavailable',
+    )
     const message = `the network or the custodian is not available (${code}); try again`
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { trace })
   }

@@ -50,7 +50,7 @@ class Fuzzer {
       case 'i64': return 0n
       case 'oneOf': return this.pick(shape.values)
       case 'bytes': return new Uint8Array(0)
-      case 'text': return name === 'addresses' ? '/ip4/127.0.0.1/tcp/1' : name === 'purpose' ? 'TREAT' : name === 'prefixes' ? '0952123' : 'access'
+      case 'text': return name === 'addresses' ? '/ip4/127.0.0.1/tcp/1' : name === 'purpose' ? 'TREAT' : name === 'prefixes' ? '0952123' : name === 'node' || name === 'portal' ? 'https://a.example' : 'access'
       case 'fixedBytes': return shape.length === 32 ? this.pick(this.ids) : shape.length === 16 ? tagOf(String(this.below(6))) : shape.length === 33 ? ed25519KeyId(signerOf(`k${this.below(5)}`).publicKey) : new Uint8Array(shape.length)
       case 'optional': return this.below(2) === 0 ? null : this.value(shape.of, name)
       case 'array': {
