@@ -55,8 +55,8 @@ export class Inviter {
     // One request at a time, so that no two guests get one number.
     let last: Promise<unknown> = Promise.resolve()
     const answer = (message: Message): Promise<Uint8Array> => {
-      const next = async (): Promise<Uint8Array> => encode(replySchema, await this.#answer(message))
-      return (last = last.then(next, next))
+      const reply = async (): Promise<Uint8Array> => encode(replySchema, await this.#answer(message))
+      return (last = last.then(reply, reply))
     }
     const failed = (error: unknown): void => say(`warning: a request failed: ${explain(error)}`)
     const link = await plan.connect(code, answerer(code, plan.signer, answer, failed))
