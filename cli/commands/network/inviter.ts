@@ -55,7 +55,8 @@ export class Inviter {
     // One request at a time, so that no two guests get one number.
     let last: Promise<unknown> = Promise.resolve()
     const answer = (message: Message): Promise<Uint8Array> => {
-      const reply = async (): Promise<Uint8Array> => encode(replySchema, await this.#answer(message))
+      const reply = async (): Promise<Uint8Array> =>
+        encode(replySchema, await this.#answer(message))
       return (last = last.then(reply, reply))
     }
     const failed = (error: unknown): void => say(`warning: a request failed: ${explain(error)}`)

@@ -25,7 +25,8 @@ const STELE = resolve(import.meta.dirname, '../../../node/stele')
 const root = mkdtempSync(join(tmpdir(), 'join-'))
 const stops: (() => Promise<unknown>)[] = []
 t.teardown(async () => {
-  await Promise.all(stops.map((stop) => stop()))
+  // The nodes stop last, so that no service waits for them.
+  for (const stop of stops.toReversed()) await stop()
   rmSync(root, { recursive: true })
 })
 
