@@ -60,7 +60,10 @@ t.test('a long call succeeds, and a frozen custodian fails it', async (t) => {
   await each(async (client) => {
     // More calls than connections, so some wait in the queue.
     const calls = Array.from({ length: 70 }, () => client.update(subject, Uint8Array.of(0)))
-    t.match(await Promise.allSettled(calls), Array(70).fill({ reason: silent }))
+    t.match(
+      await Promise.allSettled(calls),
+      calls.map(() => ({ reason: silent })),
+    )
     await t.rejects(client.tagKey(subject), silent)
   })
   first.kill('SIGCONT')
