@@ -104,6 +104,9 @@ async function supervise(dir: string, configs: Configs, report: Report): Promise
     }
     return new Supervisor({ args: argumentsOf(dir, service), log }, { started, ended })
   })
+  // The services must outlive a closed terminal or pipe. They have their own logs.
+  for (const stream of [process.stdout, process.stderr])
+    stream.removeAllListeners('error').on('error', () => stream.destroy())
   let isStopping = false
   async function stop(): Promise<void> {
     // The services end with this process.

@@ -86,6 +86,7 @@ export async function installUnits(dir: string, site: Site, configs: Configs, ro
     const outside = folders.filter((folder) => !folder.startsWith(`${dir}/`))
     for (const path of [LAUNCHER, dir, ...outside]) requireReachable(path)
   }
+  if (/[:\\]/.test(dir)) throw usage('a unit cannot mount a folder with : or \\ in its path')
   const tree = resolve(root ?? '/')
   const within = root === undefined ? [] : [`--root=${tree}`]
   for (const [name, text] of await writeUnits(dir, site, configs)) {

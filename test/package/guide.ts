@@ -15,7 +15,7 @@ const COPIED = {
 }
 
 function openTerminal(script, options) {
-  const child = spawn('bash', ['-eac', script], options)
+  const child = spawn('bash', ['-ec', script], options)
   const terminal = { child, output: '', isClosed: false }
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (text) => (terminal.output += text))
@@ -72,7 +72,7 @@ class Guide {
 
   /** In the reader's first terminal, which keeps its variables. Other terminals lack them. */
   async type(script) {
-    const kept = `touch variables; . ./variables\n${script}\nexport -p > variables`
+    const kept = `touch variables; . ./variables; set -a\n${script}\nexport -p > variables`
     return (await this.#open(kept)).succeeds()
   }
 
