@@ -55,10 +55,10 @@ export function watchNetwork(
         () => undefined,
         () => sinceMs ?? startMs,
       )
-    // One round proves nothing: this process may have been paused.
-    if (sinceMs === undefined || sinceMs === startMs) return 'up'
+    if (sinceMs === undefined) return 'up'
     const isCertain = reports.length > 0 && reports.every(lacksQuorum)
-    if (nowMs() - sinceMs < (isCertain ? NO_QUORUM_MS : OUTAGE_MS)) return 'up'
+    // By the end of a round that waited for a frozen node, the others' reports are old.
+    if (startMs - sinceMs < (isCertain ? NO_QUORUM_MS : OUTAGE_MS)) return 'up'
     return reports.length > 0 ? 'down' : 'unreachable'
   }
 }
