@@ -12,6 +12,7 @@ import { sealPublicKey } from '../privacy/seal.ts'
 import { enrolPatient } from './enrolment.ts'
 import { claimIdentity } from './identity-check.ts'
 import type { Institution } from './institution.ts'
+import { retry } from './retry.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
@@ -55,6 +56,8 @@ export async function enrolUnclaimed(
   const { account } = await enrolPatient(institution, card, identity, isConfirmed).catch(
     explainMissingVote,
   )
+  // Records that came before the patient file would be nobody's after the loss of the custodian.
+  await retry(institution.client, () => institution.door.backUp(account))
   return account
 }
 
