@@ -1,11 +1,14 @@
 /** Announces, inspects and ends a key recovery on the ledger (docs/operators/keys.md#key-shares-recovery-and-succession). */
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
-import { toHex, u32Bytes } from '../primitives/bytes.ts'
+import { resultOf } from '../client/failed-call.ts'
+import { fromHex, toHex, u32Bytes } from '../primitives/bytes.ts'
 import { keyRecoveryBytes } from '../primitives/calls/charts.ts'
+import { recoveryApproval } from '../primitives/calls/recovery-approval.ts'
 import { SteleError } from '../primitives/error.ts'
 import { hash } from '../primitives/hash.ts'
-import type { RpcCustodyStatus } from '../primitives/rpc-types.ts'
+import { AUTHORITY_PROTOCOL, PROTOCOL_CONTRACT } from '../primitives/protocol.ts'
+import type { RpcCustodyStatus, RpcMembership } from '../primitives/rpc-types.ts'
 import { createSigner } from '../primitives/signature.ts'
 import { sealPublicKey } from '../privacy/seal.ts'
 import type { SealKeyPair } from '../privacy/seal.ts'
@@ -34,6 +37,36 @@ export async function newestRecovery(client: Client, member: number): Promise<Re
   return members.find((each) => each.member === member)?.recovery ?? null
 }
 
+export const approvalOf = (client: Client, member: number, { number, key }: Recovery): string =>
+  toHex(recoveryApproval(client.chain.id, member, number, fromHex(key)))
+
+/** Ends the delay, if the members have voted for that. */
+async function afterVote(client: Client, member: number, recovery: Recovery): Promise<Recovery> {
+  if (recovery.from <= client.nowMs()) return recovery
+  const membership = await client.call('cluster_membership', {})
+  const approval = approvalOf(client, member, recovery)
+  const voted = membership.proposals.find(
+    ({ state, ballots }) =>
+      state === 'passed' &&
+      ballots.filter(({ text }) => text === approval).length >= membership.needed,
+  )
+  if (voted === undefined || !canEndDelay(membership)) return recovery
+  const args = { proposal: fromHex(voted.proposal) }
+  await sendAndWait(client, { contract: 'charts', call: 'endRecoveryDelay', args }).catch(
+    (error: unknown) => {
+      // An earlier run has ended it, and this clock is behind.
+      if (resultOf(error) !== 'RECOVERY_NOT_WAITING') throw error
+    },
+  )
+  return (await newestRecovery(client, member))!
+}
+
+export const canEndDelay = ({ activations, asOf }: RpcMembership): boolean =>
+  activations.some(
+    ({ contract, version, height }) =>
+      contract === PROTOCOL_CONTRACT && version >= AUTHORITY_PROTOCOL && height <= asOf.height + 1,
+  )
+
 /** Returns the open recovery, or announces one. Throws `CUSTODY_OTHER_RECOVERY`. */
 export async function openRecovery(
   client: Client,
@@ -45,7 +78,8 @@ export async function openRecovery(
   const next = (newest?.number ?? 0) + 1
   if (isOpen(newest, client.nowMs())) {
     const keys = recoveryKeys(governance, chain, newest.number)
-    if (toHex(keys.publicKey) === newest.key) return { recovery: newest, keys, isNew: false }
+    if (toHex(keys.publicKey) === newest.key)
+      return { recovery: await afterVote(client, member, newest), keys, isNew: false }
     throw new SteleError({
       code: 'CUSTODY_OTHER_RECOVERY',
       message: 'a recovery is open that this command did not start with this governance key',

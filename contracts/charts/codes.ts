@@ -50,6 +50,9 @@ export const CHARTS_V2_CODES = {
   WITHDRAWAL_UNKNOWN:
     'an id is not a withdrawal in this chart, or it is undone already; list them again',
   ERASURE_NOT_DUE: 'the delay of the erasure has not passed; only the governance key can skip it',
+  RECOVERY_NOT_WAITING: 'the institution has no key recovery that waits for its delay',
+  RECOVERY_NOT_APPROVED:
+    "the proposal is no accepted replacement of the caller's node, or too few of its ballots approve this recovery",
 } as const
 
 export const refuse = refuserOf({ ...CHARTS_CODES, ...CHARTS_V2_CODES })

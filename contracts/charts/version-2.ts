@@ -16,6 +16,7 @@ import { hasDuplicateKinds, hasDuplicates, openChart, relabel, withdraw } from '
 import { CHARTS_CODES, CHARTS_V2_CODES, refuse } from './codes.ts'
 import { compactionCalls, originsRight } from './compaction.ts'
 import { charts } from './contract.ts'
+import { endRecoveryDelay } from './end-delay.ts'
 import { reopen } from './reopen.ts'
 import { completeErasure, decideErasure } from './settle-erasure.ts'
 import { announced, closedCharts, subjectAlarmCounts } from './tables.ts'
@@ -83,6 +84,7 @@ export const chartsV2 = defineContract({
   calls: {
     ...charts.calls,
     advanceIndex,
+    endRecoveryDelay,
     registerPack: indexing('pack', registerPack),
     relabel: indexing('relabel', relabel),
     withdraw: indexing('withdrawal', withdraw),

@@ -127,6 +127,7 @@ export const chartsCalls = {
   /** `signature`: by the member's governance key, over `keyRecoveryBytes`. */
   startRecovery: struct({ number: u32, key: sealKey, signature: signature64 }),
   endRecovery: struct({ number: u32 }),
+  endRecoveryDelay: struct({ proposal: transactionId }),
   /** `signature`: by the voter's governance key, over `successionBytes`. */
   voteSuccessor: struct({ departed: memberId, successor: memberId, signature: signature64 }),
   setAuditors: struct({ auditors: array(accountId, { max: CHART_LIMITS.auditorsMax }) }),
@@ -164,6 +165,7 @@ export const chartsEvents = {
   }),
   erasureSettled: struct({ erasure: transactionId, subject: accountId, undone: boolean }),
   recoveryStarted: struct({ member: memberId, number: u32, key: fixedBytes(32), from: u64 }),
+  recoveryDelayEnded: struct({ member: memberId, number: u32, proposal: transactionId }),
   recoveryEnded: struct({ member: memberId, number: u32 }),
   successorVoted: struct({
     departed: memberId,

@@ -37,6 +37,7 @@ import { FIGURES, TERMS } from '../helpers/dataset-scene.ts'
 import { commission, DrugWorld, GTIN, lotOf, MAKER, unit } from '../helpers/drug-world.ts'
 import { ballotBy } from '../helpers/features.ts'
 import { enactIn } from '../helpers/policy.ts'
+import { announceRecovery, voteOnReplacement } from '../helpers/replacement-vote.ts'
 
 const orElse = (...codes) => ({ orElse: codes })
 const hash = bytes32('anything')
@@ -472,6 +473,12 @@ export function* contractCases(world) {
   yield ['charts.completeErasure', { erasure }]
   yield ['charts.eraseAll', { subject }]
   yield ['anonymization.end', { release }]
+  const approval = announceRecovery(world, hash)
+  const proposal = voteOnReplacement(
+    world,
+    [1, 2, 3].map((voter) => [voter, approval]),
+  )
+  yield ['charts.endRecoveryDelay', { proposal }, orElse('RECOVERY_NOT_WAITING')]
   world.remove(4)
   const succession = successionBytes(world.chain, 4, 2)
   yield [

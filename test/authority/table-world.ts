@@ -1,5 +1,5 @@
 // A chain in memory with every feature on, a patient with a chart and a family, and every kind of caller.
-import { executeActivation, ReplayWindow } from '../../contracts/index.ts'
+import { ReplayWindow } from '../../contracts/index.ts'
 import { pendingStep } from '../../contracts/membership/activation.ts'
 import { governanceTable, proposals, rosterTable } from '../../contracts/membership/tables.ts'
 import { coinAccountId } from '../../primitives/calls/coin.ts'
@@ -11,6 +11,7 @@ import { signerOf } from '../helpers/contract-world.ts'
 import { CredentialWorld } from '../helpers/credential-world.ts'
 import { sampleSettings } from '../helpers/drug-world.ts'
 import { setFeature } from '../helpers/features.ts'
+import { activate } from '../helpers/replacement-vote.ts'
 
 export class AuthorityWorld extends CredentialWorld {
   #seq = 1_000n
@@ -133,13 +134,6 @@ export class AuthorityWorld extends CredentialWorld {
       const ballot = this.ballot(id, signerOf(`governance ${voter}`))
       this.must(this.institution(voter), 'membership.vote', ballot)
     }
-    while (pendingStep(this.reader) !== undefined) {
-      const { state, registry, timeMs } = this
-      const block = { height: ++this.height, timeMs, parentTimeMs: timeMs, chainId: this.chain }
-      executeActivation(
-        { state, registry, window: this.window.layer(), verified: () => false },
-        block,
-      )
-    }
+    activate(this)
   }
 }

@@ -7,7 +7,7 @@ import { Finding } from './finding.ts'
 import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
 import { compacting } from './moves/compaction.ts'
-import { FEATURE_SETTINGS, featureVote, upgrade } from './moves/governance.ts'
+import { FEATURE_SETTINGS, featureVote, restoring, upgrade } from './moves/governance.ts'
 import { enrolment } from './moves/identity.ts'
 import { isCall, MOVES, THEMES } from './moves/index.ts'
 import { merging } from './moves/merges.ts'
@@ -89,6 +89,7 @@ export function planOf(seed) {
   // These take no draw, so that the seeds in fixes.ts keep their plans.
   if (seed % 5 === 1) themes.push(compacting)
   if (seed % 8 === 5) themes.push(merging)
+  if (seed % 23 === 1) themes.push(restoring)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

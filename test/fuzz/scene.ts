@@ -52,7 +52,11 @@ export class Scene {
     this.replicas = new Replicas(genesis)
     this.chain = this.replicas.chain
     this.reader = this.replicas.proposer.reader
-    this.facts = new Facts(genesis, (member) => toHex(genesisAccountId(this.chain, member)))
+    this.facts = new Facts(
+      genesis,
+      (member) => toHex(genesisAccountId(this.chain, member)),
+      this.chain,
+    )
     this.checks = new Checks(this, tally)
     for (const { member } of genesis.members) this.addInstitution(member)
   }

@@ -210,8 +210,13 @@ export const CHART_EFFECTS = {
     const chart = changed(facts, { ...sent, args: sent.events.erasureSettled })
     settle(chart, sent.args.erasure, sent.args.decision !== 'undo')
   },
-  'charts.startRecovery': (facts, { member, args: { key } }) =>
-    facts.recoveries.set(member, { key, from: facts.now + DAY, until: facts.now + 8n * DAY }),
+  'charts.startRecovery': (facts, { member, args: { number, key } }) =>
+    facts.recoveries.set(member, {
+      number,
+      key,
+      from: facts.now + DAY,
+      until: facts.now + 8n * DAY,
+    }),
   'charts.endRecovery': (facts, { member }) => facts.recoveries.delete(member),
   'charts.voteSuccessor'(facts, { events: { successorVoted } }) {
     if (!successorVoted.decided) return

@@ -3,6 +3,7 @@
 import { demand } from '../finding.ts'
 import { CHART_EFFECTS } from './charts.ts'
 import { FAMILY_EFFECTS, represents } from './family.ts'
+import { hashOf } from './hash.ts'
 import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
 import { PERSON_EFFECTS } from './persons.ts'
 
@@ -45,7 +46,28 @@ const propose = (facts, { id, args }) => facts.proposals.set(id, args)
 const GOVERNANCE_EFFECTS = {
   'membership.propose': propose,
   'policy.propose': propose,
-  'membership.vote'(facts, { events: { decided } }) {
+  'charts.endRecoveryDelay'(facts, { member, args }) {
+    const [recovery, proposal] = [facts.recoveries.get(member), facts.proposals.get(args.proposal)]
+    const { change, ballots = [] } = proposal ?? {}
+    const numbers = [member, recovery?.number ?? 0].map((n) => n.toString(16).padStart(8, '0'))
+    const statement = Buffer.from([facts.chain, ...numbers, recovery?.key].join(''), 'hex')
+    const text =
+      Buffer.from('recovery').toString('hex') + hashOf('key-recovery', statement).slice(16)
+    const agreed = ballots.filter((each) => each.vote === 'yes' && each.text === text)
+    const members = [...facts.accounts.values()].filter(
+      (each) => each.kind === 'institution' && !each.suspended,
+    )
+    const isVoted =
+      change?.kind === 'replace' &&
+      change.value.member === member &&
+      agreed.some((each) => each.member === member) &&
+      2 * agreed.length > members.length
+    demand(isVoted, 'authority', () => 'a delay ended without a vote for that recovery')
+    Object.assign(recovery, { from: facts.now, until: facts.now + recovery.until - recovery.from })
+  },
+  'membership.vote'(facts, { member, args: { ballot }, events: { decided } }) {
+    const proposal = facts.proposals.get(ballot.proposal)
+    proposal.ballots = [...(proposal.ballots ?? []), { ...ballot, member }]
     if (decided?.state !== 'passed') return
     const { change } = facts.proposals.get(decided.proposal)
     const height = change.kind === 'activate' ? change.value.height : facts.height + 1n
@@ -87,7 +109,8 @@ export class Facts {
   /** The accounts that a merge has ever named. */
   merged = new Set()
 
-  constructor({ v, parameters, members }, accountOf) {
+  constructor({ v, parameters, members }, accountOf, chain) {
+    this.chain = plain(chain)
     this.protocol = v
     this.parameters = parameters
     this.accountOf = accountOf

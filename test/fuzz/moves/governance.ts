@@ -1,9 +1,11 @@
 // The members' votes: on members and keys, on parameters, on the policy, and on the protocol.
 import { readGovernance, readNode } from '../../../contracts/index.ts'
+import { recoveries } from '../../../contracts/charts/tables.ts'
 import { features } from '../../../contracts/features/tables.ts'
 import { versionInForce } from '../../../contracts/policy/in-force.ts'
 import { changeId, yesBallot } from '../../../primitives/calls/features.ts'
 import { ballotBytes } from '../../../primitives/calls/index.ts'
+import { recoveryApproval } from '../../../primitives/calls/recovery-approval.ts'
 import {
   DEFAULT_PARAMETERS,
   nodeCertificationBytes,
@@ -16,6 +18,7 @@ import { DEALT } from '../../helpers/credential-world.ts'
 import { sampleSettings } from '../../helpers/drug-world.ts'
 import { POLICIES } from '../model/reading.ts'
 import { DAY, keyOf } from '../scene.ts'
+import { custody } from './charts.ts'
 import { anyOf, institution, often, patient, recent, U32_MAX, until } from './choices.ts'
 
 export const FEATURE_SETTINGS = {
@@ -32,7 +35,7 @@ function certified(governance, member, node, keys) {
   return { node, ...keys, addresses: [], certification }
 }
 
-function changeOf(s, d) {
+function changeOf(s, d, replaced) {
   const { nextMember, nextNode } = readGovernance(s.reader)
   const key = (role) => keyOf(`${role} of step ${s.step}`)
   const nodeKeys = {
@@ -45,7 +48,7 @@ function changeOf(s, d) {
     operatorKey: key('operator').publicKey,
     operatorSealKey: d.bytes(),
   }
-  const { member } = d.chance(0.6) ? s.custodian(patient(s, d)) : institution(s, d)
+  const { member } = replaced ?? (d.chance(0.6) ? s.custodian(patient(s, d)) : institution(s, d))
   const old =
     s.roster.nodes.find((node) => readNode(s.reader, node).member === member) ?? s.roster.nodes[0]
   const { transportKey, attestationKey } = readNode(s.reader, old)
@@ -74,6 +77,7 @@ function changeOf(s, d) {
       blockCostMax: d.of(2_500_000, 4_000_000),
     }),
   }
+  if (replaced) return { kind: 'replace', value: changes.replace() }
   const kind =
     s.roster.members.length > 2 && d.chance(0.4) ? 'remove' : d.of(...Object.keys(changes).slice(1))
   return { kind, value: changes[kind]() }
@@ -86,8 +90,8 @@ const proposal = (s, by, change) => ({
   done: ({ id }) => s.add('proposal', { id, by, change }),
 })
 
-function ballot(s, by, id, vote = 'yes') {
-  const content = { proposal: id, vote, reason: 'agreed', text: null }
+function ballot(s, by, id, vote = 'yes', text = null) {
+  const content = { proposal: id, vote, reason: 'agreed', text }
   return {
     ballot: content,
     signature: s.governanceKey(by.member).sign(ballotBytes(s.chain, content)),
@@ -136,6 +140,26 @@ export const membership = {
     return { by: institution(s, d), args: { record } }
   }),
   'the members decide a change': (s, d) => decide(s, institution(s, d), changeOf(s, d)),
+}
+
+export const restoring = {
+  'charts.startRecovery': custody['charts.startRecovery'],
+  'charts.endRecovery': custody['charts.endRecovery'],
+  'the members vote on a restore'(s, d) {
+    const by = d.pick(voters(s).filter(({ member }) => s.reader.get(recoveries, member)))
+    const { number, key } = s.reader.get(recoveries, by.member)
+    const { id } = s.send(proposal(s, by, changeOf(s, d, by)))
+    for (const voter of voters(s)) {
+      const text = recoveryApproval(s.chain, by.member, number, d.chance(0.9) ? key : d.bytes())
+      const args = ballot(s, voter, id, d.chance(0.9) ? 'yes' : 'no', text)
+      s.send({ call: 'membership.vote', by: voter, args })
+    }
+    if (d.chance(0.6)) s.send({ call: 'charts.endRecoveryDelay', by, args: { proposal: id } })
+  },
+  'charts.endRecoveryDelay': often(2, (s, d) => {
+    const { id, by } = recent(s, d, 'proposal')
+    return { by, args: { proposal: id } }
+  }),
 }
 
 function policyProposal(s, d) {

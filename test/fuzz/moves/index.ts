@@ -5,7 +5,7 @@ import { compacting } from './compaction.ts'
 import { consenting } from './consent.ts'
 import { drugs } from './drugs.ts'
 import { emergencies, family } from './family.ts'
-import { membership, policy } from './governance.ts'
+import { membership, policy, restoring } from './governance.ts'
 import { accounts, links, readBack, theft } from './identity.ts'
 import { limits } from './limits.ts'
 import { merging } from './merges.ts'
@@ -44,6 +44,7 @@ export const MOVES = Object.assign(
   reading,
   compacting,
   merging,
+  restoring,
   volumes,
   ...THEMES.map(([moves]) => moves),
 )
