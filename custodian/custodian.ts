@@ -25,6 +25,7 @@ import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from './config.ts'
 import { CustodianCursor } from './cursor.ts'
 import { DueErasures } from './due-erasures.ts'
+import { withoutMergedDuplicates } from './duplicates.ts'
 import { ErasureFollower } from './erasure-follower.ts'
 import { PATIENTS_LOST } from './errors.ts'
 import { readHeld } from './held-messages.ts'
@@ -116,7 +117,7 @@ export class Custodian {
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     const health = { freeBytes: () => freeBytesOf(config.dataDir), reachesNode: async () => (await checkNode(client)).ok }
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, genomes, indexer, studyRows, readFact, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, genomes, indexer, distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts), studyRows, readFact, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)

@@ -69,6 +69,19 @@ export class PatientList {
     return (await this.#current()).inSystem(system, HOLDERS_MAX).map(fromHex)
   }
 
+  /** The groups of accounts that have a number with the same value, in whichever system. */
+  async sharingNumbers(): Promise<Uint8Array[][]> {
+    const holders = new Map<string, string[]>()
+    let seen = 0
+    for (const [id, { numbers }] of (await this.#current()).rows) {
+      for (const number of new Set(numbers))
+        holders.set(number, [id, ...(holders.get(number) ?? []).slice(0, HOLDERS_MAX)])
+      if (++seen % ROWS_PER_PAUSE === 0) await pause()
+    }
+    const shared = [...holders.values()].filter(({ length }) => length > 1 && length <= HOLDERS_MAX)
+    return shared.map((ids) => ids.sort().map(fromHex))
+  }
+
   #current(): Promise<NameIndex> {
     return this.#lock.run('index', async () => {
       const changed = (this.#changed ??= new Set())

@@ -18,7 +18,7 @@ import type { AddLabels, FinishLabels, Inherited, LabelsAdded, LabelsFinished } 
 import { NO_LABELS } from './patient-file.ts'
 import type { RememberedLabels } from './patient-file.ts'
 import { identifying, NO_IDENTITY, splitNotes, type PatientIdentity } from './patient-identity.ts'
-import { narrow, type Candidate } from './patient-matching.ts'
+import { holds, mainNumber, narrow, type Candidate } from './patient-matching.ts'
 import type { ClaimMode, ClaimResult, PatientMatches } from './patient-store.ts'
 import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import type { AnswerOf, RequestOf, ReviewRequest } from './review-requests.ts'
@@ -125,6 +125,12 @@ export class CustodianDoorClient implements SectionKeyStore {
   async findAccounts(identity: PatientIdentity): Promise<Uint8Array[]> {
     if (identity.notes !== undefined && identity.identifiers.some(({ system }) => system !== '')) {
       const { likely } = narrow(identity, await this.matchPatients(identity))
+      const main = mainNumber(identity)
+      if (likely.length > 1 && likely.every((each) => holds(each.identity, main))) {
+        // The custodian knows whether they are duplicates that have been merged.
+        const distinct = await this.findAccounts({ ...NO_IDENTITY, identifiers: [main!] })
+        if (distinct.length === 1) return distinct
+      }
       if (likely.length > 0 || identity.linkedIds.length === 0) return likely.map(({ account }) => account)
       return this.findAccounts({ ...NO_IDENTITY, linkedIds: identity.linkedIds })
     }
@@ -279,6 +285,13 @@ export class CustodianDoorClient implements SectionKeyStore {
   async studyRows(asked: RowsRequest): Promise<RowsAnswer> {
     const answer = await this.#ask({ kind: 'studyRows', value: asked }, REVIEWS_TIMEOUT_MS)
     invariant(answer.kind === 'studyRows', 'the response fits the request')
+    return answer.value
+  }
+
+  /** Pairs of accounts that have one record number. */
+  async duplicates(): Promise<Uint8Array[][]> {
+    const answer = await this.#ask({ kind: 'duplicates', value: {} }, REVIEWS_TIMEOUT_MS)
+    invariant(answer.kind === 'duplicates', 'the response fits the request')
     return answer.value
   }
 

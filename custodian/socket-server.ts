@@ -11,6 +11,7 @@ import type { Logger } from '../primitives/ports.ts'
 import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import type { Backups } from './backups.ts'
+import { findDuplicates } from './duplicates.ts'
 import { factAnswer, factRequest } from './record-proofs/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { Genomes } from './genomics/genomes.ts'
@@ -72,6 +73,7 @@ export const doorRequest = variant({
   findInSystem: struct({ system: searchText }),
   freeBytes: struct({}),
   reachesNode: struct({}),
+  duplicates: struct({}),
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -90,6 +92,7 @@ export const doorAnswer = variant({
   foundAccounts,
   freeBytes: optional(u64),
   reachesNode: boolean,
+  duplicates: array(accountList, { max: 1_000_000 }),
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -103,6 +106,8 @@ interface DoorParts {
   readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed' | 'giveWay' | 'isCurrent'>
   readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept' | 'written'>
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
+  /** Leaves out the duplicates that the ledger has merged. */
+  readonly distinct?: (accounts: Uint8Array[]) => Promise<Uint8Array[]>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
   readonly readHeld?: (asked: HeldRequest) => Promise<HeldAnswer>
   readonly update?: (subject: Uint8Array, request: Uint8Array) => Promise<Uint8Array>
@@ -124,6 +129,7 @@ export class CustodianDoor {
   readonly #indexer: DoorParts['indexer']
   readonly #genomes: DoorParts['genomes']
   readonly #erasuresApplied: DoorParts['erasuresApplied']
+  readonly #distinct: NonNullable<DoorParts['distinct']>
   readonly #studyRows: DoorParts['studyRows']
   readonly #readHeld: DoorParts['readHeld']
   readonly #update: DoorParts['update']
@@ -133,7 +139,7 @@ export class CustodianDoor {
   readonly #listen: Listen | undefined
   readonly #servers: Server[] = []
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, studyRows, readFact, readHeld, update, health, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, distinct = async (accounts) => accounts, studyRows, readFact, readHeld, update, health, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -146,6 +152,7 @@ export class CustodianDoor {
     this.#backups = backups
     this.#genomes = genomes
     this.#indexer = indexer
+    this.#distinct = distinct
     this.#studyRows = studyRows
     this.#readFact = readFact
     this.#readHeld = readHeld
@@ -272,13 +279,18 @@ export class CustodianDoor {
         return found === undefined ? { kind: 'noKeys', value: {} } : { kind: 'keysFound', value: { changedMs: found.changedMs } }
       }
       case 'findAccounts':
-        return { kind: 'accounts', value: await this.#keys.patients.find(asked.value.identity) }
+        return { kind: 'accounts', value: await this.#distinct(await this.#keys.patients.find(asked.value.identity)) }
+      case 'duplicates':
+        return { kind: 'duplicates', value: await findDuplicates(this.#keys.patients) }
       case 'findByName':
         return { kind: 'foundAccounts', value: await this.#keys.patients.everyone.findByName(asked.value) }
       case 'findInSystem':
         return { kind: 'foundAccounts', value: await this.#keys.patients.everyone.findInSystem(asked.value.system) }
-      case 'searchPatients':
-        return { kind: 'patients', value: await this.#keys.patients.search(asked.value.text) }
+      case 'searchPatients': {
+        const found = await this.#keys.patients.search(asked.value.text)
+        const distinct = await this.#distinct(found.map(({ account }) => account))
+        return { kind: 'patients', value: found.filter(({ account }) => distinct.includes(account)) }
+      }
       case 'identity':
         return { kind: 'identity', value: splitNotes(await this.#keys.patients.identity(asked.value.subject)).identity }
       case 'patient':

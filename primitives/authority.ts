@@ -71,6 +71,7 @@ const contracts: Rows = {
   'charts.setAuditors': ['institution'],
   'charts.startRecovery': ['governance'],
   'charts.endRecovery': ['institution'],
+  'charts.endRecoveryDelay': ['institution', "(after the members' vote for this recovery)"],
   'charts.voteSuccessor': ['governance'],
 
   'emergency.declare': ['anyClinician'],
@@ -357,6 +358,7 @@ const portal: Rows = {
   mergePatients: OFFICE,
   unmergePatients: OFFICE,
   listPatientMerges: OFFICE,
+  listDuplicatePatients: OFFICE,
   patientDetails: STEWARDS,
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [

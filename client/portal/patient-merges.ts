@@ -65,3 +65,22 @@ export async function listPatientMerges(
   return (await callPortalSigned<{ items: PatientMerge[] }>(client, at, 'listPatientMerges', {}))
     .items
 }
+
+/** `into` is the older account. */
+export interface DuplicatePatients extends ComparedPatients {
+  /** Name and birth date agree too, and nobody has decided on these accounts before. */
+  readonly isClear: boolean
+}
+
+export interface DuplicatePage {
+  readonly items: readonly DuplicatePatients[]
+  /** The `skip` of the next page. A page may be empty without being the last. */
+  readonly next: number | null
+}
+
+/** Accounts that have one record number and are not merged. */
+export const listDuplicatePatients = (
+  client: Client,
+  at: PortalAddress,
+  skip = 0,
+): Promise<DuplicatePage> => callPortalSigned(client, at, 'listDuplicatePatients', { skip })

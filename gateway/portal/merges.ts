@@ -9,9 +9,11 @@ import { findPatientAccount } from '../core/own-patients.ts'
 import { badRequest, notFound } from '../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import { listDuplicates } from './duplicates.ts'
 
 const patient = Type.String({ minLength: 1, maxLength: 200 })
 const named = Type.Object({ from: patient, into: patient }, CLOSED)
+const page = Type.Object({ skip: Type.Integer({ minimum: 0 }) }, CLOSED)
 const accounts = Type.Object({ from: hex32, into: hex32 }, CLOSED)
 
 export function serveMerges(api: PortalApi, context: GatewayContext): void {
@@ -38,5 +40,6 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
       return changeMerge(context, { ...pair, action, by })
     })
   }
+  define('listDuplicatePatients', page, ({ skip }) => listDuplicates(context, skip))
   define('listPatientMerges', nothing, async () => ({ items: await listMerges(context) }))
 }

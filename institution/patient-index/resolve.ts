@@ -236,13 +236,14 @@ async function choose(
   if (likely.length === 0 || main === undefined) return found
 
   // Merged accounts are one patient, whose numbers and details a sender may mix.
-  const { accounts } = await mergedAccounts(client, likely[0]!.account)
+  const { accounts, survivor } = await mergedAccounts(client, likely[0]!.account)
   const isMerged = ({ account }: Candidate): boolean =>
     accounts.some((each) => equalBytes(each, account))
   if (accounts.length === 1 || !likely.every(isMerged)) return found
   const group = await Promise.all(accounts.map((account) => door.patient(account)))
   const identity = group.map((each) => each.identity).reduce(mergeIdentities)
-  return isDoubt(identify(statement, [{ ...likely[0]!, identity }])) ? found : likely[0]!
+  const chosen = holders.find(({ account }) => equalBytes(account, survivor)) ?? likely[0]!
+  return isDoubt(identify(statement, [{ ...chosen, identity }])) ? found : chosen
 }
 
 /** A department's slip must not make another patient's number find two people. */

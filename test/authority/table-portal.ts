@@ -122,6 +122,7 @@ async function* office(scene) {
   yield call('comparePatients', pair)
   yield call('mergePatients', pair)
   yield call('listPatientMerges')
+  yield call('listDuplicatePatients', { skip: 0 })
   yield call('unmergePatients', pair)
   const file = Buffer.from(
     JSON.stringify({ resourceType: 'Patient', id: 'new', name: [{ family: 'New' }] }),

@@ -3,7 +3,12 @@ import type { Command } from 'commander'
 import { releaseRefusals } from '../../../client/actions/merges.ts'
 import { comparePatients, listPatientMerges } from '../../../client/portal/patient-merges.ts'
 import { mergePatients, unmergePatients } from '../../../client/portal/patient-merges.ts'
-import type { ComparedPatients } from '../../../client/portal/patient-merges.ts'
+import { listDuplicatePatients } from '../../../client/portal/patient-merges.ts'
+import type {
+  ComparedPatients,
+  DuplicatePage,
+  DuplicatePatients,
+} from '../../../client/portal/patient-merges.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import {
@@ -21,6 +26,7 @@ const HELP = `
 Examples:
   stele patient merge MRN-2207 MRN-1001 --wallet clerk.json --yes
   stele patient unmerge MRN-2207 MRN-1001 --wallet clerk.json --yes
+  stele patient duplicates --wallet clerk.json --merge
   stele patient merges --wallet clerk.json
   stele patient release-refusals HEX --config city-hospital/custodian.yaml --governance governance.json
 
@@ -60,6 +66,9 @@ export function registerMerges(patient: Command): void {
       )
   }
   portalOptions(subcommand('merges', 'list the latest merges, and who made them')).action(list)
+  portalOptions(subcommand('duplicates', 'list the accounts that have the same record number'))
+    .option('--merge', 'merge those whose name and birth date agree into the older account')
+    .action(duplicates)
   voterOptions(
     subcommand('release-refusals', 'end the refusals that an unmerge left on an account'),
   )
@@ -79,6 +88,29 @@ function report(pair: ComparedPatients, { json }: PortalOptions): void {
     say(
       "warning: one patient's refusals still close the other's chart; see `stele patient release-refusals`",
     )
+}
+
+async function duplicates(options: PortalOptions & { merge?: boolean }): Promise<void> {
+  const found: DuplicatePatients[] = []
+  await withPortal(options, async ({ client, at }) => {
+    for (let skip: number | null = 0; skip !== null;) {
+      const page: DuplicatePage = await listDuplicatePatients(client, at, skip)
+      for (const each of page.items) {
+        const pair = { from: each.from.account, into: each.into.account }
+        const now = options.merge && each.isClear ? await mergePatients(client, at, pair) : each
+        found.push({ ...each, ...now })
+        if (options.json === true) continue
+        report(now, options)
+        print(
+          each.isClear ? '' : `decide yourself: stele patient merge ${pair.from} ${pair.into}\n`,
+        )
+      }
+      skip = page.next
+    }
+  })
+  const merged = found.filter(({ state }) => state === 'merged').length
+  if (options.json === true) printJson({ duplicates: found })
+  else print(`duplicates found: ${found.length}, merged: ${merged}`)
 }
 
 async function list(options: PortalOptions): Promise<void> {
