@@ -2,9 +2,12 @@
 import { http, type HttpOptions } from '../client/transports/http.ts'
 import type { Transport } from '../client/transports/transport.ts'
 import { connector, type NodeAccess } from '../host/node-access.ts'
-import type { CustodianConfig } from './config.ts'
 
-type Settings = Pick<CustodianConfig, 'rpcTls' | 'statusTokenFile'>
+type Settings = {
+  readonly rpcTls?: NodeAccess | undefined
+  /** With null, not even the environment's token is sent. */
+  readonly statusTokenFile?: string | null
+}
 
 const variable = (name: string): string | undefined => process.env[name] || undefined
 
@@ -25,7 +28,7 @@ export function nodeTransports(
 ): Transport[] {
   const connect = connector(rpcTls ?? tlsFromEnvironment())
   return urls.map((url, place) => {
-    const { fetch } = connect(place === 0 ? statusTokenFile : undefined)
+    const { fetch } = connect(place === 0 ? (statusTokenFile ?? undefined) : undefined)
     return http(url, { ...options, fetch })
   })
 }

@@ -3,6 +3,15 @@ import type { MembershipChange } from '../primitives/calls/membership.ts'
 import { certificateQuorum, commitQuorum } from '../primitives/member-set.ts'
 import type { RpcClusterStatus, RpcMembership } from '../primitives/rpc-types.ts'
 
+export interface Reachability {
+  readonly finalHeight: number
+  readonly quorum: Pick<RpcClusterStatus['quorum'], 'voters' | 'reachable' | 'finality'>
+  readonly nodes: readonly Pick<
+    RpcClusterStatus['nodes'][number],
+    'node' | 'reachable' | 'height'
+  >[]
+}
+
 export interface Preflight {
   readonly safe: boolean
   /** Why not, one sentence each. */
@@ -41,7 +50,7 @@ function quorums(voters: readonly number[], up: ReadonlySet<number>): Quorums {
 export function preflight(
   change: MembershipChange,
   membership: RpcMembership,
-  status: RpcClusterStatus,
+  status: Reachability,
 ): Preflight {
   const refused = new Set(
     membership.nodes.filter((node) => node.refused !== null).map(({ node }) => node),

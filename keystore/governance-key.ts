@@ -6,7 +6,7 @@ import { readPassphrase } from './passphrase.ts'
 
 /**
  * Returns the seed. Without a passphrase of its own, it tries the operator's, and then asks on a
- * terminal. Throws KEYSTORE_* or PASSPHRASE_*.
+ * terminal, or else tries `STELE_PASSPHRASE`. Throws KEYSTORE_* or PASSPHRASE_*.
  */
 export async function readGovernanceKey(
   path: string,
@@ -22,7 +22,10 @@ export async function readGovernanceKey(
     return await open(shared ?? (await keyPassphrase('governance', {})))
   } catch (error) {
     const canAsk = process.stdin.isTTY && process.stderr.isTTY
-    if (errorCode(error) !== 'KEYSTORE_WRONG_PASSPHRASE' || !canAsk) throw error
+    if (errorCode(error) !== 'KEYSTORE_WRONG_PASSPHRASE') throw error
+    if (!canAsk && shared !== undefined && process.env['STELE_PASSPHRASE'])
+      return open(await keyPassphrase('governance', {}))
+    if (!canAsk) throw error
     const terminal = { input: process.stdin, output: process.stderr }
     return open(await readPassphrase({ terminal }, 'Passphrase of the governance key: '))
   }

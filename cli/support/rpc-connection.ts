@@ -22,9 +22,9 @@ export interface NodeConnection {
   call<M extends RpcMethod>(method: M, params: RpcParams<M>, options?: RequestOptions): Promise<RpcResult<M>>
 }
 
-/** A node over HTTP. A command answers soon, so a node that is down is told after about a second, not after an election's time. */
-export function connect(rpc: string | undefined): NodeConnection {
+/** A node over HTTP. A command answers soon, so a node that is down is told after about a second, not after an election's time. `foreign`: the certificates for another member's node, which gets no token. */
+export function connect(rpc: string | undefined, foreign?: Parameters<typeof nodeTransports>[1]): NodeConnection {
   const url = rpc ?? process.env[RPC_VARIABLE] ?? DEFAULT_RPC
-  const transport = nodeTransports([url], {}, { retry: { retries: 3, firstDelayMs: 100, delayMsMax: 500 } })[0]!
+  const transport = nodeTransports([url], foreign && { ...foreign, statusTokenFile: null }, { retry: { retries: 3, firstDelayMs: 100, delayMsMax: 500 } })[0]!
   return { url, call: (method, params, options) => transport.request(method, params, options) as Promise<RpcResult<typeof method>> }
 }

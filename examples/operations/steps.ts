@@ -97,7 +97,7 @@ async function restore(scene: Scene, say: Say): Promise<void> {
 
 async function recover(_: Scene, say: Say): Promise<void> {
   assert.equal((await run(...printed('recover')))['state'], 'complete')
-  say("from the other members' shares, after 3 seconds; a production network waits 24 hours")
+  say("from the other members' shares, after 3 seconds; a production network waits for the vote")
 }
 
 async function rejoin({ stage }: Scene, say: Say): Promise<void> {

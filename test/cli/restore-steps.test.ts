@@ -2,11 +2,19 @@
 import t from 'tap'
 import { remainingSteps } from '../../cli/commands/backup/steps.ts'
 
-function stepIds({ voters = [1, 2, 3, 4], custodian = {}, isDevelopment = false }) {
+function stepIds({
+  voters = [1, 2, 3, 4],
+  custodian = {},
+  isDevelopment = false,
+  protocol = 3,
+  isSite = false,
+}) {
   const manifest = { member: 1, formatOne: 0, configs: { node: {}, custodian } }
   const membership = {
     needed: voters.length - 1,
     voters,
+    asOf: { height: 9 },
+    activations: [{ contract: 'membership', version: protocol, height: 1 }],
     members: voters.map((member) => ({ member, name: `member-${member}`, active: true })),
     nodes: voters.map((node) => ({ node, member: node })),
   }
@@ -14,6 +22,8 @@ function stepIds({ voters = [1, 2, 3, 4], custodian = {}, isDevelopment = false 
     node: 5,
     rpc: 'http://127.0.0.1',
     governance: [],
+    config: 'custodian.yaml',
+    isSite,
     membership,
     isDevelopment,
   }
@@ -30,4 +40,9 @@ t.test('the master passphrase comes before the recovery, unless it is configured
   t.equal(stepIds({ custodian: { masterPassphraseFile: 'master.pass' } })[0], 'recover')
   t.equal(stepIds({ custodian: { masterPassphraseCommand: ['get'] } })[0], 'recover')
   t.equal(stepIds({ isDevelopment: true })[0], 'recover')
+})
+
+t.test('the keys come back before the start, unless the protocol keeps the delay', async (t) => {
+  t.same(stepIds({ isSite: true }).slice(-4), ['vote', 'peers', 'finish', 'run'])
+  t.same(stepIds({ protocol: 2 }).slice(-2), ['finish', 'shares'])
 })

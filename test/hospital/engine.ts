@@ -13,8 +13,8 @@ const isTemporary = (error) =>
   error.retryable || /^(ECONN|EPIPE|UND_ERR_)/.test(error.cause?.code ?? error.code)
 
 /** Repeats `work` while it fails as it may during an outage. */
-export async function persist(work, onRetry = () => {}) {
-  const deadline = Date.now() + PATIENCE_MS
+export async function persist(work, onRetry = () => {}, patienceMs = PATIENCE_MS) {
+  const deadline = Date.now() + patienceMs
   for (; ; await sleep(500)) {
     try {
       return await work()

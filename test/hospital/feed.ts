@@ -38,13 +38,14 @@ async function crashInTurn({ net, counts }, { seed = 1, kills = 0 }) {
   }
 }
 
-export async function sendAll({ stories, counts, fault }, connections) {
+export async function sendAll({ stories, counts, fault, patienceMs }, connections) {
   const longestFirst = stories.toSorted((a, b) => b.messages.length - a.messages.length)
   await inLanes(connections, longestFirst, async (story, connection) => {
     for (const message of story.messages) {
       const { outcome, answer } = await persist(
         () => connection.send(message),
         () => counts.retries++,
+        patienceMs,
       )
       if (outcome !== (message.isTraining ? 'training' : 'accepted'))
         fault(story, `${message.id} was ${outcome}: ${answer}`)

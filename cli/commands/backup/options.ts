@@ -49,9 +49,16 @@ export async function placeOf(location: string, options: BackupOptions, name = '
   )
 }
 
-export async function open(location: string, options: BackupOptions): Promise<OpenBackup> {
+export async function open(
+  location: string,
+  options: BackupOptions,
+  passphrase?: string,
+): Promise<OpenBackup> {
   const { openBackup } = await import('../../../node/backup/backup.ts')
-  return openBackup(await placeOf(location, options), () => keyPassphrase('backup', options))
+  return openBackup(
+    await placeOf(location, options),
+    async () => passphrase ?? keyPassphrase('backup', options),
+  )
 }
 
 const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1)

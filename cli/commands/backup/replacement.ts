@@ -1,8 +1,10 @@
 /** Gives a restored folder a new node: its number, keys, card and configuration. */
 import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { tlsFromEnvironment } from '../../../custodian/node-transports.ts'
 import { replaceFile } from '../../../host/durable-file.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
+import type { NodeAccess } from '../../../host/node-access.ts'
 import { yamlText } from '../../../host/yaml-writer.ts'
 import { readGovernanceKey } from '../../../keystore/governance-key.ts'
 import { keyPassphrase, ownPassphrase } from '../../../keystore/key-passphrase.ts'
@@ -14,9 +16,9 @@ import type { Manifest, Settings } from '../../../node/backup/format.ts'
 import { utf8Bytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { RpcMembership } from '../../../primitives/rpc-types.ts'
+import { SITE_FILES } from '../../setup/site.ts'
 import type { KeyPassphraseFiles } from '../../support/key-options.ts'
 import { writeMemberFile } from '../../support/member-file.ts'
-import { cardHash } from '../../support/membership-change.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { say } from '../../support/output.ts'
 import { connect } from '../../support/rpc-connection.ts'
@@ -29,12 +31,19 @@ const NOT_BACKED_UP = /File$|^(key|certificate|ca|clientCa)$/
 
 export interface ReplacementOptions extends KeyPassphraseFiles {
   readonly governance?: string
+  /** The key in that file, if it is open already. */
+  readonly governanceKey?: Uint8Array
+  readonly offline?: string
+  readonly rpcCa?: string
   readonly address?: readonly string[]
 }
 
 export interface Replacement {
   readonly node: number
-  readonly cardHash: string
+  /** The custodian's configuration with which commands reach `rpc`. */
+  readonly config: string
+  /** Whether `stele setup` made the institution. */
+  readonly isSite: boolean
   readonly rpc: string
   /** The options that give a command the governance key. */
   readonly governance: readonly string[]
@@ -45,13 +54,13 @@ export interface Replacement {
 /** Writes `node.json` and `member.json`. Throws `RESTORE_NOT_A_MEMBER`, KEYSTORE_* or CLIENT_*. */
 export async function prepareReplacement(
   folder: string,
-  { chain, member }: Manifest,
+  { chain, member, configs }: Manifest,
   rpc: string,
   options: ReplacementOptions,
 ): Promise<Replacement> {
   if (options.address?.every((address) => ADDRESS.test(address)) === false)
     throw usage('--address takes a multiaddress, such as /ip4/203.0.113.5/tcp/9000')
-  const peer = connect(rpc)
+  const peer = connect(rpc, { rpcTls: foreignTls(folder, configs.custodian, options, existsSync) })
   const membership = await peer.call('cluster_membership', {})
   const own = membership.members.find((each) => each.member === member && each.active)
   if (own === undefined || (await peer.call('chain_info', {})).chain !== chain) {
@@ -60,10 +69,10 @@ export async function prepareReplacement(
   }
   const path = resolve(options.governance ?? join(folder, 'original', 'governance.json'))
   if (options.governance === undefined && !existsSync(path))
-    throw usage('the backup holds no governance key; give it with --governance')
+    throw usage('the backup holds no governance key; give it with --offline or --governance')
   const { governancePassphraseFile: file, nodePassphraseFile } = options
   const settings = { passphraseFile: options.operatorPassphraseFile }
-  const governance = await readGovernanceKey(path, file, settings)
+  const governance = options.governanceKey ?? (await readGovernanceKey(path, file, settings))
   mustBeGovernanceKey(signPublicKey(governance), member, membership)
   const passphrase = await keyPassphrase('operator', settings)
   const operator = await readKeys(join(folder, 'operator.json'), 'operator', passphrase)
@@ -77,15 +86,32 @@ export async function prepareReplacement(
   const addresses = options.address ?? nodes.find((each) => each.member === member)!.addresses
   const card = cardOf({ member, node, name: own.name, addresses }, { governance }, operator, keys)
   writeMemberFile(join(folder, 'member.json'), card)
-  const { nodes: made, ...rest } = card
   const passphraseFlag = isLasting(file) ? ['--governance-passphrase-file', resolve(file)] : []
   return {
     node,
-    cardHash: cardHash({ ...rest, node: made[0]! }),
+    config: options.rpcCa === undefined ? 'custodian.yaml' : 'restore.yaml',
+    isSite: options.offline !== undefined,
     rpc,
     governance: ['--governance', path, ...passphraseFlag],
     membership,
     isDevelopment: readGenesis(join(folder, 'genesis.json')).kind === 'development',
+  }
+}
+
+/** `--rpc-ca` wins over the configured files that `counts`, and those over the environment. */
+function foreignTls(
+  folder: string,
+  custodian: Settings,
+  { rpcCa }: ReplacementOptions,
+  counts: (path: string) => boolean,
+): NodeAccess {
+  const configured = Object.entries((custodian['rpcTls'] ?? {}) as Record<string, string>)
+    .map(([key, file]) => [key, resolve(folder, file)] as const)
+    .filter(([, path]) => counts(path))
+  return {
+    ...tlsFromEnvironment(),
+    ...Object.fromEntries(configured),
+    ...(rpcCa && { ca: resolve(rpcCa) }),
   }
 }
 
@@ -100,19 +126,42 @@ const passphraseSettings = (file: string | undefined): Settings =>
 export async function writeConfigs(
   folder: string,
   { configs, hasVault }: Manifest,
-  { node }: Replacement,
-  { address, nodePassphraseFile, operatorPassphraseFile }: ReplacementOptions,
+  { node, isSite }: Replacement,
+  options: ReplacementOptions,
 ): Promise<string[]> {
-  const { p2p, vault } = configs.node as { p2p?: Settings; vault?: Settings }
+  const { address, rpcCa, nodePassphraseFile, operatorPassphraseFile } = options
+  const { p2p, vault, backup } = configs.node as Record<string, Settings | undefined>
   const listen = address && { listen: listenAddresses(address) }
+  const custodian = {
+    ...configs.custodian,
+    // A backup lacks the certificates for gateways on other machines.
+    listen: undefined,
+    remote: undefined,
+    ...passphraseSettings(operatorPassphraseFile),
+    ...(isSite && { dataDir: SITE_FILES.custodianData }),
+  }
   const files = {
-    'gateway.yaml': configs.gateway,
-    'custodian.yaml': { ...configs.custodian, ...passphraseSettings(operatorPassphraseFile) },
+    // A database's rows are in the folder now.
+    'gateway.yaml': configs.gateway && {
+      ...configs.gateway,
+      database: undefined,
+      relay: undefined,
+    },
+    'custodian.yaml': custodian,
+    // Only the printed steps trust the other member's authority. The services never do.
+    'restore.yaml':
+      rpcCa === undefined
+        ? undefined
+        : { ...custodian, rpcTls: foreignTls(folder, custodian, options, () => true) },
     'config.yaml': {
       ...configs.node,
       ...passphraseSettings(nodePassphraseFile),
       node,
       p2p: { ...p2p, ...listen, peers: 'peers.json' },
+      ...(backup &&
+        !isSite && {
+          backup: { ...backup, stateDir: undefined, custodian: undefined, gateway: undefined },
+        }),
       // The blobs are on the disk now, and the bucket belongs to the old node.
       ...(hasVault && vault && { vault: { ...vault, driver: undefined, s3: undefined } }),
     },

@@ -5,6 +5,7 @@ import type { Command } from 'commander'
 import { exists } from '../../../host/files.ts'
 import { takeLock } from '../../../host/lock.ts'
 import { SteleError } from '../../../primitives/error.ts'
+import type { GivenTls } from '../../setup/certificates.ts'
 import { keyPassphraseOptions } from '../../support/key-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import { urlOf } from '../../support/rpc-connection.ts'
@@ -12,12 +13,14 @@ import { backupOptions, describe, open, progress, summaryOf } from './options.ts
 import type { BackupOptions } from './options.ts'
 import type { Replacement, ReplacementOptions } from './replacement.ts'
 
-type Options = BackupOptions & ReplacementOptions & { readonly out: string; readonly rpc?: string }
+type Options = BackupOptions &
+  ReplacementOptions &
+  GivenTls & { readonly out: string; readonly rpc?: string }
 
 /** Everything that a restore writes. Other files, such as certificates, may be there already. */
 const WRITTEN = [
   ...['config.yaml', 'custodian.yaml', 'gateway.yaml', 'data', 'gateway', 'original', 'files'],
-  ...['genesis.json', 'operator.json', 'node.json', 'member.json'],
+  ...['genesis.json', 'operator.json', 'node.json', 'member.json', 'restore.yaml'],
 ]
 const UNFINISHED = 'restore.partial'
 
@@ -28,6 +31,14 @@ export function register(program: Command): void {
     .argument('<backup>', 'folder of one backup, local or s3://')
     .requiredOption('--out <dir>', 'folder to restore into; no file in it is overwritten')
     .option('--rpc <url>', "another member's node; without it, only the data is unpacked", urlOf)
+    .option('--rpc-ca <file>', "the certificate of that member's private authority, if it has one")
+    .option(
+      '--offline <dir>',
+      'the offline folder from `stele setup`; only its passphrase is needed',
+    )
+    .option('--certificate <file>', 'with --offline: your TLS certificate, unless setup issued it')
+    .option('--key <file>', 'the key of --certificate')
+    .option('--ca <file>', 'the private authority that issued --certificate')
     .option('--governance <file>', 'governance key file (default: the one in the backup, if any)')
     .option('--address <multiaddr...>', 'where peers reach the new node (default: as the old one)')
   keyPassphraseOptions(backupOptions(command))
@@ -35,6 +46,8 @@ export function register(program: Command): void {
       'after',
       `
 Examples:
+  stele restore /mnt/backups --out /srv/stele --offline /media/usb/offline \\
+    --rpc https://stele.lake-clinic.example:8545 --rpc-ca lake-clinic-ca.pem
   stele restore /mnt/backups/node1-20270104T020000Z-5f3a9c1e --out /srv/stele \\
     --rpc https://stele.lake-clinic.example:8545 --governance governance.json
   stele restore /mnt/backups/node1-20270104T020000Z-5f3a9c1e --out drill
@@ -51,13 +64,16 @@ async function restore(location: string, options: Options): Promise<void> {
   const { prepareReplacement, writeConfigs } = await import('./replacement.ts')
   const { stepsText, remainingSteps } = await import('./steps.ts')
   const folder = resolve(options.out)
-  const backup = await open(location, options)
+  const { openSite } = await import('./offline.ts')
+  const site = options.offline === undefined ? undefined : await openSite(options.offline, options)
+  const backup = await open(location, options, site?.backupPassphrase)
   const unlock = await claim(folder)
   try {
     let replacement: Replacement | undefined
     const report = await extractBackup(backup, folder, progress(), async (manifest) => {
-      if (options.rpc !== undefined)
-        replacement = await prepareReplacement(folder, manifest, options.rpc, options)
+      if (options.rpc === undefined) return
+      const furnished = (await site?.furnish(folder)) ?? options
+      replacement = await prepareReplacement(folder, manifest, options.rpc, furnished)
     })
     const missing =
       replacement && (await writeConfigs(folder, report.manifest, replacement, options))

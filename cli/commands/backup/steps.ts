@@ -1,5 +1,6 @@
 /** The votes and commands that remain after `stele restore`. */
 import { join } from 'node:path'
+import { canEndDelay } from '../../../custodian/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
 import type { Replacement } from './replacement.ts'
 
@@ -30,14 +31,30 @@ export function remainingSteps(
       step('rejoin', 'No node can start here. To rejoin, restore again with --rpc, elsewhere.'),
     ]
   }
-  const { rpc, governance, isDevelopment } = replacement
+  const { rpc, governance, isDevelopment, isSite, config, membership } = replacement
   const custodian = ['--config', at('custodian.yaml')]
-  const recover = ['custody', 'recover', ...custodian, '--rpc', rpc, ...governance]
+  const recover = ['custody', 'recover', '--config', at(config), '--rpc', rpc, ...governance]
+  const foreign = ['--rpc', rpc, '--tls-from', at(config)]
+  const endsDelay = !isDevelopment && canEndDelay(membership)
+  const shares = ['custody', 'status', '--all', ...custodian]
+  const noShares = 'The new node has no key shares. Change no other node until'
+  const byHand = [
+    step('node', 'Start the node:', 'start', '--config', at('config.yaml')),
+    step('wait', 'Wait until it votes:', 'member', 'wait', ...foreign),
+    step('custodian', 'Start the custodian:', 'custodian', ...custodian),
+    manifest.configs.gateway &&
+      step('gateway', 'Start the gateway:', 'gateway', '--config', at('gateway.yaml')),
+  ]
+  const run = step(
+    'run',
+    `${noShares} \`${commandText(shares)}\` exits with 0. Take the offline folder away again. Then start everything; add --systemd to install it as services:`,
+    ...['run', '--dir', folder],
+  )
   const delay = isDevelopment ? '' : ' This run announces it, and exits with 3.'
   const isOnS3 = (manifest.configs.node['vault'] as { driver?: string } | null)?.driver === 's3'
   const { masterPassphraseFile, masterPassphraseCommand } = manifest.configs.custodian
   const steps = [
-    replacement.membership.voters.length < 4 &&
+    membership.voters.length < 4 &&
       step(
         'no-spare',
         "With fewer than four nodes, records need every node's key shares, and a backup holds none. Only the custodian's own folder and master key file, or a copy of them, bring its records back. Keep the old disk, and see docs/operators/backup.md#fewer-than-four-members",
@@ -58,17 +75,18 @@ export function remainingSteps(
       `Recover the custodian's keys from the members' shares, unless its folder survived.${delay}`,
       ...recover,
     ),
-    ...voteSteps(at, manifest, replacement),
+    ...voteSteps(at, manifest, replacement, endsDelay ? ['--end-delay'] : []),
     step(
       'peers',
       'Once it has passed, list the peers:',
-      'member',
-      'peers',
-      '--rpc',
-      rpc,
-      '--out',
-      at('peers.json'),
+      ...['member', 'peers', ...foreign, '--out', at('peers.json')],
     ),
+    endsDelay &&
+      step(
+        'finish',
+        'Restore the keys. If the members kept the delay, this exits with 3: go on, and repeat it at the time that it prints, with the custodian stopped.',
+        ...recover,
+      ),
     isOnS3 &&
       (manifest.hasVault
         ? step(
@@ -80,22 +98,15 @@ export function remainingSteps(
             "Take over the old node's bucket:",
             ...['vault', 'claim', '--config', at('config.yaml')],
           )),
-    step('node', 'Start the node:', 'start', '--config', at('config.yaml')),
-    step('wait', 'Wait until it votes:', 'member', 'wait', '--rpc', rpc),
-    step('custodian', 'Start the custodian:', 'custodian', ...custodian),
-    manifest.configs.gateway &&
-      step('gateway', 'Start the gateway:', 'gateway', '--config', at('gateway.yaml')),
+    ...(isSite ? [run] : byHand),
     !isDevelopment &&
+      !endsDelay &&
       step(
         'finish',
-        '24 hours after the announcement, stop the custodian, run this, and start it again:',
+        'Until this step, the gateway answers 503. 24 hours after the announcement, stop the custodian, run this, and start it again:',
         ...recover,
       ),
-    step(
-      'shares',
-      'The new node has no key shares. Change no other node until this exits with 0:',
-      ...['custody', 'status', '--all', ...custodian],
-    ),
+    !isSite && step('shares', `${noShares} this exits with 0:`, ...shares),
     manifest.formatOne > 0 &&
       step(
         'format-1',
@@ -108,7 +119,8 @@ export function remainingSteps(
 function voteSteps(
   at: (name: string) => string,
   { member }: Manifest,
-  { node, rpc, governance, cardHash, membership }: Replacement,
+  { node, rpc, governance, config, isSite, membership }: Replacement,
+  endDelay: readonly string[],
 ): Step[] {
   const { needed, members, nodes, voters } = membership
   const others = members.filter((each) => each.active && each.member !== member)
@@ -117,13 +129,16 @@ function voteSteps(
     step(
       'propose',
       `Propose node ${node} in place of node ${old.node}${old.connected ? ', which is still running' : ''}. This casts your vote, and prints the ID:`,
-      ...['member', 'propose', 'replace', '--card', at('member.json')],
-      ...['--config', at('custodian.yaml'), '--rpc', rpc, ...governance],
+      ...['member', 'propose', 'replace', '--card', at('member.json'), ...endDelay],
+      ...['--config', at(config), '--rpc', rpc, ...governance],
     ),
     step(
       'vote',
-      `${needed - 1} of ${others.map(({ name }) => name).join(', ')} must vote, with their own files. Tell them by telephone that the card is ${cardHash}:`,
-      ...['member', 'vote', 'ID', '--config', 'custodian.yaml', '--governance', 'governance.json'],
+      `${needed - 1} of ${others.map(({ name }) => name).join(', ')} must vote, with their own files. Give them the ID by telephone${endDelay.length > 0 ? ', because their vote also ends the 24-hour delay and releases all your keys' : ''}:`,
+      ...['member', 'vote', 'ID', ...endDelay],
+      ...(isSite
+        ? ['--dir', 'DIR', '--offline', 'OFFLINE']
+        : ['--config', 'custodian.yaml', '--governance', 'governance.json']),
     ),
   ]
   if (voters.filter((voter) => voter !== old.node).length >= needed) return steps
@@ -134,10 +149,12 @@ function voteSteps(
 const quoted = (word: string): string =>
   /^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
 
+const commandText = (command: readonly string[]): string => `stele ${command.map(quoted).join(' ')}`
+
 export const stepsText = (steps: readonly Step[]): string =>
   steps
     .map(({ text, command }, i) => {
-      const line = command ? `\n      stele ${command.map(quoted).join(' ')}` : ''
+      const line = command ? `\n      ${commandText(command)}` : ''
       return `${String(i + 1).padStart(2)}. ${text}${line}`
     })
     .join('\n')

@@ -76,7 +76,8 @@ Use it when the custodian's folder is lost or out of date, or when you succeed a
 
 The first run announces the recovery and exits with 3. After 24 hours, stop the custodian and run it
 again: it restores the keys and ends the recovery. On a development network the delay is 3 seconds,
-and one run does both. If a run is interrupted, repeat it within 7 days.
+and one run does both. If a run is interrupted, repeat it within 7 days. The members can end the
+delay when they vote on a replacement: see \`stele member propose replace --end-delay\`.
 
 Every patient whose keys are restored sees that in the audit trail.`,
     )
@@ -131,7 +132,10 @@ async function recover(options: GovernanceOptions): Promise<void> {
     if (isNew) say(`recovery ${number} is announced; the members release keys from ${time}`)
     if (from - Date.now() > WAIT_MS_MAX) {
       if (options.json === true) printJson({ state: 'waiting', number, from, until })
-      else print(`stop the custodian and run this command again after ${time}`)
+      else
+        print(
+          `stop the custodian and run this command again after ${time}, or once the members have voted to end the delay`,
+        )
       process.exitCode = EXIT.notReady
       return
     }

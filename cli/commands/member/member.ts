@@ -12,7 +12,7 @@ import { fromJson } from '../../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { chainParameters } from '../../../primitives/genesis.ts'
 import { believedHeight } from '../../../primitives/member-set.ts'
-import type { RpcClusterStatus, RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
+import type { RpcMembership, RpcProposal } from '../../../primitives/rpc-types.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { hexBytes, institutionOptions, integer, openDesk, passphraseOf } from '../../support/command-options.ts'
 import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
@@ -25,10 +25,12 @@ import { mustBeGovernanceKey, mustBePossible, mustBeVotable, mustBeWithdrawable 
 import { describeChange, describeProposal, formatMembership, formatPreflight } from './membership-text.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { connect, withRpcOption } from '../../support/rpc-connection.ts'
+import { reachability } from './reachability.ts'
+import { ballotText, type DelayOptions } from './recovery-vote.ts'
 import { registerUpgrade } from './member-upgrade.ts'
 import { memberNumber, proposalId } from '../../support/references.ts'
 
-interface DeskOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }
+interface DeskOptions extends DelayOptions { readonly config: string; readonly rpc: readonly string[]; readonly json?: boolean; readonly dir?: string; readonly offline?: string; readonly governance?: string; readonly governancePassphraseFile?: string }
 interface ChangeOptions extends DeskOptions { readonly card?: string; readonly member?: number; readonly parameters?: string; readonly contract?: string; readonly version?: number; readonly height?: number; readonly days: number }
 /** `signer`: the governance key, if it is open already. */
 interface ProposalOptions extends DeskOptions { readonly days: number; readonly signer?: ReturnType<typeof createSigner> }
@@ -42,6 +44,7 @@ const KINDS = ['add', 'remove', 'replace', 'rotate', 'parameters', 'activate', '
 const ARRIVAL_MS = 3_000
 /** A block that is not final after this long, in ms, waits for voters that do not attest: others take some hundredths of a second. */
 const FINALITY_MS = 10_000
+const TLS_FROM = ['--tls-from <file>', 'take the certificates from this custodian.yaml, and send no status token'] as const
 type Kind = (typeof KINDS)[number]
 
 function governanceOption(command: Command): Command {
@@ -73,7 +76,7 @@ Examples:
 Examples:
   stele member parameters --rpc http://127.0.0.1:8500 > parameters.json
   stele member propose parameters --parameters parameters.json --config city-hospital/custodian.yaml`).action(parametersInForce)
-  withRpcOption(member.command('peers').description('write the peers file that a joining node uses to find the others').requiredOption('--out <file>', 'file to write; replaces an existing file')).addHelpText('after', `
+  withRpcOption(member.command('peers').description('write the peers file that a joining node uses to find the others').requiredOption('--out <file>', 'file to write; replaces an existing file')).option(...TLS_FROM).addHelpText('after', `
 Examples:
   stele member peers --rpc http://127.0.0.1:8500 --out peers.json`).action(peers)
   changeOptions(institutionOptions(member.command('preflight').description('check how a change would affect the quorums; exits with 3 if it is unsafe').addOption(kindOption()))).addHelpText('after', `
@@ -82,11 +85,14 @@ Examples:
   stele member preflight --kind remove --member 3 --config city-hospital/custodian.yaml`).action(runPreflight)
   governanceOption(changeOptions(institutionOptions(member.command('propose').description('propose a change to the members; fails if the preflight check finds it unsafe').argument('<kind>', KINDS.join(', '), oneKind)))
     .option('--days <n>', 'number of days the proposal stays open', integer(1, 30), 7))
+    .option('--end-delay', 'for replace: also ask the members to end the delay of your key recovery')
     .addHelpText('after', EXAMPLES)
     .action(propose)
   governanceOption(institutionOptions(member.command('vote').description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
     .option('--fingerprint <digits>', 'vote only if the proposal adds a member with this fingerprint', typedFingerprint)
     .option('--against', 'vote no')
+    .addOption(new Option('--end-delay', 'for a replacement: also end the delay of that member\'s key recovery').conflicts(['against', 'keepDelay', 'textHash']))
+    .option('--keep-delay', 'for a replacement: agree to the new node only')
     .addOption(new Option('--reason <word>', 'reason to record with the vote').choices(VOTE_REASONS).default('agreed'))
     .option('--text-hash <hex>', 'SHA-256 hash of an explanation that is stored off the ledger', hexBytes(32))
     .addHelpText('after', `
@@ -125,7 +131,7 @@ Examples:
   stele member card --renew node --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1
   stele member card --renew member --from /etc/stele --out new-keys --member 1 --name city-hospital --node 1`)
     .action(card)
-  withRpcOption(member.command('wait').description('wait until no membership change is in progress')).option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
+  withRpcOption(member.command('wait').description('wait until no membership change is in progress')).option(...TLS_FROM).option('--seconds <n>', 'timeout in seconds', integer(1, 86_400), 600).option('--json', 'print JSON').addHelpText('after', `
 Examples:
   stele member wait --rpc http://127.0.0.1:8500 --seconds 60`).action(waitSettled)
 }
@@ -158,10 +164,14 @@ async function parametersInForce({ rpc }: { readonly rpc?: string }): Promise<vo
   print(JSON.stringify((await connect(rpc).call('cluster_membership', {})).parameters, null, 2))
 }
 
-async function peers({ rpc, out }: { readonly rpc?: string; readonly out: string }): Promise<void> {
+async function connectAs(config: string | undefined, rpc: string | undefined): Promise<ReturnType<typeof connect>> {
+  return connect(rpc, config === undefined ? undefined : (await import('../../../custodian/config.ts')).loadCustodianConfig(config))
+}
+
+async function peers({ rpc, out, tlsFrom }: { readonly tlsFrom?: string; readonly rpc?: string; readonly out: string }): Promise<void> {
   const [{ peersFileText }, { mustBeWritable }] = await Promise.all([import('../../../node/membership/roster.ts'), import('../../../host/files.ts')])
   mustBeWritable(out, { replace: true })
-  const { nodes, asOf: { height } } = await connect(rpc).call('cluster_membership', {})
+  const { nodes, asOf: { height } } = await (await connectAs(tlsFrom, rpc)).call('cluster_membership', {})
   writeFileSync(out, peersFileText({ height, nodes: nodes.map(({ node, member, transportKey, addresses }) => ({ node, member, transportKey: fromHex(transportKey), addresses })) }))
   say(`${nodes.length} nodes written to ${out}`)
 }
@@ -220,10 +230,10 @@ async function proposalAt({ client }: Institution, id: Uint8Array): Promise<{ re
 }
 
 /** What the preflight goes by: the cluster as it is once `height` is final, or will not be. */
-async function statusAt({ client }: Institution, height: number): Promise<RpcClusterStatus> {
+async function statusAt({ client }: Institution, height: number): ReturnType<typeof reachability> {
   const deadline = Date.now() + FINALITY_MS
   for (;;) {
-    const status = await client.call('cluster_status', {})
+    const status = await reachability(client)
     const { finalHeight, quorum: { reachable, finality } } = status
     if (finalHeight >= height || reachable < finality || Date.now() > deadline) return status
     await new Promise((resolve) => setTimeout(resolve, POLL_MS))
@@ -293,7 +303,7 @@ async function proposeAndPrint(make: (desk: Institution) => Promise<MembershipCh
     const { proposal, state } = await proposeSafely(desk, await make(desk), options)
     if (options.json === true) return printJson({ proposal: toHex(proposal), state })
     print(toHex(proposal))
-    say(state === 'open' ? `proposed; the others vote with: stele member vote ${toHex(proposal)} --config FILE --governance FILE` : `the proposal is ${state}`)
+    say(state === 'open' ? `proposed; the others vote with: stele member vote ${toHex(proposal)} --config FILE --governance FILE${options.endDelay === true ? ' --end-delay' : ''}` : `the proposal is ${state}`)
   } finally {
     await desk.close()
   }
@@ -307,11 +317,12 @@ export async function proposeSafely(desk: Institution, change: MembershipChange,
   const { report, membership } = await check(change, desk)
   mustBeSafe(report)
   // The vote needs its key; better to fail before anything stands on the ledger.
-  const governance = options.signer ?? ((options.governance ?? options.offline) === undefined ? undefined : await governanceSigner(options))
+  const governance = options.signer ?? ((options.governance ?? options.offline) === undefined && options.endDelay !== true ? undefined : await governanceSigner(options))
   if (governance !== undefined) mustBeGovernanceKey(governance.publicKey, desk.member, membership)
+  const text = await ballotText(desk, change, [], options)
   say(`proposing: ${describeChange(change, membership)}`)
   const { id } = await sendAndWait(desk.client, { contract: 'membership', call: 'propose', args: { change, until: BigInt(Date.now() + options.days * DAY_MS - CLOCKS_DIFFER_MS) } })
-  if (governance !== undefined) await castVote(desk, governance, { proposal: id, vote: 'yes', reason: 'agreed', text: null })
+  if (governance !== undefined) await castVote(desk, governance, { proposal: id, vote: 'yes', reason: 'agreed', text })
   return { proposal: id, state: await stateOf(desk, id) }
 }
 
@@ -344,6 +355,7 @@ async function vote(proposal: Uint8Array, { fingerprint, against, reason, textHa
       mustMatch(fingerprint, kind === 'add' ? shortFingerprint(cardHash(value)) : 'no new member')
     }
     mustBeGovernanceKey(signer.publicKey, desk.member, membership)
+    let text = textHash ?? null
     if (against !== true) {
       await checkActivation(desk, found.change)
       // Up to 30 days after the proposal: it is the last vote that puts the change in force, and nodes may have gone since.
@@ -351,9 +363,10 @@ async function vote(proposal: Uint8Array, { fingerprint, against, reason, textHa
       mustBeSafe(preflight(change, { ...membership, open: null }, await statusAt(desk, membership.asOf.height)))
       await warnOfShares(desk, change, membership)
       await warnOfPolicy(desk, change, membership)
+      text = await ballotText(desk, change, found.ballots, { ...options, textHash })
     }
     say(`voting ${against === true ? 'no' : 'yes'} on: ${describeProposal(found, membership)}`)
-    await castVote(desk, signer, { proposal, vote: against === true ? 'no' : 'yes', reason, text: textHash ?? null })
+    await castVote(desk, signer, { proposal, vote: against === true ? 'no' : 'yes', reason, text })
     const state = await stateOf(desk, proposal)
     if (options.json === true) printJson({ proposal: toHex(proposal), state })
     else print(`voted; the proposal is ${state}`)
@@ -401,11 +414,11 @@ async function hasLeft({ client, member }: Institution, leaving: number, { under
   return member === leaving && underWay?.stage === 'drop' && (await client.call('cluster_status', {})).finalHeight >= underWay.since
 }
 
-async function waitSettled({ rpc, seconds, json }: { readonly rpc?: string; readonly seconds: number; readonly json?: boolean }): Promise<void> {
-  const node = connect(rpc)
+async function waitSettled({ rpc, seconds, json, tlsFrom }: { readonly tlsFrom?: string; readonly rpc?: string; readonly seconds: number; readonly json?: boolean }): Promise<void> {
+  const node = await connectAs(tlsFrom, rpc)
   const deadline = Date.now() + 1000 * seconds
   // A node that is still catching up knows of no change that came later than its own state.
-  const { nodes, quorum } = await node.call('cluster_status', {})
+  const { nodes, quorum } = await reachability(node)
   const newest = believedHeight(nodes.flatMap(({ height }) => height ?? []), quorum.voters)
   for (let told = ''; ;) {
     const membership = await node.call('cluster_membership', {})

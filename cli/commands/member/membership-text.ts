@@ -9,6 +9,7 @@ import { shortFingerprint } from '../../support/fingerprint.ts'
 import { cardHash } from '../../support/membership-change.ts'
 import type { Preflight } from '../../support/membership-change.ts'
 import { bad, good, table } from '../../support/output.ts'
+import { askedApproval, ENDS_DELAY } from './recovery-vote.ts'
 
 export function formatMembership(membership: RpcMembership): string {
   const { members, nodes, needed, nextMember, nextNode, proposals, underWay, epoch, activations } = membership
@@ -36,10 +37,11 @@ function formatProposal(found: RpcProposal, membership: RpcMembership): string[]
  * In words, what a proposal changes, so that nobody votes on an id alone; of open ones about parameters, what differs from those in force. New keys that another member brings
  * would hand it a vote or a node that is not its own: that is said.
  */
-export function describeProposal({ change, state, member: proposer }: RpcProposal, membership: RpcMembership): string {
+export function describeProposal({ change, state, member: proposer, ballots }: RpcProposal, membership: RpcMembership): string {
   const known = fromJson(membershipChange, change as never)
   if (known.kind === 'parameters' && state !== 'open') return 'change parameters'
   if (known.kind === 'add') return `${describeChange(known, membership)}, fingerprint ${shortFingerprint(cardHash(known.value))}`
+  if (askedApproval(known, ballots) !== undefined) return `${describeChange(known, membership)}; that member also asks to ${ENDS_DELAY}`
   const owner = known.kind === 'rotateMember' ? known.value.member : known.kind === 'rotateNode' ? membership.nodes.find(({ node }) => node === known.value.node)?.member : proposer
   return `${describeChange(known, membership)}${owner === proposer ? '' : `, PROPOSED BY MEMBER ${proposer}, not by member ${owner ?? 'unknown'} itself: check with that member before you vote yes`}`
 }
