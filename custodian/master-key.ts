@@ -62,6 +62,7 @@ export class CustodianKeys {
   readonly packs: PackKeyStore
   /** Card → signed enrolment. */
   readonly enrolments: EncryptedFiles
+  readonly gatewayMarks: EncryptedFiles
   readonly patients: PatientStore
   readonly reviews: ReviewStore
   /** Subject → digest of a backup by release 0.2.0. Nothing reads it, but an erasure destroys it. */
@@ -77,6 +78,7 @@ export class CustodianKeys {
     this.sections = new KeyStore(new EncryptedFiles({ directory: join(options.directory, 'keys') }, masterKey))
     this.packs = new PackKeyStore(new EncryptedFiles({ directory: join(options.directory, 'packs'), appended: true }, masterKey))
     this.enrolments = new EncryptedFiles({ directory: join(options.directory, 'enrolments') }, masterKey)
+    this.gatewayMarks = new EncryptedFiles({ directory: join(options.directory, 'gateway-marks') }, masterKey)
     this.patients = new PatientStore(options, masterKey)
     this.reviews = new ReviewStore(options, masterKey)
     this.backedUp = new EncryptedFiles({ directory: join(options.directory, 'backed-up') }, masterKey)
@@ -95,6 +97,7 @@ export class CustodianKeys {
     await this.reviews.start()
     await this.enrolments.start()
     await this.backedUp.start()
+    await this.gatewayMarks.start()
   }
 
   /** Every tag key, with its account. Reads all their files. */

@@ -8,6 +8,7 @@ import type { PackKeys } from '../client/packs/deal-keys.ts'
 import { PATIENTS_LOST } from './errors.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
+import type { MarkAnswer, MarkRequest } from './gateway-marks.ts'
 import type { HeldAnswer, HeldRequest } from './held-messages.ts'
 import { CustodianLink, type LinkOptions } from './link.ts'
 import type { NameQuery } from './names/query.ts'
@@ -101,6 +102,12 @@ export class CustodianDoorClient implements SectionKeyStore {
   async enrolment(card: Uint8Array): Promise<Uint8Array | undefined> {
     const answer = await this.#ask({ kind: 'enrolment', value: { card } })
     return answer.kind === 'enrolment' ? answer.value.transaction ?? undefined : undefined
+  }
+
+  async gatewayMark(value: MarkRequest): Promise<MarkAnswer> {
+    const answer = await this.#ask({ kind: 'gatewayMark', value })
+    invariant(answer.kind === 'gatewayMark', 'the custodian answers what it was asked')
+    return answer.value
   }
 
   /** Undefined when the relation is unknown or was erased. */

@@ -14,6 +14,7 @@ import type { Backups } from './backups.ts'
 import { findDuplicates } from './duplicates.ts'
 import { factAnswer, factRequest } from './record-proofs/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
+import { answerMark, markAnswer, markRequest } from './gateway-marks.ts'
 import type { Genomes } from './genomics/genomes.ts'
 import { countRequest, genomeCount, genomeStatus } from './genomics/requests.ts'
 import { heldAnswer, heldRequest, type HeldAnswer, type HeldRequest } from './held-messages.ts'
@@ -74,6 +75,7 @@ export const doorRequest = variant({
   freeBytes: struct({}),
   reachesNode: struct({}),
   duplicates: struct({}),
+  gatewayMark: markRequest,
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -93,6 +95,7 @@ export const doorAnswer = variant({
   freeBytes: optional(u64),
   reachesNode: boolean,
   duplicates: array(accountList, { max: 1_000_000 }),
+  gatewayMark: markAnswer,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -201,6 +204,7 @@ export class CustodianDoor {
     const asked = decode(doorRequest, await request, { maxBytes: BODY_BYTES_MAX })
     if (asked.kind === 'freeBytes') return { kind: 'freeBytes', value: (await this.#health?.freeBytes()) ?? null }
     if (asked.kind === 'reachesNode') return { kind: 'reachesNode', value: (await this.#health?.reachesNode()) ?? true }
+    if (asked.kind === 'gatewayMark') return { kind: 'gatewayMark', value: await answerMark(this.#keys.gatewayMarks, asked.value) }
     // The indexer waits for erasures itself, and a status must not hold up the backups.
     if (asked.kind === 'index') return { kind: 'index', value: (await this.#indexer?.carryOut(asked.value.command)) ?? NO_INDEX }
     if (!ONLY_STORING.has(asked.kind)) await this.#erasuresApplied?.()
@@ -229,7 +233,7 @@ export class CustodianDoor {
     }
   }
 
-  async #carryOut(asked: Exclude<DoorRequest, { kind: 'index' | 'freeBytes' | 'reachesNode' }>): Promise<DoorAnswer> {
+  async #carryOut(asked: Exclude<DoorRequest, { kind: 'index' | 'freeBytes' | 'reachesNode' | 'gatewayMark' }>): Promise<DoorAnswer> {
     switch (asked.kind) {
       case 'backUp':
         return this.#backUp(asked.value.subject)

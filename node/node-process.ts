@@ -22,6 +22,7 @@ import { AccountMonitor } from './alerts/account-monitor.ts'
 import { AlertService } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
+import { watchBackups } from './backup/metrics.ts'
 import { ChartService } from './charts/chart-service.ts'
 import { MAIN, PARTS } from './directory/directory-formats.ts'
 import { DirectoryService } from './directory/directory-service.ts'
@@ -70,6 +71,7 @@ export class NodeProcess {
   #refusedAt: number | undefined
   #held: string | undefined
   #stopping: Promise<void> | undefined
+  #unwatchBackups: (() => void) | undefined
   #unlock: (() => Promise<void>) | undefined
 
   constructor(settings: NodeSettings, logger: Logger, fatal: (error: unknown) => void, executorClass?: typeof Executor, clock: Clock = systemClock) {
@@ -105,6 +107,8 @@ export class NodeProcess {
     this.#unlock = await takeLock(join(dataDir, 'node.lock'))
     try {
       const metrics = await this.#health.start()
+      const { config, genesis } = this.#settings
+      if (genesis.kind !== 'development' || config.backup) this.#unwatchBackups = watchBackups(config, this.#register, this.#logger)
       const serving = this.#serve()
       this.#busy = serving
       return { rpc: await serving, metrics }
@@ -122,6 +126,7 @@ export class NodeProcess {
   }
 
   async #stop(): Promise<void> {
+    this.#unwatchBackups?.()
     await this.#stopServing()
     await this.#restarting
     await this.#stopServing()

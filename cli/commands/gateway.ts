@@ -25,6 +25,7 @@ export function register(program: Command): void {
     .command('serve', { isDefault: true })
     .description('run the gateway (the default)')
     .requiredOption('--config <file>', 'gateway configuration file (gateway.yaml)')
+    .option('--start-afresh', 'accept the loss of its data, and exit; callers get new accounts')
     .option('--json', 'print one line of JSON when the gateway listens')
     .addHelpText('after', HELP)
     .action(run)
@@ -58,7 +59,9 @@ async function move({ config: path, json }: { config: string; json?: boolean }):
   say('key.json, because erasures no longer reach that folder.')
 }
 
-async function run({ config: path, json }: { config: string; json?: boolean }): Promise<void> {
+type Options = { config: string; json?: boolean; startAfresh?: boolean }
+
+async function run({ config: path, json, startAfresh }: Options): Promise<void> {
   const { loadGatewayConfig } = await import('../../gateway/config/config.ts')
   const config = loadGatewayConfig(path)
   const [{ startGateway }, { loadCustodianConfig }, { keyPassphrase }, { createLogger }, life] =
@@ -74,6 +77,10 @@ async function run({ config: path, json }: { config: string; json?: boolean }): 
   const logger = createLogger(config.log.level, { gateway: member })
   life.reloadOnHangup(logger)
   const passphrase = await keyPassphrase('operator', custodian)
+  if (startAfresh === true) {
+    await (await import('../../gateway/start-afresh.ts')).startAfresh(config, passphrase)
+    return json === true ? printJson({ member }) : print('now start the gateway as usual')
+  }
   const fatal = life.createFatal(logger)
   process.on('unhandledRejection', fatal).on('uncaughtException', fatal)
   const { startMonitored } = await import('../support/admin-listener.ts')

@@ -8,6 +8,7 @@ import { provenPeople, withLinked } from '../../client/staff/people.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { ROLES, type Role } from '../../primitives/calls/attributes.ts'
 import { Clients } from '../clients/clients.ts'
+import { GatewayMark } from '../clients/mark.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { barred, forbidden, unauthenticated } from '../core/refusal.ts'
 import { planCertifications, wantedFor, type Held, type Plan } from './certifications.ts'
@@ -67,6 +68,7 @@ export class CallerAccounts {
     if (clients.wasRemoved(asked)) throw unauthenticated('the client is no longer registered')
     // Work that began before a client was changed must not certify its former role again.
     const system = clients.ofProfile(asked)
+    await this.#context.service(GatewayMark).require(system?.isRegistered)
     const stated = system?.isRegistered
       ? { ...asked, name: system.name, role: system.role, readBack: system.readBack }
       : asked

@@ -47,7 +47,7 @@ export class DatabaseRows implements Rows {
     return readRow(this.pool, path)
   }
 
-  async *list(leftOut?: ReadonlySet<string>): AsyncGenerator<Row> {
+  async *list(leftOut?: Pick<Set<string>, 'has'>): AsyncGenerator<Row> {
     const client = await this.pool.connect().catch((error) => Promise.reject(databaseError(error)))
     try {
       await query(client, 'BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY')

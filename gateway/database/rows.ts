@@ -15,7 +15,7 @@ export interface Row {
 export interface Rows {
   get(path: string): Promise<Uint8Array | undefined>
   /** Without the stores in `leftOut`. Each row is whole; a database gives all as of one moment. */
-  list(leftOut?: ReadonlySet<string>): AsyncGenerator<Row>
+  list(leftOut?: Pick<Set<string>, 'has'>): AsyncGenerator<Row>
   close(): Promise<void>
 }
 
@@ -39,7 +39,7 @@ const unlessGone = (error: unknown): undefined => {
 
 export function folderRows(folder: string): Rows {
   const get = (path: string) => readSettled(join(folder, path))
-  async function* list(leftOut?: ReadonlySet<string>): AsyncGenerator<Row> {
+  async function* list(leftOut?: Pick<Set<string>, 'has'>): AsyncGenerator<Row> {
     for await (const path of pathsIn(folder, leftOut)) {
       const bytes = await get(path)
       if (bytes !== undefined) yield { path, bytes }
@@ -48,7 +48,10 @@ export function folderRows(folder: string): Rows {
   return { get, list, close: async () => {} }
 }
 
-async function* pathsIn(folder: string, leftOut?: ReadonlySet<string>): AsyncGenerator<string> {
+async function* pathsIn(
+  folder: string,
+  leftOut?: Pick<Set<string>, 'has'>,
+): AsyncGenerator<string> {
   yield 'key.json'
   for (const entry of (await readdir(folder, { withFileTypes: true }).catch(unlessGone)) ?? []) {
     const store = entry.name

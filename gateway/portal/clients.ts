@@ -16,6 +16,7 @@ import { callersOf, findOrEnrol, wasEnrolled } from '../auth/enrolled.ts'
 import { readStanding, writeFact } from '../auth/standing.ts'
 import { profileOf } from '../auth/tokens.ts'
 import { Clients, profileIdOf } from '../clients/clients.ts'
+import { GatewayMark } from '../clients/mark.ts'
 import type { PortalApi } from '../core/api.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest, forbidden, notFound, Refusal, tooLarge } from '../core/refusal.ts'
@@ -79,6 +80,7 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
 
 async function save(context: GatewayContext, params: Saving, signer: Signer): Promise<FhirClient> {
   const clients = context.service(Clients)
+  await context.service(GatewayMark).require(true)
   const settings = withoutDefaults(params.settings)
   const { id, name, readBack, endpoints = [] } = settings
   if (Buffer.byteLength(JSON.stringify(settings)) > LIMITS.bytes)
@@ -110,6 +112,7 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
     addToLog(signer, { client: id, fields: fields.join() })
     const step = nextRevision(before, signer, { action: before ? 'changed' : 'added', fields })
     await clients.put({ settings, state: 'registered', ...step })
+    await context.service(GatewayMark).clientsChanged()
   }
   if (readBack) {
     // The ledger's approval names the account, so it must exist before the first request.
@@ -129,6 +132,7 @@ async function remove(context: GatewayContext, id: string, signer: Signer): Prom
     entry = { settings: { id, name, scopes: '', readBack }, state: 'removed', ...step }
   }
   await clients.put(entry)
+  await context.service(GatewayMark).clientsChanged()
   const account = await accountOf(context, id)
   if (readBack && account !== undefined) await endReadBack(context, fromHex(account))
   return entry

@@ -1,5 +1,6 @@
 /** Creates, opens and verifies a backup. It counts only once `backup.json` is written, last. */
 import { randomBytes } from 'node:crypto'
+import { basename } from 'node:path'
 import { parseKeystore, type KdfParameters } from '../../keystore/format.ts'
 import { openJson, sealJson } from '../../keystore/keystore.ts'
 import { equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
@@ -7,16 +8,18 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Config } from '../config/config.ts'
 import { vaultPlaceOf } from '../config/vault-place.ts'
 import { blobItems } from './blob-source.ts'
+import { indexItems, withBases, type ItemIndex } from './changes.ts'
 import { ContentCheck, type Contents } from './check.ts'
-import { fileItems, gatewayFiles, nodeFiles } from './file-source.ts'
+import { fileItems, nodeFiles } from './file-source.ts'
 import { damaged, type Item, type Manifest, type Setup } from './format.ts'
 import { cutLedger } from './ledger-source.ts'
 import { readParts, writeParts } from './parts.ts'
-import type { Place } from './place.ts'
+import { SEAL, type Place } from './place.ts'
 
-const SEAL = 'backup.json'
 const KIND = 'stele-backup'
-const FORMAT = '1'
+const [FULL, INCREMENTAL] = ['1', '2']
+/** Small, because a restore holds one part of each backup of the series in memory. */
+const INCREMENTAL_PART_BYTES = 2 * 1024 * 1024
 
 /** `total` is unknown while a backup is written. */
 export type Progress = (stage: string, bytes: number, total?: number) => void
@@ -27,7 +30,7 @@ export interface BackupPlan {
   readonly setup: Setup
   /** Configuration and key files, by their path in the restored folder. */
   readonly files: ReadonlyMap<string, Uint8Array>
-  readonly gatewayDir?: string | undefined
+  readonly gatewayItems?: (() => AsyncIterable<Item>) | undefined
   readonly hasVault: boolean
   readonly passphrase: string
   readonly cost?: KdfParameters
@@ -37,18 +40,28 @@ export interface OpenBackup {
   readonly place: Place
   readonly key: Uint8Array
   readonly bytes: number
+  /** The backups beside it that an incremental one needs, oldest first. Keys are in hex. */
+  readonly bases: readonly { readonly name: string; readonly key: string; readonly bytes: number }[]
+}
+
+/** What the next incremental backup builds on. */
+export interface Base extends Pick<OpenBackup, 'bases'> {
+  readonly index: ItemIndex
 }
 
 export interface BackupReport extends Contents {
   readonly bytes: number
 }
 
+export type Made = BackupReport & { readonly damagedBlobs: readonly string[] }
+
 /** `place` must be new: after a failure, it is removed. */
 export async function createBackup(
   place: Place,
-  { config, chain, setup, files, gatewayDir, hasVault, passphrase, cost }: BackupPlan,
+  { config, chain, setup, files, gatewayItems, hasVault, passphrase, cost }: BackupPlan,
   progress: Progress,
-): Promise<BackupReport & { readonly damagedBlobs: readonly string[] }> {
+  earlier?: Base,
+): Promise<Made> {
   progress('reading the ledger', 0)
   const { height, base, items: ledgerItems } = await cutLedger(config.dataDir, chain)
   const where = { createdMs: Date.now(), chain: toHex(chain), node: config.node, height, base }
@@ -59,18 +72,20 @@ export async function createBackup(
     yield { kind: 'manifest', value: utf8Bytes(JSON.stringify(manifest)) }
     yield* ledgerItems()
     yield* nodeFiles(config.dataDir)
-    if (gatewayDir !== undefined) yield* gatewayFiles(gatewayDir)
+    if (gatewayItems !== undefined) yield* gatewayItems()
     // A blob is stored before its record is registered, so this finds all of the blocks above.
     if (hasVault)
       yield* blobItems(vaultPlaceOf(config, chain), (blob) => damagedBlobs.push(toHex(blob)))
   }
   const key = new Uint8Array(randomBytes(32))
   try {
-    const bytes = await writeParts(place, key, items(), (done) => progress('writing', done))
-    const report = await readBackup({ place, key, bytes }, 'verifying', progress)
+    const [stored, bases] = [earlier?.index.changesIn(items()) ?? items(), earlier?.bases ?? []]
+    const onPart = (done: number) => progress('writing', done)
+    const bytes = await writeParts(place, key, stored, onPart, earlier && INCREMENTAL_PART_BYTES)
+    const report = await readBackup({ place, key, bytes, bases }, 'verifying', progress)
     const created = new Date(manifest.createdMs).toISOString()
-    const readable = { format: FORMAT, created, height: String(height) }
-    const secret = { key: toHex(key), bytes }
+    const readable = { format: earlier ? INCREMENTAL : FULL, created, height: String(height) }
+    const secret = { key: toHex(key), bytes, ...(earlier && { bases }) }
     const seal = utf8Bytes(await sealJson(KIND, readable, secret, passphrase, cost))
     await place.put(SEAL, seal)
     if (!equalBytes((await place.get(SEAL)) ?? new Uint8Array(), seal))
@@ -97,26 +112,57 @@ export async function openBackup(
   const text = new TextDecoder().decode(seal)
   const { kind, public: readable } = parseKeystore(text)
   if (kind !== KIND) throw damaged(`${SEAL} is another kind of key file`, details)
-  if (readable['format'] !== FORMAT) {
+  if (readable['format'] !== FULL && readable['format'] !== INCREMENTAL) {
     const message = 'the backup has an unknown format'
     throw new SteleError({ code: 'BACKUP_VERSION_UNSUPPORTED', message, details })
   }
   const { secret } = await openJson(text, await passphrase())
-  const { key, bytes } = secret as { key: string; bytes: number }
-  return { place, key: fromHex(key), bytes }
+  const { key, bytes, bases = [] } = secret as { key: string; bytes: number } & Partial<Base>
+  return { place, key: fromHex(key), bytes, bases }
+}
+
+/** Authenticates every byte of a backup and of those that it needs. */
+export async function openBase(
+  place: Place,
+  passphrase: string,
+  progress: Progress,
+): Promise<Base> {
+  const backup = await openBackup(place, async () => passphrase)
+  const own = { name: basename(place.location), key: toHex(backup.key), bytes: backup.bytes }
+  const index = await indexItems(streamsOf(backup, 'checking the last backup', progress))
+  return { bases: [...backup.bases, own], index }
+}
+
+/** The backup's own stream is the last. */
+function streamsOf(backup: OpenBackup, stage: string, progress: Progress) {
+  const bases = backup.bases.map(({ name, key, bytes }) => ({
+    place: backup.place.at(`../${name}`),
+    key: fromHex(key),
+    bytes,
+  }))
+  const total = bases.reduce((sum, { bytes }) => sum + bytes, backup.bytes)
+  let read = 0
+  return [...bases, backup].map(({ place, key }) => {
+    let before = 0
+    return readParts(place, key, (done) => {
+      progress(stage, (read += done - before), total)
+      before = done
+    })
+  })
 }
 
 /** Reads and checks every item, and then gives it to `onItem`. Throws `BACKUP_DAMAGED`. */
 export async function readBackup(
-  { place, key, bytes }: OpenBackup,
+  backup: OpenBackup,
   stage: string,
   progress: Progress,
   onItem?: (item: Item, check: ContentCheck) => Promise<void>,
 ): Promise<BackupReport> {
   const check = new ContentCheck()
-  for await (const item of readParts(place, key, (done) => progress(stage, done, bytes))) {
+  const streams = streamsOf(backup, stage, progress)
+  for await (const item of withBases(streams.at(-1)!, streams.slice(0, -1))) {
     check.take(item)
     await onItem?.(item, check)
   }
-  return { ...check.finish(), bytes }
+  return { ...check.finish(), bytes: backup.bytes }
 }

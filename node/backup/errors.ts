@@ -1,12 +1,14 @@
 /** Error codes of `stele backup` and `stele restore`. */
 export const BACKUP_ERRORS = {
   BACKUP_INCOMPLETE:
-    'There is no backup.json here. Name the folder of one backup, as `stele backup` printed it. A folder that has only .part files is an interrupted backup: delete it.',
+    'There is no backup.json here. Name one backup, or the folder that holds the backups. A folder that has only .part files is an interrupted backup: delete it.',
   BACKUP_DAMAGED:
     'A part of the backup is missing, altered or inconsistent; the details say which. Use another backup.',
   BACKUP_VERSION_UNSUPPORTED: 'A later version of Stele wrote this backup. Use that version.',
   BACKUP_SOURCE_UNUSABLE:
     'The data folder has no intact, certified ledger to copy, so no backup was made. If the node was pruning or joining, run the command again. Otherwise check `dataDir` and `stele status`, and run `stele verify --data DIR`.',
+  BACKUP_GATEWAY_EMPTY:
+    'The schedule makes and deletes no backup while the gateway has no data. Start the gateway and its custodian, or restore the gateway. If you run none, remove gateway.yaml.',
   RESTORE_FOLDER_TAKEN:
     'A restore never overwrites files. Choose another --out, or move away the file in the details.',
   RESTORE_NOT_A_MEMBER:

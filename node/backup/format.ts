@@ -1,6 +1,6 @@
 /** What a backup holds, as a sequence of items. docs/operators/backup.md describes the format. */
 import { boolean, bytes, fixedBytes, optional, struct } from '../../primitives/codec.ts'
-import { text, u64, variant, type Infer } from '../../primitives/codec.ts'
+import { text, u32, u64, variant, type Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 
 export const FILE_PART_BYTES = 1024 * 1024
@@ -10,7 +10,7 @@ const data = bytes({ max: 1_500_000 })
 const PATH =
   /^(genesis\.json|operator\.json|data\/evidence\.ndjson|(original|files|gateway|data\/(notes|snapshots|archive))(\/\w[\w.-]*)+)$/
 
-export const itemSchema = variant({
+const ITEMS = {
   /** A piece of a file. The path is relative to the restored folder. */
   file: struct({ path: text({ max: 512, pattern: PATH }), data, last: boolean }),
   /** A `Manifest` as JSON. It follows the key files and precedes the ledger. */
@@ -21,8 +21,15 @@ export const itemSchema = variant({
   chunk: data,
   /** Ends the chunks of a blob. Null drops them: the blob was deleted or damaged. */
   blob: optional(fixedBytes(32)),
-})
+}
+export const itemSchema = variant(ITEMS)
 export type Item = Infer<typeof itemSchema>
+
+/** Stands for `count` items that the series' backup number `base` stores from position `at` on. */
+const same = struct({ base: u32, at: u32, count: u32 })
+export type Same = Infer<typeof same>
+export const storedSchema = variant({ ...ITEMS, same })
+export type Stored = Infer<typeof storedSchema>
 
 /** A configuration file as plain values, with paths that fit the restored folder. */
 export type Settings = Record<string, unknown>

@@ -2,7 +2,7 @@
 import sodium from 'sodium-native'
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
-import { damaged, itemSchema, type Item } from './format.ts'
+import { damaged, storedSchema, type Stored } from './format.ts'
 import type { Place } from './place.ts'
 
 const PART_BYTES = 16 * 1024 * 1024
@@ -44,8 +44,9 @@ const nameOf = (part: number): string => `${String(part).padStart(6, '0')}.part`
 export async function writeParts(
   place: Place,
   key: Uint8Array,
-  items: AsyncIterable<Item>,
+  items: AsyncIterable<Stored>,
   onPart: (bytes: number) => void,
+  partBytes = PART_BYTES,
 ): Promise<number> {
   const [state, header] = [Buffer.alloc(STATE_BYTES), Buffer.alloc(HEADER_BYTES)]
   stream.crypto_secretstream_xchacha20poly1305_init_push(state, header, key)
@@ -64,8 +65,8 @@ export async function writeParts(
     onPart((written += bytes.length))
   }
   for await (const item of items) {
-    push(encode(itemSchema, item), MESSAGE)
-    if (waiting >= PART_BYTES) await flush()
+    push(encode(storedSchema, item), MESSAGE)
+    if (waiting >= partBytes) await flush()
   }
   push(new Uint8Array(), FINAL)
   await flush()
@@ -77,16 +78,17 @@ export async function* readParts(
   place: Place,
   key: Uint8Array,
   onPart: (bytes: number) => void,
-): AsyncGenerator<Item> {
+): AsyncGenerator<Stored> {
   const [state, tag] = [Buffer.alloc(STATE_BYTES), Buffer.alloc(1)]
   for (let number = 1, read = 0; ; number++) {
     const file = nameOf(number)
+    const where = { file, location: place.location }
     const found = await place.get(file)
-    if (found === undefined) throw damaged('a part is missing', { file })
+    if (found === undefined) throw damaged('a part is missing', where)
     const part = Buffer.from(found.buffer, found.byteOffset, found.length)
     let at = 0
     const take = (length: number): Buffer => {
-      if (at + length > part.length) throw damaged('a part is cut short or altered', { file })
+      if (at + length > part.length) throw damaged('a part is cut short or altered', where)
       return part.subarray(at, (at += length))
     }
     if (number === 1)
@@ -97,10 +99,10 @@ export async function* readParts(
       try {
         stream.crypto_secretstream_xchacha20poly1305_pull(state, plain, tag, sealed, null)
       } catch (cause) {
-        throw damaged('a part is altered or out of place', { file }, cause)
+        throw damaged('a part is altered or out of place', where, cause)
       }
-      if (tag[0] !== FINAL) yield decode(itemSchema, plain)
-      else if (at < part.length) throw damaged('bytes follow the end', { file })
+      if (tag[0] !== FINAL) yield decode(storedSchema, plain)
+      else if (at < part.length) throw damaged('bytes follow the end', where)
       else return onPart(read + part.length)
     }
     onPart((read += part.length))

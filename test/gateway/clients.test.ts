@@ -22,7 +22,7 @@ import { Aliases } from '../../gateway/fhir/aliases.ts'
 import { serveClients } from '../../gateway/portal/clients.ts'
 import { createLogger } from '../../host/logger.ts'
 import { cardId } from '../../institution/enrolment.ts'
-import { gatewayFiles } from '../../node/backup/file-source.ts'
+import { gatewayFiles } from '../../cli/commands/backup/gateway-data.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { newClientKeys } from '../helpers/fhir-clients.ts'
 
@@ -120,7 +120,9 @@ t.test('a repeat changes nothing, a stale change is refused, and all is recorded
       .map(({ id }) => id),
     ['ehr', 'app'],
   )
-  const backup = await Array.fromAsync(gatewayFiles(folder), (item) => JSON.stringify(item))
+  const backup = await Array.fromAsync(gatewayFiles({ file: () => folder }), (item) =>
+    JSON.stringify(item),
+  )
   t.equal(backup.filter((item) => item.includes('gateway/clients/files/')).length, 3)
 })
 

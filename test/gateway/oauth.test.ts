@@ -6,7 +6,7 @@ import t from 'tap'
 import { CallerAccounts } from '../../gateway/auth/accounts.ts'
 import { barred } from '../../gateway/core/refusal.ts'
 import { Grants, rowIdOf } from '../../gateway/oauth/grants.ts'
-import { gatewayFiles } from '../../node/backup/file-source.ts'
+import { gatewayFiles } from '../../cli/commands/backup/gateway-data.ts'
 import { BACK, BASE, cookieOf, DIARY, OAuthWorld, ORIGIN } from './oauth-world.ts'
 import { paramsOf, SCOPE, SECRET, signedBy } from './oauth-world.ts'
 
@@ -323,7 +323,7 @@ test('the tokens of a suspended account are not active until it is resumed', asy
 test('a backup has the signing key, and nothing that could revive a token', async (t) => {
   await connect()
   const { config } = world.context
-  const items = await Array.fromAsync(gatewayFiles(config.file(config.dataDir)))
+  const items = await Array.fromAsync(gatewayFiles(config))
   const stores = new Set(items.map(({ value }) => value.path.split('/')[1]))
   t.same([stores.has('oauth-keys'), stores.has('oauth-grants')], [true, false])
 })

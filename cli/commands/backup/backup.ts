@@ -1,9 +1,12 @@
-/** `stele backup` and `stele backup verify`. */
+/** `stele backup` and its subcommands. */
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import { ownPassphrase } from '../../../keystore/key-passphrase.ts'
 import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
+import type { Made } from '../../../node/backup/backup.ts'
+import { errorCode } from '../../../primitives/error.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
+import type { GatewayRestoreOptions } from './restore-gateway.ts'
 import { backupOptions, describe, open, placeOf, progress, summaryOf } from './options.ts'
 import type { BackupOptions } from './options.ts'
 import type { ConfigPaths } from './setup.ts'
@@ -23,6 +26,21 @@ The node, the custodian and the gateway can keep running. Each run makes a new, 
 folder of its own, and reads it back. A backup holds no record keys, tag keys or key shares. The
 exit code is 5 if damaged blobs were left out. \`stele backup create --help\` lists the options.
 See docs/operators/backup.md.`
+
+const RUN_HELP = `
+Examples:
+  stele backup run --config config.yaml
+  stele backup run --config config.yaml --once
+
+It follows \`backup\` in the configuration, runs in the foreground, and makes up for a missed backup
+when it starts. \`stele run\` starts it for you. See docs/operators/backup.md#the-schedule.`
+
+const GATEWAY_HELP = `
+Examples:
+  stele backup restore-gateway /mnt/backups --config gateway.yaml --passphrase-file backup.pass
+
+Stop every gateway first; the node and the custodian keep running. If the command is interrupted,
+repeat it. See docs/operators/backup.md#restore-the-gateway-alone.`
 
 export function register(program: Command): void {
   const backup = program
@@ -44,13 +62,39 @@ export function register(program: Command): void {
   const verifying = backup
     .command('verify')
     .description('read a whole backup and check it; exits with 4 if it is damaged or incomplete')
-    .argument('<backup>', 'folder of one backup, local or s3://')
+    .argument('<backup>', 'one backup, or their folder for the newest; local or s3://')
   backupOptions(verifying).addHelpText('after', HELP).action(verify)
+  backup
+    .command('run')
+    .description('make incremental backups on a schedule, and delete expired ones')
+    .requiredOption('--config <file>', 'node configuration file (config.yaml)')
+    .option('--once', 'make one backup now, and exit')
+    .option('--json', 'print JSON')
+    .addHelpText('after', RUN_HELP)
+    .action(run)
+  const restoring = backup
+    .command('restore-gateway')
+    .description("restore only the gateway's data, into its folder or database")
+    .argument('<backup>', 'one backup, or their folder for the newest; local or s3://')
+    .requiredOption('--config <file>', 'gateway configuration file (gateway.yaml)')
+    .option('--replace', 'restore although the gateway has data, and set that aside')
+  backupOptions(restoring)
+    .addHelpText('after', GATEWAY_HELP)
+    .action(async (location: string, options: GatewayRestoreOptions) =>
+      (await import('./restore-gateway.ts')).restoreGateway(location, options),
+    )
+}
+
+async function run(options: BackupOptions & { config: string; once?: boolean }): Promise<void> {
+  const { openSchedule, serve } = await import('./schedule.ts')
+  if (options.once !== true) return serve(options.config, options.json === true)
+  const made = await (await openSchedule(options.config, progress())).run()
+  show(made.location, made, options)
 }
 
 async function create(options: Options): Promise<void> {
   const { createBackup } = await import('../../../node/backup/backup.ts')
-  const plan = await (await import('./setup.ts')).collectSetup(options)
+  const plan = await (await import('./gateway-data.ts')).collectPlan(options)
   const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')
   const name = `node${plan.config.node}-${time}-${randomBytes(4).toString('hex')}`
   const place = await placeOf(options.to, options, name)
@@ -58,10 +102,20 @@ async function create(options: Options): Promise<void> {
     (await ownPassphrase('backup', options)) ?? (await readNewPassphrase(undefined))
   const settings = { ...plan, hasVault: options.vault, passphrase }
   const report = await createBackup(place, settings, progress())
-  const { location } = place
+  const { readStatus, writeStatus } = await import('../../../node/backup/status.ts')
+  // A backup by hand must not hide a schedule that fails.
+  const { failure } = plan.config.backup ? await readStatus(plan.config) : {}
+  await writeStatus(plan.config, { lastMs: report.manifest.createdMs, failure }).catch(
+    (error: unknown) =>
+      say(`note: the node will not know of this backup (${errorCode(error)} for last-backup.json)`),
+  )
+  show(place.location, report, options)
+}
+
+function show(location: string, report: Made, options: BackupOptions): void {
   if (options.json === true) printJson({ location, ...summaryOf(report) })
   else print(`${location}\n${describe(report)}\nverified`)
-  const { formatOne } = plan.setup
+  const { formatOne } = report.manifest
   if (formatOne > 0) {
     say(
       `warning: the custodian holds the keys of ${formatOne} format 1 record versions, and this backup does not. Any that are not repacked are lost with the custodian's folder. Run \`stele record repack --all\`, or copy that folder: see docs/operators/upgrading.md#format-1-records`,

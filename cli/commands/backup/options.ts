@@ -12,9 +12,9 @@ const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w-][\w.-]*)*)\
 
 export interface BackupOptions {
   readonly passphraseFile?: string
-  readonly s3Endpoint?: string
-  readonly s3Region?: string
-  readonly s3Credentials?: string
+  readonly s3Endpoint?: string | undefined
+  readonly s3Region?: string | undefined
+  readonly s3Credentials?: string | undefined
   readonly json?: boolean
 }
 
@@ -39,26 +39,25 @@ export async function placeOf(location: string, options: BackupOptions, name = '
   const [, bucket, path] = S3_URL.exec(location) ?? []
   if (bucket === undefined) throw usage('give a local folder, or s3://BUCKET/FOLDER')
   const { s3Endpoint: endpoint, s3Region: region, s3Credentials: credentialsFile } = options
-  if (endpoint === undefined) throw usage('an s3:// location needs --s3-endpoint')
-  const prefix = join('/', path!, name).slice(1)
+  if (endpoint === undefined)
+    throw usage('an s3:// location needs --s3-endpoint, or backup.s3 for the schedule')
   const { S3Client } = await import('../../../host/s3/client.ts')
   const optional = { ...(region && { region }), ...(credentialsFile && { credentialsFile }) }
-  return s3Place(
-    new S3Client({ endpoint, bucket, prefix, ...optional }),
-    `s3://${bucket}/${prefix}`,
-  )
+  return s3Place(new S3Client({ endpoint, bucket, ...optional }), bucket, join(path!, name))
 }
 
+/** `location` is one backup, or a folder whose newest backup is meant. */
 export async function open(
   location: string,
   options: BackupOptions,
   passphrase?: string,
 ): Promise<OpenBackup> {
   const { openBackup } = await import('../../../node/backup/backup.ts')
-  return openBackup(
-    await placeOf(location, options),
-    async () => passphrase ?? keyPassphrase('backup', options),
-  )
+  const { newestIn } = await import('../../../node/backup/catalogue.ts')
+  const given = await placeOf(location, options)
+  const place = await newestIn(given)
+  if (place.location !== given.location) say(`the newest backup is ${place.location}`)
+  return openBackup(place, async () => passphrase ?? keyPassphrase('backup', options))
 }
 
 const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1)

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { loadCustodianConfig } from '../../../custodian/config.ts'
-import { loadGatewayConfig } from '../../../gateway/config/config.ts'
+import { loadGatewayConfig, type GatewayConfig } from '../../../gateway/config/config.ts'
 import { exists } from '../../../host/files.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import { plainYaml } from '../../../host/yaml-writer.ts'
@@ -22,7 +22,9 @@ export interface ConfigPaths {
   readonly gateway?: string
 }
 
-type Plan = Pick<BackupPlan, 'config' | 'chain' | 'setup' | 'files' | 'gatewayDir'>
+type Plan = Pick<BackupPlan, 'config' | 'chain' | 'setup' | 'files'> & {
+  gatewayConfig?: GatewayConfig
+}
 
 /** Calls `visit` for each text, with the key that it or its list has. A result replaces the text. */
 export function visitTexts(
@@ -85,7 +87,8 @@ export async function collectSetup(paths: ConfigPaths): Promise<Plan> {
     say('note: no gateway.yaml was found; if you run a gateway, name it with --gateway')
     return { config, chain, files, setup: { ...setup, configs: { node, custodian } } }
   }
-  const { dataDir, file } = loadGatewayConfig(gatewayPath)
+  const gatewayConfig = loadGatewayConfig(gatewayPath)
+  const { file } = gatewayConfig
   const moved = { custodian: 'custodian.yaml', dataDir: 'gateway' }
   const gateway = settingsOf('gateway.yaml', gatewayPath, moved)
   visitTexts(gateway, (key, text) => {
@@ -93,7 +96,7 @@ export async function collectSetup(paths: ConfigPaths): Promise<Plan> {
     return add(`files/${files.size}-${basename(text).replaceAll(/[^\w.-]/g, '_')}`, file(text))
   })
   const configs = { node, custodian, gateway }
-  return { config, chain, files, setup: { ...setup, configs }, gatewayDir: file(dataDir) }
+  return { config, chain, files, setup: { ...setup, configs }, gatewayConfig }
 }
 
 /** The custodian keeps one file for each format 1 version. Counting them needs no passphrase. */

@@ -1,6 +1,7 @@
 /** Runs all of the doctor's checks. */
 import { askCluster, askMetrics } from './ask.ts'
 import { checkAuthority } from './authority.ts'
+import { checkBackup } from './backup.ts'
 import { checkClock } from './clock.ts'
 import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
 import type { Finding } from './finding.ts'
@@ -31,6 +32,7 @@ export async function examine(
     ...checkDisks(site),
     ...checkPermissions(site),
     ...checkCertificates(site),
+    ...(await checkBackup(site)),
     ...peers,
     ...checkShares(metrics),
     ...checkVersions(cluster),

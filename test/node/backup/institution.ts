@@ -82,5 +82,18 @@ export async function startInstitution(t: Test, config: object = {}) {
   }
 
   const backup = `backup --config ${at('config.yaml')}`
-  return { root, cluster, parts, at, write, store, gatewayKey, grow, putBlob, run, backup }
+  return {
+    commands,
+    root,
+    cluster,
+    parts,
+    at,
+    write,
+    store,
+    gatewayKey,
+    grow,
+    putBlob,
+    run,
+    backup,
+  }
 }

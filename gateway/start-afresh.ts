@@ -1,0 +1,18 @@
+/** Accepts the loss of a gateway's data. It serves nothing, so it cannot stay in a service unit. */
+import { join } from 'node:path'
+import { takeLock } from '../host/lock.ts'
+import type { GatewayConfig } from './config/config.ts'
+import { Store } from './core/store.ts'
+import { deriveSecret, gatewayKeyOf } from './database/key.ts'
+import { withDatabase } from './database/rows.ts'
+import { databaseStorage, folderStorage, type Storage } from './database/storage.ts'
+
+export async function startAfresh(config: GatewayConfig, passphrase: string): Promise<void> {
+  const key = deriveSecret(await gatewayKeyOf(config, passphrase), 'store mark')
+  const folder = config.file(config.dataDir)
+  const accept = async (storage: Storage) =>
+    new Store(await storage.open('mark', key), { directory: 'mark' }).put('state', 'own')
+  if (config.database) return withDatabase(config, ({ pool }) => accept(databaseStorage(pool)))
+  const unlock = await takeLock(join(folder, 'lock'))
+  await accept(folderStorage(folder)).finally(unlock)
+}

@@ -1,0 +1,74 @@
+/** One run of the schedule: checks the last series, adds a backup, and deletes expired ones. */
+import { randomBytes } from 'node:crypto'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import type { BackupConfig } from '../config/backup.ts'
+import { createBackup, openBase, type BackupPlan, type Made, type Progress } from './backup.ts'
+import { expired, listBackups, nameOf, ownerOf, type Listed } from './catalogue.ts'
+import type { Place } from './place.ts'
+
+/** A new series leaves erased data behind, and bounds what a restore must read. */
+const SERIES = { days: 7, backups: 56 } as const
+const HOUR_MS = DAY_MS / 24
+
+/** The last time, up to `nowMs`, at which a backup was due. */
+export function lastDueMs({ everyHours, atHour }: BackupConfig, nowMs: number): number {
+  const start = new Date(nowMs)
+  if (start.setHours(atHour, 0, 0, 0) > nowMs) start.setHours(atHour - 24)
+  return nowMs - ((nowMs - start.getTime()) % (everyHours * HOUR_MS))
+}
+
+/** The caller holds this node's backup lock. */
+export async function runScheduled(
+  folder: Place,
+  plan: BackupPlan,
+  { keepDays, nowMs }: { readonly keepDays: number; readonly nowMs: number },
+  { logger, progress }: { readonly logger: Logger; readonly progress: Progress },
+): Promise<Made & { readonly location: string; readonly isFull: boolean }> {
+  const [node, owner] = [plan.config.node, ownerOf(plan.chain, plan.setup.member)]
+  const list = () => listBackups(folder, owner)
+  async function discard(backups: readonly Listed[]): Promise<void> {
+    for (const { name } of backups) {
+      await folder.at(name).discard()
+      logger.info({ backup: name }, 'an expired or interrupted backup was deleted')
+    }
+  }
+  const prune = async (good: Listed) =>
+    discard(expired(await list(), good, nowMs - keepDays * DAY_MS))
+  // A folder that refuses deletions must still get its backup. The last step reports the fault.
+  const carryOn = (error: unknown) => logger.warn({ error }, 'a backup could not be deleted')
+
+  const own = (await list()).filter((each) => each.node === node)
+  const seriesOf = (one?: Listed) =>
+    own.filter(({ series, isComplete }) => isComplete && series === one?.series)
+  // The parts of a backup that lost its backup.json still serve the later ones.
+  const isNeeded = (one: Listed) => seriesOf(one).some(({ timeMs }) => timeMs >= one.timeMs)
+  await discard(own.filter((each) => !isNeeded(each))).catch(carryOn)
+
+  const last = own.find(({ isComplete, timeMs }) => isComplete && timeMs < nowMs)
+  const base =
+    last &&
+    (await openBase(folder.at(last.name), plan.passphrase, progress).catch((error: unknown) => {
+      if (!/^(BACKUP_|KEYSTORE_|EIO$)/.test(errorCode(error) ?? '')) throw error
+      logger.error({ backup: last.name, error }, 'the last backup is unusable; making a full one')
+      return undefined
+    }))
+  try {
+    // Also beforehand, or a full disk would stay full.
+    if (base) await prune(last).catch(carryOn)
+    const earlier = seriesOf(last)
+    const isFull =
+      base === undefined ||
+      earlier.length >= SERIES.backups ||
+      nowMs - earlier.at(-1)!.timeMs > Math.min(SERIES.days, keepDays) * DAY_MS - HOUR_MS / 2
+    const series = isFull ? randomBytes(4).toString('hex') : last!.series
+    const backup = { node, owner, series, timeMs: nowMs }
+    const name = nameOf(backup, isFull)
+    const made = await createBackup(folder.at(name), plan, progress, isFull ? undefined : base)
+    await prune({ ...backup, name, isComplete: true })
+    return { ...made, location: folder.at(name).location, isFull }
+  } finally {
+    base?.index.close()
+  }
+}
