@@ -44,7 +44,20 @@ services:
       - ${STELE_HOME}/institution/gateway:/data/gateway
     healthcheck: { disable: true }
 
+  backup:
+    <<: *service
+    profiles: [backup]
+    command: [backup, run, --config, /data/config.yaml]
+    secrets: [backup-passphrase]
+    volumes:
+      - ${STELE_HOME}/institution:/data:ro
+      - ${STELE_HOME}/institution/backup-state:/data/backup-state
+      - ${STELE_HOME}/backups:/backups
+    healthcheck: { disable: true }
+
 secrets:
+  backup-passphrase:
+    file: ${STELE_HOME}/secrets/backup-passphrase
   node-passphrase:
     file: ${STELE_HOME}/secrets/node-passphrase
   operator-passphrase:

@@ -1,7 +1,9 @@
 // Backs a running node up to SeaweedFS, verifies the backup there, and restores it.
 import { join } from 'node:path'
 import t from 'tap'
+import { IN_USE } from '../../gateway/clients/mark.ts'
 import { S3Client } from '../../host/s3/client.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
 import { verifyData } from '../../node/verify/data.ts'
 import { startInstitution } from '../node/backup/institution.ts'
 import { startSeaweed } from '../outside/seaweed.ts'
@@ -11,7 +13,7 @@ t.setTimeout(0)
 t.test('a backup in a bucket', { timeout: 600_000 }, async (t) => {
   const seaweed = await startSeaweed()
   t.teardown(() => seaweed.stop())
-  const { cluster, grow, putBlob, run, backup } = await startInstitution(t)
+  const { cluster, at, store, grow, putBlob, run, backup } = await startInstitution(t)
   await grow(2)
   await putBlob(17)
   const { endpoint, bucket, credentialsFile } = seaweed.config
@@ -31,6 +33,20 @@ t.test('a backup in a bucket', { timeout: 600_000 }, async (t) => {
   await client.delete('backup.json')
   t.equal((await run(t, `backup verify ${location} ${s3}`, 4)).error.code, 'BACKUP_INCOMPLETE')
   t.equal((await run(t, `${backup} --to s3://${bucket}`, 2)).error.code, 'USAGE_CHOICE')
+
+  const to = `s3://${bucket}/nightly`
+  await setYamlValue(at('config.yaml'), ['backup'], { to, s3: { endpoint, credentialsFile } })
+  await store(IN_USE)
+  const once = () => run(t, `backup run --once --config ${at('config.yaml')}`)
+  const nightly = new S3Client({ ...seaweed.config, prefix: 'nightly' })
+  const [owner] = /\w+-full$/.exec((await once()).location)!
+  const old = `node9-20200101T000000.000Z-00000000-${owner}/`
+  for (const name of ['backup.json', '000001.part']) await nightly.put(old + name, new Uint8Array(1))
+  await putBlob()
+  t.ok((await once()).bytes < 100_000, 'incremental')
+  t.match(await run(t, `backup verify ${to} ${s3}`), { blobs: 2 })
+  t.same(await Array.fromAsync(nightly.list(old)), [], 'the expired backup is gone')
+  t.equal((await Array.fromAsync(client.list())).length, 1, 'what a person made is left')
   await seaweed.kill()
   t.equal((await run(t, `${backup} --to s3://${bucket} ${s3}`, 1)).error.code, 'S3_UNAVAILABLE')
 })

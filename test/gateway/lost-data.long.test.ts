@@ -1,0 +1,102 @@
+// A production gateway loses its folder and then its database, and comes back from scheduled backups.
+import { readdirSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { checkBackup } from '../../cli/commands/doctor/backup.ts'
+import { startChild } from '../../cli/devnet/children.ts'
+import { listFhirClients } from '../../client/portal/clients.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
+import { loadConfig } from '../../node/config/config.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { eventually } from '../helpers/dev.ts'
+import { testDirectory } from '../helpers/directory.ts'
+import { registerClient } from '../helpers/fhir-clients.ts'
+import { startPostgres } from '../helpers/postgres.ts'
+import { startProduction } from '../helpers/production.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const WAIT_MS = 120_000
+const backup = { to: 'backups', stateDir: 'backup-state', passphraseFile: 'passphrase' }
+const configure = (net) => setYamlValue(net.configOf(1, 'node'), ['backup'], backup)
+const net = await startProduction(t, testDirectory(t), { serving: [1], configure })
+const at = (name) => join(net.folderOf(1), name)
+const commands = new CommandLine(at('.'), net.env)
+t.teardown(() => commands.stop())
+
+const stele = async (line) => JSON.parse((await commands.run(...line.split(' '), '--json')).stdout)
+const ONCE = 'backup run --config config.yaml --once'
+const RESTORE = 'backup restore-gateway backups --config gateway.yaml --passphrase-file passphrase'
+const doctor = async () => (await checkBackup({ node: loadConfig(at('config.yaml')) }))[0]
+const start = () => net.start(1, 'gateway').then(() => net.ready(1, 'gateway'))
+const reportsLoss = () => eventually(() => net.probe(1, 'gateway'), ({ text }) => text.includes('GATEWAY_DATA_LOST'), WAIT_MS)
+const accounts = async () => (await listFhirClients(net.institution().client, net.gateway())).map(({ account }) => account)
+const statusOf = async (path, headers) => (await net.fhir(1, 'GET', path, undefined, headers)).status
+const put = async (body) => (await net.fhir(1, 'PUT', `${body.resourceType}/${body.id}`, body)).status
+const patient = (id, birthDate) => ({ resourceType: 'Patient', id, birthDate, name: [{ family: id }], identifier: [{ system: 'urn:example:mrn', value: id }] })
+const LATE = [
+  patient('late', '1971-02-03'),
+  { resourceType: 'Observation', id: 'o1', status: 'final', code: { text: 'Pulse' }, subject: { reference: 'Patient/late' } },
+]
+
+t.test('a lost folder', LONG, async (t) => {
+  t.equal(await put(patient('early', '1980-01-02')), 201)
+  const removed = await registerClient(net, 1)
+  t.match(await doctor(), { status: 'warn', text: 'no backup' })
+  const args = ['backup', 'run', '--config', at('config.yaml'), '--json']
+  const service = await startChild('backup', args, at('.'), { tied: true })
+  await eventually(doctor, ({ status }) => status === 'ok', WAIT_MS).finally(service.stop)
+  t.equal(await service.exited, 0)
+
+  await removed.remove()
+  const added = await registerClient(net, 1, { role: 'nurse' })
+  t.equal(await statusOf('Organization', await added.signIn()), 200)
+  for (const each of LATE) t.equal(await put(each), 201)
+  const before = await accounts()
+  t.equal(before.filter(Boolean).length, 2)
+
+  rmSync(at('gateway'), { recursive: true, maxRetries: 5 })
+  await reportsLoss()
+  t.equal(await statusOf('Patient/early'), 503)
+  await net.kill(1, 'gateway')
+  t.match(await stele('gateway --config gateway.yaml'), { error: { code: 'GATEWAY_DATA_LOST' } })
+  t.match(await stele(ONCE), { error: { code: 'BACKUP_GATEWAY_EMPTY' } })
+  t.match(await doctor(), { status: 'warn', text: 'BACKUP_GATEWAY_EMPTY' })
+  t.equal(readdirSync(at('backups')).length, 1)
+
+  t.match(await stele(RESTORE), { location: /-full$/ })
+  await start()
+  t.equal(await statusOf('Patient/early'), 200)
+  await t.rejects(removed.signIn(), /invalid_client/)
+  t.equal(await statusOf('Organization', await added.signIn()), 200)
+  t.same(await accounts(), before, 'nobody has a second account')
+  for (const each of LATE) t.equal(await put(each), 200, 'a newer id finds its record again')
+  t.equal((await net.fhir(1, 'GET', 'Observation?patient=late')).json.entry.length, 1)
+  await net.kill(1, 'gateway')
+  t.match(await stele(RESTORE), { error: { message: /--replace/ } })
+})
+
+t.test('an emptied database', LONG, async (t) => {
+  const { database, sql } = await startPostgres(t)
+  await setYamlValue(at('gateway.yaml'), ['database'], database)
+  t.match(await stele('gateway move --config gateway.yaml'), { rows: Number })
+  await start()
+  t.equal(await put(patient('third', '1990-05-06')), 201)
+  t.match(await stele(ONCE), { location: /-incr$/ })
+  await sql('TRUNCATE stele_rows')
+  await reportsLoss()
+  t.match(await stele(RESTORE), { error: { message: /stop every gateway/ } })
+  await net.kill(1, 'gateway')
+  t.match(await stele('gateway --config gateway.yaml'), { error: { code: 'GATEWAY_DATA_LOST' } })
+  t.match(await stele(RESTORE), { location: /-incr$/ })
+  await start()
+  t.equal(await statusOf('Patient/third'), 200)
+
+  await net.kill(1, 'gateway')
+  await sql('TRUNCATE stele_rows')
+  rmSync(at('gateway'), { recursive: true })
+  t.same(await stele('gateway --config gateway.yaml --start-afresh'), { member: 1 })
+  await start()
+  t.same(await accounts(), [undefined])
+  await net.kill(1, 'gateway')
+})

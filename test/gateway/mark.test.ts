@@ -1,0 +1,78 @@
+// The gateway's mark against a real custodian's socket, also while the custodian is down.
+import { randomBytes } from 'node:crypto'
+import { cpSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { CustodianKeys } from '../../custodian/master-key.ts'
+import { CustodianDoorClient } from '../../custodian/socket-client.ts'
+import { CustodianDoor } from '../../custodian/socket-server.ts'
+import { Clients } from '../../gateway/clients/clients.ts'
+import { COMPARED, GatewayMark, RESTORING } from '../../gateway/clients/mark.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
+import { silentLogger as logger } from '../../primitives/ports.ts'
+import { eventually } from '../helpers/dev.ts'
+import { testDirectory } from '../helpers/directory.ts'
+
+t.setTimeout(120_000)
+const [LOST, WAITING] = [{ code: 'GATEWAY_DATA_LOST' }, { code: 'GATEWAY_UNAVAILABLE' }]
+const root = testDirectory(t)
+const file = (name) => join(root, name)
+const keys = new CustodianKeys({ directory: file('custodian') }, randomBytes(32))
+const custodian = new CustodianDoor({ socket: file('s') }, { keys, logger })
+await keys.start()
+t.beforeEach(() => custodian.start())
+t.teardown(() => custodian.stop())
+
+async function gatewayIn(t, dataDir, masterKey = randomBytes(32)) {
+  const door = new CustodianDoorClient({ socket: file('s') })
+  const context = new GatewayContext({ dataDir, file, clients: [] }, { institution: { door }, masterKey, logger })
+  t.teardown(() => context.stop().then(() => door.close()))
+  const [clients, mark] = [context.service(Clients), context.service(GatewayMark)]
+  await clients.load()
+  return { context, clients, mark, masterKey }
+}
+
+t.test('gateways of an older release adopt the mark, and an empty one is refused', async (t) => {
+  for (const name of ['older', 'second older']) {
+    const { context, mark } = await gatewayIn(t, name)
+    await (await context.store('callers')).put('client lab', {})
+    await mark.start()
+    t.same(mark.faults(), [])
+  }
+  const { mark } = await gatewayIn(t, 'empty')
+  await t.rejects(mark.start(), LOST)
+  await t.rejects(mark.start(), LOST, 'also at the next start')
+  await t.resolves(mark.start(true))
+  writeFileSync(file(`empty/${RESTORING}`), '')
+  await t.rejects(mark.start(true), { message: /interrupted/ })
+})
+
+t.test('without its custodian, an empty gateway starts but admits nobody', async (t) => {
+  await custodian.stop()
+  const { mark } = await gatewayIn(t, 'early')
+  await mark.start()
+  await t.rejects(mark.require(), WAITING)
+  await custodian.start()
+  await t.rejects(mark.require(), LOST)
+})
+
+t.test('a restored gateway admits registered clients only with their newest keys', async (t) => {
+  const entry = (revision) => ({ settings: { id: 'lab', keys: `key ${revision}` }, revision })
+  const first = await gatewayIn(t, 'first')
+  await first.mark.start(true)
+  await first.clients.put(entry(1))
+  cpSync(file('first'), file('restored'), { recursive: true })
+  rmSync(file(`restored/${COMPARED}`), { recursive: true })
+  await first.clients.put(entry(2))
+  await first.mark.clientsChanged()
+  await first.context.stop()
+
+  await custodian.stop()
+  const { mark, clients } = await gatewayIn(t, 'restored', first.masterKey)
+  await mark.start()
+  await t.resolves(mark.require())
+  await t.rejects(mark.require(true), WAITING)
+  await custodian.start()
+  await eventually(() => mark.require(true).catch((error) => error), (error) => error === undefined)
+  t.equal(clients.get('lab').keys, 'key 2')
+})
