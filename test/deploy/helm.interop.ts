@@ -116,3 +116,15 @@ t.test('the gateway and each of its listeners can be left out', async (t) => {
   t.equal(loadGatewayConfig(path('gateway.yaml')).fhir, undefined)
   t.throws(() => render('none', 'gateway.fhirUrl=', 'gateway.portalUrl='), /fhirUrl is required/)
 })
+
+t.test('scheduled backups get a container, without the passphrase of any key', async (t) => {
+  const to = 'node.config.backup.to=s3://backups/city'
+  const { pod, path } = render('backup', to, 'backupSecret=b')
+  t.equal(loadConfig(path('config.yaml')).backup.to, 's3://backups/city')
+  const { command, volumeMounts } = pod.containers.find(({ name }) => name === 'backup')
+  execFileSync('sh', ['-n', '-c', command[2]])
+  const mounted = pod.volumes.filter(({ name }) => volumeMounts.some((each) => each.name === name))
+  const keys = mounted.flatMap(({ secret }) => secret?.items ?? []).map(({ key }) => key)
+  t.same(keys, ['node.json', 'operator.json'])
+  t.throws(() => render('none', to), /backupSecret is required/)
+})

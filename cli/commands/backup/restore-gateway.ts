@@ -40,6 +40,7 @@ export async function restoreGateway(
   const [rows, stage] = [await openRows(config), join(folder, '.unpacked')]
   const clearStage = () => rm(stage, { recursive: true, force: true })
   try {
+    if (rows instanceof DatabaseRows) await requireStopped(rows)
     const isInUse =
       !(await rows.get(RESTORING)) &&
       (!!(await rows.get(`${IN_USE}/check`)) || (await hasWorked(rows)))
@@ -105,10 +106,18 @@ async function intoFolder(stage: string, folder: string): Promise<string | null>
   return old.length > 0 ? aside : null
 }
 
+/** A killed gateway leaves its lease behind, but not its session. */
+async function requireStopped({ pool }: DatabaseRows): Promise<void> {
+  const active = 'SELECT FROM stele_lease WHERE session IN (SELECT pid FROM pg_stat_activity)'
+  if ((await query(pool, active)).length > 0) throw usage('stop every gateway first')
+}
+
 async function intoDatabase(stage: string, rows: DatabaseRows): Promise<string | null> {
   const aside = (await rows.get('key.json')) ? `stele_replaced_${Date.now()}` : null
   if (aside) await query(rows.pool, `CREATE TABLE ${aside} AS TABLE stele_rows`)
   await rows.write([{ path: RESTORING, bytes: new Uint8Array(1) }])
+  // A gateway that has started meanwhile loses its lease, and then sees that row.
+  await query(rows.pool, 'UPDATE stele_lease SET term = gen_random_uuid()')
   await query(rows.pool, 'DELETE FROM stele_rows WHERE path <> $1', [RESTORING])
   await rows.write(folderRows(stage).list())
   await query(rows.pool, 'DELETE FROM stele_rows WHERE path = $1', [RESTORING])

@@ -12,6 +12,8 @@ genesis: ''
 keysSecret: ''
 # Required: a Secret of type kubernetes.io/tls, valid for the node's and the gateway's names.
 tlsSecret: ''
+# Required with node.config.backup: a Secret with backup-passphrase and the bucket's credentials.
+backupSecret: ''
 # Files to put beside the configuration, by name: authorities, key sets, peers.json.
 files: {}
 

@@ -82,7 +82,44 @@ spec:
             - { name: socket, mountPath: /run/stele }
             {{- end }}
         {{- end }}
+        {{- if .Values.node.config.backup }}
+        - name: backup
+          image: {{ quote .Values.image }}
+          # The links put each folder and key file where the configuration names it.
+          command:
+            - sh
+            - -ec
+            - |
+              ln -sf /run/secrets/stele/node.json /run/secrets/stele/operator.json /tmp/
+              ln -sf /volumes/node/node /volumes/custodian/custodian /volumes/gateway/gateway /data/
+              exec stele backup run --config /etc/stele/config.yaml
+          env:
+            - { name: CREDENTIALS_DIRECTORY, value: /run/secrets/backup }
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: { drop: [ALL] }
+          volumeMounts:
+            - { name: node, mountPath: /volumes/node }
+            - { name: custodian, mountPath: /volumes/custodian, readOnly: true }
+            - { name: gateway, mountPath: /volumes/gateway, readOnly: true }
+            - { name: backup-tmp, mountPath: /tmp }
+            - { name: backup-tmp, mountPath: /data }
+            - { name: backup-keys, mountPath: /run/secrets/stele, readOnly: true }
+            - { name: backup-secret, mountPath: /run/secrets/backup, readOnly: true }
+            - { name: config, mountPath: /etc/stele, readOnly: true }
+        {{- end }}
       volumes:
+        {{- if .Values.node.config.backup }}
+        {{- if not (hasPrefix "s3://" .Values.node.config.backup.to) }}{{ fail "backup.to must be a bucket" }}{{ end }}
+        - { name: backup-tmp, emptyDir: {} }
+        - name: backup-secret
+          secret: { secretName: {{ required "backupSecret is required" .Values.backupSecret | quote }} }
+        - name: backup-keys
+          secret:
+            secretName: {{ quote .Values.keysSecret }}
+            items: [{ key: node.json, path: node.json }, { key: operator.json, path: operator.json }]
+        {{- end }}
         - { name: config, configMap: { name: {{ .Release.Name }} } }
         - { name: socket, emptyDir: { medium: Memory } }
         - name: tls
