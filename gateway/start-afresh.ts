@@ -11,7 +11,7 @@ export async function startAfresh(config: GatewayConfig, passphrase: string): Pr
   const key = deriveSecret(await gatewayKeyOf(config, passphrase), 'store mark')
   const folder = config.file(config.dataDir)
   const accept = async (storage: Storage) =>
-    new Store(await storage.open('mark', key), { directory: 'mark' }).put('state', 'own')
+    (await Store.open({ directory: 'mark', storage }, key)).put('state', 'own')
   if (config.database) return withDatabase(config, ({ pool }) => accept(databaseStorage(pool)))
   const unlock = await takeLock(join(folder, 'lock'))
   await accept(folderStorage(folder)).finally(unlock)

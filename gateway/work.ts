@@ -2,6 +2,7 @@
 import type { HealthCheck } from '../custodian/health/checks.ts'
 import type { MetricsRegister } from '../primitives/ports.ts'
 import { Clients } from './clients/clients.ts'
+import { GatewayMark } from './clients/mark.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'
@@ -21,7 +22,11 @@ const SERVICES = [
 export const servicesOf = (config: GatewayConfig) =>
   SERVICES.flatMap((service) => {
     const listener = config[service.name]
-    return listener ? { ...service, listener } : []
+    const serve: typeof serveFhir = (app, context) => {
+      app.addHook('preHandler', async () => context.service(GatewayMark).requireData())
+      return service.serve(app, context)
+    }
+    return listener ? { ...service, serve, listener } : []
   })
 
 export interface WorkOptions {
@@ -37,10 +42,12 @@ export async function startWork(
   const { config } = context
   await followAddresses(context)
   await context.service(Clients).load()
+  const mark = context.service(GatewayMark)
+  await mark.start()
   // A broken list must stop the start. Without lists, the labeller loads on first use.
   if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
   context.service(StaffRenewals).watch(metrics)
   undo.defer(await watchFeed(context, metrics))
-  return () => gatewayHealth(context)
+  return async () => [...(await gatewayHealth(context)), ...mark.faults()]
 }

@@ -167,7 +167,7 @@ export function keepsAddOnsApart(from: string, target: string, typeOnly: boolean
 const GATEWAY_ROWS = [
   ['gateway.ts'],
   ['shared.ts'],
-  ['work.ts', 'failover'],
+  ['work.ts', 'start-afresh.ts', 'failover'],
   ['portal-routes.ts', 'fhir-routes.ts', 'health.ts', 'metrics.ts'],
   Object.keys(ADD_ONS),
   ['apps', 'credentials', 'health-links', 'mllp'],

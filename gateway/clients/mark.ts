@@ -129,6 +129,8 @@ export class GatewayMark {
 }
 
 export async function hasWorked(rows: Rows): Promise<boolean> {
+  // A request may have written a row just after the database was emptied.
+  if ((await rows.get('key.json')) === undefined) return false
   const others = { has: (store: string) => !WORKED_IN.includes(store) }
   for await (const { path } of rows.list(others)) if (path.includes('/files/')) return true
   return false

@@ -62,7 +62,9 @@ export async function databaseKey(
     await addFirstRow(rows, KEY, await sealNewMasterKey(passphrase))
   const stored = await rows.get(KEY)
   if (stored === undefined)
-    throw misplaced("the database lacks this gateway's key; correct `database`, or run `stele backup restore-gateway`")
+    throw misplaced(
+      "the database lacks this gateway's key; correct `database`, or run `stele backup restore-gateway`",
+    )
   return unlock(decodeText(stored), passphrase)
 }
 

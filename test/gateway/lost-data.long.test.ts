@@ -29,14 +29,34 @@ const ONCE = 'backup run --config config.yaml --once'
 const RESTORE = 'backup restore-gateway backups --config gateway.yaml --passphrase-file passphrase'
 const doctor = async () => (await checkBackup({ node: loadConfig(at('config.yaml')) }))[0]
 const start = () => net.start(1, 'gateway').then(() => net.ready(1, 'gateway'))
-const reportsLoss = () => eventually(() => net.probe(1, 'gateway'), ({ text }) => text.includes('GATEWAY_DATA_LOST'), WAIT_MS)
-const accounts = async () => (await listFhirClients(net.institution().client, net.gateway())).map(({ account }) => account)
-const statusOf = async (path, headers) => (await net.fhir(1, 'GET', path, undefined, headers)).status
-const put = async (body) => (await net.fhir(1, 'PUT', `${body.resourceType}/${body.id}`, body)).status
-const patient = (id, birthDate) => ({ resourceType: 'Patient', id, birthDate, name: [{ family: id }], identifier: [{ system: 'urn:example:mrn', value: id }] })
+const reportsLoss = () =>
+  eventually(
+    () => net.probe(1, 'gateway'),
+    ({ text }) => text.includes('GATEWAY_DATA_LOST'),
+    WAIT_MS,
+  )
+const accounts = async () =>
+  (await listFhirClients(net.institution().client, net.gateway())).map(({ account }) => account)
+const statusOf = async (path, headers) =>
+  (await net.fhir(1, 'GET', path, undefined, headers)).status
+const put = async (body) =>
+  (await net.fhir(1, 'PUT', `${body.resourceType}/${body.id}`, body)).status
+const patient = (id, birthDate) => ({
+  resourceType: 'Patient',
+  id,
+  birthDate,
+  name: [{ family: id }],
+  identifier: [{ system: 'urn:example:mrn', value: id }],
+})
 const LATE = [
   patient('late', '1971-02-03'),
-  { resourceType: 'Observation', id: 'o1', status: 'final', code: { text: 'Pulse' }, subject: { reference: 'Patient/late' } },
+  {
+    resourceType: 'Observation',
+    id: 'o1',
+    status: 'final',
+    code: { text: 'Pulse' },
+    subject: { reference: 'Patient/late' },
+  },
 ]
 
 t.test('a lost folder', LONG, async (t) => {
@@ -80,6 +100,7 @@ t.test('an emptied database', LONG, async (t) => {
   const { database, sql } = await startPostgres(t)
   await setYamlValue(at('gateway.yaml'), ['database'], database)
   t.match(await stele('gateway move --config gateway.yaml'), { rows: Number })
+  rmSync(at('gateway'), { recursive: true })
   await start()
   t.equal(await put(patient('third', '1990-05-06')), 201)
   t.match(await stele(ONCE), { location: /-incr$/ })
@@ -87,14 +108,13 @@ t.test('an emptied database', LONG, async (t) => {
   await reportsLoss()
   t.match(await stele(RESTORE), { error: { message: /stop every gateway/ } })
   await net.kill(1, 'gateway')
-  t.match(await stele('gateway --config gateway.yaml'), { error: { code: 'GATEWAY_DATA_LOST' } })
+  t.match(await stele('gateway --config gateway.yaml'), { error: { message: /restore-gateway/ } })
   t.match(await stele(RESTORE), { location: /-incr$/ })
   await start()
   t.equal(await statusOf('Patient/third'), 200)
 
   await net.kill(1, 'gateway')
   await sql('TRUNCATE stele_rows')
-  rmSync(at('gateway'), { recursive: true })
   t.same(await stele('gateway --config gateway.yaml --start-afresh'), { member: 1 })
   await start()
   t.same(await accounts(), [undefined])

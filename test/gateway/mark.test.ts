@@ -25,26 +25,33 @@ t.teardown(() => custodian.stop())
 
 async function gatewayIn(t, dataDir, masterKey = randomBytes(32)) {
   const door = new CustodianDoorClient({ socket: file('s') })
-  const context = new GatewayContext({ dataDir, file, clients: [] }, { institution: { door }, masterKey, logger })
+  const context = new GatewayContext(
+    { dataDir, file, clients: [] },
+    { institution: { door }, masterKey, logger },
+  )
   t.teardown(() => context.stop().then(() => door.close()))
   const [clients, mark] = [context.service(Clients), context.service(GatewayMark)]
   await clients.load()
   return { context, clients, mark, masterKey }
 }
 
+async function asOlderRelease(context) {
+  await (await context.store('callers')).put('client lab', {})
+  writeFileSync(file(`${context.config.dataDir}/key.json`), '{}')
+}
+
 t.test('gateways of an older release adopt the mark, and an empty one is refused', async (t) => {
   for (const name of ['older', 'second older']) {
     const { context, mark } = await gatewayIn(t, name)
-    await (await context.store('callers')).put('client lab', {})
+    await asOlderRelease(context)
     await mark.start()
     t.same(mark.faults(), [])
   }
   const { mark } = await gatewayIn(t, 'empty')
   await t.rejects(mark.start(), LOST)
   await t.rejects(mark.start(), LOST, 'also at the next start')
-  await t.resolves(mark.start(true))
   writeFileSync(file(`empty/${RESTORING}`), '')
-  await t.rejects(mark.start(true), { message: /interrupted/ })
+  await t.rejects(mark.start(), { message: /interrupted/ })
 })
 
 t.test('without its custodian, an empty gateway starts but admits nobody', async (t) => {
@@ -59,7 +66,8 @@ t.test('without its custodian, an empty gateway starts but admits nobody', async
 t.test('a restored gateway admits registered clients only with their newest keys', async (t) => {
   const entry = (revision) => ({ settings: { id: 'lab', keys: `key ${revision}` }, revision })
   const first = await gatewayIn(t, 'first')
-  await first.mark.start(true)
+  await asOlderRelease(first.context)
+  await first.mark.start()
   await first.clients.put(entry(1))
   cpSync(file('first'), file('restored'), { recursive: true })
   rmSync(file(`restored/${COMPARED}`), { recursive: true })
@@ -73,6 +81,9 @@ t.test('a restored gateway admits registered clients only with their newest keys
   await t.resolves(mark.require())
   await t.rejects(mark.require(true), WAITING)
   await custodian.start()
-  await eventually(() => mark.require(true).catch((error) => error), (error) => error === undefined)
+  await eventually(
+    () => mark.require(true).catch((error) => error),
+    (error) => error === undefined,
+  )
   t.equal(clients.get('lab').keys, 'key 2')
 })

@@ -41,7 +41,8 @@ t.test('a backup in a bucket', { timeout: 600_000 }, async (t) => {
   const nightly = new S3Client({ ...seaweed.config, prefix: 'nightly' })
   const [owner] = /\w+-full$/.exec((await once()).location)!
   const old = `node9-20200101T000000.000Z-00000000-${owner}/`
-  for (const name of ['backup.json', '000001.part']) await nightly.put(old + name, new Uint8Array(1))
+  for (const name of ['backup.json', '000001.part'])
+    await nightly.put(old + name, new Uint8Array(1))
   await putBlob()
   t.ok((await once()).bytes < 100_000, 'incremental')
   t.match(await run(t, `backup verify ${to} ${s3}`), { blobs: 2 })
