@@ -1,7 +1,6 @@
 /** What only one of an institution's gateways does at a time: the services and the background jobs. */
 import type { HealthCheck } from '../custodian/health/checks.ts'
 import type { MetricsRegister } from '../primitives/ports.ts'
-import { Clients } from './clients/clients.ts'
 import { GatewayMark } from './clients/mark.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { followAddresses } from './core/addresses.ts'
@@ -40,10 +39,9 @@ export async function startWork(
   undo: AsyncDisposableStack,
 ): Promise<() => Promise<HealthCheck[]>> {
   const { config } = context
-  await followAddresses(context)
-  await context.service(Clients).load()
   const mark = context.service(GatewayMark)
   await mark.start()
+  await followAddresses(context)
   // A broken list must stop the start. Without lists, the labeller loads on first use.
   if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))

@@ -36,13 +36,14 @@ export class GatewayMark {
     this.#context = context
   }
 
-  /** Call it once the clients are loaded. Throws `GATEWAY_DATA_LOST`. */
+  /** Also loads the clients. Call it before any store is opened. Throws `GATEWAY_DATA_LOST`. */
   async start(): Promise<void> {
     const context = this.#context
     if (await this.#inRows((rows) => rows.get(RESTORING)))
       throw new Refusal(503, 'GATEWAY_DATA_LOST', 'a restore was interrupted; repeat it')
     const stored = await this.#stored()
     await this.#enter(stored ?? ((await this.#inRows(hasWorked)) ? 'own' : 'new'))
+    await context.service(Clients).load()
     this.#isCompared = (await (await context.store(COMPARED)).get('clients')) !== undefined
     if (!this.#isCompared || this.#state === 'new') await this.#tryToCompare()
     this.requireData()

@@ -107,7 +107,8 @@ t.test('an emptied database', LONG, async (t) => {
   await sql('TRUNCATE stele_rows')
   await reportsLoss()
   t.match(await stele(RESTORE), { error: { message: /stop every gateway/ } })
-  await net.kill(1, 'gateway')
+  // After a kill, the next one would wait for the lease as a standby.
+  await net.child(1, 'gateway').stop()
   t.match(await stele('gateway --config gateway.yaml'), { error: { message: /restore-gateway/ } })
   t.match(await stele(RESTORE), { location: /-incr$/ })
   await start()

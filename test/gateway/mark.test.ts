@@ -31,7 +31,6 @@ async function gatewayIn(t, dataDir, masterKey = randomBytes(32)) {
   )
   t.teardown(() => context.stop().then(() => door.close()))
   const [clients, mark] = [context.service(Clients), context.service(GatewayMark)]
-  await clients.load()
   return { context, clients, mark, masterKey }
 }
 

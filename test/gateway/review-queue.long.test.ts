@@ -11,6 +11,7 @@ import { loadCustodianConfig } from '../../custodian/config.ts'
 import { readHeld } from '../../custodian/held-messages.ts'
 import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
+import { startAfresh } from '../../gateway/start-afresh.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { sendChartCall } from '../../institution/chart-writes.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -126,6 +127,9 @@ t.test(
     gateway().child.process.kill('SIGKILL')
     await gateway().child.exited
     rmSync(join(folderOf(1), 'gateway'), { recursive: true })
+    rmSync(join(folderOf(1), 'read-back-clients.json'))
+    const passphrase = readFileSync(join(folderOf(1), 'passphrase'), 'utf8').trim()
+    await startAfresh(loadGatewayConfig(gateway().config), passphrase)
     await restartGateway(1)
     t.same(await send(correction(6), doubtful), [HELD, HELD])
     t.hasStrict(await held(), [{ id, state: 'doubt', behind: 4 }])

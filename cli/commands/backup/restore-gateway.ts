@@ -106,9 +106,10 @@ async function intoFolder(stage: string, folder: string): Promise<string | null>
   return old.length > 0 ? aside : null
 }
 
-/** A killed gateway leaves its lease behind, but not its session. */
+/** A standby has a session too. Call it first, while the pool has one connection. */
 async function requireStopped({ pool }: DatabaseRows): Promise<void> {
-  const active = 'SELECT FROM stele_lease WHERE session IN (SELECT pid FROM pg_stat_activity)'
+  const active = `SELECT FROM pg_stat_activity WHERE pid <> pg_backend_pid() AND usename = user
+    AND datname = current_database() AND application_name = current_setting('application_name')`
   if ((await query(pool, active)).length > 0) throw usage('stop every gateway first')
 }
 
