@@ -128,7 +128,7 @@ export class CustodianLink {
         const pieces: Buffer[] = []
         response.on('data', (piece: Buffer) => pieces.push(piece)).on('error', onError)
         response.on('end', () => resolve(new Uint8Array(Buffer.concat(pieces))))
-        if (body && response.statusCode !== 200) fail(`HTTP_${response.statusCode}`)
+        if (body && response.statusCode !== 200) fail(`status ${response.statusCode}`)
       })
       call.on('timeout', () => fail('ETIMEDOUT')).on('error', onError)
       this.#calls.add(call.on('close', () => this.#calls.delete(call)))
@@ -139,7 +139,7 @@ export class CustodianLink {
 
 function unreachable(socket: string, reason: string): SteleError {
   let message = 'the custodian is not responding'
-  if (reason === 'HTTP_403')
+  if (reason === 'status 403')
     message = "this certificate is not in the custodian's `listen.gateways`"
   if (/CERT|SSL|TLS|SIGNATURE/.test(reason)) message = `TLS with the custodian failed (${reason})`
   const details = { socket, reason }
