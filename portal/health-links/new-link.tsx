@@ -16,6 +16,7 @@ import { formatMoment } from '../ui/format.ts'
 import { QrCode } from '../ui/qr-code.tsx'
 import { UserError } from '../ui/states.tsx'
 import './health-links.css'
+import { withViewerAt } from './own-viewer.ts'
 
 type Host = { readonly client: Client; readonly at: PortalInstitution }
 
@@ -98,7 +99,8 @@ export function ShownLink(props: {
   readonly link: HealthLink
   readonly onClose: () => void
 }): JSX.Element {
-  const { link, untilMs } = props.link
+  const { untilMs } = props.link
+  const link = withViewerAt(location.origin, props.link.link)
   const [copying, id] = [useChange(), useId()]
   return (
     <Dialog title={text.ready} onClose={props.onClose}>

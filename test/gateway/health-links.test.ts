@@ -8,6 +8,7 @@ import * as sdk from '../../client/health-links/index.ts'
 import { Store } from '../../gateway/core/store.ts'
 import { HealthLinks } from '../../gateway/health-links/links.ts'
 import { serveManifests } from '../../gateway/health-links/manifest.ts'
+import { withViewerAt } from '../../portal/health-links/own-viewer.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
@@ -51,7 +52,7 @@ async function setUp(t) {
     const open = (more) => sdk.openHealthLink(payload, { ...ASK, ...more })
     const post = (more) =>
       app.inject({ url: payload.url, method: 'POST', body: { ...ASK, ...more } })
-    return { id, payload, open, post }
+    return { id, link, payload, open, post }
   }
   const sweep = () => links.sweep(new AbortController().signal)
   return { ...parts, world, links, app, make, sweep }
@@ -77,6 +78,13 @@ t.test('a link opens, and the gateway gets neither key nor content', SLOW, async
   await t.rejects(make({ text: randomBytes(8e5).toString('base64') }), {
     code: 'HEALTH_LINK_TOO_LARGE',
   })
+})
+
+t.test("a portal shows another hospital's link with its own viewer", SLOW, async (t) => {
+  const { link, payload } = await (await setUp(t)).make()
+  const shown = withViewerAt('https://own.example', link)
+  t.equal(shown.split('#')[0], 'https://own.example/viewer.html')
+  t.strictSame(sdk.parseHealthLink(shown), payload)
 })
 
 t.test('ten wrong passcodes in its lifetime end it, also in parallel', SLOW, async (t) => {
