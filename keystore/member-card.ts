@@ -14,6 +14,8 @@ export const RENEWED_FILES = { node: ['node.json'], member: ['governance.json', 
 export interface CardPlan {
   /** Folder with the institution's present governance.json, operator.json and node.json. */
   readonly from: string
+  /** Holds governance.json instead of `from`. A new governance key must have the passphrase of that one, which also opens the recovery file. */
+  readonly offline?: string | undefined
   /** Gets the new key files; the others stay where they are. */
   readonly out: string
   /** `node`: new transport and attestation keys (another node, or a rotation); `member`: new governance and operator keys. */
@@ -27,11 +29,13 @@ export interface CardPlan {
 }
 
 /** Makes the new keys of an institution that takes part already, and its card: what it hands to the members to propose the change. Throws KEYSTORE_*. */
-export async function createCard({ from, out, renew, member, node, name, addresses, passphrase, cost }: CardPlan): Promise<GenesisMember> {
+export async function createCard({ from, offline, out, renew, member, node, name, addresses, passphrase, cost }: CardPlan): Promise<GenesisMember> {
   const of = eachPassphrase(passphrase)
+  const present = (): Promise<GovernanceKeys> => readKeys(join(offline ?? from, 'governance.json'), 'governance', of.governance)
+  if (renew === 'member' && offline !== undefined) await present()
   const [governance, operator] = renew === 'member'
     ? [{ governance: newSeed() }, { sign: newSeed(), seal: newSeed() }]
-    : [await readKeys(join(from, 'governance.json'), 'governance', of.governance), await readKeys(join(from, 'operator.json'), 'operator', of.operator)]
+    : [await present(), await readKeys(join(from, 'operator.json'), 'operator', of.operator)]
   const keys = renew === 'node' ? { transport: newSeed(), attestation: newSeed() } : await readKeys(join(from, 'node.json'), 'node', of.node)
   if (renew === 'member') {
     await writeKeys(join(out, 'governance.json'), 'governance', governance, of.governance, cost)

@@ -1,8 +1,12 @@
 /** The first 96 bits of a hash, in groups that two people can compare by telephone. */
 import { InvalidArgumentError } from 'commander'
+import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 
 export const shortFingerprint = (hex: string): string => hex.slice(0, 24).match(/.{4}/g)!.join('-')
+
+/** A newcomer's card names no network, so voters compare this too. */
+export const networkFingerprint = (chain: Uint8Array): string => shortFingerprint(toHex(chain))
 
 export function typedFingerprint(typed: string): string {
   const hex = typed.toLowerCase().replaceAll(/[\s\p{Pd}]/gu, '')

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { toHex } from 'stele'
 import type { Proposal, ProposedChange, ProposedPolicy } from 'stele/portal'
 import type { Network } from '../app/network.ts'
+import { useNetwork } from '../app/session.ts'
 import { text } from '../text/proposals.ts'
 import { Table } from '../ui/list.tsx'
 import { Card, Facts, Note } from '../ui/page.tsx'
@@ -67,7 +68,10 @@ function OfPolicy({ added, removed, source }: ProposedPolicy): JSX.Element {
   )
 }
 
+const inGroups = (hex: string): string => hex.match(/.{4}/g)!.slice(0, 6).join('-')
+
 function OfMembership(proposal: ProposedChange): JSX.Element {
+  const { chain } = useNetwork().settings
   const { differences, member, about, state } = proposal
   const { kind, value } = proposal.change
   const node =
@@ -83,7 +87,10 @@ function OfMembership(proposal: ProposedChange): JSX.Element {
       {node && <Facts items={[[text.addresses, node.addresses.join(' ')]]} />}
       {kind === 'add' && (
         <Facts
-          items={[[text.newcomer, proposal.fingerprint.match(/.{4}/g)!.slice(0, 6).join('-')]]}
+          items={[
+            [text.newcomer, inGroups(proposal.fingerprint)],
+            [text.network, inGroups(chain)],
+          ]}
         />
       )}
       {differences.length > 0 && (

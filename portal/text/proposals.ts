@@ -44,6 +44,7 @@ export const text = {
     'This can put records’ key shares at risk. Run “stele member preflight” before you vote yes.',
   fingerprint: 'Fingerprint of this change',
   newcomer: 'Newcomer’s fingerprint',
+  network: 'Network that the newcomer must see',
   newKeys: 'New governance key and operator key',
   votes: 'Votes',
   tally: (yes: number, needed: number): string => `${yes} of the ${needed} yes votes needed.`,

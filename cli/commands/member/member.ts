@@ -18,7 +18,7 @@ import { hexBytes, institutionOptions, integer, openDesk, passphraseOf } from '.
 import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
 import { shareWarnings } from '../../support/custody-text.ts'
 import type { Institution } from '../../../institution/institution.ts'
-import { mustMatch, shortFingerprint, typedFingerprint } from '../../support/fingerprint.ts'
+import { mustMatch, networkFingerprint, shortFingerprint, typedFingerprint } from '../../support/fingerprint.ts'
 import { cardHash, changeOfCard, mustHold, preflight } from '../../support/membership-change.ts'
 import type { Preflight } from '../../support/membership-change.ts'
 import { mustBeGovernanceKey, mustBePossible, mustBeVotable, mustBeWithdrawable } from '../../support/membership-checks.ts'
@@ -90,6 +90,7 @@ Examples:
     .action(propose)
   governanceOption(institutionOptions(member.command('vote').description('vote on a proposal with the governance key').argument('<proposal>', 'proposal id or its prefix', proposalId)))
     .option('--fingerprint <digits>', 'vote only if the proposal adds a member with this fingerprint', typedFingerprint)
+    .option('--network <digits>', 'vote only if this is the network that the newcomer sees', typedFingerprint)
     .option('--against', 'vote no')
     .addOption(new Option('--end-delay', 'for a replacement: also end the delay of that member\'s key recovery').conflicts(['against', 'keepDelay', 'textHash']))
     .option('--keep-delay', 'for a replacement: agree to the new node only')
@@ -118,6 +119,7 @@ Examples:
   keyPassphraseOptions(member.command('card'))
     .description('generate new keys for an existing member, and the member.json needed to propose them')
     .requiredOption('--from <dir>', 'folder with the current key files')
+    .option('--offline <folder>', 'the folder of governance.json, whose passphrase is checked (default: --from)')
     .requiredOption('--out <dir>', 'folder for the new key files and member.json; created if it does not exist')
     .addOption(new Option('--renew <what>', 'which keys to replace: the node\'s or the institution\'s').choices(['node', 'member']).makeOptionMandatory())
     .requiredOption('--member <n>', 'the member number', integer(1, 0xffff_ffff))
@@ -176,13 +178,13 @@ async function peers({ rpc, out, tlsFrom }: { readonly tlsFrom?: string; readonl
   say(`${nodes.length} nodes written to ${out}`)
 }
 
-async function card({ from, out, renew, member, name, node, address, passphraseFile, json, ...files }: KeyPassphraseFiles & { readonly from: string; readonly out: string; readonly renew: 'node' | 'member'; readonly member: number; readonly name: string; readonly node: number; readonly address: readonly string[]; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
+async function card({ from, offline, out, renew, member, name, node, address, passphraseFile, json, ...files }: KeyPassphraseFiles & { readonly from: string; readonly offline?: string; readonly out: string; readonly renew: 'node' | 'member'; readonly member: number; readonly name: string; readonly node: number; readonly address: readonly string[]; readonly passphraseFile?: string; readonly json?: boolean }): Promise<void> {
   const [{ createCard, RENEWED_FILES }, { writeMemberFile }, { makePrivateFolder }, { mustBeWritable }] = await Promise.all([import('../../../keystore/member-card.ts'), import('../../support/member-file.ts'), import('../../../keystore/member-keys.ts'), import('../../../host/files.ts')])
   makePrivateFolder(out)
   const path = join(out, 'member.json')
   // Before any key is made: new keys beside an old card would be taken for those that the members voted on.
   for (const output of [path, ...RENEWED_FILES[renew].map((file) => join(out, file))]) mustBeWritable(output)
-  const made = await createCard({ from, out, renew, member, name, node, addresses: address, passphrase: await keyPassphrases(files, () => passphraseOf(passphraseFile)) })
+  const made = await createCard({ from, offline, out, renew, member, name, node, addresses: address, passphrase: await keyPassphrases(files, () => passphraseOf(passphraseFile)) })
   writeMemberFile(path, made)
   if (json === true) printJson({ card: path, member, node })
   else print(path)
@@ -344,12 +346,13 @@ async function castVote({ client }: Institution, signer: ReturnType<typeof creat
   await sendAndWait(client, { contract: 'membership', call: 'vote', args: { ballot, signature: signer.sign(ballotBytes(client.chain.id, ballot)) } })
 }
 
-async function vote(proposal: Uint8Array, { fingerprint, against, reason, textHash, ...options }: DeskOptions & { readonly fingerprint?: string; readonly against?: boolean; readonly reason: VoteReason; readonly textHash?: Uint8Array }): Promise<void> {
+async function vote(proposal: Uint8Array, { fingerprint, network, against, reason, textHash, ...options }: DeskOptions & { readonly fingerprint?: string; readonly network?: string; readonly against?: boolean; readonly reason: VoteReason; readonly textHash?: Uint8Array }): Promise<void> {
   const signer = await governanceSigner(options)
   const desk = await openDesk(options)
   try {
     const { found, membership } = await proposalAt(desk, proposal)
     mustBeVotable(found, desk.member)
+    if (network !== undefined) mustMatch(network, networkFingerprint(desk.client.chain.id))
     if (fingerprint !== undefined) {
       const { kind, value } = fromJson(membershipChange, found.change)
       mustMatch(fingerprint, kind === 'add' ? shortFingerprint(cardHash(value)) : 'no new member')

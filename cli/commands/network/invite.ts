@@ -10,6 +10,7 @@ import { toJson } from '../../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { institutionPassphrase, openDesk } from '../../support/command-options.ts'
+import { networkFingerprint } from '../../support/fingerprint.ts'
 import { changeOfCard } from '../../support/membership-change.ts'
 import { mustBePossible } from '../../support/membership-checks.ts'
 import { say } from '../../support/output.ts'
@@ -92,7 +93,7 @@ export async function invite(place: Place, options: InviteOptions): Promise<void
       const proposal =
         earlier?.proposal ??
         toHex((await proposeSafely(desk, change, { ...options, days: 7 })).proposal)
-      const vote = `stele member vote ${proposal.slice(0, 12)} --fingerprint ${cardFingerprint(card!)} --dir .`
+      const vote = `stele member vote ${proposal.slice(0, 12)} --fingerprint ${cardFingerprint(card!)} --network ${networkFingerprint(desk.client.chain.id)} --dir .`
       report(options, 'done', {
         ...numbersOf(card!),
         chain: toHex(desk.client.chain.id),
@@ -104,6 +105,6 @@ export async function invite(place: Place, options: InviteOptions): Promise<void
   await new Inviter(plan, progress).run(options)
   await progress.save(FRESH)
   say(
-    `The proposal needs ${needed} votes, and you have not voted yet. Each voter checks the fingerprint with the newcomer, then runs the command above in its own folder.`,
+    `The proposal needs ${needed} votes, and you have not voted yet. Each voter checks the fingerprint and the network with the newcomer, then runs the command above in its own folder.`,
   )
 }

@@ -7,6 +7,7 @@ import { decode, encode } from '../../../primitives/codec.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { chainIdOf, checkGenesis, type GenesisMember } from '../../../primitives/genesis.ts'
 import { sleep } from '../../../primitives/retry.ts'
+import { networkFingerprint } from '../../support/fingerprint.ts'
 import { composeGenesis } from '../../support/member-file.ts'
 import { plain, say } from '../../support/output.ts'
 import { ask, dial, listen } from './channel.ts'
@@ -165,7 +166,7 @@ export async function join(code: Code, options: PartyOptions): Promise<void> {
   say(
     code.isFounding
       ? 'The network is founded.'
-      : `The members vote now. Read the fingerprint ${cardFingerprint(card)} to each voter.`,
+      : `The members vote now. Have each voter confirm both of these: --fingerprint ${cardFingerprint(card)} --network ${networkFingerprint(confirmed!)}`,
   )
   say('Take the offline folder off this machine, then start with `stele run`.')
 }

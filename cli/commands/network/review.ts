@@ -4,7 +4,7 @@ import { createInterface } from 'node:readline'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { chainIdOf, type GenesisMember } from '../../../primitives/genesis.ts'
-import { mustMatch, shortFingerprint } from '../../support/fingerprint.ts'
+import { mustMatch, networkFingerprint, shortFingerprint } from '../../support/fingerprint.ts'
 import { cardHash } from '../../support/membership-change.ts'
 import { plain, print, printJson, say, table } from '../../support/output.ts'
 import type { Offer } from './messages.ts'
@@ -65,7 +65,7 @@ export async function review(
   const members = roster === null ? genesis.members.map(rowOf) : [...roster.nodes, rowOf(card)]
   const fingerprint = roster === null ? foundingFingerprint(chain) : cardFingerprint(card)
   const network =
-    roster === null ? genesis.network : `${genesis.network} ${shortFingerprint(toHex(chain))}`
+    roster === null ? genesis.network : `${genesis.network} ${networkFingerprint(chain)}`
   if (options.json === true) printJson({ event: 'fingerprint', network, fingerprint, members })
   else {
     const rows = members.map(({ member, name, addresses }) => [

@@ -181,6 +181,8 @@ await t.test('a fifth is invited, becomes a voter, and gets key shares', async (
   t.match(await stele('west', vote).ended, { code: 2, output: /name it with --offline/ })
   const wrong = `${vote.replace(fingerprint, '0'.repeat(24))} --offline ../west-safe`
   t.match(await stele('west', wrong).ended, { code: 1, output: /the fingerprints differ/ })
+  const elsewhere = `${vote.replace(/(?<=--network )\S+/, fingerprint)} --offline ../west-safe`
+  t.match(await stele('west', elsewhere).ended, { code: 1, output: /the fingerprints differ/ })
   for (const name of ['lake', 'north', 'west'])
     t.match(await succeeds(name, `${vote} --offline ../${name}-safe`), `fingerprint ${fingerprint}`)
   await running.says(/east is ready/)
