@@ -16,6 +16,7 @@ import { callerKeys } from '../../gateway/auth/enrolled.ts'
 import { deriveSecret } from '../../gateway/core/context.ts'
 import { Store } from '../../gateway/core/store.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
+import { startAfresh } from '../../gateway/start-afresh.ts'
 import { claimAccount } from '../../institution/unclaimed.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -263,6 +264,8 @@ await t.test('the runbook shuts the thief out, and the hospital works again', SL
   await follow(publish)
 
   renameSync(dataDir, join(directory, 'old-gateway'))
+  await gatewayKeyOf(config, passphrase, KEYSTORE_TEST_COST)
+  await startAfresh(config, passphrase)
   await startServices()
   await follow(approve)
   const chart = await fhir('ehr', 'GET', `Condition?patient=${toHex(subject)}`)
