@@ -12,7 +12,8 @@ const RECORD = { v: 1, node: 'https://node.example:8545', portal: PORTAL, author
 const announce = (world, by, record = RECORD) =>
   world.call(by, 'membership', 'announce', { record }).code
 const counts = (world) => isMemberPortal(readerOf(world.state), PORTAL)
-const newWorld = () => Object.assign(new Assembly(4, undefined, 3), { registry: new ContractWorld().registry })
+const newWorld = () =>
+  Object.assign(new Assembly(4, undefined, 3), { registry: new ContractWorld().registry })
 
 t.test('only a member announces, from protocol 3 on, and only for itself', async (t) => {
   const old = new ContractWorld(4, undefined, 2)
@@ -46,7 +47,10 @@ t.test('no origin can widen or end a content security policy', async (t) => {
   const texts = fc.sample(fc.string({ unit, maxLength: 6 }), { seed: 1, numRuns: 20_000 })
   const taken = texts.filter((text) => isOrigin(`https://${text}`))
   t.ok(taken.length > 100)
-  t.same(taken.filter((text) => /[\s*;,'/@?#\\]/.test(text)), [])
+  t.same(
+    taken.filter((text) => /[\s*;,'/@?#\\]/.test(text)),
+    [],
+  )
 })
 
 t.test('a member announces with its new key, and its record ends when it leaves', async (t) => {
