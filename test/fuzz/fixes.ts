@@ -59,7 +59,7 @@ export const FIXES = {
   'removed-member': {
     bug: "A removed member's read-back accounts keep reading.",
     check: 'permit',
-    seed: 287,
+    seed: 350,
     edits: [
       {
         file: 'contracts/access/capacities.ts',
