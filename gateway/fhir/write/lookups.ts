@@ -4,6 +4,7 @@ import { retry } from '../../../institution/retry.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { isBackupCopy } from '../../../primitives/calls/chart-log.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest } from '../../core/refusal.ts'
@@ -142,8 +143,7 @@ export class Lookups {
     )
       throw badRequest('a condition takes only search parameters, each with a value')
     const search = async (): Promise<string | undefined> => {
-      if (chart?.stored.log.head.revision === 0 && chart.stored.originals.size === 0)
-        return undefined
+      if (chart !== undefined && isNew(chart)) return undefined
       if (chart?.isDirectory === false) parameters.append('patient', chart.account)
       const found = await findResources(this.#context, this.#caller, type, parameters)
       // A reference may lead into a merged account. A write has gone to its match already.
@@ -162,3 +162,7 @@ export class Lookups {
     return this.#answers.get(question) as Promise<T>
   }
 }
+
+/** It holds at most the patient file from her enrolment. */
+const isNew = ({ stored: { log, originals } }: OpenChart): boolean =>
+  log.head.revision <= 1 && log.chart.entries.every(isBackupCopy) && originals.size === 0
