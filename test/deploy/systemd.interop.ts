@@ -93,7 +93,10 @@ t.test('stele run installs such units, and separates their users', { skip }, asy
     ['gateway', 'operator.json operator-passphrase', 'gateway'],
     ['backup', 'backup-passphrase', 'backup-state backups'],
   ]) {
-    t.strictSame(found(service, '-type', 'f', '-size', '+0', '-readable'), `${shared} ${reads}`.split(' ').sort())
+    t.strictSame(
+      found(service, '-type', 'f', '-size', '+0', '-readable'),
+      `${shared} ${reads}`.split(' ').sort(),
+    )
     t.strictSame(found(service, '-type', 'd', '-writable'), writes.split(' '), service)
   }
 })

@@ -11,6 +11,7 @@ const PAGE = readFileSync(new URL('../../docs/operators/installation.md', import
 const COPIED = {
   CODE: /^code +(\S+)\n/m,
   PROPOSAL: /stele member vote (\S+) /,
+  NETWORK: /stele member vote .* --network (\S+) /,
   FINGERPRINT: /^fingerprint +(\S+)\n/m,
 }
 

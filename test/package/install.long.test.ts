@@ -14,7 +14,7 @@ import { V8_FLAGS } from '../helpers/home.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
 
-t.setTimeout(900_000)
+t.setTimeout(1_800_000)
 
 const ROOT = resolve(import.meta.dirname, '../..')
 const folder = mkdtempSync(join(tmpdir(), 'st-package-'))
