@@ -27,7 +27,7 @@ export function createGatewayMetrics(register: MetricsRegister) {
   }
 }
 
-export function createActiveMetric(register: MetricsRegister) {
+export function createLeaseMetrics(register: MetricsRegister) {
   const active = register.gauge(
     'stele_gateway_active',
     '1 if this gateway holds the lease in the database',
@@ -39,5 +39,24 @@ export function createActiveMetric(register: MetricsRegister) {
   return ({ isActive, isHealthy }: { isActive: boolean; isHealthy: boolean }): void => {
     active.set(Number(isActive))
     eligible.set(Number(isHealthy))
+  }
+}
+
+/** Gauges become NaN when `signal` aborts, so that their last values raise no alert. */
+export function gaugesUntil(register: MetricsRegister, signal: AbortSignal): MetricsRegister {
+  const resets = new Map<string, () => void>()
+  signal.addEventListener('abort', () => resets.forEach((reset) => reset()))
+  return {
+    counter: (...args) => register.counter(...args),
+    histogram: (...args) => register.histogram(...args),
+    gauge(name, ...rest) {
+      const gauge = register.gauge(name, ...rest)
+      return {
+        set(value, labels) {
+          resets.set(JSON.stringify([name, labels]), () => gauge.set(NaN, labels))
+          if (!signal.aborted) gauge.set(value, labels)
+        },
+      }
+    },
   }
 }

@@ -1,28 +1,39 @@
 /** Puts a gateway with a database together: its listeners, and behind the relay its work. */
 import type { HealthCheck } from '../custodian/health/checks.ts'
 import { loadValidator } from '../interop/validation/validate.ts'
-import { Tokens } from './auth/tokens.ts'
+import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'
 import { GatewayContext, type ContextParts } from './core/context.ts'
 import { labellerOf } from './core/labeller.ts'
 import { createListener, createRelayedApp, listen } from './core/listener.ts'
+import { Term } from './database/lease.ts'
+import type { Table } from './database/storage.ts'
 import { parametersOf } from './fhir/search/parameters.ts'
 import { gatewayHealth } from './health.ts'
-import { createActiveMetric, createGatewayMetrics } from './metrics.ts'
+import { createGatewayMetrics, createLeaseMetrics, gaugesUntil } from './metrics.ts'
 import { serveMllp } from './mllp/listener.ts'
 import { servicesOf, startWork, type WorkOptions } from './work.ts'
 import { startFailover, type Activate, type Handlers } from './failover/failover.ts'
-import { fencedInstitution, fencedMetrics } from './failover/fence.ts'
+import { fencedInstitution } from './failover/fence.ts'
 import { answerFrames, forwardFrames, forwardHttp } from './failover/forward.ts'
 
 const STANDBY_CHECK_MS = 2_000
+const nothing = async (): Promise<undefined> => {}
+const EMPTY: Table = { get: nothing, put: nothing, delete: nothing, async *entries() {} }
 
 /** Finds mistakes in the configuration and loads the large modules, before a takeover needs them. */
-async function prepare(local: GatewayContext): Promise<void> {
-  labellerOf(local)
-  if (local.config.mllp) await import('./feed/pipeline.ts')
-  if (local.config.fhir === undefined) return
-  local.service(Tokens)
+async function prepare({ config }: GatewayContext, parts: ContextParts): Promise<void> {
+  // A rehearsal, with no data and in a term that is over, so that it has no effect.
+  const institution = fencedInstitution(parts.institution, new Term('', BigInt64Array.of(0n)))
+  const storage = { has: async () => false, open: async () => EMPTY }
+  const context = new GatewayContext(config, { ...parts, institution, storage })
+  await context.stop()
+  await followAddresses(context)
+  labellerOf(context)
+  for (const { listener, errors, serve } of servicesOf(config))
+    await serve(createRelayedApp(listener, errors), context)
+  if (config.mllp) await import('./feed/pipeline.ts')
+  if (config.fhir === undefined) return
   await Promise.all([loadValidator(), parametersOf('Patient'), import('./fhir/write/single.ts')])
 }
 
@@ -40,7 +51,7 @@ export async function serveShared(
     ending.defer(() => context.stop())
     const health = await startWork(
       context,
-      { ...options, metrics: fencedMetrics(metrics, term) },
+      { ...options, metrics: gaugesUntil(metrics, term.signal) },
       ending,
     )
     const handlers: Handlers = {
@@ -57,12 +68,14 @@ export async function serveShared(
     }
     return handlers
   }
-  await prepare(local)
+  await prepare(local, parts)
   const { lease, relay, health } = await startFailover(local, activate, undo)
-  const show = createActiveMetric(metrics)
+  const show = createLeaseMetrics(metrics)
   local.service(Availability).start(undefined)
   local.every('checking this gateway', STANDBY_CHECK_MS, async () => {
-    lease.isHealthy = (await gatewayHealth(local)).every(({ ok }) => ok)
+    const failed = (await gatewayHealth(local)).filter(({ ok }) => !ok)
+    if (lease.isHealthy && failed.length > 0) local.logger.warn({ failed }, 'checks have failed')
+    lease.isHealthy = failed.length === 0
     show({ isActive: lease.view.deadline !== undefined, isHealthy: lease.isHealthy })
   })
   const measure = createGatewayMetrics(metrics)

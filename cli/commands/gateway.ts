@@ -1,44 +1,33 @@
 // `stele gateway`: serves an institution's portal and FHIR API.
-import type { Command } from 'commander'
+import { Argument, type Command } from 'commander'
 import { print, printJson, say } from '../support/output.ts'
 
 const HELP = `
 Examples:
   stele gateway --config hospital-a/gateway.yaml
-
-The gateway runs in the foreground. It signs with the operator key, so protect it as you do the
-custodian. See docs/operators/gateway.md.`
-
-const MOVE_HELP = `
-Examples:
   stele gateway move --config hospital-a/gateway.yaml
 
-Stop the gateway first. The database must be empty. If the move is interrupted, run it again.
-Afterwards no gateway starts on the folder. See docs/operators/high-availability.md.`
+The gateway runs in the foreground. It signs with the operator key, so protect it as you do the
+custodian. See docs/operators/gateway.md.
+
+Before a move, stop the gateway. The database must be empty. If the move is interrupted, run it
+again. Afterwards no gateway starts on the folder. See docs/operators/high-availability.md.`
 
 export function register(program: Command): void {
-  const gateway = program
+  program
     .command('gateway')
     .description("serve the institution's portal and its FHIR API")
-    .addHelpText('after', HELP)
-  gateway
-    .command('serve', { isDefault: true })
-    .description('run the gateway (the default)')
+    .addArgument(
+      new Argument('[action]', 'move its folder into its database, and exit').choices(['move']),
+    )
     .requiredOption('--config <file>', 'gateway configuration file (gateway.yaml)')
     .option('--start-afresh', 'accept the loss of its data, and exit; callers get new accounts')
     .option('--json', 'print one line of JSON when the gateway listens')
     .addHelpText('after', HELP)
-    .action(run)
-  gateway
-    .command('move')
-    .description("move the gateway's folder into the PostgreSQL database of its configuration")
-    .requiredOption('--config <file>', 'gateway configuration file, with `database` set')
-    .option('--json', 'print JSON')
-    .addHelpText('after', MOVE_HELP)
-    .action(move)
+    .action((action: 'move' | undefined, options: Options) => (action ? move : run)(options))
 }
 
-async function move({ config: path, json }: { config: string; json?: boolean }): Promise<void> {
+async function move({ config: path, json }: Options): Promise<void> {
   const config = (await import('../../gateway/config/config.ts')).loadGatewayConfig(path)
   const { loadCustodianConfig } = await import('../../custodian/config.ts')
   const { keyPassphrase } = await import('../../keystore/key-passphrase.ts')

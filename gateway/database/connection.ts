@@ -16,8 +16,8 @@ export const settingsOf = ({ database, file }: GatewayConfig): DatabaseSettings 
 
 /** `term` is a key, so that a change of term waits for the writes that have locked it. */
 const TABLES = `DO $$ BEGIN
-  PERFORM pg_advisory_xact_lock(hashtext('stele_rows'));
-  IF to_regclass('stele_rows') IS NULL THEN
+  PERFORM pg_advisory_xact_lock(hashtext('stele tables'));
+  IF to_regclass('"stele_rows"') IS NULL THEN
     CREATE TABLE stele_rows (path text COLLATE "C" PRIMARY KEY, bytes bytea NOT NULL);
     ALTER TABLE stele_rows ALTER bytes SET STORAGE EXTERNAL;
     CREATE TABLE stele_lease (term uuid PRIMARY KEY, beat bigint NOT NULL DEFAULT 0,
@@ -54,6 +54,7 @@ export function databaseError(cause: unknown): SteleError {
   return new SteleError({
     code: 'GATEWAY_DATABASE_UNAVAILABLE',
     message: `the database cannot be used: ${message || errorCode(cause)}`,
+    details: { reason: errorCode(cause) },
     retryable: syscall === 'connect' || PASSING.test(errorCode(cause) ?? message),
   })
 }

@@ -47,8 +47,9 @@ export class Term {
 
   end(cause?: unknown): void {
     Atomics.store(this.#deadline, 0, 0n)
-    const message = cause instanceof SteleError ? cause.message : 'the lease has ended'
-    this.#ended.abort(new SteleError({ code: 'GATEWAY_INTERRUPTED', message }))
+    const { message = 'the lease has ended', details = {} } =
+      cause instanceof SteleError ? cause : {}
+    this.#ended.abort(new SteleError({ code: 'GATEWAY_INTERRUPTED', message, details }))
   }
 }
 

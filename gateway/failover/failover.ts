@@ -23,6 +23,8 @@ export type Activate = (
 ) => Promise<Handlers>
 
 const HEALTH_MS_MAX = 2 * PROBE_MS
+/** A full database still renews the lease, so a refused write counts for this long. */
+const DISK_FULL = { state: '53100', shownMs: 30_000 } as const
 
 /** `local` has no stores. Resolves once this gateway or another is active. */
 export async function startFailover(
@@ -47,6 +49,7 @@ export async function startFailover(
   })
   undo.defer(() => server.close().closeAllConnections())
 
+  let fullUntilMs = 0
   function begin(term: Term): void {
     const work = new AsyncDisposableStack()
     // Each term has its own connections, since those of the last may hang.
@@ -65,7 +68,8 @@ export async function startFailover(
     term.signal.addEventListener('abort', () => {
       // At once, so that no caller gets an answer from work that the fence has broken.
       server.closeAllConnections()
-      const { message: reason } = term.signal.reason as SteleError
+      const { message: reason, details } = term.signal.reason as SteleError
+      if (details['reason'] === DISK_FULL.state) fullUntilMs = Date.now() + DISK_FULL.shownMs
       logger.warn({ reason }, 'this gateway is no longer the active one')
       local.spawn('ending a term', () => started.then(() => work.disposeAsync()))
     })
@@ -86,7 +90,7 @@ export async function startFailover(
   await own?.handlers.catch((error: unknown) => {
     if (!/^GATEWAY_(?:INTERRUPTED|DATABASE_UNAVAILABLE)$/.test(errorCode(error) ?? '')) throw error
   })
-  return { lease, relay, health: () => healthOf(lease, relay) }
+  return { lease, relay, health: () => healthOf(lease, relay, Date.now() < fullUntilMs) }
 }
 
 const addressTowardsDatabase = ({ config }: GatewayContext): Promise<string> =>
@@ -97,13 +101,13 @@ const addressTowardsDatabase = ({ config }: GatewayContext): Promise<string> =>
   })
 
 /** Requests depend on the active gateway's node and custodian, so its checks count here. */
-async function healthOf(lease: Lease, relay: Relay): Promise<HealthCheck[]> {
+async function healthOf(lease: Lease, relay: Relay, isFull: boolean): Promise<HealthCheck[]> {
   const asked = { waitMs: PROBE_MS, signal: AbortSignal.timeout(HEALTH_MS_MAX) }
   const { checks, fault } = await relay
     .send('health', asked)
     .then(async (response) => ({ checks: (await json(response)) as HealthCheck[], fault: '' }))
     .catch(({ message }: Error) => ({ checks: [], fault: `: ${message}` }))
-  const { failure, holder, deadline } = lease.view
+  const { failure = isFull ? 'its disk is full' : undefined, holder, deadline } = lease.view
   const active = deadline ? 'this gateway' : holder ? `${holder.host} port ${holder.port}` : 'none'
   return [
     { name: 'database', ok: failure === undefined, text: failure ?? 'responds' },

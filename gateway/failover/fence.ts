@@ -1,8 +1,7 @@
-/** Keeps work that outlives its term away from the nodes, the custodian and the metrics. */
+/** Keeps work that outlives its term away from the nodes and the custodian. */
 import { withTransport } from '../../client/create-client.ts'
 import type { Transport } from '../../client/transports/transport.ts'
 import type { Institution } from '../../institution/institution.ts'
-import type { MetricsRegister } from '../../primitives/ports.ts'
 import type { Term } from '../database/lease.ts'
 
 export function fencedInstitution(institution: Institution, term: Term): Institution {
@@ -40,23 +39,4 @@ export function fencedInstitution(institution: Institution, term: Term): Institu
   })
   const client = withTransport(institution.client, fenced(institution.client.transport))
   return { ...institution, client, door }
-}
-
-/** Gauges become NaN when the term ends, so that their last values raise no alert. */
-export function fencedMetrics(register: MetricsRegister, { signal }: Term): MetricsRegister {
-  const resets = new Map<string, () => void>()
-  signal.addEventListener('abort', () => resets.forEach((reset) => reset()))
-  return {
-    counter: (...args) => register.counter(...args),
-    histogram: (...args) => register.histogram(...args),
-    gauge(name, ...rest) {
-      const gauge = register.gauge(name, ...rest)
-      return {
-        set(value, labels) {
-          resets.set(JSON.stringify([name, labels]), () => gauge.set(NaN, labels))
-          if (!signal.aborted) gauge.set(value, labels)
-        },
-      }
-    },
-  }
 }

@@ -67,10 +67,10 @@ export class Relay {
 
   /** Waits through a takeover. Throws a 503 `Refusal`. */
   async send(service: Service, relayed: Relayed): Promise<IncomingMessage> {
-    const { signal, waitMs = WAIT_MS_MAX } = relayed
+    const { waitMs = WAIT_MS_MAX } = relayed
     const untilMs = performance.now() + waitMs
     let reason: string | undefined
-    for (; performance.now() < untilMs && !signal?.aborted; await sleep(50)) {
+    for (; performance.now() < untilMs && !relayed.signal?.aborted; await sleep(50)) {
       const { holder, failure } = this.#lease.view
       if (failure !== undefined)
         throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the database is not available; try again')
