@@ -7,7 +7,7 @@ const CODE_LITERAL = /'([A-Z][A-Z0-9]*(?:_[A-Z0-9]+)+)'/g
 /** A code may be matched by its beginning. */
 const PREFIX_MATCH = /startsWith\('[A-Z0-9_]+'\)/g
 /** Names with the form of a code that are none of ours: libraries' codes, variables of the environment. */
-const FOREIGN = /^(?:INVALID_OPENING_QUOTE|CSV_MAX_RECORD_SIZE$|FST_ERR|LEVEL|ERR|HPE|UV|STELE|XDG|CREDENTIALS_DIRECTORY|NODE_OPTIONS|NO_COLOR|FORCE_COLOR|SQLITE|TAG_RESOLVE_FAILED|DUPLICATE_KEY|TLS_AES|BYTE_ARRAY|IVL_TS)(?:_|$)/
+const FOREIGN = /^(?:INVALID_OPENING_QUOTE|CSV_MAX_RECORD_SIZE$|FST_ERR|LEVEL|ERR|HPE|UV|STELE|XDG|CAP_NET_BIND_SERVICE|CAP_DAC_READ_SEARCH|CREDENTIALS_DIRECTORY|NODE_OPTIONS|NO_COLOR|FORCE_COLOR|SQLITE|TAG_RESOLVE_FAILED|DUPLICATE_KEY|TLS_AES|BYTE_ARRAY|IVL_TS)(?:_|$)/
 /** Codes that are explained and kept, although nothing throws them; each with its reason. */
 const NOT_THROWN: Readonly<Record<string, string>> = {}
 
