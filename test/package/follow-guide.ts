@@ -9,12 +9,13 @@ import { parsePortalLink } from '../../client/portal/links.ts'
 import { createWallet } from '../../client/index.ts'
 import { poll } from '../../primitives/retry.ts'
 import { newClientKeys, signInSystem } from '../helpers/fhir-clients.ts'
+import { restoreSite } from './restore-site.ts'
 
 const FOUNDERS = ['city', 'lake', 'hill', 'park']
 const eventually = (ask) => poll(ask, { until: Boolean, pauseMs: 250, attempts: 480 })
 const pidsOf = ({ output }) => [...output.matchAll(/ started, pid (\d+)/g)].map(([, pid]) => +pid)
 
-export async function followGuide(t, guide) {
+export async function followGuide(t, guide, { restores = false } = {}) {
   t.teardown(() => guide.close())
   const read = (path) => readFileSync(join(guide.folder, path), 'utf8')
   const url = (printed) => `https://localhost:${guide.port(printed)}`
@@ -81,6 +82,8 @@ export async function followGuide(t, guide) {
     const isRenewed = async () => (await servedAt(guide.port(port))) === renewed
     t.ok(await eventually(isRenewed), 'SIGHUP loads a renewed certificate')
   }
+
+  if (restores) await restoreSite(t, guide, FOUNDERS.slice(1))
 
   const [node] = pidsOf(park)
   process.kill(node, 'SIGKILL')

@@ -85,7 +85,7 @@ class Guide {
     await Promise.all(all.map((each) => each.succeeds()))
   }
 
-  async #start(lines) {
+  async start(lines) {
     for (const line of lines)
       this.running[line.split(' ').at(-1)] = await this.#open(`exec ${line}`)
     await Promise.all(Object.values(this.running).map((each) => each.shows(/ is ready: /)))
@@ -96,7 +96,7 @@ class Guide {
     let output
     for (const block of this.unread.get(heading)) {
       const lines = block.split('\n').filter((line) => !line.startsWith('#'))
-      if (lines[0].startsWith('stele run ')) await this.#start(lines)
+      if (lines[0].startsWith('stele run ')) await this.start(lines)
       else if (block.startsWith('# Each in a terminal')) await this.#meet(lines)
       else output = await this.type(block)
     }

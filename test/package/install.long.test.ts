@@ -11,6 +11,7 @@ import { startChild } from '../../cli/devnet/children.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
 import { V8_FLAGS } from '../helpers/home.ts'
+import { bySize } from '../helpers/size.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
 
@@ -116,7 +117,9 @@ t.test('installed from a tarball', async (t) => {
     t.match(output, /the whole demo took/)
   })
 
-  await t.test('the installation guide', (t) => followGuide(t, guide))
+  await t.test('the installation guide', (t) =>
+    followGuide(t, guide, { restores: bySize({ usual: false, full: true }) }),
+  )
 
   await t.test('the signature worker and its WebAssembly are shipped', async (t) => {
     const signatures = join(project, 'node_modules/stele/dist/node/signatures')
