@@ -1,5 +1,5 @@
 /** Gives a restored folder a new node: its number, keys, card and configuration. */
-import { existsSync, statSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { tlsFromEnvironment } from '../../../custodian/node-transports.ts'
 import { replaceFile } from '../../../host/durable-file.ts'
@@ -13,9 +13,10 @@ import { cardOf } from '../../../keystore/member-card.ts'
 import { listenAddresses } from '../../../keystore/member-keys.ts'
 import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
 import type { Manifest, Settings } from '../../../node/backup/format.ts'
-import { utf8Bytes } from '../../../primitives/bytes.ts'
+import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { RpcMembership } from '../../../primitives/rpc-types.ts'
+import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { SITE_FILES } from '../../setup/site.ts'
 import type { KeyPassphraseFiles } from '../../support/key-options.ts'
 import { writeMemberFile } from '../../support/member-file.ts'
@@ -33,6 +34,7 @@ export interface ReplacementOptions extends KeyPassphraseFiles {
   readonly governance?: string
   /** The key in that file, if it is open already. */
   readonly governanceKey?: Uint8Array
+  readonly operator?: string
   readonly offline?: string
   readonly rpcCa?: string
   readonly address?: readonly string[]
@@ -75,7 +77,16 @@ export async function prepareReplacement(
   const governance = options.governanceKey ?? (await readGovernanceKey(path, file, settings))
   mustBeGovernanceKey(signPublicKey(governance), member, membership)
   const passphrase = await keyPassphrase('operator', settings)
-  const operator = await readKeys(join(folder, 'operator.json'), 'operator', passphrase)
+  const restored = join(folder, 'operator.json')
+  const operator = await readKeys(options.operator ?? restored, 'operator', passphrase)
+  const { items } = await peer.call('identity_members', {})
+  const current = items.find((each) => each.member === member)?.operatorKey
+  if (toHex(ed25519KeyId(signPublicKey(operator.sign))) !== current)
+    throw usage(
+      'the ledger names another operator key; use a backup from after its rotation, or give the current key file with --operator',
+    )
+  if (options.operator !== undefined)
+    await replaceFile(restored, `${restored}.new`, readFileSync(options.operator))
 
   const keys = { transport: newSeed(), attestation: newSeed() }
   const ofNode = await ownPassphrase('node', { passphraseFile: nodePassphraseFile })

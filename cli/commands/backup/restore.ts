@@ -40,6 +40,7 @@ export function register(program: Command): void {
     .option('--key <file>', 'the key of --certificate')
     .option('--ca <file>', 'the private authority that issued --certificate')
     .option('--governance <file>', 'governance key file (default: the one in the backup, if any)')
+    .option('--operator <file>', 'operator key file, if it was rotated after the backup')
     .option('--address <multiaddr...>', 'where peers reach the new node (default: as the old one)')
   keyPassphraseOptions(backupOptions(command))
     .addHelpText(
@@ -77,6 +78,7 @@ async function restore(location: string, options: Options): Promise<void> {
     })
     const missing =
       replacement && (await writeConfigs(folder, report.manifest, replacement, options))
+    if (site && replacement) await (await import('../../setup/upkeep.ts')).followAuthority(folder)
     for (const name of [UNFINISHED, `${UNFINISHED}.pid`]) await rm(join(folder, name))
     const steps = remainingSteps(folder, report.manifest, replacement, missing ?? [])
     const newNode = replacement?.node ?? null
