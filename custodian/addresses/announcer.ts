@@ -27,6 +27,8 @@ export class Announcer {
   readonly #logger: Logger
   readonly #stop = new AbortController()
   #record: AddressRecord | null = null
+  /** What this process last read from the ledger or wrote to it. */
+  #seen: Uint8Array | undefined
   #running: Promise<void> | undefined
 
   /** Throws `TLS_INVALID`. */
@@ -67,17 +69,25 @@ export class Announcer {
     ]
     const state = remoteState(client, 'final', { signal })
     const held = await state.read((reader) => reader.get(addresses, member))
-    if (equalBytes(bytesOf(held?.record), bytesOf(record))) return
+    const [before, found] = [this.#seen, bytesOf(held?.record)]
+    this.#seen = found
+    if (equalBytes(found, bytesOf(record))) return
+    if (before !== undefined && !equalBytes(before, found)) {
+      const { node, portal } = held?.record ?? {}
+      this.#logger.error({ node, portal }, 'the address record was changed by someone else')
+    }
     // A call that cannot succeed yet would add a block with every attempt.
     const { committed } = await client.call('chain_head', {}, { signal })
     const obstacle = await state.read((reader) => {
-      if (protocolAt(reader, BigInt(committed.height + 1)) < 3) return 'the network does not run protocol 3'
+      if (protocolAt(reader, BigInt(committed.height + 1)) < 3)
+        return 'the network does not run protocol 3'
       return reader.get(rosterTable)?.members.includes(member) ? undefined : 'not a member yet'
     })
     if (obstacle !== undefined)
       throw new SteleError({ code: 'CUSTODIAN_NOT_ANNOUNCED', message: obstacle, retryable: true })
     const call = { contract: 'membership', call: 'announce', args: { record } } as const
     await sendAndWait(client, call, { signal })
+    this.#seen = bytesOf(record)
     this.#logger.info({ node: record?.node, portal: record?.portal }, 'addresses announced')
   }
 }

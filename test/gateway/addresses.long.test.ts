@@ -10,6 +10,7 @@ import { withTransport } from '../../client/create-client.ts'
 import { callPortal } from '../../client/gateway/call.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { AddressBook } from '../../custodian/addresses/address-book.ts'
+import { Announcer } from '../../custodian/addresses/announcer.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { enrol } from '../../institution/enrolment.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -131,6 +132,22 @@ t.test('a move takes effect, and old proofs do not undo it', async (t) => {
   t.same(await admits(fourth.portal), [false, false, false])
 })
 
+t.test('a record that someone else changed is reported and put back', async (t) => {
+  const lines = []
+  const logger = { info: () => lines.push('announced'), error: ({ portal }) => lines.push(portal) }
+  const config = { member: 4, announce: { node: fourth.rpc, portal: third.portal } }
+  const announcer = new Announcer(config, { client: net.institution(4).client, logger })
+  await announcer.pass()
+  t.same(lines, [])
+  await announce(fourth, fourth.portal)
+  await until(
+    () => announcer.pass(),
+    () => lines.length > 0,
+  )
+  t.same(lines, [fourth.portal, 'announced'])
+  await untilPortal(4, third.portal)
+})
+
 t.test("a removed member's record stops counting", async (t) => {
   const change = { kind: 'remove', value: { member: 4 } }
   const { id } = await send(1, 'propose', { change, until: BigInt(Date.now() + 3_600_000) })
@@ -144,7 +161,7 @@ t.test("a removed member's record stops counting", async (t) => {
     () => admits(third.portal),
     (all) => !all.some(Boolean),
   )
-  t.equal((await listed()).length, 2)
+  t.match(await until(listed, ({ length }) => length === 2), [{ member: 1 }, { member: 2 }])
 })
 
 t.test('the command, the probe and the log name a certificate that is not trusted', async (t) => {
