@@ -16,6 +16,8 @@ const SILENCE_MS = 20_000
 const RECHECK_MS = 1_500
 /** Decoding a large request blocks the custodian, so its size extends the allowed silence. */
 const BYTES_PER_MS = 500
+/** A long call may itself block the custodian, and would again. It waits this part of its timeout. */
+const BUSY_SHARE = 1 / 5
 /** Node's HTTP server answers this with 417 by itself, so custodians of every release respond. */
 const PING = { agent: false, headers: { expect: 'ping' } }
 
@@ -117,14 +119,16 @@ export class CustodianLink {
         heardAt = this.#heardAt.get(address)
         const allowedMs = this.#silenceMs + Math.floor(this.#bytesPending / BYTES_PER_MS)
         if (silentMs >= (this.#wasSilent ? RECHECK_MS : allowedMs)) {
-          if (body && (this.#current ?? address) === address) this.#wasSilent = true
-          return fail('SILENT')
+          const isReplaced = (this.#current ?? address) !== address
+          if (body && !isReplaced) this.#wasSilent = true
+          if (isReplaced || silentMs >= BUSY_SHARE * (options.timeout ?? 0)) return fail('SILENT')
         }
         // A ping that fails leaves the silence to grow.
         if (body && silentMs > 0) this.#ping(address).catch(() => {})
       }, TICK_MS)
       call.on('response', (response) => {
         this.#heardAt.set(address, performance.now())
+        if (body) this.#wasSilent = false
         const pieces: Buffer[] = []
         response.on('data', (piece: Buffer) => pieces.push(piece)).on('error', onError)
         response.on('end', () => resolve(new Uint8Array(Buffer.concat(pieces))))

@@ -5,6 +5,7 @@ import { isRetryable } from '../client/errors.ts'
 import { isDiskFull } from '../host/disk-full.ts'
 import { SteleError } from '../primitives/error.ts'
 import { retry as retryStep } from '../primitives/retry.ts'
+import type { Institution } from './institution.ts'
 
 /** Times in ms. */
 export const IMPORT_DEFAULTS = {
@@ -28,3 +29,23 @@ export function retry<T>(
     isRetryable(error) && !isDiskFull(error) && !awaitsRecovery(error) && client.nowMs() < deadline
   return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
 }
+
+/** For an import, which outlasts a busy custodian. Every request to the custodian may be repeated. */
+export function waitingDoor(door: Institution['door']): Institution['door'] {
+  return new Proxy(door, {
+    get(target, name) {
+      const member: unknown = Reflect.get(target, name)
+      if (typeof member !== 'function') return member
+      return (...args: unknown[]) => {
+        const untilMs = performance.now() + IMPORT_DEFAULTS.patienceMs
+        return retryStep(async (): Promise<unknown> => Reflect.apply(member, target, args), {
+          when: (error) => isSilent(error) && performance.now() < untilMs,
+          pauseMs: IMPORT_DEFAULTS.pauseMs,
+        })
+      }
+    },
+  })
+}
+
+const isSilent = (error: unknown): boolean =>
+  error instanceof SteleError && ['SILENT', 'ETIMEDOUT'].includes(String(error.details['reason']))

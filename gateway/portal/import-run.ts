@@ -12,6 +12,7 @@ import type { Institution } from '../../institution/institution.ts'
 import { recordNumbersOf } from '../../institution/patient-index/claim.ts'
 import { resolvePatient } from '../../institution/patient-index/resolve.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
+import { waitingDoor } from '../../institution/retry.ts'
 import { canPack } from '../../institution/stored-chart.ts'
 import { findOrEnrolPatient } from '../../institution/unclaimed.ts'
 import type { ImportPlan } from '../../interop/fhir/plan.ts'
@@ -57,11 +58,12 @@ async function authorshipOf({ client, member }: Institution, account: string): P
 }
 
 async function store(
-  { institution, locks }: GatewayContext,
+  { institution: own, locks }: GatewayContext,
   plan: ImportPlan,
   { enrol = false, account, writer }: Choices,
   { report, signal }: Control,
 ): Promise<ImportResult> {
+  const institution = { ...own, door: waitingDoor(own.door) }
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []
   // The patient index enrols the patients of messages, one message at a time.

@@ -3,7 +3,9 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import t from 'tap'
+import { CustodianLink } from '../../custodian/link.ts'
 import { CustodianDoorClient } from '../../custodian/socket-client.ts'
+import { waitingDoor } from '../../institution/retry.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
@@ -57,18 +59,34 @@ t.test('a long call succeeds, and a frozen custodian fails it', async (t) => {
 
   first.kill('SIGSTOP')
   const silent = { code: 'CUSTODIAN_UNREACHABLE', retryable: true, details: { reason: 'SILENT' } }
+  const link = new CustodianLink({ socket, silenceMs: 4_000 })
+  t.teardown(() => link.close())
+  const long = t.rejects(link.post(subject, 25_000), silent, 'a long call ends too')
   await each(async (client) => {
     // More calls than connections, so some wait in the queue.
-    const calls = Array.from({ length: 70 }, () => client.update(subject, Uint8Array.of(0)))
+    const calls = Array.from({ length: 70 }, () => client.tagKey(subject))
     t.match(
       await Promise.allSettled(calls),
       calls.map(() => ({ reason: silent })),
     )
     await t.rejects(client.tagKey(subject), silent)
   })
+  await long
   first.kill('SIGCONT')
   await over({}).tagKey(subject)
   await each(async (client) => t.same(await client.tagKey(subject), tagKey, 'thawed'))
+})
+
+t.test('an update and an import outlast a pause that fails a lookup', async (t) => {
+  const client = connect({ silenceMs: 1_000 })
+  first.kill('SIGSTOP')
+  const waiting = Promise.allSettled([
+    client.update(subject, Uint8Array.of(0)),
+    waitingDoor(client).tagKey(subject),
+  ])
+  await t.rejects(client.tagKey(subject), { details: { reason: 'SILENT' } })
+  first.kill('SIGCONT')
+  t.match(await waiting, [{ status: 'fulfilled' }, { status: 'fulfilled', value: tagKey }])
 })
 
 t.test('a call moves to the next address when its own falls silent', async (t) => {
@@ -76,5 +94,7 @@ t.test('a call moves to the next address when its own falls silent', async (t) =
   await client.tagKey(subject)
   first.kill('SIGSTOP')
   await start(1)
+  const update = client.update(subject, Uint8Array.of(0))
   t.same(await client.tagKey(subject), tagKey)
+  t.same([...(await update)], [0])
 })

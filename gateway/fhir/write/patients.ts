@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
 import { correctedFields } from '../../../institution/patient-index/correction.ts'
-import { retry } from '../../../institution/retry.ts'
+import { retry, waitingDoor } from '../../../institution/retry.ts'
 import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -127,8 +127,9 @@ export async function enrol(
   write: Write,
 ): Promise<void> {
   const identity = await identityOf(lookups, write)
+  const door = waitingDoor(context.institution.door)
   const { account, isNew } = await withLocks(context.locks, enrolmentLocks(identity), () =>
-    findOrEnrolPatient(context.institution, identity),
+    findOrEnrolPatient({ ...context.institution, door }, identity),
   )
   write.enrolled = { account: toHex(account), isNew }
 }
