@@ -4,13 +4,26 @@ import { checkNode, PROBE_MS, type HealthCheck } from '../custodian/health/check
 import type { Institution } from '../institution/institution.ts'
 import { awaitsRecovery } from '../institution/retry.ts'
 import { errorCode } from '../primitives/error.ts'
+import { DirectorySignature } from './auth/directory-signature.ts'
 import { Availability } from './core/availability.ts'
 import type { GatewayContext } from './core/context.ts'
 
 export function gatewayHealth(context: GatewayContext): Promise<HealthCheck[]> {
   const { institution } = context
-  const writes = context.service(Availability).check()
-  return Promise.all([checkNode(institution.client), checkCustodian(institution), writes])
+  return Promise.all([
+    checkNode(institution.client),
+    checkCustodian(institution),
+    checkWrites(context),
+  ])
+}
+
+/** One check, because a load balancer leaves it out by its name. */
+async function checkWrites(context: GatewayContext): Promise<HealthCheck> {
+  const [writes, text] = await Promise.all([
+    context.service(Availability).check(),
+    context.service(DirectorySignature).fault(),
+  ])
+  return writes.ok && text !== undefined ? { ...writes, ok: false, text } : writes
 }
 
 async function checkCustodian({ door }: Institution): Promise<HealthCheck> {

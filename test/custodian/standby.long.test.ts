@@ -194,11 +194,16 @@ t.test('both services follow the documented rotation of the operator key', SLOW,
   await logged('gateway', 'the new operator key is in use')
   t.match(await put('H'), refused, 'the custodian still has the old key')
   copyFileSync(at('new/operator.json'), at('operator.json'))
-  await Promise.all([net.ready(1, 'custodian'), net.ready(1, 'gateway')])
+  await net.ready(1, 'custodian')
+  await until(
+    () => net.probe(1, 'gateway'),
+    ({ text }) => /\[-\]writes .*stele staff publish/.test(text),
+  )
   await store('H')
   await t.rejects(newcomer.signIn(), /temporarily_unavailable.*stele staff publish/)
   t.match(await stele(site, list), /Interface engine/)
   await stele(site, publish)
+  await net.ready(1, 'gateway')
   t.equal((await put('I', await newcomer.signIn())).status, 201)
   await checkStored(t)
   const renewed = await openRemote()
