@@ -35,15 +35,22 @@ export class Issuer {
 
   async #published(): Promise<IssuerKeys> {
     const { client, member } = this.#context.institution
-    const generation = (await (await this.#context.store<number>('issuer')).get(GENERATION)) ?? 0
-    const keys = issuerKeys(this.#context.secret(`issuer ${generation}`))
+    const store = await this.#context.store<number>('issuer')
+    const storedKeys = async () =>
+      issuerKeys(this.#context.secret(`issuer ${(await store.get(GENERATION)) ?? 0}`))
+    let keys = await storedKeys()
+    const row = await provenRow(client, credentialKeys.issuers(member), issuerRow)
+    if (row !== undefined) {
+      if (equalBytes(row.credentialKey, keys.credential.publicKey)) return keys
+      // After a restore the stored keys may be replaced ones, whose credentials must stay ended.
+      await store.put(GENERATION, Date.now())
+      keys = await storedKeys()
+    }
     const args = {
       credentialKey: keys.credential.publicKey,
       attestationKey: keys.attestation.publicKey,
     }
-    const row = await provenRow(client, credentialKeys.issuers(member), issuerRow)
-    if (row === undefined || !equalBytes(row.credentialKey, args.credentialKey))
-      await sendAndWait(client, { contract: 'credentials', call: 'publish', args })
+    await sendAndWait(client, { contract: 'credentials', call: 'publish', args })
     return keys
   }
 }

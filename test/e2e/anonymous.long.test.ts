@@ -1,5 +1,5 @@
 // The anonymous demo's steps, then an anonymous study, bad proofs and revocation, on one network.
-import { readFileSync } from 'node:fs'
+import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { addVolunteers } from '../../cli/demo/volunteers.ts'
@@ -9,6 +9,8 @@ import * as credentials from '../../client/credentials/index.ts'
 import * as api from '../../client/portal/index.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { setScene, STEPS } from '../../examples/anonymous/steps.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
+import { Issuer } from '../../gateway/credentials/issuer.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { credentialKeys, presentation } from '../../primitives/calls/credentials.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -144,4 +146,16 @@ await t.test('an opened request keeps its result after a new ceremony', LONG, as
   t.match(features[0], { feature: 'credentials', settings: { threshold: 2 } })
   const { openings } = await stele.json('credential', 'openings', ...config('st-brigid'))
   t.match(openings, [{ needed: 3, holder: { name: 'Prof Lindqvist' } }])
+})
+
+await t.test('a restored gateway does not publish replaced keys again', LONG, async (t) => {
+  const parts = { institution: await net.institution(1), masterKey: new Uint8Array(32) }
+  const file = (name) => stele.at(name)
+  const issuerIn = (dataDir) => new Issuer(new GatewayContext({ dataDir, file }, parts))
+  const keyIn = async (dataDir) => toHex((await issuerIn(dataDir).keys()).credential.publicKey)
+  const replaced = await keyIn('live')
+  t.equal(await keyIn('live'), replaced, 'a restart keeps the keys')
+  cpSync(file('live'), file('restored'), { recursive: true })
+  await issuerIn('live').replaceKeys()
+  t.not(await keyIn('restored'), replaced)
 })
