@@ -106,6 +106,15 @@ async function play({ net, wards, feed, share }, outage, say) {
   tell('the fault ends')
   await Promise.all([...delayed, checkProbes(net)])
   tell('all is ready')
+  // A record written during a node's outage has three holders, and needs them all until it is repaired.
+  const { client } = net.institution(HOSPITAL)
+  const lacking = async () => {
+    const { groups } = await client.callSigned('custody_status', { consistency: 'linearizable' })
+    return groups.filter(({ live }) => live.length < MEMBERS.length)
+  }
+  tell(`${(await eventually(lacking, () => true)).length} groups of records lack a holder`)
+  await eventually(lacking, ({ length }) => length === 0, PATIENCE_MS)
+  tell('every node holds its shares')
 }
 
 /** Throws if a promise is broken. `t` needs only `teardown`. */
