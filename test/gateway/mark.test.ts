@@ -20,7 +20,6 @@ const file = (name) => join(root, name)
 const keys = new CustodianKeys({ directory: file('custodian') }, randomBytes(32))
 const custodian = new CustodianDoor({ socket: file('s') }, { keys, logger })
 await keys.start()
-t.beforeEach(() => custodian.start())
 t.teardown(() => custodian.stop())
 
 async function gatewayIn(t, dataDir, masterKey = randomBytes(32)) {
@@ -40,6 +39,7 @@ async function asOlderRelease(context) {
 }
 
 t.test('gateways of an older release adopt the mark, and an empty one is refused', async (t) => {
+  await custodian.start()
   for (const name of ['older', 'second older']) {
     const { context, mark } = await gatewayIn(t, name)
     await asOlderRelease(context)
@@ -63,6 +63,7 @@ t.test('without its custodian, an empty gateway starts but admits nobody', async
 })
 
 t.test('a restored gateway admits registered clients only with their newest keys', async (t) => {
+  await custodian.start()
   const entry = (revision) => ({ settings: { id: 'lab', keys: `key ${revision}` }, revision })
   const first = await gatewayIn(t, 'first')
   await asOlderRelease(first.context)
