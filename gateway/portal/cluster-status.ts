@@ -13,11 +13,10 @@ export function serveClusterStatus(api: PortalApi, context: GatewayContext): voi
     nothing,
     async (_params, signer) => {
       requireRole(signer, ['administrator'])
-      // Only the own node takes this institution's token.
-      const own = context.service(OwnNode).client!
       return context.institution.client.call('cluster_status', {}).catch((error: unknown) => {
         if (errorCode(error) !== 'RPC_TOKEN_REQUIRED') throw error
-        return own.call('cluster_status', {}, { retries: 0 })
+        // Only the own node takes this institution's token.
+        return context.service(OwnNode).client!.call('cluster_status', {}, { retries: 0 })
       })
     },
     options,
