@@ -44,12 +44,16 @@ t.test('the chart passes lint, and names a missing value', async (t) => {
 })
 
 t.test('the configuration loads, and agrees with the pod and the services', async (t) => {
-  const { data, pod, services, path } = render('full', 'node.config.vault.bytesMax=500000000000')
+  const { data, pod, services, path } = render(
+    'full',
+    'node.config.vault.bytesMax=500000000000,node.config.rpc.allowedOrigins={https://a.example,https://b.example}',
+  )
   const node = loadConfig(path('config.yaml'))
   const custodian = loadCustodianConfig(path('custodian.yaml'))
   const gateway = loadGatewayConfig(path('gateway.yaml'))
   t.equal(data['genesis.json'], GENESIS)
   t.match(node, { node: 1, vault: { bytesMax: 5e11 }, rpc: { allowedOrigins: { length: 2 } } })
+  t.match(custodian.announce, { node: custodian.rpc, portal: gateway.portal.url })
   t.equal(custodian.rpc, `https://${pod.hostAliases[0].hostnames[0]}:${node.rpc.port}`)
 
   const { statusTokenFile, socket } = custodian
