@@ -16,7 +16,10 @@ import t from 'tap'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import { loadConfig } from '../../../node/config/config.ts'
 import { Store } from '../../../gateway/core/store.ts'
+import { newSeed, readKeys, signPublicKey, writeKeys } from '../../../keystore/keys.ts'
+import { KEYSTORE_TEST_COST } from '../../../keystore/keystore.ts'
 import { toHex } from '../../../primitives/bytes.ts'
+import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { nodeFileSystem } from '../../../state/fs/node-file-system.ts'
 import { readLedger } from '../../../state/ledger/image.ts'
 import { verifyData } from '../../../node/verify/data.ts'
@@ -92,8 +95,12 @@ t.test('a running institution', LONG, async (t) => {
   })
 
   t.test('gets a new node, after a failed try that keeps other files', LONG, async (t) => {
-    const { governanceKey, nodes } = genesis.members[0]!
+    const { governanceKey, operatorKey, nodes } = genesis.members[0]!
+    const membersWith = (key: Uint8Array) => ({
+      items: [{ member: 1, operatorKey: toHex(ed25519KeyId(key)) }],
+    })
     const results = {
+      identity_members: membersWith(operatorKey),
       chain_info: { chain: '00'.repeat(32) },
       cluster_membership: {
         ...{ nextNode: 7, needed: 1, voters: [1], nodes: [{ ...nodes[0], member: 1 }] },
@@ -125,6 +132,16 @@ t.test('a running institution', LONG, async (t) => {
     t.match(loadConfig(join(done.folder, 'config.yaml')), { node: 7, p2p })
     const { file, labelLists } = loadGatewayConfig(join(done.folder, 'gateway.yaml'))
     t.equal(readFileSync(file(labelLists[0]!), 'utf8'), 'content of lists/own.yaml')
+
+    // The operator key is rotated after the backup.
+    const rotated = { sign: newSeed(), seal: newSeed() }
+    const passphrase = readFileSync(at('passphrase'), 'utf8').trim()
+    await writeKeys(join(root, 'rotated.json'), 'operator', rotated, passphrase, KEYSTORE_TEST_COST)
+    results.identity_members = membersWith(signPublicKey(rotated.sign))
+    const later = `${line.replace('--out new', '--out later')} --operator-passphrase-file ${at('passphrase')}`
+    t.match((await run(t, later, 2)).error.message, 'the ledger names another operator key')
+    const { folder } = await run(t, `${later} --operator rotated.json`)
+    t.strictSame(await readKeys(join(folder, 'operator.json'), 'operator', passphrase), rotated)
   })
 
   t.test('is refused if it is unfinished, altered or under another passphrase', LONG, async (t) => {
