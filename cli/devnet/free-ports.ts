@@ -9,6 +9,8 @@ export const PORT_RANGE = { from: 10_000, to: 32_000 } as const
 const LANE = /^(\d+)-(\d+)$/.exec(process.env['STELE_DEV_PORTS'] ?? '')
 const RANGE = LANE === null ? PORT_RANGE : { from: Number(LANE[1]), to: Number(LANE[2]) }
 const ATTEMPTS_MAX = 200
+/** The only port of the range to which browsers and `fetch` refuse to connect. */
+const BLOCKED_PORT = 10_080
 /** Each choice continues after the last one, so that this process never gets a port that it chose but has not bound yet. */
 let next: number | undefined
 
@@ -20,7 +22,8 @@ export async function freePorts(count: number): Promise<number[]> {
     next ??= randomInt(RANGE.from, RANGE.to)
     for (let attempt = 0; servers.length < count; attempt++) {
       if (next >= RANGE.to) next = RANGE.from
-      const server = await maybeListen(next++)
+      const port = next++
+      const server = port === BLOCKED_PORT ? undefined : await maybeListen(port)
       if (server !== undefined) servers.push(server)
       else if (attempt >= ATTEMPTS_MAX) throw new SteleError({ code: 'DEV_PORT_IN_USE', message: 'no free ports are left', details: RANGE })
     }
