@@ -33,6 +33,8 @@ export const SITE_FILES = {
   /** The first administrator's name, until `stele run` has made the invitation. */
   administrator: 'secrets/first-administrator',
   invitation: 'secrets/first-invitation',
+  /** The keys of `stele custody add-gateway`. */
+  link: 'link',
   units: 'systemd',
   logs: 'logs',
 } as const

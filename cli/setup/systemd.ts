@@ -95,6 +95,8 @@ export async function installUnits(dir: string, site: Site, configs: Configs, ro
     writeFileSync(join(folder, name), text, { mode: 0o644 })
   }
   system('systemd-sysusers', ...within, `stele-${site.name}.conf`)
+  // A unit can hide only a folder that exists when it starts.
+  mkdirSync(sitePaths(dir).link, { recursive: true, mode: 0o700 })
   assignFiles(dir, site, configs, tree)
   const units = servicesOf(configs).map((service) => unitOf(site, service))
   system('systemctl', ...within, 'enable', ...units)

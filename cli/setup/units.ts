@@ -43,6 +43,7 @@ function unitText(dir: string, site: Site, service: Service, configs?: Configs):
   const bind = service === 'gateway' && port < 1024 ? 'CAP_NET_BIND_SERVICE' : ''
   const capability = service === 'backup' ? 'CAP_DAC_READ_SEARCH' : bind
   const hidden = [paths.statusToken, paths.key].map((path) => quoted(`${dirname(path)}:ro`))
+  const closed = [site.offline, paths.link].map((path) => quoted(`-${path}`))
   const needed = [
     configs?.backup?.passphraseFile ?? paths.backupPassphrase,
     configs?.backup?.s3?.credentialsFile,
@@ -55,7 +56,7 @@ function unitText(dir: string, site: Site, service: Service, configs?: Configs):
       ? `# It can read every user's files, so the other secrets are hidden from it.
 TemporaryFileSystem=${hidden.join(' ')}
 BindReadOnlyPaths=${needed.join(' ')}
-InaccessiblePaths=${quoted(`-${site.offline}`)} -/etc/shadow -/etc/ssh
+InaccessiblePaths=${closed.join(' ')} -/etc/shadow -/etc/ssh
 ExecReload=/bin/true`
       : 'ExecReload=/bin/kill -HUP $MAINPID'
   const folders = foldersOf(dir, site, configs)[service].map(quoted).join(' ')

@@ -142,6 +142,12 @@ t.test('only root can share a key file, and only for reading by a group', async 
   t.strictSame([allowed(0, 9), allowed(0, 0), allowed(9, 9)], [[0o600, 0o640], [0o600], [0o600]])
 })
 
+t.test("the backup service cannot read the authority of the gateways' certificates", async (t) => {
+  const unit = readdirSync(paths.units).find((name) => name.endsWith('-backup.service'))
+  const [hidden] = /^InaccessiblePaths=.*/m.exec(read(join(paths.units, unit)))
+  t.match(hidden, `"-${join(dir, 'link')}"`)
+})
+
 t.test('a folder that the sandbox hides is refused', async (t) => {
   t.throws(() => requireReachable('/tmp/stele-site'), /cannot see/)
   t.throws(() => requireReachable(paths.nodeData), /cannot (see|enter)/)
