@@ -9,7 +9,7 @@ import { BLOB_STORE_DEFAULTS } from '../../vault/options.ts'
 import type { BlobStage } from '../../vault/ports.ts'
 import { readBackup, type BackupReport, type OpenBackup, type Progress } from './backup.ts'
 import type { ContentCheck } from './check.ts'
-import type { Item, Manifest } from './format.ts'
+import { isHealthLink, type Item, type Manifest } from './format.ts'
 import { LedgerWriter } from './ledger-writer.ts'
 
 /**
@@ -37,6 +37,7 @@ export async function extractBackup(
 
   async function write({ kind, value }: Item, check: ContentCheck): Promise<void> {
     if (kind === 'file') {
+      if (isHealthLink(value.path)) return
       writing.file ??= await create(join(folder, value.path))
       await writing.file.writeFile(value.data)
       if (!value.last) return

@@ -10,6 +10,10 @@ const data = bytes({ max: 1_500_000 })
 const PATH =
   /^(genesis\.json|operator\.json|data\/evidence\.ndjson|(original|files|gateway|data\/(notes|snapshots|archive))(\/\w[\w.-]*)+)$/
 
+/** No restore writes these files, because a patient may have stopped a link since the backup. */
+export const isHealthLink = (path: string): boolean =>
+  /^gateway\/(health-links|health-link-files)\//.test(path)
+
 const ITEMS = {
   /** A piece of a file. The path is relative to the restored folder. */
   file: struct({ path: text({ max: 512, pattern: PATH }), data, last: boolean }),

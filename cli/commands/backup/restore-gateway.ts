@@ -12,6 +12,7 @@ import { syncDirectory, writeDurably } from '../../../host/durable-file.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import { takeLock } from '../../../host/lock.ts'
 import { readBackup, type OpenBackup } from '../../../node/backup/backup.ts'
+import { isHealthLink } from '../../../node/backup/format.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { chainIdOf } from '../../../primitives/genesis.ts'
 import { namesIn } from '../../../state/snapshot/folder.ts'
@@ -21,8 +22,7 @@ import { open, progress, type BackupOptions } from './options.ts'
 
 export type GatewayRestoreOptions = BackupOptions & { config: string; replace?: boolean }
 
-/** A patient may have stopped a health link since the backup. */
-const RESTORED = /^gateway\/(?!health-links\/|health-link-files\/)(.*)/
+const RESTORED = /^gateway\/(.*)/
 
 export async function restoreGateway(
   location: string,
@@ -79,7 +79,7 @@ async function unpack(
     )
       throw usage("the backup is another institution's")
     const name = item.kind === 'file' && RESTORED.exec(item.value.path)?.[1]
-    if (!name) return
+    if (!name || isHealthLink(item.value.path)) return
     const path = join(stage, name)
     await mkdir(dirname(path), { recursive: true, mode: 0o700 })
     for (let at = dirname(path); !folders.has(at); at = dirname(at)) folders.add(at)

@@ -38,6 +38,8 @@ t.test('a running institution', LONG, async (t) => {
   const { chain, genesis } = cluster.files
   const busy = await store('invitations')
   await (await store('export-parts')).put('a', 'a whole record')
+  for (const name of ['health-links', 'health-link-files'])
+    await (await store(name)).put('a', 'may be stopped after the backup')
   await busy.put('count', 0)
   const blobs = [await putBlob(), await putBlob(2)]
   await grow(3)
@@ -57,42 +59,46 @@ t.test('a running institution', LONG, async (t) => {
   t.notOk(readFileSync(join(made.location, '000001.part')).includes('content of'), 'encrypted')
   t.match(await run(t, `backup verify ${made.location}`), { height: made.height, blobs: 2 })
 
-  t.test('is restored with its blocks, but no vote, key, share or export', LONG, async (t) => {
-    const { folder, newNode } = await run(t, `restore ${made.location} --out drill`)
-    t.equal(newNode, null)
-    const kinds = filesIn(folder).map((path) =>
-      path.replace(/^(data\/\w+|gateway\/[\w-]+)\/.*/, '$1'),
-    )
-    t.strictSame(
-      [...new Set(kinds)].sort().map((path) => path.replace(/\d+-/, '')),
-      [
-        ...['data/ledger', 'data/notes', 'data/vault', 'files/own.yaml', 'gateway/invitations'],
-        ...['gateway/key.json', 'genesis.json', 'operator.json', 'original/config.yaml'],
-        ...[
-          'original/custodian.yaml',
-          'original/gateway.yaml',
-          'original/governance.json',
-          'original/node.json',
+  t.test(
+    'is restored with its blocks, but no vote, key, share, export or link',
+    LONG,
+    async (t) => {
+      const { folder, newNode } = await run(t, `restore ${made.location} --out drill`)
+      t.equal(newNode, null)
+      const kinds = filesIn(folder).map((path) =>
+        path.replace(/^(data\/\w+|gateway\/[\w-]+)\/.*/, '$1'),
+      )
+      t.strictSame(
+        [...new Set(kinds)].sort().map((path) => path.replace(/\d+-/, '')),
+        [
+          ...['data/ledger', 'data/notes', 'data/vault', 'files/own.yaml', 'gateway/invitations'],
+          ...['gateway/key.json', 'genesis.json', 'operator.json', 'original/config.yaml'],
+          ...[
+            'original/custodian.yaml',
+            'original/gateway.yaml',
+            'original/governance.json',
+            'original/node.json',
+          ],
         ],
-      ],
-    )
-    t.strictSame(readFileSync(join(folder, NOTE)), readFileSync(at(NOTE)))
-    const invitations = await Store.open(
-      { directory: join(folder, 'gateway/invitations') },
-      gatewayKey,
-    )
-    t.type(await invitations.get('count'), 'number')
-    const image = await readLedger(nodeFileSystem, join(folder, 'data/ledger'), chain)
-    t.equal(parts.ledger.hardState().vote, 1)
-    t.equal(image!.state.hardState.vote, 0)
-    t.equal(image!.state.attestation, undefined)
-    const report = await verifyData({ dataDir: join(folder, 'data'), genesis, threads: 0 })
-    t.strictSame(report.findings, [])
-    t.equal(report.certificates.finalHeight, made.height)
-    t.equal(report.vault!.blobs, 2)
-    const again = await run(t, `restore ${made.location} --out drill`, 1)
-    t.equal(again.error.code, 'RESTORE_FOLDER_TAKEN')
-  })
+      )
+      t.strictSame(readFileSync(join(folder, NOTE)), readFileSync(at(NOTE)))
+      const invitations = await Store.open(
+        { directory: join(folder, 'gateway/invitations') },
+        gatewayKey,
+      )
+      t.type(await invitations.get('count'), 'number')
+      const image = await readLedger(nodeFileSystem, join(folder, 'data/ledger'), chain)
+      t.equal(parts.ledger.hardState().vote, 1)
+      t.equal(image!.state.hardState.vote, 0)
+      t.equal(image!.state.attestation, undefined)
+      const report = await verifyData({ dataDir: join(folder, 'data'), genesis, threads: 0 })
+      t.strictSame(report.findings, [])
+      t.equal(report.certificates.finalHeight, made.height)
+      t.equal(report.vault!.blobs, 2)
+      const again = await run(t, `restore ${made.location} --out drill`, 1)
+      t.equal(again.error.code, 'RESTORE_FOLDER_TAKEN')
+    },
+  )
 
   t.test('gets a new node, after a failed try that keeps other files', LONG, async (t) => {
     const { governanceKey, operatorKey, nodes } = genesis.members[0]!
