@@ -1,5 +1,6 @@
 /** SMART Backend Services: discovery, and access tokens for a system's signed assertion. */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
 import { CallerAccounts } from './accounts.ts'
@@ -65,8 +66,12 @@ export function serveSmart(
     reply.header('pragma', 'no-cache')
     const form = new URLSearchParams(String(request.body ?? ''))
     const type = form.get('grant_type')
-    if (launch && (type === 'authorization_code' || type === 'refresh_token'))
+    const availability = context.service(Availability)
+    if (launch && (type === 'authorization_code' || type === 'refresh_token')) {
+      // An exchange uses up its code, so it is not abandoned once it has begun.
+      await availability.require('reads')
       return launch.exchange(request, reply)
+    }
     if (type !== 'client_credentials') {
       const types = `client_credentials${launch ? ', authorization_code or refresh_token' : ''}`
       return refuse('unsupported_grant_type', `send a form with grant_type=${types}`)
@@ -75,7 +80,9 @@ export function serveSmart(
     const purpose = purposeOf(claims)
     const most = systemScope(client, client.scopes)
     if (most === '') return refuse('unauthorized_client', "this client needs a person's approval")
-    await context.service(CallerAccounts).admit(profileOf(client))
+    await availability.during('reads', () =>
+      context.service(CallerAccounts).admit(profileOf(client)),
+    )
     const scope = systemScope(client, form.get('scope') ?? '')
     if (scope === '') return refuse('invalid_scope', `this client may ask for ${most}`)
     const token = await context.service(Tokens).issue(client, scope, purpose)

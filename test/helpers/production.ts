@@ -169,9 +169,12 @@ class ProductionNetwork {
     return { status, headers: response.headers, text, json: isJson ? JSON.parse(text) : undefined }
   }
 
-  async #signIn(member) {
+  /** Gets a new token now, so that the next requests need none. */
+  signInAgain = (member) => this.#signIn(member, true)
+
+  async #signIn(member, isRenewal = false) {
     const kept = this.#tokens.get(member)
-    if (kept?.untilMs > Date.now()) return kept.headers
+    if (!isRenewal && kept?.untilMs > Date.now()) return kept.headers
     const site = this.site(member)
     const headers = await signInSystem(site, 'feed', site.clientKeys).catch((error) => {
       throw Object.assign(error, { retryable: error.message.startsWith('temporarily_unavailable') })

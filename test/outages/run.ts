@@ -6,7 +6,7 @@ import { eventually } from '../helpers/dev.ts'
 import { newClerk } from '../helpers/feed.ts'
 import { MEMBERS, ROLES, startProduction } from '../helpers/production.ts'
 import { compare } from '../hospital/compare.ts'
-import { Connection, HOSPITAL, PATIENCE_MS } from '../hospital/engine.ts'
+import { Connection, HOSPITAL, PATIENCE_MS, persist } from '../hospital/engine.ts'
 import { review, sendAll } from '../hospital/feed.ts'
 import { simulate } from '../hospital/model/hospital.ts'
 import { newRun } from '../hospital/run.ts'
@@ -69,6 +69,7 @@ async function checkRefusal({ net, member }, refusal, ...request) {
 async function play({ net, wards, feed, share }, outage, say) {
   const { affected, refusal, reads } = outage
   await feed.send(1)
+  await Promise.all(wards.map(({ member }) => persist(() => net.signInAgain(member))))
   const cure = await outage.begin(net)
   const startMs = performance.now()
   const tell = (what) => say(`  ${((performance.now() - startMs) / 1000).toFixed(1)} s: ${what}`)
@@ -93,7 +94,10 @@ async function play({ net, wards, feed, share }, outage, say) {
     )
     tell(`hospital ${ward.member} refuses writes with the cause`)
     await checkRefusal(ward, refusal, 'POST', 'Patient', { resourceType: 'Patient' })
-    if (reads === 503) return checkRefusal(ward, refusal, 'GET', 'Patient?identifier=1')
+    if (reads === 503) {
+      await assert.rejects(net.signInAgain(ward.member), refusal)
+      return checkRefusal(ward, refusal, 'GET', 'Patient?identifier=1')
+    }
     assert.ok((await ward.read()).length > 0)
     tell(`hospital ${ward.member} has read`)
   }
