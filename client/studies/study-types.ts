@@ -1,16 +1,53 @@
 /** What the gateway says about studies. */
 
-/** Met by a record with one of the codes (`system|code`), dated within both days if they are given. */
-export interface StudyCriterion {
+export type StudyEvent =
+  'diagnosis' | 'medicine' | 'result' | 'procedure' | 'vaccination' | 'visit' | 'death' | 'allergy'
+
+/** Days from the index event, both included. Day 0 is its own day, and -1 the day before. */
+export interface StudyWindow {
+  readonly from?: number
+  readonly to?: number
+  /** `end` counts from the index event's last day, such as a discharge. Default: `start`. */
+  readonly anchor?: 'start' | 'end'
+}
+
+/** Selects a patient's events. docs/researchers/cohorts.md has the rules. */
+export interface StudyEvents {
+  /** Without it, any kind but an allergy or a death. */
+  readonly event?: StudyEvent
+  /** `system|code`; any one is enough. Empty if a code set has them, or if none is needed. */
   readonly codes: readonly string[]
+  /** The name of one of the study's `codeSets`, whose members count like `codes`. */
+  readonly codeSet?: string
   readonly since?: string
   readonly until?: string
+  readonly window?: StudyWindow
+  /** The event begins in the period, is under way at some time in it, or holds today. */
+  readonly when?: 'starts' | 'overlaps' | 'current'
+}
+
+/** Met by a number of days with such events, or else a group with one of `any`, `all` and `none`. */
+export interface StudyCriterion extends StudyEvents {
+  /** Default: 1, or 0 if `atMost` is given. */
+  readonly atLeast?: number
+  readonly atMost?: number
+  readonly any?: readonly StudyCriterion[]
+  readonly all?: readonly StudyCriterion[]
+  readonly none?: readonly StudyCriterion[]
+}
+
+export interface StudyCodeSet {
+  readonly name: string
+  readonly codes: readonly string[]
 }
 
 export interface StudyCohort {
+  /** With an index event, ages are those on its day. */
   readonly ageMin?: number
   readonly ageMax?: number
   readonly sex?: 'female' | 'male'
+  /** The event from which windows count. A patient without one is left out. Default: `first`. */
+  readonly index?: StudyEvents & { readonly pick?: 'first' | 'last' }
   /** Every criterion must be met. */
   readonly has: readonly StudyCriterion[]
   /** No criterion may be met. */
@@ -26,16 +63,28 @@ export type StudyColumn = { readonly name: string } & (
   | { readonly kind: 'variant'; readonly variant: string }
   | {
       readonly kind: 'category'
-      readonly categories: readonly { readonly name: string; readonly codes: readonly string[] }[]
+      readonly categories: readonly ({ readonly name: string } & StudyCriterion)[]
     }
-  /** The newest measurement in `unit`, rounded to `step` and clamped to `min` and `max`. */
+  /** The last or first result, converted to `unit`, rounded to `step` and clamped. */
   | ({
       readonly kind: 'measurement'
+      readonly pick?: 'first' | 'last'
       readonly unit: string
       readonly min: number
       readonly max: number
       readonly step: number
-    } & StudyCriterion)
+    } & StudyEvents)
+  /**
+   * Days from the index event to the first such event, in steps. Follow-up ends at `window.to`.
+   * A cell is `90` for an event, `90+` for a patient censored then, and empty if it is unknown.
+   */
+  | ({
+      readonly kind: 'days'
+      readonly window: StudyWindow & { readonly to: number }
+      readonly step: number
+      /** Death and the end of follow-up always censor. Default: so does the last contact. */
+      readonly censor?: 'last-contact' | 'end-of-follow-up'
+    } & StudyEvents)
 )
 
 /** A study file with its defaults filled in. */
@@ -47,6 +96,7 @@ export interface Study {
   readonly purpose: 'HRESCH' | 'PUBHLTH'
   /** Member numbers, ascending. */
   readonly sites: readonly number[]
+  readonly codeSets?: readonly StudyCodeSet[]
   readonly cohort: StudyCohort
   readonly columns: readonly StudyColumn[]
   readonly privacy: {
