@@ -6,6 +6,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
+import type { CohortCount } from './count-types.ts'
 import type {
   OfferedStudy,
   PatientStudy,
@@ -14,7 +15,9 @@ import type {
   StudyStatus,
 } from './study-types.ts'
 
-export const STUDY_FILE_CHARACTERS_MAX = 100_000
+export type * from './count-types.ts'
+
+export const STUDY_FILE_CHARACTERS_MAX = 1_000_000
 
 export interface StudyRequest {
   /** A study file, in YAML or JSON. */
@@ -49,6 +52,28 @@ export async function requestStudy(
   }
   return callPortalSigned(client, at, 'study_start', { study: id, request: toHex(receipt.id) })
 }
+
+/** Asks again until the gateway has the result. */
+async function joinJob<T>(...call: Parameters<typeof callPortalSigned>): Promise<T> {
+  for (;;) {
+    const { value } = await callPortalSigned<{ value?: T }>(...call)
+    if (value !== undefined) return value
+  }
+}
+
+/**
+ * Counts a study's cohort with noise, and needs no approval. `text` is the study file. It costs
+ * privacy budget at each site, unless it repeats a count of the same day. Throws `STUDY_INVALID`,
+ * `STUDY_DENIED` or `STUDY_BUDGET_SPENT`.
+ *
+ * @example
+ * const { cohort, margin } = await countCohort(researcher, portal, { text })
+ */
+export const countCohort = (
+  client: Client,
+  at: PortalAddress,
+  { text }: { readonly text: string },
+): Promise<CohortCount> => joinJob(client, at, 'study_count', { text })
 
 /** The caller's own studies, newest first. */
 export const listOwnStudies = async (client: Client, at: PortalAddress): Promise<StudyStatus[]> =>
@@ -93,16 +118,8 @@ export const listOfferedStudies = async (
   (await callPortalSigned<{ items: OfferedStudy[] }>(client, at, 'study_offers', {})).items
 
 /** For a steward. The custodian reads every consenting patient's chart, which can take minutes. */
-export async function getStudyRisk(
-  client: Client,
-  at: PortalAddress,
-  study: string,
-): Promise<StudyRisk> {
-  for (;;) {
-    const reply = await callPortalSigned<{ value?: StudyRisk }>(client, at, 'study_risk', { study })
-    if (reply.value !== undefined) return reply.value
-  }
-}
+export const getStudyRisk = (client: Client, at: PortalAddress, study: string): Promise<StudyRisk> =>
+  joinJob(client, at, 'study_risk', { study })
 
 /** For a steward. Declining an approved study stops its further tables and counts. */
 export const decideStudy = (
