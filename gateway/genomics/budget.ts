@@ -4,19 +4,15 @@ import { toHex } from '../../primitives/bytes.ts'
 import { addNoise } from '../../privacy/dp/noise.ts'
 import { seededBytes, uniformFromBytes } from '../../privacy/dp/uniform.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { ppmOf, PrivacyBudget, type Spent } from '../core/privacy-budget.ts'
 import { Refusal } from '../core/refusal.ts'
 
 const PPM = 1_000_000
-const STATE = 'state'
-const STATE_BYTES_MAX = 128 * 2 ** 20
 const CHARTS_AT_ONCE = 1_000
 /** The chance that a variant which nobody carries is reported to exist. */
 const FALSE_POSITIVES = 0.05
 
-/** One value, so that a charge is written whole or not at all. ε is in millionths. */
-interface State {
-  total: number
-  readonly clients: Record<string, number>
+interface State extends Spent {
   /** Account → how many different questions looked at it. */
   readonly counted: Record<string, number>
 }
@@ -40,8 +36,6 @@ export interface Released {
   }
 }
 
-const ppmOf = (epsilon: number): number => Math.round(epsilon * PPM)
-
 /** The least t for which discrete Laplace noise alone reaches t rarely: P = qᵗ / (1 + q). */
 export function thresholdOf(epsilon: number, sensitivity: number): number {
   const q = Math.exp(-epsilon / sensitivity)
@@ -50,9 +44,18 @@ export function thresholdOf(epsilon: number, sensitivity: number): number {
 
 export class BeaconBudget {
   readonly #context: GatewayContext
+  readonly #budget: PrivacyBudget<State>
 
   constructor(context: GatewayContext) {
     this.#context = context
+    const empty = (): State => ({ total: 0, clients: {}, counted: {} })
+    const refusal = (which: 'client' | 'total'): Refusal =>
+      spent(
+        which === 'client'
+          ? `this client's privacy budget of ε = ${context.config.beacon.clientBudget}`
+          : `this Beacon's total privacy budget of ε = ${context.config.beacon.totalBudget}`,
+      )
+    this.#budget = new PrivacyBudget({ name: 'beacon', empty, refusal }, context)
   }
 
   /** The charge is on disk before this resolves. Throws `BEACON_BUDGET_SPENT`. */
@@ -78,12 +81,12 @@ export class BeaconBudget {
   }
 
   questionsAbout(account: Uint8Array): Promise<number> {
-    return this.#withState(async ({ counted }) => counted[toHex(account)] ?? 0)
+    return this.#budget.withState(async ({ counted }) => counted[toHex(account)] ?? 0)
   }
 
   dropErased(): Promise<void> {
     const { institution, signal } = this.#context
-    return this.#withState(async ({ counted }, save) => {
+    return this.#budget.withState(async ({ counted }, save) => {
       const accounts = Object.keys(counted)
       for (let at = 0; at < accounts.length; at += CHARTS_AT_ONCE) {
         const subjects = accounts.slice(at, at + CHARTS_AT_ONCE)
@@ -96,36 +99,12 @@ export class BeaconBudget {
     })
   }
 
-  /** Each client pays for a question once, and the total once in all. Returns the client's rest. */
-  async #charge(client: string, question: string, people: readonly Uint8Array[]): Promise<number> {
-    const { noise, epsilon, clientBudget, totalBudget } = this.#context.config.beacon
-    const asked = await this.#context.store<string[]>('beacon-questions')
-    const cost = noise ? ppmOf(epsilon) : 0
-    return this.#withState(async (state, save) => {
-      const askers = (await asked.get(question)) ?? []
-      const left = ppmOf(clientBudget) - (state.clients[client] ?? 0)
-      if (askers.includes(client)) return Math.max(0, left)
-      if (noise && left < cost) throw spent(`this client's privacy budget of ε = ${clientBudget}`)
-      if (askers.length === 0) {
-        if (noise && state.total + cost > ppmOf(totalBudget))
-          throw spent(`this Beacon's total privacy budget of ε = ${totalBudget}`)
-        state.total += cost
-        for (const account of people.map(toHex))
-          state.counted[account] = (state.counted[account] ?? 0) + 1
-      }
-      state.clients[client] = (state.clients[client] ?? 0) + cost
-      // In this order, a crash can charge twice but never leave a question unpaid.
-      await save()
-      await asked.put(question, [...askers, client])
-      return left - cost
-    })
-  }
-
-  async #withState<T>(task: (state: State, save: () => Promise<void>) => Promise<T>): Promise<T> {
-    const store = await this.#context.store<State>('beacon', STATE_BYTES_MAX)
-    return store.exclusive(STATE, async () => {
-      const state = (await store.get(STATE)) ?? { total: 0, clients: {}, counted: {} }
-      return task(state, () => store.put(STATE, state))
+  /** Returns the client's rest. */
+  #charge(client: string, question: string, people: readonly Uint8Array[]): Promise<number> {
+    const { noise, epsilon, ...budgets } = this.#context.config.beacon
+    const limits = { ...budgets, epsilon: noise ? epsilon : 0 }
+    return this.#budget.charge(limits, { client, question }, ({ counted }) => {
+      for (const account of people.map(toHex)) counted[account] = (counted[account] ?? 0) + 1
     })
   }
 }

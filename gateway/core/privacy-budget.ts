@@ -1,0 +1,77 @@
+/** A budget of ε for noisy answers. It never refills, and a repeated question is free. */
+import type { GatewayContext } from './context.ts'
+
+const PPM = 1_000_000
+const STATE = 'state'
+const STATE_BYTES_MAX = 128 * 2 ** 20
+
+/** One value, so that a charge is written whole or not at all. ε is in millionths. */
+export interface Spent {
+  total: number
+  readonly clients: Record<string, number>
+}
+
+export interface BudgetLimits {
+  /** The cost of a new question. */
+  readonly epsilon: number
+  readonly clientBudget: number
+  readonly totalBudget: number
+}
+
+export interface BudgetOptions<State> {
+  /** Of its store. */
+  readonly name: string
+  readonly empty: () => State
+  readonly refusal: (spent: 'client' | 'total') => Error
+}
+
+export const ppmOf = (epsilon: number): number => Math.round(epsilon * PPM)
+
+export class PrivacyBudget<State extends Spent = Spent> {
+  readonly #options: BudgetOptions<State>
+  readonly #context: GatewayContext
+
+  constructor(options: BudgetOptions<State>, context: GatewayContext) {
+    this.#options = options
+    this.#context = context
+  }
+
+  /**
+   * Each client pays for a question once, and the total once in all. The charge is on disk before
+   * this resolves with the client's rest, in millionths. The caller must give a repeated question
+   * the same noise. `onNew` may change the state in the same write.
+   */
+  async charge(
+    { epsilon, clientBudget, totalBudget }: BudgetLimits,
+    { client, question }: { readonly client: string; readonly question: string },
+    onNew?: (state: State) => void,
+  ): Promise<number> {
+    const { name, refusal } = this.#options
+    const asked = await this.#context.store<string[]>(`${name}-questions`)
+    const cost = ppmOf(epsilon)
+    return this.withState(async (state, save) => {
+      const askers = (await asked.get(question)) ?? []
+      const left = ppmOf(clientBudget) - (state.clients[client] ?? 0)
+      if (askers.includes(client)) return Math.max(0, left)
+      if (cost > 0 && left < cost) throw refusal('client')
+      if (askers.length === 0) {
+        if (cost > 0 && state.total + cost > ppmOf(totalBudget)) throw refusal('total')
+        state.total += cost
+        onNew?.(state)
+      }
+      state.clients[client] = (state.clients[client] ?? 0) + cost
+      // In this order, a crash can charge twice but never leave a question unpaid.
+      await save()
+      await asked.put(question, [...askers, client])
+      return left - cost
+    })
+  }
+
+  async withState<T>(task: (state: State, save: () => Promise<void>) => Promise<T>): Promise<T> {
+    const store = await this.#context.store<State>(this.#options.name, STATE_BYTES_MAX)
+    return store.exclusive(STATE, async () => {
+      const state = (await store.get(STATE)) ?? this.#options.empty()
+      return task(state, () => store.put(STATE, state))
+    })
+  }
+}
