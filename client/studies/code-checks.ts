@@ -1,0 +1,115 @@
+/** Finds codes that cannot exist, from their form and check digit. No terminology is needed. */
+import type { StudyEvent } from './study-types.ts'
+import { codeSystemUri, SYSTEM_SPELLINGS } from '../../primitives/code-systems.ts'
+import { editDistance } from '../../primitives/nearest-word.ts'
+
+const WARNINGS_MAX = 20
+const digitsOf = (code: string): number[] => [...code.replace('-', '')].map(Number).reverse()
+
+function passesLuhn(code: string): boolean {
+  const doubled = digitsOf(code).map((digit, at) => (at % 2 === 1 ? digit * 2 : digit))
+  return doubled.reduce((sum, each) => sum + (each > 9 ? each - 9 : each), 0) % 10 === 0
+}
+
+const VERHOEFF_PERMUTATION = [1, 5, 7, 6, 2, 8, 3, 0, 9, 4]
+
+/** Multiplies the permuted digits in the dihedral group of order 10. */
+function passesVerhoeff(code: string): boolean {
+  const product = digitsOf(code).reduce((left, digit, at) => {
+    let right = digit
+    for (let times = at % 8; times > 0; times--) right = VERHOEFF_PERMUTATION[right]!
+    const turn = (left < 5 ? left + right : left - right + 10) % 5
+    return turn + (left < 5 === right < 5 ? 0 : 5)
+  }, 0)
+  return product === 0
+}
+
+interface System {
+  readonly name: string
+  readonly form: RegExp
+  readonly example: string
+  readonly check?: (code: string) => boolean
+  /** The kinds of event whose records can have such a code. Default: any. */
+  readonly events?: readonly StudyEvent[]
+}
+
+const DRUG: StudyEvent[] = ['medicine', 'vaccination', 'allergy']
+const DISEASE: StudyEvent[] = ['diagnosis', 'visit', 'result', 'allergy']
+const SERVICE: StudyEvent[] = ['procedure', 'visit', 'result', 'vaccination']
+const ICD_10 = { form: /^[A-Z]\d[\dA-Z](?:\.?[\dA-Z]{1,4})?$/i, example: 'E11.9', events: DISEASE }
+
+const KNOWN: readonly System[] = [
+  {
+    name: 'LOINC',
+    form: /^(?:L[APG])?\d{1,7}-\d$/,
+    example: '4548-4',
+    check: (code) => code.startsWith('L') || passesLuhn(code),
+    events: ['result', 'procedure', 'visit'],
+  },
+  // The two digits before the check digit are 00 or 10 in the id of a concept.
+  { name: 'SNOMED CT', form: /^[1-9]\d{2,14}[01]0\d$/, example: '44054006', check: passesVerhoeff },
+  { name: 'RxNorm', form: /^[1-9]\d{0,6}$/, example: '860975', events: DRUG },
+  { name: 'CVX', form: /^(?:0[1-9]|[1-9]\d\d?)$/, example: '08', events: DRUG },
+  {
+    name: 'ATC',
+    form: /^[A-Z](?:\d\d(?:[A-Z](?:[A-Z](?:\d\d)?)?)?)?$/,
+    example: 'A10BA02',
+    events: DRUG,
+  },
+  {
+    name: 'NDC',
+    form: /^(?:\d{10,11}|\d{4,5}-\d{3,4}(?:-\d\d?)?)$/,
+    example: '0093-1048-01',
+    events: DRUG,
+  },
+  { name: 'CPT', form: /^\d{4}[\dA-Z]$/, example: '99213', events: SERVICE },
+  { name: 'ICD-10-PCS', form: /^[\dA-HJ-NP-Z]{3,7}$/i, example: '0DTJ4ZZ', events: SERVICE },
+  { name: 'ICD-10', ...ICD_10, form: /^[A-Z]\d\d(?:\.?[\dX]\d?)?$/i },
+  { name: 'ICD-10-CM', ...ICD_10 },
+  { name: 'ICD-10-GM', ...ICD_10 },
+]
+const SYSTEMS = new Map(KNOWN.map((each) => [codeSystemUri(each.name)!, each]))
+const ACT_CODE = 'http://terminology.hl7.org/CodeSystem/v3-ActCode'
+
+function split(written: string): { system: string; uri: string | undefined; code: string } {
+  const bar = written.indexOf('|')
+  const system = written.slice(0, bar)
+  return { system, uri: codeSystemUri(system), code: written.slice(bar + 1) }
+}
+
+/** False if no record of this kind has a code of that system. */
+export function canStandIn(event: StudyEvent, written: string): boolean {
+  const { uri = '' } = split(written)
+  return uri === ACT_CODE ? event === 'visit' : (SYSTEMS.get(uri)?.events?.includes(event) ?? true)
+}
+
+function faultOf(written: string): string[] {
+  const { uri = '', code } = split(written)
+  const known = SYSTEMS.get(uri)
+  if (known === undefined) return []
+  if (!known.form.test(code))
+    return [`${written} cannot exist: a code of ${known.name} looks like ${known.example}.`]
+  return known.check?.(code) === false ? [`${written} cannot exist: its check digit is wrong.`] : []
+}
+
+function unknownSystem(system: string): string {
+  const [nearest] = [...SYSTEM_SPELLINGS]
+    .map(([spelling, uri]) => ({
+      uri,
+      edits: editDistance(system.toLowerCase(), spelling.toLowerCase()),
+    }))
+    .filter(({ edits }) => edits <= Math.min(4, system.length / 4))
+    .sort((a, b) => a.edits - b.edits)
+  const hint = nearest ? `Did you mean ${nearest.uri}?` : 'Records must spell it exactly so.'
+  return `${system} is not a code system that Stele knows. ${hint}`
+}
+
+/** One sentence for each code that no record can have, and for each unknown system. */
+export function codeFaults(codes: readonly string[]): string[] {
+  const unknown = codes.map(split).flatMap(({ system, uri }) => (uri ? [] : [system]))
+  const systems = [...new Set(unknown)].slice(0, WARNINGS_MAX).map(unknownSystem)
+  const faults = codes.flatMap(faultOf)
+  const more = faults.length - WARNINGS_MAX
+  const rest = more > 0 ? [`${more} more codes cannot exist.`] : []
+  return [...systems, ...faults.slice(0, WARNINGS_MAX), ...rest]
+}
