@@ -17,7 +17,7 @@ export interface OriginalCheck {
   readonly reading: TableReading | undefined
 }
 
-/** If neither way of reading the original fits the release, gives today's findings or error. */
+/** If no way of reading the original fits the release, gives today's findings or error. */
 export async function checkAgainstOriginal(
   path: string,
   manifest: string,
@@ -25,12 +25,21 @@ export async function checkAgainstOriginal(
 ): Promise<OriginalCheck> {
   const bytes = await namingFile(given.input, () => bytesOfPipe(given.input))
   const source = { ...given, ...(bytes && { bytes }) }
-  const current = await orRefusal(async () => {
-    const { loaded, plan } = await prepareRelease(source)
-    const found = await checkFile(path, manifest, plan, loaded.table)
-    return { found, plan, reading: loaded.reading }
-  })
+  const check = (labelGaps: boolean): Promise<OriginalCheck | SteleError> =>
+    orRefusal(async () => {
+      const { loaded, plan } = await prepareRelease({ ...source, labelGaps })
+      const found = await checkFile(path, manifest, plan, loaded.table)
+      return { found, plan, reading: loaded.reading }
+    })
+  const current = await check(false)
   if (!(current instanceof SteleError) && current.found.ok) return current
+  if (
+    current instanceof SteleError ||
+    current.plan.definition.attributes.some(({ gaps }) => gaps)
+  ) {
+    const labelled = await check(true)
+    if (!(labelled instanceof SteleError) && labelled.found.ok) return labelled
+  }
   const literal = await orRefusal(async () => {
     const read = await prepareLiterally(source)
     const { plan } = applyProtections(read.table, read.plan)

@@ -22,6 +22,8 @@ export interface ReleaseSource extends TableSource {
   readonly hierarchies?: string
   /** The definition file, beside which relative paths of hierarchies are looked up. */
   readonly base: string
+  /** Numbers and dates with gaps get labels, not ranges: for data sets on the ledger, and to check a release that has such labels. */
+  readonly labelGaps?: boolean
 }
 
 export interface Prepared { readonly loaded: LoadedTable; readonly plan: Plan; readonly warnings: readonly Warning[] }
@@ -41,7 +43,7 @@ export async function prepareRelease(source: ReleaseSource): Promise<Prepared> {
     }
   }
   const loaded = await loadTable(source, own)
-  const { table, plan, warnings } = applyProtections(loaded.table, planFromReading(spec, loaded, own))
+  const { table, plan, warnings } = applyProtections(loaded.table, planFromReading(spec, loaded, own, source.labelGaps))
   return { loaded: { ...loaded, table }, plan, warnings: [...unmatched, ...warnings] }
 }
 

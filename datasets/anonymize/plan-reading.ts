@@ -20,16 +20,21 @@ import { hierarchyOf, needsHierarchy, planRelease } from './plan.ts'
 import type { Plan } from './plan.ts'
 import type { AttributeSpec, ReleaseSpec } from './spec.ts'
 
-/** `files`: the hierarchies that were read from files, by column. */
+/**
+ * `files`: the hierarchies that were read from files, by column. With `labelGaps`, numbers and dates
+ * with gaps are published as labels of a hierarchy under every algorithm.
+ */
 export function planFromReading(
   spec: ReleaseSpec,
   { table, reading }: LoadedTable,
   files: ReadonlyMap<string, NamedHierarchy>,
+  labelGaps = false,
 ): Plan {
   const { markers, treatment } = spec.missing ?? MISSING_DEFAULT
   const keepsGaps = markers.length === 0
   const hierarchies = new Map(files)
   const gapTypes = new Map<string, AttributeType>()
+  const ranged = new Set<string>()
   const attributes = spec.attributes.map((attribute): AttributeSpec => {
     const { name, order } = attribute
     const column = reading.columns.find((each) => each.name === name)
@@ -45,7 +50,13 @@ export function planFromReading(
       hierarchies.set(name, { ...named, hierarchy })
     }
     if (!hasGaps) return { ...attribute, type }
-    // The kernel's numbers and dates have no empty value.
+    const isMeasured = type !== 'categorical' && !values.some(isOpenEnd)
+    const hasClass = table.rowCount - column.missing >= spec.policy.k
+    if (!labelGaps && isMeasured && hasClass && takesRanges(attribute, spec, files.has(name))) {
+      ranged.add(name)
+      return { ...attribute, type }
+    }
+    // In a hierarchy or a published column, the gap is one more category.
     gapTypes.set(name, type)
     const listed = order !== undefined && !order.includes('') && { order: [...order, ''] }
     return { ...attribute, type: 'categorical', ...listed }
@@ -53,7 +64,27 @@ export function planFromReading(
   // The reader has made every missing cell empty.
   const needsEmpty = !keepsGaps && !markers.includes('')
   const missing = needsEmpty && { missing: { markers: ['', ...markers], treatment } }
-  return { ...planRelease({ ...spec, attributes, ...missing }, table, hierarchies), gapTypes }
+  const { definition, origins } = planRelease(
+    { ...spec, attributes, ...missing },
+    table,
+    hierarchies,
+  )
+  const marked = definition.attributes.map((each) =>
+    ranged.has(each.name) ? { ...each, gaps: true } : each,
+  )
+  return { definition: { ...definition, attributes: marked }, origins, gapTypes }
+}
+
+/** Whether the algorithm would publish this number or date as ranges if it had no gaps. */
+function takesRanges(
+  { name, role, hierarchy, maxLevel }: AttributeSpec,
+  { algorithm, statistics }: ReleaseSpec,
+  hasFile: boolean,
+): boolean {
+  if (role !== 'quasi-identifier' || statistics?.columns.includes(name) === true) return false
+  if (algorithm.name === 'mondrian' && algorithm.mode !== 'hierarchy') return true
+  const hasBands = hasFile || hierarchy.kind !== 'auto' || maxLevel !== undefined
+  return !hasBands && (algorithm.name === 'local' || algorithm.name === 'mondrian')
 }
 
 /** The type that the command line or the definition gives, or that the values cannot show. */

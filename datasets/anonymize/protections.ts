@@ -111,7 +111,7 @@ function withUnknown(
 
 /**
  * Local recoding loses less with ranges and sets than with a generated hierarchy. It keeps one only
- * for a limit on its level, and for text that has an order, such as postcodes or numbers with gaps.
+ * for a limit on its level, and for text that has an order, such as postcodes or ages with `90+`.
  */
 function keepsLabels(
   { type, hierarchy, maxLevel }: AttributeDefinition,

@@ -43,7 +43,7 @@ const ascending = (members: readonly number[]): number[] => [...new Set(members)
 export async function define(options: DefineOptions): Promise<void> {
   await refuseTaken(options.out)
   const spec = specFrom(await readDefinitionFile(options.definition), options)
-  const { loaded, plan, warnings: planned } = await prepareRelease({ input: options.table, spec, base: options.definition, onProgress: () => undefined, ...(options.hierarchies !== undefined && { hierarchies: options.hierarchies }) })
+  const { loaded, plan, warnings: planned } = await prepareRelease({ input: options.table, spec, labelGaps: true, base: options.definition, onProgress: () => undefined, ...(options.hierarchies !== undefined && { hierarchies: options.hierarchies }) })
   if (options.json !== true) say(formatReading(loaded.reading))
   const definition = { ...fitMode(plan.definition, loaded.table, options), ...levelMember(options.confidentiality) }
   demandWithinLevel(definition, (column) => distinctValues(loaded.table, column), await labellerOf({ labelList: options.labelList }))

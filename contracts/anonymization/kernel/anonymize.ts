@@ -13,6 +13,7 @@ import { compare, toRational } from './rational.ts'
 import type { ClassTest, Recoding, Report } from './recoding.ts'
 import { refuse } from './refuse.ts'
 import type { Release } from './release.ts'
+import { withPooledExtremes } from './rounded-ranges.ts'
 import { allRows, sortRows } from './row-order.ts'
 import type { Table } from './table.ts'
 
@@ -79,7 +80,7 @@ function recode(prepared: Prepared, subset: Uint8Array | undefined, report: Repo
   if (whole !== undefined) refuse('ANONYMIZATION_UNSATISFIABLE', { rule: whole, class: 'the whole table' })
   const test: ClassTest | undefined = judge.sizeDecides ? undefined : (data, first, last, stride) => judge.broken(data, first, last, stride) === undefined
   if (algorithm.mode === 'strict') return strictMondrian(quasi, rows, policy.k, test, report)
-  if (algorithm.mode === 'hierarchy') return hierarchyMondrian(quasi, rows, policy.k, test, report)
+  if (algorithm.mode === 'hierarchy') return hierarchyMondrian(quasi.map((column) => (column.coding === 'numeric' && column.hasGap ? withPooledExtremes(column, policy.k) : column)), rows, policy.k, test, report)
   const keys = [...quasi, ...payload].map(({ codes, texts }) => ({ codes, distinct: texts.length }))
   return relaxedMondrian(quasi, algorithm.rowOrder === 'given' ? rows : sortRows(rows, keys), policy.k, test, report)
 }

@@ -1,8 +1,10 @@
 import type { CodedColumn, PayloadColumn } from './coding.ts'
+import { knownRanges, ONLY_GAPS, OR_MISSING, SOME_GAPS } from './gaps.ts'
 import { rankSets, setValue } from './local/sets.ts'
 import { releaseMetrics, releaseRisk } from './metrics.ts'
 import type { Prepared } from './prepare.ts'
 import type { Recoding } from './recoding.ts'
+import { cellText } from './release.ts'
 import type { Release, ReleasedPayload, ReleasedQuasi, ReleasedValue } from './release.ts'
 import { roundRanges } from './rounded-ranges.ts'
 import { sortRows } from './row-order.ts'
@@ -18,9 +20,12 @@ interface GeneralisedColumn { readonly column: CodedColumn; readonly keys: reado
 
 /** The run that tells nothing, of a column without hierarchy: it stands first, whatever values there are. */
 const ANY_KEY = -1
+/** A class of numbers or dates that has only gaps. It stands first, too. */
+const GAP_KEY = -2
 
 const unpack = (key: number, size: number): { low: number; high: number; level: number } => {
   if (key === ANY_KEY) return { low: 0, high: size - 1, level: 0 }
+  if (key === GAP_KEY) return { low: 0, high: 0, level: 0 }
   const run = quotient(key, LEVELS_MAX)
   return { low: quotient(run, size), high: run % size, level: key % LEVELS_MAX }
 }
@@ -28,7 +33,7 @@ const unpack = (key: number, size: number): { low: number; high: number; level: 
 function generalise(column: CodedColumn, low: Int32Array, high: Int32Array, level: Int32Array | undefined): GeneralisedColumn {
   const size = column.texts.length
   const isAny = (from: number, to: number): boolean => column.coding === 'ordered' && size > 1 && from === 0 && to === size - 1
-  const all = Array.from(low, (from, index) => (isAny(from, high[index]!) ? ANY_KEY : (from * size + high[index]!) * LEVELS_MAX + (level?.[index] ?? 0)))
+  const all = Array.from(low, (from, index) => (column.coding === 'numeric' && level?.[index] === ONLY_GAPS ? GAP_KEY : isAny(from, high[index]!) ? ANY_KEY : (from * size + high[index]!) * LEVELS_MAX + (level?.[index] ?? 0)))
   const keys = [...new Set(all)].sort((a, b) => a - b)
   const codeOf = new Map(keys.map((key, code) => [key, code]))
   return { column, keys, codes: Int32Array.from(all, (key) => codeOf.get(key)!) }
@@ -52,6 +57,8 @@ function releasedValue(column: CodedColumn, key: number): ReleasedValue {
     const text = levels[level]!.labels[nodeOf[level]![low]!]!
     return level === 0 ? { kind: 'exact', text } : { kind: 'node', text, level }
   }
+  if (key === GAP_KEY) return { kind: 'exact', text: '' }
+  if (level === SOME_GAPS) return { kind: 'node', text: `${cellText(releasedValue(column, key - SOME_GAPS))}${OR_MISSING}`, level }
   if (low === high) return { kind: 'exact', text: column.texts[low]! }
   if (column.coding === 'numeric') return { kind: 'range', low: column.texts[low]!, high: column.texts[high]! }
   return key === ANY_KEY ? { kind: 'any' } : { kind: 'set', values: column.texts.slice(low, high + 1) }
@@ -84,9 +91,11 @@ export function buildRelease(prepared: Prepared, recoding: Recoding, algorithm: 
     const sets = recoding.sets?.[q]
     if (sets !== undefined) return { column, keys: [], ...rankSets(sets, column.texts.length) }
     const [low, high] = [recoding.low[q]!, recoding.high[q]!]
-    if (column.coding === 'numeric' && prepared.definition.attributes.some(({ name, ranges }) => name === column.name && ranges === 'rounded')) {
-      const rounded = roundRanges({ column, low, high }, prepared.definition.policy.k)
-      return generalise(rounded.column, rounded.low, rounded.high, undefined)
+    if (column.coding === 'numeric') {
+      const exact = column.hasGap ? knownRanges(column, recoding) : { column, low, high, gaps: undefined }
+      const isRounded = prepared.definition.attributes.some(({ name, ranges }) => name === column.name && ranges === 'rounded')
+      const ends = isRounded ? roundRanges(exact, prepared.definition.policy.k) : exact
+      return generalise(ends.column, ends.low, ends.high, exact.gaps)
     }
     return generalise(column, low, high, recoding.levels === undefined ? lowestLevels(column, recoding, q) : recoding.level[q])
   })

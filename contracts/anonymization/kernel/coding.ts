@@ -14,7 +14,7 @@ interface Coded {
   readonly texts: readonly string[]
 }
 /** Numbers and dates: ranks of the distinct values present, ascending. `units[rank]` = value · 10^scale. */
-export interface NumericColumn extends Coded { readonly coding: 'numeric'; readonly units: readonly number[]; readonly scale: number }
+export interface NumericColumn extends Coded { readonly coding: 'numeric'; readonly units: readonly number[]; readonly scale: number; readonly hasGap?: true }
 /** Categories in a given order: ranks of the values present. */
 export interface OrderedColumn extends Coded { readonly coding: 'ordered' }
 /** Values with a hierarchy: the rank is the leaf; `texts` are all leaves, present or not. */

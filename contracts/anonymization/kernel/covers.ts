@@ -12,6 +12,7 @@ export function cellCover(attribute: AttributeDefinition, definition: DatasetDef
   const outer = column.values.map((value) => (value.kind === 'any' ? 'any' : measure(value)))
   return (cell) => {
     const inner = measure({ kind: 'exact', text: cell })
+    if (inner?.hasGap) return Uint8Array.from(outer, (value) => Number(value !== 'any' && value?.hasGap === true))
     const isKnown = leaves === undefined || leaves.has(cell)
     return Uint8Array.from(outer, (value) => Number(value === 'any' ? isKnown : value !== undefined && inner !== undefined && value.low <= inner.low && inner.high <= value.high && (value.members?.includes(inner.low) ?? true)))
   }

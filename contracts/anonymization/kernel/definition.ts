@@ -26,6 +26,8 @@ export interface AttributeDefinition {
    * Absent: as ranges between the extremes of each class. A data set on the ledger can store `bands` only.
    */
   readonly ranges?: 'bands' | 'rounded' | undefined
+  /** On a number or date that is published as ranges: cells may be empty (`gaps.ts`). A data set on the ledger cannot store it. */
+  readonly gaps?: boolean | undefined
   /** On a sensitive column: values that l-diversity does not count. A data set on the ledger cannot store them. */
   readonly unknown?: readonly string[] | undefined
   /** For local recoding: how much the column's loss counts, from 1 (the default) to 100. */

@@ -76,7 +76,15 @@ function medianOf(records: Records, medians: MedianFinder, { start, end, low, hi
   const [least, most] = records.range(start, end, q)
   low[q] = least
   high[q] = most
-  return least === most || end - start < 2 * k ? undefined : medians.find(start, end, q, least, most)
+  if (least === most || end - start < 2 * k) return undefined
+  return least === 0 && records.hasGap[q] ? afterGaps(records, start, end, q, k) : medians.find(start, end, q, least, most)
+}
+
+/** Cuts the gaps off at once, with the lowest values if they are fewer than `k`. Halving would leave a thin slice at each step. */
+function afterGaps({ data, stride }: Records, start: number, end: number, q: number, k: number): Median {
+  const ranks = Int32Array.from({ length: end - start }, (_, row) => data[(start + row) * stride + q + 1]!).sort()
+  const at = ranks[k - 1]!
+  return { at, next: ranks.find((rank) => rank > at) ?? at }
 }
 
 function countUpTo({ data, stride }: Records, start: number, end: number, q: number, rank: number): number {

@@ -13,11 +13,14 @@ export class Records {
   readonly stride: number
   readonly data: Int32Array
   readonly rowCount: number
+  /** Per column: whether rank 0 is an empty cell. */
+  readonly hasGap: readonly boolean[]
   private readonly scratch: Int32Array
 
   constructor(columns: readonly CodedColumn[], rows: Int32Array) {
     this.stride = columns.length + 1
     this.rowCount = rows.length
+    this.hasGap = columns.map((column) => column.coding === 'numeric' && column.hasGap === true)
     this.data = new Int32Array(rows.length * this.stride)
     this.scratch = new Int32Array(rows.length * this.stride)
     for (let i = 0, at = 0; i < rows.length; i++, at += this.stride) this.data[at] = rows[i]!

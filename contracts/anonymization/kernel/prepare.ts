@@ -3,6 +3,7 @@ import { codeTree, codeNumeric, codeOrdered, codePayload } from './coding.ts'
 import type { CodedColumn, NumericColumn, PayloadColumn } from './coding.ts'
 import { followsHierarchy, MISSING_DEFAULT } from './definition.ts'
 import type { Algorithm, AttributeDefinition, DatasetDefinition } from './definition.ts'
+import { codeWithGap } from './gaps.ts'
 import { refuse } from './refuse.ts'
 import { columnOf } from './table.ts'
 import type { Column, Table } from './table.ts'
@@ -39,7 +40,8 @@ export function prepare(table: Table, definition: DatasetDefinition): Prepared {
 
 function codeQuasi(algorithm: Algorithm, attribute: AttributeDefinition, column: Column, kept: Int32Array | undefined): CodedColumn {
   if (followsHierarchy(attribute, algorithm)) return codeTree(attribute, column, kept)
-  return attribute.type === 'categorical' ? codeOrdered(attribute, column, kept) : codeNumeric(attribute, column, kept)
+  if (attribute.type === 'categorical') return codeOrdered(attribute, column, kept)
+  return attribute.gaps === true ? codeWithGap(attribute, column, kept) : codeNumeric(attribute, column, kept)
 }
 
 /** Rows that the definition lets drop as incomplete. */

@@ -116,6 +116,8 @@ export function classSpans(prepared: Prepared, definition: DatasetDefinition, re
     const textRank = coded.coding === 'ordered' ? new Map(coded.texts.map((text, rank) => [text, rank])) : undefined
     const ends = column.values.map((value): readonly [number, number] => {
       const place = measure(value) ?? refuse('ANONYMIZATION_RELEASE_MALFORMED', { column: column.name, rule: 'a value the column can have' })
+      if (place.hasGap && value.kind === 'exact') return [0, 0]
+      if (coded.coding === 'numeric' && coded.hasGap) return [Math.max(1, countBelow(coded.units, place.low)), countBelow(coded.units, place.high + 1) - 1]
       if (coded.coding === 'numeric') return [countBelow(coded.units, place.low), countBelow(coded.units, place.high + 1) - 1]
       if (textRank === undefined) return [place.low, place.high]
       if (value.kind === 'any') return [0, coded.texts.length - 1]

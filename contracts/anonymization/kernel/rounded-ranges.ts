@@ -1,6 +1,7 @@
 // Moves the ends of Mondrian's ranges off values that few people have, onto round numbers.
 import { maybeDayNumber } from '../../../primitives/calendar.ts'
 import type { NumericColumn } from './coding.ts'
+import { withoutGap } from './gaps.ts'
 import { unitsToText } from './numbers.ts'
 import { quotient } from './whole.ts'
 
@@ -10,6 +11,9 @@ export interface Ranges {
   readonly low: Int32Array
   readonly high: Int32Array
 }
+
+/** The most decimals with which a range ends just below a round number, as in `20..24.99`. */
+const NINES_MAX = 2
 
 /** Bands of one width. Each function gives the first or last value of the band that holds `units`. */
 interface Grid {
@@ -29,7 +33,7 @@ interface Axis {
  * Widens ranges so that their ends are bounds of bands. The classes stay the same.
  *
  * An end that at least `k` rows share stays. Any other moves into the gap beside it, as far as the
- * roundest bound, so ranges that did not overlap still do not. Ends among the fewer than `k`
+ * roundest bound, so no range gains a value of the table. Ends among the fewer than `k`
  * highest rows all become one bound above the maximum, and likewise at the minimum.
  */
 export function roundRanges({ column, low, high }: Ranges, k: number): Ranges {
@@ -45,11 +49,21 @@ export function roundRanges({ column, low, high }: Ranges, k: number): Ranges {
     if (rank < bottom) return min === axis.least ? min : Math.max(axis.least, outer.first(min - 1))
     return counts[rank]! >= k ? units[rank]! : gridAbove(rank - 1).first(units[rank]!)
   }
+  // With many decimals, a range ends at the next band's bound, 22.5, and not at 22.4999999999.
+  const past = column.scale > NINES_MAX ? 1 : 0
   const highEnd = (rank: number): number => {
-    if (rank > top) return max === axis.most ? max : Math.min(axis.most, outer.last(max + 1))
-    return counts[rank]! >= k ? units[rank]! : gridAbove(rank).last(units[rank]!)
+    if (rank > top) return max === axis.most ? max : Math.min(axis.most, outer.last(max + 1) + past)
+    const value = units[rank]!
+    if (counts[rank]! >= k) return value
+    const grid = axis.grids.find((each) => each.last(value) + past < units[rank + 1]!)
+    return grid === undefined ? value : grid.last(value) + past
   }
-  const [lows, highs] = [Array.from(low, lowEnd), Array.from(high, highEnd)]
+  // Beside gaps, a class can have fewer than k values. Its range must not single out an extreme.
+  const isSparse = bottom > top
+  const lows = Array.from(low, (rank) => lowEnd(isSparse ? 0 : Math.min(rank, top + 1)))
+  const highs = Array.from(high, (rank) =>
+    highEnd(isSparse ? units.length - 1 : Math.max(rank, bottom - 1)),
+  )
   const ends = [...new Set([...lows, ...highs])].sort((a, b) => a - b)
   const rankOf = new Map(ends.map((end, rank) => [end, rank]))
   const ranks = (list: number[]): Int32Array => Int32Array.from(list, (end) => rankOf.get(end)!)
@@ -76,6 +90,13 @@ function outerRanks(
 
 /** Gives one rank to the extreme values that `roundRanges` will not tell apart. */
 export function withPooledExtremes(column: NumericColumn, k: number): NumericColumn {
+  if (column.hasGap) {
+    const known = withoutGap(column)
+    const { bottom, top } = outerRanks(known, k)
+    const pooled = bottom > top ? known.codes.fill(0) : withPooledExtremes(known, k).codes
+    let next = 0
+    return { ...column, codes: column.codes.map((rank) => (rank === 0 ? 0 : pooled[next++]! + 1)) }
+  }
   const { bottom, top } = outerRanks(column, k)
   const last = column.units.length - 1
   if (bottom > top) return column

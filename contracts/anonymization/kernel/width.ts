@@ -20,7 +20,7 @@ export function rulerOf(column: CodedColumn): Ruler {
   if (column.coding === 'tree') return { width: (low, high) => (low === high ? 0 : high - low + 1), range: last + 1 }
   if (column.coding === 'ordered') return { width: (low, high) => high - low, range: Math.max(1, last) }
   const { units } = column
-  return { width: (low, high) => units[high]! - units[low]!, range: Math.max(1, units[last]! - units[0]!) }
+  return { width: (low, high) => units[high]! - units[low]!, range: Math.max(1, units[last]! - units[column.hasGap ? 1 : 0]!) }
 }
 
 /** Whether a/b > c/d, exactly; all are whole and not negative. */

@@ -1,12 +1,14 @@
 import { followsHierarchy } from './definition.ts'
 import type { AttributeDefinition, DatasetDefinition } from './definition.ts'
+import { ONLY_GAPS, OR_MISSING, SOME_GAPS } from './gaps.ts'
 import { byCodeUnits } from './hierarchy-builders.ts'
 import type { Hierarchy } from './hierarchy.ts'
 import { maybePlaces, maybeUnits } from './numbers.ts'
+import { RANGE_MARK } from './release.ts'
 import type { ReleasedQuasi, ReleasedValue } from './release.ts'
 
 /** Where a released value lies in its column, from the definition alone: ends to order values by, its width in whole units, and for numbers the least and greatest value it may stand for. `members`: the places in a set that may have gaps. */
-export interface Measured { readonly low: number; readonly high: number; readonly level: number; readonly width: number; readonly members?: readonly number[] }
+export interface Measured { readonly low: number; readonly high: number; readonly level: number; readonly width: number; readonly members?: readonly number[]; readonly hasGap?: true }
 
 /** Values of a column as a checker without the data measures them; undefined for a value that the column cannot have. */
 export function yardstick(attribute: AttributeDefinition, { algorithm }: DatasetDefinition, column: ReleasedQuasi): (value: ReleasedValue) => Measured | undefined {
@@ -29,16 +31,25 @@ function treeYardstick(hierarchy: Hierarchy | undefined): (value: ReleasedValue)
   }
 }
 
-function numberYardstick({ type }: AttributeDefinition, { scale }: ReleasedQuasi): (value: ReleasedValue) => Measured | undefined {
+function numberYardstick({ type, gaps }: AttributeDefinition, { scale }: ReleasedQuasi): (value: ReleasedValue) => Measured | undefined {
   const units = (text: string): number | undefined => {
     const places = maybePlaces(type, text)
     return places === undefined || places > scale ? undefined : maybeUnits(type, text, scale)
   }
-  return (value) => {
+  const measure = (value: ReleasedValue): Measured | undefined => {
     if (value.kind !== 'exact' && value.kind !== 'range') return undefined
     const [low, high] = value.kind === 'exact' ? [units(value.text), units(value.text)] : [units(value.low), units(value.high)]
     if (low === undefined || high === undefined || low > high || (value.kind === 'range' && low === high)) return undefined
     return { low, high, level: 0, width: high - low }
+  }
+  if (gaps !== true) return measure
+  return (value) => {
+    if (value.kind === 'exact' && value.text === '') return { low: Number.MIN_SAFE_INTEGER, high: Number.MIN_SAFE_INTEGER, level: ONLY_GAPS, width: 0, hasGap: true }
+    if (value.kind !== 'node') return measure(value)
+    const [low = '', high, more] = value.text.slice(0, -OR_MISSING.length).split(RANGE_MARK)
+    if (value.level !== SOME_GAPS || !value.text.endsWith(OR_MISSING) || more !== undefined) return undefined
+    const known = measure(high === undefined ? { kind: 'exact', text: low } : { kind: 'range', low, high })
+    return known && { ...known, level: SOME_GAPS, hasGap: true }
   }
 }
 

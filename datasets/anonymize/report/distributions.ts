@@ -17,6 +17,7 @@ export interface Distribution {
 }
 
 const BINS_MAX = 10
+const EMPTY = '(empty)'
 const OTHERS = 'all other values'
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
@@ -94,13 +95,18 @@ function valueBins(texts: readonly string[], rows: readonly number[], least: num
   const rest = sum(ranks.slice(named).map((rank) => rows[rank]!))
   if (rest > 0 && rest < least) named--
   return [
-    ...ranks.slice(0, named).map((rank) => ({ label: texts[rank]! || '(empty)', ranks: [rank] })),
+    ...ranks.slice(0, named).map((rank) => ({ label: texts[rank]! || EMPTY, ranks: [rank] })),
     ...(rest > 0 ? [{ label: named > 0 ? OTHERS : 'all values', ranks: ranks.slice(named) }] : []),
   ]
 }
 
 /** Bands with round bounds and at least k rows. The outer ones are open, to hide the extremes. */
-function bandBins({ type, texts }: CodedColumn, rows: readonly number[], k: number): Bin[] {
+function bandBins(column: CodedColumn, rows: readonly number[], k: number): Bin[] {
+  if (column.texts[0] === '' && rows[0]! > 0) {
+    const gaps = rows[0]! >= k ? [{ label: EMPTY, ranks: [0] }] : []
+    return [...bandBins(column, rows.with(0, 0), k), ...gaps]
+  }
+  const { type, texts } = column
   const values = texts.map((text) =>
     type === 'date' ? Number(text.slice(0, 4)) * 12 + Number(text.slice(5, 7)) - 1 : Number(text),
   )

@@ -38,7 +38,7 @@ export function checkSettings({ attributes, algorithm }: DatasetDefinition): voi
     if (maxWidth === undefined) continue
     demand(
       type !== 'categorical' && hierarchy === undefined,
-      'a widest range is for numbers and dates without a hierarchy or empty cells; set a highest level instead',
+      'a widest range is for numbers and dates that are published as ranges; set a highest level instead',
     )
     demand(toRational(maxWidth, 'maxWidth').num >= 0n, 'the widest range is not negative')
   }

@@ -1,6 +1,7 @@
 // Limits on generalisation: divides the rows into groups within which every class keeps the limits.
 import type { CodedColumn, NumericColumn } from '../coding.ts'
 import type { AttributeDefinition } from '../definition.ts'
+import { withoutGap } from '../gaps.ts'
 import type { Prepared } from '../prepare.ts'
 import { toRational } from '../rational.ts'
 import type { Fraction } from '../rational.ts'
@@ -54,7 +55,8 @@ export function limitedGroups(prepared: Prepared, scales: readonly Scale[]): Lim
     const attribute = attributeOf(column)
     if (column.coding !== 'numeric' || attribute.maxWidth === undefined) continue
     const { k } = definition.policy
-    const fits = widthTest(column, attribute, k)
+    // The ends are rounded from the values as they were before the extremes were pooled.
+    const fits = widthTest(quasi[scales.indexOf(scale)] as NumericColumn, attribute, k)
     order = sortWithin(order, groups, column)
     groups = groups.flatMap((group) => {
       if (unfit.has(group)) return [group]
@@ -73,6 +75,11 @@ type WidthTest = (low: number, high: number) => boolean
 
 /** The limit applies to the published ends, which rounding may have moved outwards. */
 function widthTest(column: NumericColumn, attribute: AttributeDefinition, k: number): WidthTest {
+  if (column.hasGap) {
+    // A class with gaps may begin at any value, so it is measured from the least.
+    const fits = widthTest(withoutGap(column), attribute, k)
+    return (low, high) => high === 0 || fits(Math.max(0, low - 1), high - 1)
+  }
   const widest = widthUnits(attribute.maxWidth!, column.scale)
   const ranks = allRows(column.units.length)
   const exact = { column, low: ranks, high: ranks }

@@ -1,5 +1,6 @@
 // Measures what a group of rows loses in one quasi-identifier if it is published as one class.
 import type { CodedColumn, NumericColumn, TreeColumn } from '../coding.ts'
+import { withoutGap } from '../gaps.ts'
 import type { Hierarchy } from '../hierarchy.ts'
 import { allRows } from '../row-order.ts'
 import { divideBig, quotient } from '../whole.ts'
@@ -79,7 +80,10 @@ export class Scale {
     return [
       levelOf(ranks, new Int32Array(ranks.length), 0),
       ...widths.map(({ bands, width }, i) => {
-        const nodeOf = steps.map((position) => Math.min(bands - 1, quotient(position, width)))
+        // The gap has a node of its own, except at the top.
+        const nodeOf = steps.map((position) =>
+          position < 0 ? (bands === 1 ? 0 : bands) : Math.min(bands - 1, quotient(position, width)),
+        )
         return levelOf(nodeOf, new Int32Array(ranks.length).fill(width), i + 1)
       }),
     ]
@@ -137,7 +141,9 @@ function sortFirst(values: Int32Array, length: number): void {
 }
 
 /** Half by rank and half by value, so that a few extreme values do not make all others look alike. */
-function positions({ units }: NumericColumn, full: number): Int32Array {
+function positions(column: NumericColumn, full: number): Int32Array {
+  if (column.hasGap) return Int32Array.from([-full, ...positions(withoutGap(column), full)])
+  const { units } = column
   const last = Math.max(1, units.length - 1)
   const span = BigInt(Math.max(1, units.at(-1)! - units[0]!))
   return Int32Array.from(units, (value, rank) => {
