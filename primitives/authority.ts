@@ -413,6 +413,7 @@ const portal: Rows = {
   credential_replaceKeys: ADMINISTRATORS,
 
   study_check: ['anyone'],
+  study_count: [...RESEARCHERS, '(if the policy allows the purpose)'],
   study_prepare: [...RESEARCHERS, '(also anonymously)'],
   study_list: [...RESEARCHERS, 'anonymous', '(only their own)'],
   study_start: OWN_STUDY,
@@ -426,7 +427,7 @@ const portal: Rows = {
   study_export: STEWARDS,
   study_mine: ['localPatient'],
   study_optOut: ['localPatient'],
-  study_step: ['peer', "(the study's owner)"],
+  study_step: ['peer', "(the study's owner, or for a count the researcher's institution)"],
 
   coin_confirmFee: OFFICE,
   coin_statement: OFFICE,

@@ -118,8 +118,11 @@ export const listOfferedStudies = async (
   (await callPortalSigned<{ items: OfferedStudy[] }>(client, at, 'study_offers', {})).items
 
 /** For a steward. The custodian reads every consenting patient's chart, which can take minutes. */
-export const getStudyRisk = (client: Client, at: PortalAddress, study: string): Promise<StudyRisk> =>
-  joinJob(client, at, 'study_risk', { study })
+export const getStudyRisk = (
+  client: Client,
+  at: PortalAddress,
+  study: string,
+): Promise<StudyRisk> => joinJob(client, at, 'study_risk', { study })
 
 /** For a steward. Declining an approved study stops its further tables and counts. */
 export const decideStudy = (

@@ -5,10 +5,12 @@ import type { Infer } from '../../primitives/codec.ts'
 export const ACCOUNTS_AT_ONCE = 100
 const id = fixedBytes(32)
 const day = text({ max: 10, pattern: /^\d{4}-\d{2}-\d{2}$/ })
+const label = text({ max: 4096 })
+const labels = array(label, { max: 100_000 })
 
 export const rowsRequest = struct({
   /** The study as JSON. */
-  study: text({ max: 1_000_000 }),
+  study: text({ max: 4_000_000 }),
   /** With a request on the ledger, consents to its requester count too. */
   request: optional(id),
   since: optional(day),
@@ -26,6 +28,11 @@ export const rowsAnswer = struct({
       person: struct({ salt: id, account: id, consent: id, consentVersion: u32 }),
       row: array(text({ max: 512 }), { max: 64 }),
     }),
+    { max: ACCOUNTS_AT_ONCE },
+  ),
+  /** For each consenting account with records: a `PatientOutcome`. */
+  outcomes: array(
+    struct({ patient: label, removedBy: optional(label), matched: labels, flags: labels }),
     { max: ACCOUNTS_AT_ONCE },
   ),
 })

@@ -8,10 +8,13 @@ import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import { groupsOf } from '../../datasets/federated/merged-people.ts'
 import { findWillingAccounts } from '../../datasets/federated/selection.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
-import { FACT_TYPES, factsOf, type Fact, type PatientFacts } from '../../datasets/studies/facts.ts'
-import { rowOf } from '../../datasets/studies/row.ts'
+import { factsOf, isRead } from '../../datasets/studies/facts.ts'
+import type { PatientFacts, StoredResource } from '../../datasets/studies/facts.ts'
+import { loadEngine, type Engine, type Outcome } from '../../datasets/studies/row.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
+import { flagsOfOutcome } from '../../datasets/studies/tallies.ts'
 import { parseVariant } from '../../datasets/studies/variant.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { flagsOf } from '../../primitives/calls/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
@@ -27,6 +30,8 @@ interface Parts extends Omit<ReadParts, 'signal'> {
 }
 
 const TIMEOUT_MS = { chart: 120_000, perEntry: 5 } as const
+/** A chart takes several round trips to the node. */
+const CHARTS_AT_ONCE = 4
 
 /** Nobody has checked that a study meets any condition on a genome, so it meets none. */
 const GENOME_USE = {
@@ -52,23 +57,43 @@ async function variantsOf(
   return answers && variants.filter((_, at) => answers[at])
 }
 
+/** A study is asked for again with every hundred accounts, and its code sets take long to read. */
+let last: { readonly text: string; readonly study: Study; readonly evaluate: Engine } | undefined
+
+async function prepared(text: string): Promise<NonNullable<typeof last>> {
+  if (last?.text === text) return last
+  const study = parseStudy(text)
+  return (last = { text, study, evaluate: await loadEngine(study) })
+}
+
 export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsAnswer> {
-  const study = parseStudy(asked.study)
+  const { study, evaluate } = await prepared(asked.study)
   const state = remoteState(parts.client, 'final')
   const use = await useOf(parts, state, study, asked.request)
   const people = asked.accounts.map((account) => ({ account, row: [] }))
   const willing = await findWillingAccounts(state, people, use)
+  const groups = await groupsOf(
+    state,
+    willing.map(({ person }) => person.account),
+  )
   const period = { since: asked.since ?? undefined, until: asked.until }
-  const answer = { consenting: willing.length, unreadable: 0, cohort: [] as RowsAnswer['cohort'] }
-  for (const { person } of willing) {
-    const [group] = await groupsOf(state, [person.account])
-    const carried = await variantsOf(parts, person.account, group!, study)
-    if (carried === undefined) continue
-    const facts = await readChart(parts, person.account, study)
-    if (facts === undefined) answer.unreadable++
+  const found: (Outcome | undefined)[] = []
+  let unreadable = 0
+  await forEachBounded([...willing.entries()], CHARTS_AT_ONCE, async ([at, { person }]) => {
+    const carried = await variantsOf(parts, person.account, groups[at]!, study)
+    if (carried === undefined) return
+    const facts = await readChart(parts, person.account, study, asked.until)
+    if (facts === undefined) unreadable++
     // An account without records, such as an erased one, is no patient to report on.
-    const row = facts ? rowOf(study, facts, period, carried) : undefined
-    if (row !== undefined) answer.cohort.push({ person, row })
+    if (facts) found[at] = evaluate(facts, period, carried)
+  })
+  const answer: RowsAnswer = { consenting: willing.length, unreadable, cohort: [], outcomes: [] }
+  for (const [at, outcome] of found.entries()) {
+    if (outcome === undefined) continue
+    const { row, removedBy = null, matched } = outcome
+    if (row !== undefined) answer.cohort.push({ person: willing[at]!.person, row })
+    const flags = flagsOfOutcome(outcome)
+    answer.outcomes.push({ patient: groups[at]![0]!, removedBy, matched, flags })
   }
   return answer
 }
@@ -103,6 +128,7 @@ async function readChart(
   { client, packs }: Parts,
   account: Uint8Array,
   { privacy }: Study,
+  today: string,
 ): Promise<PatientFacts | null | undefined> {
   const { chart } = await followChartLog(client, account)
   const entries = currentEntries(chart).filter((entry) => {
@@ -111,19 +137,17 @@ async function readChart(
     return isPermitted && flags.class !== 'device' && flags.class !== 'genomic'
   })
   const signal = AbortSignal.timeout(TIMEOUT_MS.chart + TIMEOUT_MS.perEntry * entries.length)
-  let all: { patient: PatientFacts['patient']; facts: Fact[] } | null = null
+  const resources: StoredResource[] = []
   let read = 0
   for await (const { descriptor, bytes } of readEntries({ client, packs, signal }, entries)) {
     read++
-    const { resourceType = '', codes, date } = descriptor
-    const isUsed = resourceType === 'Patient' || FACT_TYPES.has(resourceType)
-    const json = isUsed ? resourceIn(bytes, resourceType) : undefined
+    const { resourceType = '', codes, date, fullUrl } = descriptor
+    const json = isRead(resourceType) ? resourceIn(bytes, resourceType) : undefined
     if (json === undefined) continue
-    // One at a time, so that the resources of a large chart do not stay in memory.
-    const { patient, facts } = factsOf([{ json, codes, date }])
-    all ??= { patient: {}, facts: [] }
-    Object.assign(all.patient, patient)
-    for (const fact of facts) all.facts.push(fact)
+    // Narratives and attached reports would fill the memory, and say nothing to a study.
+    const { text: _narrative, presentedForm: _report, photo: _photo, ...coded } = json
+    resources.push({ json: coded, codes, date, fullUrl })
   }
-  return read === entries.length ? all : undefined
+  if (read !== entries.length) return undefined
+  return resources.length === 0 ? null : factsOf(resources, today)
 }

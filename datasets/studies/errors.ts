@@ -16,7 +16,7 @@ export const STUDY_ERRORS = {
     'Too few consenting patients are in the cohort, at one site or in all. Nothing was released. Widen the cohort, change the sites or lower k.',
   STUDY_COHORT_LARGE: 'A site has more patients in the cohort than a study can take. Narrow it.',
   STUDY_BUDGET_SPENT:
-    'A series has spent its privacy budget, or a table would single out people more often than `privacy.overlaps` allows. A larger budget needs new approvals.',
+    'A series has spent its privacy budget, or a table would single out people more often than `privacy.overlaps` allows. A larger budget needs new approvals. For a cohort count, only the site can raise `cohortCounts`.',
   STUDY_REWARD_REFUSED:
     "The study's reward is above `studyRewardMax` of the researcher's gateway or above the institution's balance, or the coin is off. Nothing was released.",
   STUDY_RECORDS_UNREADABLE:

@@ -54,10 +54,11 @@ function warningsOf({ privacy, series, sites, columns }: Study, cohort: number):
     [cohort < needed, `Fewer than ${needed} of your patients fit, so the study would fail.`],
     [k < K_LOW, `A group may have as few as ${k} rows.`],
     [
-      l === undefined && has('presence', 'category', 'measurement'),
+      l === undefined && has('presence', 'category', 'measurement', 'days'),
       'Everyone in a group may have the same value, which would reveal it.',
     ],
     [has('measurement'), "Someone who knows a patient's measurement may find that patient's row."],
+    [has('days'), "Someone who knows the dates of a patient's events may find that patient's row."],
     [
       overlaps > 0,
       `Up to ${overlaps} times, a table may single out fewer than ${k} people when compared with an earlier one. One withdrawal is enough for that.`,

@@ -50,10 +50,14 @@ export const linesOf = ({ columns }: Study): string[][] =>
   )
 
 /** Each site adds discrete Laplace noise. 2.2 standard deviations cover 95 % of any such sum. */
-export function marginOf(epsilon: number, sites: number): number {
-  const ratio = Math.exp(-epsilon)
-  return Math.ceil((2.2 * Math.sqrt(2 * sites * ratio)) / (1 - ratio))
+export function marginOfSum(epsilons: readonly number[]): number {
+  const ratios = epsilons.map((epsilon) => Math.exp(-epsilon))
+  const variance = ratios.reduce((sum, ratio) => sum + (2 * ratio) / (1 - ratio) ** 2, 0)
+  return Math.ceil(2.2 * Math.sqrt(variance))
 }
+
+export const marginOf = (epsilon: number, sites: number): number =>
+  marginOfSum(Array<number>(sites).fill(epsilon))
 
 /** A count below k has empty cells. */
 export function seriesCsv({ columns }: Study, { lines, weeks, margin }: StudySeries): string {

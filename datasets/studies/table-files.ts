@@ -15,6 +15,8 @@ import { sha256Hex } from '../../primitives/hash.ts'
 import { writeParquet } from '../anonymize/parquet.ts'
 import { releaseReport } from '../anonymize/report/release-report.ts'
 import { definitionOf } from './definition.ts'
+import type { Findings } from './findings.ts'
+import { severalHospitalsTexts, studySections } from './report.ts'
 
 export type TableFormat = 'csv' | 'parquet'
 
@@ -22,6 +24,7 @@ export type TableFormat = 'csv' | 'parquet'
 export interface Provenance {
   readonly study: Study
   readonly table: StudyTable
+  readonly findings?: Findings | undefined
   readonly chain: string
   readonly dataset: string
   readonly request: string
@@ -33,7 +36,7 @@ export function tableFiles(
   release: Release,
   provenance: Provenance,
 ): StudyFile[] {
-  const { study, table, sites, ...ids } = provenance
+  const { study, table, sites, findings, ...ids } = provenance
   const base = `${study.name}-${table.number}`
   const name = `${base}.${format}`
   const numbers = study.columns.filter(({ kind }) => kind === 'measurement')
@@ -52,10 +55,16 @@ export function tableFiles(
     ledger: { ...ids, release: table.release, releaseHash: releaseHash(release), time: at },
     sites,
     study,
+    findings,
+    notes: severalHospitalsTexts(study),
     claims: toJson(headSchema, releaseHead(release)),
   }
   const title = `${study.title}, table ${table.number}`
-  const { html } = releaseReport(release, definitionOf(study), { title, at: at.slice(0, 10) })
+  const { html } = releaseReport(release, definitionOf(study), {
+    title,
+    at: at.slice(0, 10),
+    preface: studySections(study, findings),
+  })
   return [
     { name, bytes },
     { name: `${base}.report.html`, bytes: utf8Bytes(html) },

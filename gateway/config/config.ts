@@ -10,6 +10,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { clientsSchema, openIdSchema } from './auth.ts'
 import { databaseSchema, relaySchema } from './database.ts'
 import { beaconSchema } from './genomics.ts'
+import { cohortCountsSchema } from './studies.ts'
 import { mllpSchema } from './mllp.ts'
 
 const path = (description: string) => Type.String({ minLength: 1, description })
@@ -82,6 +83,7 @@ export const gatewayConfigSchema = Type.Object(
       default: 512,
       description: 'Memory for records that FHIR callers have open, in MiB. 0 keeps none.',
     }),
+    cohortCounts: cohortCountsSchema,
     studyRewardMax: Type.Integer({
       minimum: 0,
       default: 0,

@@ -5,14 +5,13 @@ import { provenStanding } from '../../client/portal/standing.ts'
 import type { OfferedStudy, StudyRisk } from '../../client/studies/study-types.ts'
 import { studyId, type Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
+import { dataWarnings } from '../../datasets/studies/findings.ts'
 import { riskOf } from '../../datasets/studies/risk.ts'
-import { dayOf } from '../../datasets/studies/series.ts'
-import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
-import { buildCohort } from './cohort.ts'
+import { buildCohort, periodNow } from './cohort.ts'
+import { parseSentStudy } from './sent-study.ts'
 import { STEP_WAIT_MS, type Results } from './steps.ts'
 import { offeredStudies, studyOf, valuesIn, type Offered } from './stores.ts'
 
@@ -46,7 +45,7 @@ export async function receiveOffer(
 
 async function describe(context: GatewayContext, id: string, offer: Offer): Promise<Offered> {
   const { client, member } = context.institution
-  const study = parseStudy(offer.text)
+  const study = parseSentStudy(offer.text)
   if (JSON.stringify(study) !== offer.text || !study.sites.includes(member))
     throw studyError('STUDY_INVALID', 'the study is incomplete, or is not for this institution')
   const waiting = (await valuesIn(offeredStudies(context))).filter(
@@ -138,14 +137,8 @@ export async function decide(
 
 export async function assessRisk(context: GatewayContext, offered: Offered): Promise<StudyRisk> {
   const study = studyOf(offered)
-  const since = study.series && dayOf(Date.now() - 6 * DAY_MS)
-  const { consenting, cohort } = await buildCohort(context, offered, {
-    since,
-    until: dayOf(Date.now()),
-  })
-  return riskOf(
-    study,
-    consenting,
-    cohort.map(({ row }) => row),
-  )
+  const { consenting, cohort, tallies } = await buildCohort(context, offered, periodNow(study))
+  const rows = cohort.map(({ row }) => row)
+  const risk = riskOf(study, consenting, rows)
+  return { ...risk, warnings: [...risk.warnings, ...dataWarnings(study, tallies.flags)] }
 }

@@ -1,42 +1,76 @@
 /** Has the custodian build a study's rows for all patients who have not opted out. */
+import type { Study } from '../../client/studies/study-types.ts'
 import { ACCOUNTS_AT_ONCE, type RowsAnswer } from '../../custodian/studies/messages.ts'
 import { groupsOf, oncePerPatient } from '../../datasets/federated/merged-people.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import type { Period } from '../../datasets/studies/row.ts'
+import { dayOf } from '../../datasets/studies/series.ts'
+import { tally, type Tallies } from '../../datasets/studies/tallies.ts'
+import { systemRandom } from '../../host/system.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import { uniformFromBytes } from '../../privacy/dp/uniform.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { optOutKey, studyFiles, type Offered } from './stores.ts'
+import { optOutKey, studyFiles, type OwnedText } from './stores.ts'
 
 /** Keeps the document of a release within what gateways send each other. */
 export const COHORT_MAX = 50_000
 
+/** The second request lets the custodian prove consents while it reads the first one's charts. */
+const REQUESTS_AT_ONCE = 2
+
+export const secretUniform = uniformFromBytes(systemRandom.bytes)
+
+export interface Cohort extends Pick<RowsAnswer, 'consenting' | 'cohort'> {
+  readonly tallies: Tallies
+}
+
+/** Up to today. For a series, the last seven days. */
+export const periodNow = ({ series }: Study): Period => ({
+  since: series && dayOf(Date.now() - 6 * DAY_MS),
+  until: dayOf(Date.now()),
+})
+
 export async function buildCohort(
   context: GatewayContext,
-  offered: Offered,
+  offered: OwnedText,
   { since, until }: Period,
-  request?: Uint8Array,
-): Promise<Pick<RowsAnswer, 'consenting' | 'cohort'>> {
+  { request, rowsMax = COHORT_MAX }: { request?: Uint8Array; rowsMax?: number } = {},
+): Promise<Cohort> {
   const state = remoteState(context.institution.client, 'final', { signal: context.signal })
   const optOuts = (await (await studyFiles(context, 'optOuts')).get(optOutKey(offered))) ?? []
   const optedOut = new Set((await groupsOf(state, optOuts.map(fromHex))).flat())
   const patients = (await listPatients(context)).filter((account) => !optedOut.has(account))
   const asked = { study: offered.offer.text, request: request ?? null, since: since ?? null, until }
-  const all = { consenting: 0, cohort: [] as RowsAnswer['cohort'] }
-  for (let at = 0; at < patients.length; at += ACCOUNTS_AT_ONCE) {
+  const batches = Array.from(
+    { length: Math.ceil(patients.length / ACCOUNTS_AT_ONCE) },
+    (_, at) => at,
+  )
+  const parts: RowsAnswer[] = []
+  let rows = 0
+  await forEachBounded(batches, REQUESTS_AT_ONCE, async (at) => {
     context.signal.throwIfAborted()
-    const accounts = patients.slice(at, at + ACCOUNTS_AT_ONCE).map((account) => fromHex(account))
+    const accounts = patients.slice(at * ACCOUNTS_AT_ONCE, (at + 1) * ACCOUNTS_AT_ONCE).map(fromHex)
     const part = await context.institution.door.studyRows({ ...asked, accounts }).catch(unwrap)
     if (part.unreadable > 0)
       throw studyError('STUDY_RECORDS_UNREADABLE', "a consenting patient's records cannot be read")
-    all.consenting += part.consenting
-    all.cohort.push(...part.cohort)
-    if (all.cohort.length > COHORT_MAX)
-      throw studyError('STUDY_COHORT_LARGE', `the cohort has more than ${COHORT_MAX} patients`)
+    parts[at] = part
+    rows += part.cohort.length
+    if (rows > rowsMax)
+      throw studyError('STUDY_COHORT_LARGE', `the cohort has more than ${rowsMax} patients`)
+  })
+  return {
+    consenting: parts.reduce((sum, { consenting }) => sum + consenting, 0),
+    cohort: await oncePerPatient(
+      state,
+      parts.flatMap(({ cohort }) => cohort),
+    ),
+    tallies: tally(parts.flatMap(({ outcomes }) => outcomes)),
   }
-  return { ...all, cohort: await oncePerPatient(state, all.cohort) }
 }
 
 /** Unless the study is at fault, the custodian failed to reach its node, and may succeed later. */

@@ -12,9 +12,10 @@ import { institutionNames } from './ledger.ts'
 import { countNextWeek } from './run-series.ts'
 import { makeTable } from './run-table.ts'
 import { Run } from './run.ts'
-import { requestedStudies, studyOf, type Requested } from './stores.ts'
+import { requestedStudies, studyFiles, studyOf, type Requested } from './stores.ts'
 
 const RETRY_PAUSE_MS = 3_000
+const WARNINGS_SHOWN = 5
 
 export class Coordinator {
   readonly #context: GatewayContext
@@ -83,6 +84,10 @@ export class Coordinator {
       const notes = table.emptyColumns.map(
         (name) => ` No row has a value for ${name}; check its code and unit.`,
       )
+      const findings = await (await studyFiles(this.#context, 'findings')).get(table.release)
+      const { warnings = [] } = findings ?? {}
+      notes.push(...warnings.slice(0, WARNINGS_SHOWN).map((warning) => ` ${warning}`))
+      if (warnings.length > WARNINGS_SHOWN) notes.push(' The report has more warnings.')
       const message = `Table ${table.number} is ready, with ${table.rows} rows.${notes.join('')}`
       return { tables: [...requested.tables, table], end: { state: 'done', message } }
     } catch (error) {

@@ -1,6 +1,7 @@
 /** Everything that the routes call. It loads on first use, with the anonymization kernel. */
 export { assessRisk, decide, listOffers, pickOffer, viewOf } from './approvals.ts'
 export { Coordinator } from './coordinator.ts'
+export { countCohort } from './count.ts'
 export { exportTables } from './earlier-tables.ts'
 export { setOptOut, studiesOfPatient } from './patients.ts'
 export { cancel, checkAnonymous, ownStudies, ownStudy, prepare, start } from './requests.ts'

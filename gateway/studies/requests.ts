@@ -7,7 +7,6 @@ import { requests } from '../../contracts/credentials/tables.ts'
 import { studyId } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
-import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -15,6 +14,7 @@ import { labellerOf } from '../core/labeller.ts'
 import type { Signer } from '../core/signatures.ts'
 import { Coordinator } from './coordinator.ts'
 import { awaitLedger, defineVersion } from './ledger.ts'
+import { parseSentStudy } from './sent-study.ts'
 import { requestedStudies, studyOf, valuesIn, type Requested } from './stores.ts'
 
 const LOCK = 'study requests'
@@ -49,7 +49,7 @@ export function prepare(
   signer: Signer,
   { text, again = false, salt }: StudyRequest,
 ): Promise<{ readonly status: StudyStatus; readonly needsRequest: boolean }> {
-  const study = checked(context, text, signer.kind === 'anonymous')
+  const study = checkedStudy(context, text, signer.kind === 'anonymous')
   return context.locks.run(LOCK, async () => {
     let requested = await findOrCreate(context, signer, study, salt)
     const isOver = requested.end?.state === 'done' && !again
@@ -61,8 +61,8 @@ export function prepare(
   })
 }
 
-function checked(context: GatewayContext, text: string, isAnonymous: boolean): Study {
-  const study = parseStudy(text)
+export function checkedStudy(context: GatewayContext, text: string, isAnonymous: boolean): Study {
+  const study = parseSentStudy(text)
   demandLevelFits(study, labellerOf(context))
   demandReachable(context, study)
   // A series outlasts a credential, and a reward spends the institution's coins.
@@ -73,7 +73,7 @@ function checked(context: GatewayContext, text: string, isAnonymous: boolean): S
 
 /** What the proof for an anonymous study must name. */
 export function checkAnonymous(context: GatewayContext, text: string): object {
-  const study = checked(context, text, true)
+  const study = checkedStudy(context, text, true)
   return { text: JSON.stringify(study), name: study.name, purpose: study.purpose }
 }
 

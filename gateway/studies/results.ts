@@ -33,6 +33,7 @@ export async function resultFiles(
   return tableFiles(format, releaseOfForm(release), {
     study,
     table,
+    findings: await (await studyFiles(context, 'findings')).get(table.release),
     chain: toHex(context.institution.client.chain.id),
     dataset: id,
     request: toHex(request),

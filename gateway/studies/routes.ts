@@ -1,4 +1,5 @@
 /** The API of studies, for researchers, stewards, patients and the other members' gateways. */
+import { createHash } from 'node:crypto'
 import { Type, type Static, type TSchema } from 'typebox'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
 import type { StudyFile } from '../../client/studies/study-types.ts'
@@ -21,6 +22,8 @@ type Methods = typeof import('./methods.ts')
 const load = (): Promise<Methods> => import('./methods.ts')
 
 const REDEMPTIONS_PER_MINUTE = 120
+/** A study file, with room for the escapes of JSON. */
+const STUDY_BODY_BYTES_MAX = 2 * STUDY_FILE_CHARACTERS_MAX
 const SWEEP_PAUSE_MS = 3_600_000
 const study = Type.String({ minLength: 1, maxLength: 64 })
 const named = Type.Object({ study }, CLOSED)
@@ -83,7 +86,9 @@ export async function serveStudies(api: PortalApi, context: GatewayContext): Pro
 }
 
 function serveResearchers(api: PortalApi, context: GatewayContext): void {
-  const method = methodsOf(api, requireResearcher, { openTo: 'anonymous' })
+  const bodyBytesMax = STUDY_BODY_BYTES_MAX
+  const method = methodsOf(api, requireResearcher, { openTo: 'anonymous', bodyBytesMax })
+  const namedMethod = methodsOf(api, requireResearcher, { bodyBytesMax })
   const text = Type.String({ maxLength: STUDY_FILE_CHARACTERS_MAX })
   const asked = Type.Object(
     { text, again: Type.Optional(Type.Boolean()), salt: Type.Optional(hex32) },
@@ -97,7 +102,14 @@ function serveResearchers(api: PortalApi, context: GatewayContext): void {
       throw methods.asRefusal(error)
     }
   }
-  api.open('study_check', Type.Object({ text }, CLOSED), check, { perMinute: 60 })
+  const file = Type.Object({ text }, CLOSED)
+  api.open('study_check', file, check, { perMinute: 60, bodyBytesMax })
+  namedMethod('study_count', file, (m, params, signer) => {
+    const job = createHash('sha256').update(signer.account).update(params.text).digest('hex')
+    return context
+      .service(Jobs)
+      .join(`count ${job}`, () => m.countCohort(context, signer, params.text))
+  })
   method('study_prepare', asked, (m, params, signer) => m.prepare(context, signer, params))
   const started = Type.Object({ study: hex32, request: hex32 }, CLOSED)
   method('study_start', started, (m, params, signer) => m.start(context, signer, params))

@@ -7,6 +7,7 @@ import { releases, type Release } from '../../contracts/anonymization/tables.ts'
 import { selectionFile } from '../../datasets/federated/selection.ts'
 import { NO_MEASUREMENT } from '../../datasets/studies/columns.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
+import { findingsOf } from '../../datasets/studies/findings.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { institutionsOf } from '../core/addresses.ts'
 import { unpack } from './files.ts'
@@ -54,12 +55,18 @@ export async function makeTable(run: Run, requested: Requested): Promise<StudyTa
   if (found.state !== 'accepted')
     throw studyError('STUDY_NOT_ACCEPTED', `the members left the table ${found.state}`)
   await (await studyFiles(run.context, 'document')).put(release, document)
+  const { payload } = readDocument(fromBase64(document)).release
+  const columnsOfOnly = (only: string): string[] =>
+    payload.filter(({ values }) => values.every((value) => value === only)).map(({ name }) => name)
+  const given = selected.flatMap(({ findings }) => findings ?? [])
+  if (given.length === sites.length) {
+    const findings = findingsOf(run.study, given, columnsOfOnly('no'))
+    await (await studyFiles(run.context, 'findings')).put(release, findings)
+  }
   if (run.study.reward !== undefined) await settleReward(run.context, request)
   const { rows, classes, smallestClass } = found.figures
   const timeMs = Number(found.timeMs)
-  const emptyColumns = readDocument(fromBase64(document))
-    .release.payload.filter(({ values }) => values.every((value) => value === NO_MEASUREMENT))
-    .map(({ name }) => name)
+  const emptyColumns = columnsOfOnly(NO_MEASUREMENT)
   return { number: tables.length + 1, release, timeMs, rows, classes, smallestClass, emptyColumns }
 }
 

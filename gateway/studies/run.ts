@@ -139,7 +139,7 @@ export class Run {
     this.#waits.set(member, reason)
     for (let pauseMs = PAUSE_MS.first; ; this.demandTimeLeft()) {
       try {
-        const { value } = await this.#post<Results[S]>(member, step, body, signal)
+        const { value } = await postStep(this.context, member, step, body, signal)
         this.#waits.set(member, reason)
         if (value !== undefined) return value
       } catch (error) {
@@ -154,22 +154,28 @@ export class Run {
       }
     }
   }
+}
 
-  #post<T>(member: number, step: Step, body: Buffer, signal: AbortSignal): Promise<{ value?: T }> {
-    const { institution } = this.context
-    const params = {
-      step,
-      size: body.length,
-      sha256: createHash('sha256').update(body).digest('hex'),
-    }
-    return postToPortal(portalOf(this.context, member), STEP_METHOD, {
-      headers: {
-        ...institution.client.signedHeaders(signedMethod(member, STEP_METHOD), params),
-        'stele-params': encodeURIComponent(JSON.stringify(params)),
-        'content-type': 'application/octet-stream',
-      },
-      body: new Uint8Array(body),
-      signal: AbortSignal.any([signal, AbortSignal.timeout(CALL_TIMEOUT_MS)]),
-    })
+/** Has no `value` while the site is still working. */
+export function postStep<S extends Step>(
+  context: GatewayContext,
+  member: number,
+  step: S,
+  body: Buffer,
+  signal: AbortSignal,
+): Promise<{ value?: Results[S] }> {
+  const params = {
+    step,
+    size: body.length,
+    sha256: createHash('sha256').update(body).digest('hex'),
   }
+  return postToPortal(portalOf(context, member), STEP_METHOD, {
+    headers: {
+      ...context.institution.client.signedHeaders(signedMethod(member, STEP_METHOD), params),
+      'stele-params': encodeURIComponent(JSON.stringify(params)),
+      'content-type': 'application/octet-stream',
+    },
+    body: new Uint8Array(body),
+    signal: AbortSignal.any([signal, AbortSignal.timeout(CALL_TIMEOUT_MS)]),
+  })
 }

@@ -18,12 +18,12 @@ import type { KeptFile } from '../../datasets/federated/selection.ts'
 import { closeSelections } from '../../datasets/federated/steps.ts'
 import { definitionOf } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
-import { dayOf } from '../../datasets/studies/series.ts'
+import { noisyMatches, smallCohortText } from '../../datasets/studies/findings.ts'
 import { systemRandom } from '../../host/system.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { buildCohort } from './cohort.ts'
+import { buildCohort, periodNow, secretUniform } from './cohort.ts'
 import { pack, unpack } from './files.ts'
 import { awaitLedger, demandApprovedTerms, sendOnce } from './ledger.ts'
 import { demandRewardLocked } from './rewards.ts'
@@ -61,7 +61,7 @@ export async function select(
   const asked = await approvedRequest(context, offered, request)
   await demandRewardLocked(context, studyOf(offered), request)
   const store = await studyFiles(context, 'selection')
-  const { file, original, joint } =
+  const { file, original, joint, flags } =
     (await store.get(request)) ?? (await buildSelection(context, offered, request, asked))
   if (!asked.contributors.includes(member)) {
     const { persons } = unpack(selectionFile, file)
@@ -74,7 +74,9 @@ export async function select(
     const call = { contract: 'anonymization', call: 'select', args } as const
     await sendOnce(sendAndWait(client, call), 'SELECTION_TWICE')
   }
-  return { selection: file, isComputed: joint !== undefined }
+  const matches = await (await studyFiles(context, 'matches')).get(offered.id)
+  const findings = matches && flags && { ...matches, flags }
+  return { selection: file, isComputed: joint !== undefined, ...(findings && { findings }) }
 }
 
 async function buildSelection(
@@ -82,25 +84,33 @@ async function buildSelection(
   offered: Offered,
   request: string,
   { until }: ReleaseRequest,
-): Promise<{ file: string; original: string; joint?: string }> {
-  const { sites, privacy, columns } = studyOf(offered)
+): Promise<{ file: string; original: string; joint?: string; flags: readonly string[] }> {
+  const study = studyOf(offered)
+  const { sites, privacy, columns } = study
   const about = { request: fromHex(request), member: context.institution.member }
-  const { cohort } = await buildCohort(
-    context,
-    offered,
-    { until: dayOf(Date.now()) },
-    about.request,
-  )
+  const period = periodNow(study)
+  const { cohort, tallies } = await buildCohort(context, offered, period, {
+    request: about.request,
+  })
   const needed = sites.length > 1 ? privacy.siteFloor : privacy.k
   if (cohort.length < needed)
     throw studyError(
       'STUDY_COHORT_SMALL',
-      `fewer than ${needed} consenting patients are in the cohort`,
+      smallCohortText(study, tallies, { cohort: cohort.length, needed }),
     )
+  const matches = await studyFiles(context, 'matches')
+  if ((await matches.get(offered.id)) === undefined) {
+    const counts = noisyMatches(study, tallies.matches, secretUniform)
+    await matches.put(offered.id, { day: period.until, counts })
+  }
   const { persons, kept, original } = sealPersons(cohort)
   const rows = pack(keptFile, { ...about, columns: columns.map(({ name }) => name), persons: kept })
   await (await studyRows(context)).put(request, { file: rows, untilMs: Number(until) })
-  const selection = { file: pack(selectionFile, { ...about, persons }), original: toHex(original) }
+  const selection = {
+    file: pack(selectionFile, { ...about, persons }),
+    original: toHex(original),
+    flags: tallies.flags,
+  }
   await (await studyFiles(context, 'selection')).put(request, selection)
   return selection
 }

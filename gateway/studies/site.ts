@@ -6,12 +6,13 @@ import { checked } from '../core/api.ts'
 import { badRequest, forbidden, Refusal } from '../core/refusal.ts'
 import { approvedStudy, receiveOffer } from './approvals.ts'
 import { attest, compare, overlap } from './site-checks.ts'
+import { count } from './site-count.ts'
 import { answer, contribute } from './site-series.ts'
 import { claim, compute, select } from './site-table.ts'
 import { STEPS, type ParamsOf, type Step } from './steps.ts'
 import type { Offered } from './stores.ts'
 
-type ApprovedStep = Exclude<Step, 'offer' | 'attest'>
+type ApprovedStep = Exclude<Step, 'offer' | 'attest' | 'count'>
 type Handler<S extends Step> = (
   context: GatewayContext,
   offered: Offered,
@@ -38,6 +39,7 @@ export async function carryOut(
   const json = parse(body)
   try {
     if (step === 'attest') return await attest(context, checked(STEPS.attest, json))
+    if (step === 'count') return await count(context, caller, checked(STEPS.count, json))
     if (step === 'offer') {
       const offer = checked(STEPS.offer, json)
       if (offer.owner !== caller) throw forbidden('an institution can send only its own studies')

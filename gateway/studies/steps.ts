@@ -1,6 +1,8 @@
 /** The steps that the researcher's institution asks of the others. Each is safe to repeat. */
 import { Type, type Static } from 'typebox'
 import type { OfferedStudy } from '../../client/studies/study-types.ts'
+import type { SiteCount } from '../../datasets/studies/count.ts'
+import type { SiteFindings } from '../../datasets/studies/findings.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 
 export const STEP_METHOD = 'study_step'
@@ -18,6 +20,7 @@ export const STEPS = {
     { salt: id, owner: Type.Integer(), requester: id, text: Type.String() },
     CLOSED,
   ),
+  count: Type.Object({ requester: id, text: Type.String() }, CLOSED),
   select: Type.Object({ study: id, request: id }, CLOSED),
   compute: Type.Object({ study: id, request: id, attempt: id }, CLOSED),
   claim: Type.Object({ study: id, request: id, selections: files }, CLOSED),
@@ -34,7 +37,13 @@ export type ParamsOf<S extends Step> = Static<(typeof STEPS)[S]>
 /** Files are in base64. */
 export interface Results {
   readonly offer: { readonly decision: OfferedStudy['decision'] }
-  readonly select: { readonly selection: string; readonly isComputed: boolean }
+  readonly count: SiteCount
+  readonly select: {
+    readonly selection: string
+    readonly isComputed: boolean
+    /** Older gateways send none. */
+    readonly findings?: SiteFindings
+  }
   /** False if another site fell silent. All must then start again. */
   readonly compute: { readonly isComputed: boolean }
   readonly claim: { readonly release: string; readonly document: string }

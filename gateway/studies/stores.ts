@@ -8,6 +8,7 @@ import type {
   StudyTable,
 } from '../../client/studies/study-types.ts'
 import type { Offer } from '../../datasets/studies/definition.ts'
+import type { Findings, SiteMatches } from '../../datasets/studies/findings.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Store } from '../core/store.ts'
 
@@ -33,10 +34,25 @@ export interface Offered extends Omit<OfferedStudy, 'study'> {
   readonly releases: readonly string[]
 }
 
+export interface OwnedText {
+  readonly offer: Pick<Offer, 'owner' | 'text'>
+}
+
 /** Bytes are in base64. */
 interface Files {
-  /** By request: what stays of a selection, which has no clinical values. */
-  readonly selection: { readonly file: string; readonly original: string; readonly joint?: string }
+  /** By request: what stays of a selection, which has no patient's clinical values. */
+  readonly selection: {
+    readonly file: string
+    readonly original: string
+    readonly joint?: string
+    readonly flags?: readonly string[]
+  }
+  /** By study. */
+  readonly matches: SiteMatches
+  /** By release, at the researcher's institution. */
+  readonly findings: Findings
+  /** By question: the noisy cells of a cohort count. */
+  readonly counts: readonly number[]
   /** By release. */
   readonly document: string
   /** By release: the class of each of this institution's patients, for later comparisons. */
@@ -83,11 +99,10 @@ export async function valuesIn<T>(store: Promise<Store<T>>): Promise<T[]> {
 }
 
 /** The text was checked before it was stored. */
-export const studyOf = ({ offer }: { readonly offer: Offer }): Study =>
-  JSON.parse(offer.text) as Study
+export const studyOf = ({ offer }: OwnedText): Study => JSON.parse(offer.text) as Study
 
 /** An opt-out also holds for later versions of a study, which have other ids. */
-export const optOutKey = (offered: Offered): string =>
+export const optOutKey = (offered: OwnedText): string =>
   `${offered.offer.owner} ${studyOf(offered).name}`
 
 export const toBase64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')

@@ -321,6 +321,7 @@ async function* studies(scene) {
     random(),
   ]
   yield home('study_check', { text })
+  yield home('study_count', { text }, { by: 'researcher', orElse: ['STUDY_DENIED'] })
   const { status } = yield home(
     'study_prepare',
     { text, salt },

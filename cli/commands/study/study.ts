@@ -6,6 +6,7 @@ import { portalOptions } from '../../support/open-portal.ts'
 const HELP = `
 Examples:
   stele study check blood-sugar.yaml                      needs no network
+  stele study count blood-sugar.yaml --as lindqvist       the cohort's size, with noise
   stele study request blood-sugar.yaml --as lindqvist
   stele study review blood-sugar --as weber               the request and its risk report
   stele study approve blood-sugar --as weber              once at each site
@@ -41,7 +42,10 @@ export function register(program: Command): void {
     .command('check <file>')
     .description('check a study file and show what it asks for')
     .option('--json', 'print JSON')
-    .action(async (file, options) => (await researchers()).check(file, options))
+    .action(async (file, options) => (await import('./check.ts')).check(file, options))
+  add('count <file>', 'as a researcher: count the cohort with noise; spends privacy budget').action(
+    async (file, options) => (await import('./count.ts')).count(file, options),
+  )
   asResearcher('request <file>', 'send a study to its sites; safe to repeat')
     .option('--again', 'ask for a new table of a study that has delivered one')
     .option('--wait', 'show progress until it ends; Ctrl-C does not stop the study')

@@ -11,7 +11,7 @@ type Reported = ReleaseFigures & Partial<Pick<ReleaseSummary, 'input' | 'output'
  * The report of one release as one HTML file: no script, nothing from elsewhere (a policy in its head forbids both), pictures with titles and tables.
  * It holds counts and shares, names of columns and files, and of the cells only quasi-identifiers that k rows share.
  */
-export function renderReport(summary: Reported, { at, title = summary.input?.file ?? 'a table' }: { readonly at: string; readonly title?: string }): string {
+export function renderReport(summary: Reported, { at, title = summary.input?.file ?? 'a table', preface = html`` }: { readonly at: string; readonly title?: string; readonly preface?: Html | undefined }): string {
   const sound = summary.rules.every(({ ok }) => ok)
   const page = html`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1">
@@ -20,7 +20,7 @@ export function renderReport(summary: Reported, { at, title = summary.input?.fil
 <style>__STYLE__</style></head><body>
 <header><h1>Release of ${title}</h1>
 <p class="quiet">${at} · ${summary.algorithm} · ${sound ? html`<span class="good">every rule of the policy is met</span>` : html`<span class="bad">the policy is not met: do not publish</span>`}</p></header>
-<main>${tiles(summary)}${warningSection(summary)}${policySection(summary)}${classSection(summary)}${lossSection(summary)}${riskSection(summary)}${driverSection(summary)}${distributionSection(summary)}${utilitySection(summary)}${columnSection(summary)}${proofSection(summary)}</main>
+<main>${tiles(summary)}${preface}${warningSection(summary)}${policySection(summary)}${classSection(summary)}${lossSection(summary)}${riskSection(summary)}${driverSection(summary)}${distributionSection(summary)}${utilitySection(summary)}${columnSection(summary)}${proofSection(summary)}</main>
 </body></html>
 `
   return page.text.replace('__STYLE__', () => REPORT_STYLE)

@@ -9,6 +9,7 @@ import { rulesOf } from '../rules.ts'
 import { releaseFigures } from '../summary.ts'
 import type { ReleaseFigures } from '../summary.ts'
 import { releaseWarnings } from '../warnings.ts'
+import type { Html } from './html.ts'
 import { renderReport } from './page.ts'
 
 export interface ReportOptions {
@@ -18,13 +19,15 @@ export interface ReportOptions {
   readonly at: string
   /** Adds the figures before anonymization. Without it, all figures follow from the release. */
   readonly original?: Table | undefined
+  /** Sections to show first. */
+  readonly preface?: Html | undefined
 }
 
 /** Checks a well-formed release against its definition, and gives its figures and HTML report. */
 export function releaseReport(
   release: Release,
   definition: DatasetDefinition,
-  { title, at, original }: ReportOptions,
+  { title, at, original, preface }: ReportOptions,
 ): { readonly summary: ReleaseFigures; readonly html: string } {
   const check = checkRelease(release, definition)
   const summary = releaseFigures({
@@ -34,5 +37,5 @@ export function releaseReport(
     warnings: check.ok ? releaseWarnings(release, definition, original) : [],
     original,
   })
-  return { summary, html: renderReport(summary, { at, title }) }
+  return { summary, html: renderReport(summary, { at, title, preface }) }
 }

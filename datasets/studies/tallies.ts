@@ -1,0 +1,43 @@
+/** Adds up what the engine found for a site's patients. These counts are exact, and stay at the site. */
+import type { Outcome } from './row.ts'
+
+/** One account's outcome, without its row. */
+export interface PatientOutcome {
+  /** The same for all accounts of a merged patient. */
+  readonly patient: string
+  /** Null if the patient is in the cohort. */
+  readonly removedBy: string | null
+  readonly matched: readonly string[]
+  readonly flags: readonly string[]
+}
+
+export interface Tallies {
+  /** By step: the patients whom it is the first to remove. */
+  readonly removed: ReadonlyMap<string, number>
+  /** By code: the patients who have it. */
+  readonly matches: ReadonlyMap<string, number>
+  /** Those that at least one patient has, sorted. */
+  readonly flags: readonly string[]
+}
+
+export const metFlag = (path: string): string => `met ${path}`
+export const valueFlag = (column: string, reason: string): string => `value ${reason} ${column}`
+
+export const flagsOfOutcome = ({ met, warnings }: Outcome): string[] => [
+  ...met.map(metFlag),
+  ...warnings.map(({ column, reason }) => valueFlag(column, reason)),
+]
+
+/** A merged patient counts once, and is removed only if all of the accounts are. */
+export function tally(outcomes: readonly PatientOutcome[]): Tallies {
+  const removed = new Map<string, number>()
+  const matches = new Map<string, number>()
+  const add = (counts: Map<string, number>, key: string): void =>
+    void counts.set(key, (counts.get(key) ?? 0) + 1)
+  for (const accounts of Map.groupBy(outcomes, ({ patient }) => patient).values()) {
+    if (accounts.every(({ removedBy }) => removedBy !== null)) add(removed, accounts[0]!.removedBy!)
+    for (const code of new Set(accounts.flatMap(({ matched }) => matched))) add(matches, code)
+  }
+  const flags = [...new Set(outcomes.flatMap((outcome) => outcome.flags))].toSorted()
+  return { removed, matches, flags }
+}
