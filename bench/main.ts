@@ -28,6 +28,7 @@ import { measureRecoding } from './recoding.ts'
 import { formatMarkdown, formatTable, isMet, ratioOf, replaceFigures } from './report.ts'
 import type { Report, Row } from './report.ts'
 import { measureSearch } from './search.ts'
+import { measureStudy } from './study.ts'
 import { openInstitutions } from './transactions.ts'
 import { measureWideArea } from './wide-area.ts'
 
@@ -81,6 +82,10 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     rows.push(...await measureCapacity(sizes, cleanup, say))
     await cleanup.run()
   }
+  if (figures.includes('study')) {
+    rows.push(...await measureStudy(sizes, cleanup, say))
+    await cleanup.run()
+  }
   if (figures.includes('presentation')) {
     say('presentation')
     rows.push(...await measurePresentations(sizes))
@@ -89,7 +94,7 @@ async function run({ figures, quick, sizes, fhir, etcd: wanted }: Options, clean
     say('recall')
     rows.push(...measureRecall(sizes))
   }
-  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'wide-area' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation')
+  const onNodes = figures.filter((name) => name !== 'ceiling' && name !== 'anonymization' && name !== 'chart' && name !== 'search' && name !== 'gateway' && name !== 'feed' && name !== 'wide-area' && name !== 'fhir' && name !== 'capacity' && name !== 'recall' && name !== 'presentation' && name !== 'study')
   if (onNodes.length === 0) return { machine, quick, rows, notes }
   const version = wanted ? etcdVersion() : undefined
   let etcd: EtcdFigures | undefined

@@ -2,11 +2,11 @@ import { parseArgs } from 'node:util'
 import type { Endpoint } from './fhir-server.ts'
 
 /** Names that `--only` takes, in the order in which they run. `chart` and the others in `ONLY_WHEN_NAMED` are not in the default run. */
-export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation'] as const
-const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation']
+export const FIGURES = ['ceiling', 'idle', 'latency', 'throughput', 'decisions', 'coin', 'policy', 'reads', 'catch-up', 'failover', 'anonymization', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study'] as const
+const ONLY_WHEN_NAMED: readonly string[] = ['coin', 'growth', 'join', 'chart', 'search', 'gateway', 'feed', 'wide-area', 'fhir', 'capacity', 'recall', 'presentation', 'study']
 export type FigureName = typeof FIGURES[number]
 /** The figures that share three nodes. The ceiling, anonymization, the chart, the search, the gateway and capacity are taken while nothing else runs. */
-export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'feed' | 'wide-area' | 'fhir' | 'capacity' | 'recall' | 'presentation'>
+export type NodeFigureName = Exclude<FigureName, 'ceiling' | 'anonymization' | 'chart' | 'search' | 'gateway' | 'feed' | 'wide-area' | 'fhir' | 'capacity' | 'recall' | 'presentation' | 'study'>
 
 /** The jobs of `fhir` that `--jobs` takes. The import always runs first. */
 const FHIR_GROUPS = ['read', 'across', 'write', 'long', 'large'] as const
@@ -35,12 +35,14 @@ export interface Sizes {
   readonly searchPatients: number
   /** The same for `capacity`. */
   readonly capacityPatients: number
+  /** Patients at the second measurement of `study`. The first has a tenth. */
+  readonly studyPatients: number
   /** Bundles and small requests in one run, and the resources of a chart of single writes and of one of bundles. */
   readonly fhir: { readonly patients: number; readonly requests: number; readonly longChart: number; readonly largeChart: number }
 }
 
-const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacityPatients: 1000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
-const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, chartPatients: 2, chartVisits: 4, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
+const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacityPatients: 1000, studyPatients: 10_000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
+const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, studyPatients: 270, chartPatients: 2, chartVisits: 4, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
 
 export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
 
@@ -54,6 +56,7 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
   --markdown       the table as in docs/reference/performance.md
   --write          also write the table to docs/reference/performance.md and the raw figures to bench/last-run.json
   --transactions N, --runs N, --growth N   override the default sizes
+  --patients N     with --only study: the patients of the larger study, at three hospitals together
 
 With --only fhir, which reads Synthea's bundles from $STELE_CORPUS/fhir/synthea:
   --peer URL       the base of another FHIR R4 server to measure in turns; it keeps the synthetic patients
@@ -67,7 +70,7 @@ export function readOptions(args: readonly string[]): Options {
     args: [...args],
     options: {
       quick: { type: 'boolean', default: false }, json: { type: 'boolean', default: false }, markdown: { type: 'boolean', default: false }, write: { type: 'boolean', default: false }, 'no-etcd': { type: 'boolean', default: false },
-      only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' },
+      only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' }, patients: { type: 'string' },
       peer: { type: 'string' }, 'peer-token': { type: 'string' }, jobs: { type: 'string' }, long: { type: 'string' }, large: { type: 'string' },
     },
   })
@@ -87,7 +90,7 @@ export function readOptions(args: readonly string[]): Options {
   return {
     fhir: { groups: FHIR_GROUPS.filter((group) => jobs.includes(group)), peer: peer === undefined ? undefined : { base: peer, token } },
     figures: FIGURES.filter((name) => figures.includes(name)), quick: values.quick, write: values.write, etcd: !values['no-etcd'], format: values.json ? 'json' : values.markdown ? 'markdown' : 'table',
-    sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth'), fhir },
+    sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth'), studyPatients: positive('patients', values.patients, sizes.studyPatients), fhir },
   }
 }
 
