@@ -83,7 +83,8 @@ export function canStandIn(event: StudyEvent, written: string): boolean {
   return uri === ACT_CODE ? event === 'visit' : (SYSTEMS.get(uri)?.events?.includes(event) ?? true)
 }
 
-function faultOf(written: string): string[] {
+/** A sentence if the code cannot exist, and otherwise none. */
+export function faultOf(written: string): string[] {
   const { uri = '', code } = split(written)
   const known = SYSTEMS.get(uri)
   if (known === undefined) return []

@@ -13,7 +13,7 @@ export interface StudyWindow {
 
 /** Selects a patient's events. docs/researchers/cohorts.md has the rules. */
 export interface StudyEvents {
-  /** Without it, any kind but an allergy or a death. */
+  /** Without it, the codes are looked for in every kind. */
   readonly event?: StudyEvent
   /** `system|code`; any one is enough. Empty if a code set has them, or if none is needed. */
   readonly codes: readonly string[]

@@ -23,7 +23,7 @@ export const holds = (each: Reading): boolean =>
   !hasFlag(each, ...VOID)
 const focusOf = ({ flags }: Reading): string =>
   flagWords(flags.filter(({ code }) => code === 'other-subject'))
-const rankOf = (each: Reading): number =>
+export const rankOf = (each: Reading): number =>
   hasFlag(each, 'corrected', 'amended') ? 2 : hasFlag(each, 'preliminary', 'registered') ? 0 : 1
 
 /** A result that has only a day, or no readable date, may be the later one. */

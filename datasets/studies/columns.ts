@@ -2,6 +2,7 @@
 import type { StudyColumn } from '../../client/studies/study-types.ts'
 
 export type Measurement = Extract<StudyColumn, { kind: 'measurement' }>
+export type Days = Extract<StudyColumn, { kind: 'days' }>
 
 export const OTHER = 'other'
 export const NO_CATEGORY = 'none'
@@ -54,6 +55,13 @@ export function measurementText(column: Measurement, value: number): string {
   return textAt(column, Math.min(Math.max(at, 0), stepsOf(column)))
 }
 
+/**
+ * An event is rounded up to a step, and a censoring down, so that each cell is true: the event had
+ * happened by then, or had not. The plus sign is how survival analysis marks a censored time.
+ */
+export const daysText = ({ step }: Days, days: number, isEvent: boolean): string =>
+  isEvent ? String(Math.ceil(days / step) * step) : `${Math.floor(days / step) * step}+`
+
 export function valuesOf(column: StudyColumn): string[] {
   switch (column.kind) {
     case 'age':
@@ -70,6 +78,11 @@ export function valuesOf(column: StudyColumn): string[] {
     case 'measurement': {
       const values = Array.from({ length: stepsOf(column) + 1 }, (_, at) => textAt(column, at))
       return [NO_MEASUREMENT, ...values]
+    }
+    case 'days': {
+      const { window, step } = column
+      const days = Array.from({ length: window.to / step + 1 }, (_, at) => at * step)
+      return [NO_MEASUREMENT, ...days.flatMap((each) => [`${each}`, `${each}+`])]
     }
   }
 }

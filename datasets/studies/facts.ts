@@ -1,84 +1,201 @@
-/** Reduces FHIR resources to the few facts that a study can ask about. */
-import { readCoding } from '../../interop/fhir/codings.ts'
-import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
+/** Reduces FHIR resources to the events that a study can ask about, as the chart summary reads them. */
+import type { StudyEvent } from '../../client/studies/study-types.ts'
+import { endOf, lastDayOf, startOf, statusOf } from '../../client/summary/course.ts'
+import { hasFlag, read, type Reading } from '../../client/summary/items.ts'
+import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../client/summary/json.ts'
+import { isCited, Links, type Entry } from '../../client/summary/links.ts'
+import { patientOf } from '../../client/summary/patient.ts'
+import { quantityOf } from '../../client/summary/quantities.ts'
+import { holds, rankOf } from '../../client/summary/results.ts'
+import { standingOf } from '../../client/summary/standing.ts'
+import { withContained } from '../../client/summary/summarize.ts'
+import { conceptWords } from '../../client/summary/values.ts'
+import { readCoding, SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
 import { codingTerms } from '../../privacy/search/terms.ts'
+import { spanOf, type Span } from './days.ts'
 
-/** The resource types that say what happened to the patient. Plans and family history do not. */
-export const FACT_TYPES: ReadonlySet<string> = new Set([
-  'AllergyIntolerance',
-  'Condition',
-  'DiagnosticReport',
-  'Encounter',
-  'Immunization',
-  'MedicationAdministration',
-  'MedicationDispense',
-  'MedicationRequest',
-  'MedicationStatement',
-  'Observation',
-  'Procedure',
+const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
+  ['AllergyIntolerance', 'allergy'],
+  ['Condition', 'diagnosis'],
+  ['DiagnosticReport', 'result'],
+  ['Encounter', 'visit'],
+  ['Immunization', 'vaccination'],
+  ['MedicationAdministration', 'medicine'],
+  ['MedicationDispense', 'medicine'],
+  ['MedicationRequest', 'medicine'],
+  ['MedicationStatement', 'medicine'],
+  ['Observation', 'result'],
+  ['Procedure', 'procedure'],
 ])
 
-const DID_NOT_HAPPEN = new Set([
-  'entered-in-error',
-  'cancelled',
-  'not-done',
-  'not-taken',
-  'declined',
-  'draft',
-  'planned',
-  'refuted',
+/** Plans and family history do not say what happened to the patient, and are not read. */
+export const isRead = (type: string): boolean =>
+  EVENTS.has(type) || type === 'Patient' || type === 'Medication'
+
+const NOT_YET = ['draft', 'planned', 'proposal', 'plan', 'intended', 'preparation', 'registered']
+const UNCERTAIN = ['differential', 'provisional', 'unconfirmed']
+const FAMILY_CODES = new Set([
+  ...['family-history', 'FAMMEMB', '10157-6', '8670-2', '54114-4', '54116-9', '54117-7', '65947-4'],
+  ...['57177007', '416471007', '281666001', '422432008'],
 ])
+const FAMILY_WORDS = /\bfamil(?:y|ial) (?:\w+ )?(?:history|member)|^FH\b|\bin (?:mother|father)\b/i
+/** As the answer to a question or as an allergen, such a code is no diagnosis and no medicine taken. */
+const NEEDS_OWN_RECORD = /icd-|rxnorm|\/(?:atc|ndc|cvx)\|/
 
 export interface StoredResource {
-  readonly json: JsonObject
+  readonly json: Json
   /** From the record's descriptor: its main codes, with the drug of a prescription, and its date. */
-  readonly codes: readonly { readonly system: string; readonly code: string }[]
+  readonly codes: readonly Coding[]
   readonly date: string | undefined
+  readonly fullUrl?: string | undefined
 }
 
 export interface Fact {
-  /** Codes as the search index spells them, so that an ICD code also matches by its category. */
-  readonly terms: ReadonlySet<string>
-  /** As precise as the record has it. */
-  readonly date: string | undefined
-  readonly quantity?: { readonly value: number; readonly units: readonly unknown[] }
+  readonly event: StudyEvent
+  /** What the record is about, as the search index spells it: an ICD code also by its category. */
+  readonly terms: readonly string[]
+  /** What a criterion that names the kind of event matches: also a coded result or a visit's reason. */
+  readonly namedTerms: readonly string[]
+  /** What a criterion without a kind of event matches. */
+  readonly looseTerms: readonly string[]
+  readonly start: Span
+  /** The record's own date. For a diagnosis it may be long after the onset. */
+  readonly recorded: Span
+  /** Undefined if it goes on, or if its end is not stated. */
+  readonly end: Span | undefined
+  readonly isCurrent: boolean
+  /** A medicine that was stopped or paused. */
+  readonly isStopped?: boolean
+  /** Of a result, unless it only groups others. `isMissing`: it says that there is no value. */
+  readonly value?: { readonly quantity: Json; readonly rank: number; readonly isMissing: boolean }
 }
 
 export interface PatientFacts {
-  readonly patient: JsonObject
+  readonly patient: Json
   readonly facts: readonly Fact[]
 }
 
+type Stored = Entry & Pick<StoredResource, 'codes'> & { readonly recorded: string | undefined }
+
 /** `resources` are oldest first. Of several Patient resources, later fields win. */
-export function factsOf(resources: readonly StoredResource[]): PatientFacts {
-  const patients = resources.filter(({ json }) => json['resourceType'] === 'Patient')
-  const facts = resources
-    .filter(({ json }) => FACT_TYPES.has(String(json['resourceType'])) && hasHappened(json))
-    .flatMap(({ json, codes, date }) => [
-      factOf(json, codes, date),
-      ...valuesAt(json, 'component').map((part) => factOf(part, [], date)),
-    ])
-  return { patient: Object.assign({}, ...patients.map(({ json }) => json)), facts }
-}
-
-function hasHappened(json: JsonObject): boolean {
-  const states = [json['status'], ...valuesAt(json, 'verificationStatus.coding.code')]
-  return json['doNotPerform'] !== true && !states.some((each) => DID_NOT_HAPPEN.has(String(each)))
-}
-
-function factOf(part: unknown, known: StoredResource['codes'], date: string | undefined): Fact {
-  // A coded result, such as a virus variant, counts as a code of its record.
-  const written = ['code.coding', 'valueCodeableConcept.coding', 'reasonCode.coding']
-    .flatMap((path) => valuesAt(part, path))
-    .flatMap((value) => readCoding(value) ?? [])
-  const terms = [...known, ...written].flatMap(({ system, code }) =>
-    codingTerms('code', system, code).map(({ value }) => value),
+export function factsOf(resources: readonly StoredResource[], today: string): PatientFacts {
+  const nowMs = Date.parse(`${today}T23:59:59Z`)
+  const entries = resources.flatMap(({ json, codes, date, fullUrl }, at) =>
+    withContained({ json, fullUrl, source: '', record: String(at) }).map((entry): Stored => {
+      const isOwn = entry.json === json
+      return { ...entry, codes: isOwn ? codes : [], recorded: isOwn ? date : undefined }
+    }),
   )
-  const { value, code, unit, comparator } = asObject(asObject(part)?.['valueQuantity']) ?? {}
-  const isExact = typeof value === 'number' && asText(comparator) === undefined
-  return {
-    terms: new Set(terms),
-    date,
-    ...(isExact && { quantity: { value, units: [code, unit] } }),
+  const links = new Links<Entry>(entries, isCited)
+  const facts = entries.flatMap((entry) => {
+    const event = EVENTS.get(entry.json!['resourceType'])
+    if (event === undefined) return []
+    const reading = read(entry, links, { nowMs })
+    if (!hasHappened(event, reading)) return []
+    const drug = links.target(entry, entry.json!['medicationReference'])
+    const codes = [...entry.codes, ...codingsAt(drug, 'ingredient.itemCodeableConcept.coding')]
+    return eventsOf(event, { ...entry, codes }, reading, nowMs)
+  })
+  const people = resources
+    .map(({ json }) => json)
+    .filter((each) => each['resourceType'] === 'Patient')
+  const { deathDate } = patientOf(people, nowMs)
+  if (deathDate !== null) {
+    const start = spanOf(deathDate)
+    const noCodes = { terms: [], namedTerms: [], looseTerms: [] }
+    facts.push({ event: 'death', ...noCodes, start, recorded: start, end: start, isCurrent: false })
   }
+  return { patient: Object.assign({}, ...people), facts }
+}
+
+const isFamilyHistory = (concept: unknown): boolean =>
+  textsAt(concept, 'coding.code').some((code) => FAMILY_CODES.has(code)) ||
+  FAMILY_WORDS.test(conceptWords(concept))
+
+function hasHappened(event: StudyEvent, reading: Reading): boolean {
+  const json = reading.json!
+  if (reading.flags.some(({ negates }) => negates)) return false
+  if (hasFlag(reading, ...NOT_YET, 'other-subject') || json['intent'] === 'option') return false
+  if (event === 'diagnosis')
+    return !hasFlag(reading, ...UNCERTAIN) && !isFamilyHistory(json['category'])
+  const isDispense = json['resourceType'] === 'MedicationDispense'
+  return !isDispense || !hasFlag(reading, 'in-progress', 'on-hold', 'stopped')
+}
+
+const codingsAt = (json: unknown, ...paths: readonly string[]): Coding[] =>
+  paths.flatMap((path) => valuesAt(json, path)).flatMap((each) => readCoding(each) ?? [])
+
+/** Some exporters leave out the system of a visit's class, which FHIR fixes. */
+const visitCodings = (json: Json): Coding[] =>
+  codingsAt(
+    { ...json, class: { system: SYSTEM.actCode, ...objectOf(json['class']) } },
+    'class',
+    'type.coding',
+  )
+
+/** A criterion always has a system, so the terms without one are left out. */
+const termsOf = (codings: readonly Coding[]): string[] =>
+  codings
+    .flatMap(({ system, code }) => codingTerms('code', system, code))
+    .flatMap(({ value }) => (value.startsWith('|') ? [] : [value]))
+
+const isLoose = (term: string): boolean => !NEEDS_OWN_RECORD.test(term)
+
+/** The code of any other allergy may be that of a medicine. */
+const namesAllergy = ({ json }: Reading): boolean =>
+  /allerg|intoleran/i.test(conceptWords(json!['code'])) ||
+  textsAt(json, 'category').some((each) => each === 'food' || each === 'environment')
+
+function eventsOf(event: StudyEvent, entry: Stored, reading: Reading, nowMs: number): Fact[] {
+  const json = reading.json!
+  const start = spanOf((event === 'medicine' && startOf(json)) || reading.date || entry.recorded)
+  const lasts = event === 'diagnosis' || event === 'medicine' || event === 'allergy'
+  const isStopped = event === 'medicine' && hasFlag(reading, 'stopped', 'discontinued', 'on-hold')
+  const own = event === 'visit' ? visitCodings(json) : []
+  const terms = termsOf([...entry.codes, ...own, ...codingsAt(reading.concept, 'coding')])
+  const reasons = termsOf(codingsAt(json, 'reasonCode.coding'))
+  const end = lastDateOf(event, reading, nowMs)
+  const fact: Fact = {
+    event,
+    terms,
+    namedTerms: event === 'visit' ? [...terms, ...reasons] : terms,
+    looseTerms: event === 'visit' || event === 'medicine' ? [...terms, ...reasons] : terms,
+    start,
+    recorded: entry.recorded === undefined ? start : spanOf(entry.recorded),
+    end: end === '' ? undefined : spanOf(end),
+    isCurrent: lasts
+      ? !isStopped && standingOf(reading, nowMs) === 'current'
+      : /^(?:in-progress|arrived|triaged|onleave)$/.test(statusOf(json['status'])),
+    isStopped,
+  }
+  if (event === 'allergy')
+    return [{ ...fact, looseTerms: namesAllergy(reading) ? terms.filter(isLoose) : [] }]
+  return json['resourceType'] === 'Observation' ? resultsOf(fact, reading) : [fact]
+}
+
+function lastDateOf(event: StudyEvent, { json = {}, date }: Reading, nowMs: number): string {
+  if (event === 'visit') return textAt(json, 'period.end')
+  if (event === 'medicine') return lastDayOf(json) || (endOf(json, nowMs) ?? '')
+  if (event === 'diagnosis' || event === 'allergy') return endOf(json, nowMs) ?? ''
+  return 'performedPeriod' in json ? textAt(json, 'performedPeriod.end') : date
+}
+
+/** An observation and each of its components. */
+function resultsOf(fact: Fact, reading: Reading): Fact[] {
+  const json = reading.json!
+  const isFamily = isFamilyHistory(json['code']) || isFamilyHistory(json['category'])
+  return [json, ...valuesAt(json, 'component').map(objectOf)].map((part) => {
+    const terms = part === json ? fact.terms : termsOf(codingsAt(part, 'code.coding'))
+    const isOwn = !isFamily && !isFamilyHistory(part['code'])
+    const answers = isOwn ? termsOf(codingsAt(part, 'valueCodeableConcept.coding')) : []
+    const hasValue = Object.keys(part).some((key) => /^(?:value[A-Z]|dataAbsentReason)/.test(key))
+    const isMissing = part === json ? !holds(reading) : 'dataAbsentReason' in part
+    return {
+      ...fact,
+      terms,
+      namedTerms: [...terms, ...answers],
+      looseTerms: [...terms, ...answers.filter(isLoose)],
+      ...(hasValue && { value: { quantity: quantityOf(part), rank: rankOf(reading), isMissing } }),
+    }
+  })
 }

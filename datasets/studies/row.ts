@@ -1,84 +1,134 @@
 /** Decides whether a patient is in a study's cohort, and builds the patient's row. */
-import type { Study, StudyColumn, StudyCriterion } from '../../client/studies/study-types.ts'
+import type { Study, StudyColumn, StudyEvents } from '../../client/studies/study-types.ts'
+import { loadUnits } from '../../client/summary/units.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'
-import { ageBand, measurementText, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
+import { daysCell, measurementCell, type Cell } from './cells.ts'
+import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
+import { codesOf, leavesOf, needsAge, type VALUE_WARNINGS } from './criteria.ts'
+import { dayNumber, isExact } from './days.ts'
 import type { Fact, PatientFacts } from './facts.ts'
+import { indexOf, meets, periodOf, type Timeline } from './timeline.ts'
 
-/** Days as `YYYY-MM-DD`, both included. Ages are those on `until`. */
+/** Days as `YYYY-MM-DD`, both included. Without an index event, ages are those on `until`. */
 export interface Period {
   readonly since?: string | undefined
   readonly until: string
 }
 
+export interface ValueWarning {
+  readonly column: string
+  readonly reason: keyof typeof VALUE_WARNINGS
+}
+
+export interface Outcome {
+  /** Set if the patient is in the cohort. */
+  readonly row?: string[]
+  /** Otherwise the first of `stepsOf(study)` that the patient fails. */
+  readonly removedBy?: string
+  /** The study's codes that an event of the right kind has, whatever its date. */
+  readonly matched: string[]
+  /** The paths of those of `leavesOf(study)` that match an event, whatever its date. */
+  readonly met: string[]
+  /** The cells of the row that are empty although there is a record. */
+  readonly warnings: ValueWarning[]
+}
+
 /**
- * Undefined if the patient is not in the cohort, or has no birth date although the study needs the
- * age. With `period.since`, only `cohort.lacks` and columns of kind `presence` look further back.
+ * With `period.since`, only `cohort.lacks` and columns of kind `presence` look further back.
  * `carried` are those of the study's variants that the patient has.
  */
-export function rowOf(
-  { cohort, columns }: Study,
-  { patient, facts }: PatientFacts,
-  period: Period,
-  carried: readonly string[] = [],
-): string[] | undefined {
-  const years = ageOf(patient, period.until)
-  const { ageMin = 0, ageMax = Infinity } = cohort
-  const needsAge = ageMin > 0 || ageMax < Infinity || columns.some(({ kind }) => kind === 'age')
-  if (needsAge && (years === undefined || years < ageMin || years > ageMax)) return undefined
-  if (cohort.sex !== undefined && cohort.sex !== patient['gender']) return undefined
-  const known = facts.filter(({ date }) => date === undefined || date.slice(0, 10) <= period.until)
-  const recent = period.since === undefined ? known : known.filter((each) => isWithin(each, period))
-  if (!cohort.has.every((criterion) => matching(recent, criterion).length > 0)) return undefined
-  if (cohort.lacks.some((criterion) => matching(known, criterion).length > 0)) return undefined
+export type Engine = (chart: PatientFacts, period: Period, carried?: readonly string[]) => Outcome
 
-  const cellOf = (column: StudyColumn): string => {
-    switch (column.kind) {
-      case 'age':
-        return ageBand(years!)
-      case 'sex':
-        return ['female', 'male'].find((sex) => sex === patient['gender']) ?? OTHER
-      case 'region':
-        return regionOf(patient, column.values)
-      case 'presence':
-        return matching(known, column).length > 0 ? 'yes' : 'no'
-      case 'variant':
-        return carried.includes(column.variant) ? 'yes' : 'no'
-      case 'category':
-        return column.categories.find((each) => matching(recent, each)[0])?.name ?? NO_CATEGORY
-      case 'measurement': {
-        const found = matching(recent, column).filter(({ quantity }) =>
-          quantity?.units.includes(column.unit),
-        )
-        const value = found.toSorted((a, b) => timeOf(a) - timeOf(b)).at(-1)?.quantity?.value
-        return value === undefined ? NO_MEASUREMENT : measurementText(column, value)
+/** For each search term of a criterion, the codes as they are written in the study. */
+type Terms = ReadonlyMap<string, readonly string[]>
+
+export async function loadEngine(study: Study): Promise<Engine> {
+  const { cohort, columns } = study
+  const convert = columns.some(({ kind }) => kind === 'measurement') ? await loadUnits() : undefined
+  const selectors = leavesOf(study).map(({ path, criterion, role }) => {
+    const terms = Map.groupBy(codesOf(study, criterion), (code) => parseTerm('code', code).value)
+    return { path, events: criterion, terms, isValue: role === 'measurement' }
+  })
+  const needsEnd = selectors.some(({ events }) => events.window?.anchor === 'end')
+
+  return ({ patient, facts }, period, carried = []) => {
+    const today = dayNumber(period.until)
+    const known = facts.filter(({ start }) => start.first <= today)
+    const codes = new Set<string>()
+    const found = new Map(selectors.map((each) => [each.events, matching(known, each, codes)]))
+    const eventsOf = (events: StudyEvents): Fact[] => found.get(events)!
+    const matched = [...codes]
+    const met = selectors.flatMap(({ path, events }) => (eventsOf(events)[0] ? [path] : []))
+    const removed = (removedBy: string): Outcome => ({ removedBy, matched, met, warnings: [] })
+
+    const index = cohort.index && indexOf({ eventsOf }, cohort.index)
+    const hasEnd = index?.end !== undefined && isExact(index.end)
+    if (cohort.index && (!index || (needsEnd && !hasEnd))) return removed('cohort.index')
+    const years = ageOf(patient, index ? dayText(index.start.first) : period.until)
+    const { ageMin = 0, ageMax = Infinity } = cohort
+    if (needsAge(study) && (years === undefined || years < ageMin || years > ageMax))
+      return removed('cohort.age')
+    if (cohort.sex !== undefined && cohort.sex !== patient['gender']) return removed('cohort.sex')
+    const ever: Timeline = { eventsOf, index }
+    const { since, until } = period
+    const week = since === undefined ? undefined : periodOf({ codes: [], since, until }, undefined)
+    const recent = { ...ever, week }
+    const missing = cohort.has.findIndex((each) => !meets(recent, each))
+    if (missing !== -1) return removed(`cohort.has.${missing}`)
+    const excluding = cohort.lacks.findIndex((each) => meets(ever, each))
+    if (excluding !== -1) return removed(`cohort.lacks.${excluding}`)
+
+    const cellOf = (column: StudyColumn): Cell => {
+      switch (column.kind) {
+        case 'age':
+          return ageBand(years!)
+        case 'sex':
+          return ['female', 'male'].find((sex) => sex === patient['gender']) ?? OTHER
+        case 'region':
+          return regionOf(patient, column.values)
+        case 'presence':
+          return meets(ever, column) ? 'yes' : 'no'
+        case 'variant':
+          return carried.includes(column.variant) ? 'yes' : 'no'
+        case 'category':
+          return column.categories.find((each) => meets(recent, each))?.name ?? NO_CATEGORY
+        case 'measurement':
+          return measurementCell(column, ever, convert!)
+        case 'days':
+          return daysCell(column, ever, known, today)
       }
     }
+    const cells = columns.map(cellOf)
+    return {
+      row: cells.map((cell) => (typeof cell === 'string' ? cell : NO_MEASUREMENT)),
+      matched,
+      met,
+      warnings: cells.flatMap((cell, at) =>
+        typeof cell === 'string' ? [] : [{ column: columns[at]!.name, reason: cell.reason }],
+      ),
+    }
   }
-  return columns.map(cellOf)
 }
 
-function matching(facts: readonly Fact[], criterion: StudyCriterion): Fact[] {
-  const terms = criterion.codes.map((code) => parseTerm('code', code).value)
-  return facts.filter(
-    (fact) => terms.some((term) => fact.terms.has(term)) && isWithin(fact, criterion),
-  )
+/** The facts of a criterion's kind and codes. Adds the codes that matched to `matched`. */
+function matching(
+  facts: readonly Fact[],
+  { events, terms, isValue }: { events: StudyEvents; terms: Terms; isValue: boolean },
+  matched: Set<string>,
+): Fact[] {
+  const field = isValue ? 'terms' : events.event === undefined ? 'looseTerms' : 'namedTerms'
+  return facts.filter((fact) => {
+    if ((events.event ?? fact.event) !== fact.event || (isValue && !fact.value)) return false
+    const codes = fact[field].flatMap((term) => terms.get(term) ?? [])
+    for (const code of codes) matched.add(code)
+    return codes.length > 0 || terms.size === 0
+  })
 }
 
-/** A date such as `2024` counts only if the whole year lies within the period. */
-function isWithin({ date }: Fact, { since, until }: Partial<Period>): boolean {
-  if (since === undefined && until === undefined) return true
-  if (date === undefined) return false
-  const day = date.slice(0, 10)
-  const first = day + '0000-01-01'.slice(day.length)
-  const last = day + '0000-12-31'.slice(day.length)
-  return first >= (since ?? '') && last <= (until ?? last)
-}
-
-function timeOf({ date = '' }: Fact): number {
-  const time = Date.parse(date)
-  return Number.isNaN(time) ? Number.MIN_SAFE_INTEGER : time
-}
+const dayText = (day: number): string =>
+  new Date((day - dayNumber('1970-01-01')) * DAY_MS).toISOString().slice(0, 10)
 
 /** Whole years, at death for those who have died. A missing month or day counts as the middle. */
 function ageOf(patient: JsonObject, day: string): number | undefined {

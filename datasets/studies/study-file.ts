@@ -1,15 +1,14 @@
 /** Reads and checks a study file (docs/researchers/studies.md). */
-import { Type, type Static, type TObject, type TProperties } from 'typebox'
+import { Type, type Static, type TObject, type TProperties, type TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
-import type { Study, StudyColumn, StudyCriterion } from '../../client/studies/study-types.ts'
+import type { Study, StudyColumn } from '../../client/studies/study-types.ts'
 import { parseYaml } from '../../host/yaml.ts'
-import { maybeDayNumber } from '../../primitives/calendar.ts'
 import { QUERY_LIMITS } from '../../primitives/calls/aggregate-query.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { parseTerm } from '../../privacy/search/terms.ts'
+import { checkCriteria, demand, invalid, isDay, isDistinct, isPlain } from './check-criteria.ts'
 import { isQuasiIdentifier, NO_CATEGORY, OTHER, placesOf, valueCount } from './columns.ts'
-import { studyError } from './errors.ts'
+import { criteriaOf } from './criteria.ts'
 import { parseVariant } from './variant.ts'
 
 /** Sites add up one count for each class and each combination of published values. */
@@ -21,20 +20,58 @@ const closed = <P extends TProperties>(properties: P, options: object = {}): TOb
 const line = (maxLength: number) => Type.String({ minLength: 1, maxLength })
 const day = Type.String()
 const age = Type.Optional(Type.Integer({ minimum: 0, maximum: 130 }))
-const codes = Type.Array(line(200), { minItems: 1, maxItems: 200 })
-const period = { since: Type.Optional(day), until: Type.Optional(day) }
-const criteria = Type.Array(closed({ codes, ...period }), { maxItems: 16, default: [] })
+const codes = Type.Optional(Type.Array(line(200)))
+const setName = Type.String({ pattern: '^[A-Za-z][A-Za-z0-9_-]{0,39}$' })
+const days = Type.Optional(Type.Integer({ minimum: -50_000, maximum: 50_000 }))
+const count = Type.Optional(Type.Integer({ minimum: 0, maximum: 10_000 }))
+const pick = Type.Optional(Type.Enum(['first', 'last']))
+const EVENTS = [
+  'diagnosis',
+  'medicine',
+  'result',
+  'procedure',
+  'vaccination',
+  'visit',
+  'death',
+  'allergy',
+]
+const events = {
+  event: Type.Optional(Type.Enum(EVENTS)),
+  codes,
+  codeSet: Type.Optional(setName),
+  since: Type.Optional(day),
+  until: Type.Optional(day),
+}
+const window = Type.Optional(
+  closed({ from: days, to: days, anchor: Type.Optional(Type.Enum(['start', 'end'])) }),
+)
+
+/** The fields of a criterion whose groups nest at most `depth` deep. */
+function criterionFields(depth: number): TProperties {
+  const when = Type.Optional(Type.Enum(['starts', 'overlaps', 'current']))
+  const own = { ...events, window, when, atLeast: count, atMost: count }
+  if (depth === 0) return own
+  const members = closed(criterionFields(depth - 1))
+  const group: TSchema = Type.Optional(Type.Array(members, { minItems: 1, maxItems: 16 }))
+  return { ...own, any: group, all: group, none: group }
+}
+
+const criterion = criterionFields(3)
+const criteria = Type.Array(closed(criterion), { maxItems: 16, default: [] })
 const number = Type.Optional(Type.Number({ minimum: -1e9, maximum: 1e9 }))
 
-/** The fields that each kind of column needs. Only `since` and `until` are optional. */
-const FIELDS: Readonly<Record<StudyColumn['kind'], readonly string[]>> = {
-  age: [],
-  sex: [],
-  region: ['values'],
-  presence: ['codes'],
-  variant: ['variant'],
-  category: ['categories'],
-  measurement: ['codes', 'unit', 'min', 'max', 'step'],
+const SELECTING = [...Object.keys(events), 'window']
+
+/** The fields that each kind of column needs, and those that it may have. */
+const FIELDS: Readonly<Record<StudyColumn['kind'], { needs?: string[]; takes?: string[] }>> = {
+  age: {},
+  sex: {},
+  region: { needs: ['values'] },
+  presence: { takes: Object.keys(criterion) },
+  variant: { needs: ['variant'] },
+  category: { needs: ['categories'] },
+  measurement: { needs: ['unit', 'min', 'max', 'step'], takes: [...SELECTING, 'pick'] },
+  days: { needs: ['window', 'step'], takes: [...SELECTING, 'censor'] },
 }
 
 const column = closed({
@@ -42,15 +79,23 @@ const column = closed({
   kind: Type.Enum(Object.keys(FIELDS) as StudyColumn['kind'][]),
   values: Type.Optional(Type.Array(line(80), { minItems: 1, maxItems: 200 })),
   categories: Type.Optional(
-    Type.Array(closed({ name: line(80), codes }), { minItems: 1, maxItems: 100 }),
+    Type.Array(closed({ name: line(80), ...criterion }), { minItems: 1, maxItems: 100 }),
   ),
-  codes: Type.Optional(codes),
   unit: Type.Optional(line(40)),
   variant: Type.Optional(line(500)),
   min: number,
   max: number,
   step: number,
-  ...period,
+  pick,
+  censor: Type.Optional(Type.Enum(['last-contact', 'end-of-follow-up'])),
+  ...criterion,
+})
+
+const codeSet = closed({
+  name: setName,
+  codes,
+  file: Type.Optional(line(1_000)),
+  system: Type.Optional(line(200)),
 })
 
 const schema = closed({
@@ -59,11 +104,13 @@ const schema = closed({
   description: line(2_000),
   purpose: Type.Enum(['HRESCH', 'PUBHLTH'], { default: 'HRESCH' }),
   sites: Type.Array(Type.Integer({ minimum: 1 }), { minItems: 1, maxItems: 64 }),
+  codeSets: Type.Optional(Type.Array(codeSet, { maxItems: 32 })),
   cohort: closed(
     {
       ageMin: age,
       ageMax: age,
       sex: Type.Optional(Type.Enum(['female', 'male'])),
+      index: Type.Optional(closed({ ...events, pick })),
       has: criteria,
       lacks: criteria,
     },
@@ -97,40 +144,63 @@ const checker = {
   Errors: (value: unknown) => Value.Errors(schema, value),
 }
 
-const invalid = (field: string, rule: string): SteleError =>
-  studyError('STUDY_INVALID', `${field} ${rule}`)
+/** Gives the members of the code set in a file that a study names. */
+export type LoadCodeSet = (file: string, system: string | undefined) => string[]
 
-function demand(holds: boolean, field: string, rule: string): void {
-  if (!holds) throw invalid(field, rule)
-}
-
-const isDistinct = (values: readonly unknown[]): boolean => new Set(values).size === values.length
-
-/** Throws `STUDY_INVALID`. Reading the JSON of the result gives the same result. */
-export function parseStudy(text: string): Study {
+/**
+ * Throws `STUDY_INVALID`. Reading the JSON of the result gives the same result. A study's id is the
+ * hash of that JSON, so a field that is added to the format must get no default here.
+ */
+export function parseStudy(text: string, load?: LoadCodeSet): Study {
   const limit = STUDY_FILE_CHARACTERS_MAX
   demand(text.length <= limit, 'the file', `may have at most ${limit} characters`)
   const written = readFields(text)
+  const codeSets = written.codeSets?.map((each, at) => resolved(each, `codeSets.${at}`, load))
+  const study = {
+    ...written,
+    sites: written.sites.toSorted((a, b) => a - b),
+    ...(codeSets && { codeSets }),
+  } as unknown as Study
   written.columns.forEach((each, at) => checkColumn(each, `columns.${at}`))
-  const study = { ...written, sites: written.sites.toSorted((a, b) => a - b) } as Study
+  for (const each of criteriaOf(study)) (each.criterion as { codes?: unknown }).codes ??= []
   const { sites, cohort, columns, title, description } = study
   demand(isDistinct(sites), 'sites', 'must name each member once')
   demand(isDistinct(columns.map(({ name }) => name)), 'columns', 'must have different names')
   demand((cohort.ageMin ?? 0) <= (cohort.ageMax ?? 130), 'cohort.ageMin', 'is above ageMax')
   for (const [field, value] of Object.entries({ title, description }))
     demand(isPlain(value.replaceAll('\n', ' ')), field, 'must be plain text')
-  for (const list of ['has', 'lacks'] as const)
-    cohort[list].forEach((each, at) => checkCriterion(each, `cohort.${list}.${at}`))
+  checkCriteria(study)
   const readsGenomes = columns.some(({ kind }) => kind === 'variant')
   const isLow = readsGenomes && study.privacy.confidentiality === 'N'
   demand(!isLow, 'privacy.confidentiality', 'must be R, because genomes are sensitive')
   if (study.series === undefined) checkTable(study)
   else checkSeries(study, study.series)
+  const size = JSON.stringify(study).length
+  demand(
+    size <= limit,
+    'the study',
+    `has ${size} characters with its code sets; the limit is ${limit}`,
+  )
   return study
 }
 
-/** Stewards read these texts in a terminal, and must see what they approve. */
-const isPlain = (text: string): boolean => text.isWellFormed() && !/[\p{Cc}\p{Bidi_C}]/u.test(text)
+/** The members travel in the study, so that stewards approve them and not a file's name. */
+function resolved(
+  { name, codes: listed = [], file, system }: Static<typeof codeSet>,
+  path: string,
+  load: LoadCodeSet | undefined,
+): { name: string; codes: string[] } {
+  demand(system === undefined || file !== undefined, `${path}.system`, 'is only for a file')
+  if (file === undefined) return { name, codes: listed }
+  if (load === undefined)
+    throw invalid(`${path}.file`, 'is read only by `stele study`; list the members under codes')
+  try {
+    return { name, codes: [...new Set([...listed, ...load(file, system)])] }
+  } catch (error) {
+    if (!(error instanceof SteleError)) throw error
+    throw invalid(`${path} (${file}):`, error.message)
+  }
+}
 
 function readFields(text: string): Written {
   try {
@@ -149,14 +219,13 @@ function readFields(text: string): Written {
 
 function checkColumn(written: Written['columns'][number], path: string): void {
   const { name: _name, kind, ...fields } = written
-  const needed = FIELDS[kind]
-  const allowed = needed.includes('codes') ? [...needed, 'since', 'until'] : needed
-  for (const field of needed) demand(field in fields, `${path}.${field}`, `is needed for ${kind}`)
+  const { needs = [], takes = [] } = FIELDS[kind]
+  const allowed = [...needs, ...takes]
+  for (const field of needs) demand(field in fields, `${path}.${field}`, `is needed for ${kind}`)
   for (const field of Object.keys(fields))
     demand(allowed.includes(field), `${path}.${field}`, `has no meaning for ${kind}`)
 
-  const each = written as StudyColumn
-  if ('codes' in each) checkCriterion(each, path)
+  const each = written as unknown as StudyColumn
   if (each.kind === 'region') checkLabels(each.values, OTHER, `${path}.values`)
   if (each.kind === 'variant') {
     const rule = 'must have the form ASSEMBLY:CHROM:POS:REF:ALT, such as GRCh38:17:43071077:T:C'
@@ -165,7 +234,17 @@ function checkColumn(written: Written['columns'][number], path: string): void {
   if (each.kind === 'category') {
     const names = each.categories.map(({ name }) => name)
     checkLabels(names, NO_CATEGORY, `${path}.categories`)
-    each.categories.forEach((one, at) => checkCriterion(one, `${path}.categories.${at}`))
+  }
+  if (each.kind === 'days') {
+    const {
+      step,
+      window: { from = 1, to },
+    } = each
+    demand(to >= Math.max(from, 1), `${path}.window.to`, 'must be the last day of follow-up')
+    demand(from >= 0, `${path}.window.from`, 'must not lie before the index event')
+    const isWhole = Number.isInteger(step) && step > 0 && to % step === 0
+    demand(isWhole, `${path}.step`, 'must be a number of days that divides window.to')
+    demand(to / step <= VALUES_MAX, path, `may have at most ${VALUES_MAX} steps`)
   }
   if (each.kind !== 'measurement') return
   const { min, max, step, unit } = each
@@ -183,31 +262,14 @@ function checkLabels(labels: readonly string[], reserved: string, path: string):
   demand(labels.every(isPlain) && !folded.includes(''), path, 'must be plain text')
 }
 
-function checkCriterion({ codes: list, since, until }: StudyCriterion, path: string): void {
-  for (const [field, value] of Object.entries({ since, until }))
-    demand(
-      value === undefined || isDay(value),
-      `${path}.${field}`,
-      'is not a day in the form YYYY-MM-DD',
-    )
-  demand((since ?? '') <= (until ?? '9999'), `${path}.since`, 'is after until')
-  for (const code of list) {
-    const rule = 'must have the form system|code, such as http://loinc.org|4548-4'
-    demand(/^[^|\s]+\|\S+$/.test(code) && isPlain(code), `${path}.codes`, rule)
-    parseTerm('code', code)
-  }
-}
-
-const isDay = (text: string): boolean => maybeDayNumber(text) !== undefined
-
 const combinations = (columns: readonly StudyColumn[]): number =>
   columns.reduce((product, each) => product * valueCount(each), 1)
 
 function checkTable({ columns, sites }: Study): void {
   demand(columns.some(isQuasiIdentifier), 'columns', 'need one of the kinds age, sex and region')
-  const count = combinations(columns.filter((each) => !isQuasiIdentifier(each)))
-  const rule = `have ${count} combinations of values, and several sites can count ${COMBINATIONS_MAX}; use fewer columns or larger steps`
-  demand(sites.length === 1 || count <= COMBINATIONS_MAX, 'columns', rule)
+  const total = combinations(columns.filter((each) => !isQuasiIdentifier(each)))
+  const rule = `have ${total} combinations of values, and several sites can count ${COMBINATIONS_MAX}; use fewer columns or larger steps`
+  demand(sites.length === 1 || total <= COMBINATIONS_MAX, 'columns', rule)
 }
 
 function checkSeries(
@@ -218,6 +280,7 @@ function checkSeries(
   demand(reward === undefined, 'reward', 'is only for a table, not for a series')
   demand(isDay(series.start), 'series.start', 'is not a day in the form YYYY-MM-DD')
   demand(series.epsilon <= series.budget, 'series.budget', 'must be at least epsilon')
+  demand(cohort.index === undefined, 'cohort.index', 'is only for a table, not for a series')
   demand(cohort.has.length > 0, 'cohort.has', 'must say which records make a case')
   demand(columns.length <= axes, 'columns', `may be at most ${axes} in a series`)
   demand(

@@ -1,5 +1,4 @@
 /** The commands with which a researcher requests a study, follows it and fetches its result. */
-import { statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { anonymousStudyClient, requestStudyAnonymously } from '../../../client/credentials/index.ts'
 import {
@@ -7,18 +6,16 @@ import {
   fetchStudy,
   getStudyStatus,
   requestStudy,
-  STUDY_FILE_CHARACTERS_MAX,
 } from '../../../client/studies/studies.ts'
-import type { Study, StudyStatus } from '../../../client/studies/study-types.ts'
+import type { StudyStatus } from '../../../client/studies/study-types.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
 import { weekOf, weeksPaid } from '../../../datasets/studies/series.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
-import { readText } from '../../../host/yaml.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { anonymousOptionsOf } from '../../support/anonymous.ts'
 import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
-import { progressText, statusText, studyText } from './text.ts'
+import { readStudy, warnOfCodes } from './check.ts'
+import { progressText, statusText } from './text.ts'
 import { writeFiles } from './write-files.ts'
 
 interface Options extends PortalOptions {
@@ -28,24 +25,6 @@ interface Options extends PortalOptions {
 }
 
 const POLL_MS = 1_000
-
-function readStudy(path: string): Study {
-  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
-  if (size <= 4 * STUDY_FILE_CHARACTERS_MAX) return parseStudy(readText(path))
-  throw studyError(
-    'STUDY_INVALID',
-    `the file may have at most ${STUDY_FILE_CHARACTERS_MAX} characters`,
-  )
-}
-
-export async function check(path: string, { json }: { readonly json?: boolean }): Promise<void> {
-  const study = readStudy(path)
-  const { demandLevelFits } = await import('../../../datasets/studies/level.ts')
-  const { createLabeller } = await import('../../../interop/labels/labeller.ts')
-  demandLevelFits(study, createLabeller())
-  if (json === true) printJson(study)
-  else print(studyText(study))
-}
 
 /** `portal` signs as the study's requester, and `own` as the person. */
 const withStudy = (
@@ -63,6 +42,7 @@ const withStudy = (
 
 export function request(path: string, options: Options): Promise<void> {
   const study = readStudy(path)
+  warnOfCodes(study)
   const asked = { text: JSON.stringify(study), again: options.again === true }
   return withStudy(study.name, options, async (portal, own) => {
     const started =

@@ -1,47 +1,28 @@
 /** Studies in words, for the terminal. */
 import type {
   Study,
-  StudyColumn,
-  StudyCriterion,
+  StudyCodeSet,
   StudyStatus,
   StudyWait,
 } from '../../../client/studies/study-types.ts'
+import { stepsOf } from '../../../datasets/studies/criteria.ts'
+import { columnText, stepText } from '../../../datasets/studies/words.ts'
 import { table } from '../../support/output.ts'
 import { dayText } from '../../support/usage.ts'
 
-const criterionText = ({ codes, since, until }: StudyCriterion): string =>
-  [codes.join(' or '), since && `since ${since}`, until && `until ${until}`]
-    .filter(Boolean)
-    .join(' ')
-
-function columnText(column: StudyColumn): string {
-  switch (column.kind) {
-    case 'age':
-      return 'age, in bands of five years or more'
-    case 'sex':
-      return 'sex'
-    case 'region':
-      return `region: ${column.values.join(', ')}`
-    case 'presence':
-      return `whether there is a record of ${criterionText(column)}`
-    case 'variant':
-      return `whether the genome has ${column.variant}`
-    case 'category':
-      return column.categories.map((each) => `${each.name} (${criterionText(each)})`).join(', ')
-    case 'measurement':
-      return `newest ${criterionText(column)}, ${column.min} to ${column.max} ${column.unit} in steps of ${column.step}`
-  }
+function membersText({ codes }: StudyCodeSet): string {
+  const bySystem = Map.groupBy(codes, (code) => code.slice(0, code.indexOf('|')))
+  const lists = [...bySystem].map(
+    ([system, own]) => `${system} ${own.map((code) => code.slice(system.length + 1)).join(' ')}`,
+  )
+  return `${codes.length} ${codes.length === 1 ? 'code' : 'codes'}: ${lists.join('; ')}`
 }
 
 export function studyText(study: Study): string {
   const { cohort, privacy, series } = study
-  const conditions = [
-    cohort.ageMin !== undefined && `aged ${cohort.ageMin} or more`,
-    cohort.ageMax !== undefined && `aged ${cohort.ageMax} or less`,
-    cohort.sex,
-    ...cohort.has.map((each) => `with ${criterionText(each)}`),
-    ...cohort.lacks.map((each) => `without ${criterionText(each)}`),
-  ].filter(Boolean)
+  const conditions = stepsOf(study)
+    .filter((step) => step !== 'cohort.age' || (cohort.ageMin ?? cohort.ageMax) !== undefined)
+    .map((step) => stepText(study, step))
   const protection =
     series === undefined
       ? `k = ${privacy.k}${privacy.l ? `, l = ${privacy.l}` : ''}, site floor ${privacy.siteFloor}, ${privacy.overlaps} overlaps`
@@ -52,7 +33,8 @@ export function studyText(study: Study): string {
     ['purpose', study.purpose === 'HRESCH' ? 'research' : 'public health'],
     ['sites', study.sites.join(', ')],
     ['cohort', ['consenting patients', ...conditions].join(', ')],
-    ...study.columns.map((column) => [`column ${column.name}`, columnText(column)]),
+    ...study.columns.map((column) => [`column ${column.name}`, columnText(column, study)]),
+    ...(study.codeSets ?? []).map((each) => [`code set ${each.name}`, membersText(each)]),
     ['privacy', `${protection}, records up to level ${privacy.confidentiality}`],
     ...(study.reward ? [['reward', `${study.reward.coins} coins for each table`]] : []),
   ])

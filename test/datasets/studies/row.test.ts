@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { factsOf } from '../../../datasets/studies/facts.ts'
 import { riskOf } from '../../../datasets/studies/risk.ts'
-import { rowOf } from '../../../datasets/studies/row.ts'
+import { loadEngine } from '../../../datasets/studies/row.ts'
 import {
   linesOf,
   marginOf,
@@ -39,6 +39,7 @@ const stored = (json) => ({ json, codes: [], date: json.effectiveDateTime ?? jso
 const chart = (patient, ...resources) =>
   factsOf(
     [{ resourceType: 'Patient', birthDate: '1976-06-02', ...patient }, ...resources].map(stored),
+    NOW.until,
   )
 const condition = (code, onsetDateTime, more) => ({
   resourceType: 'Condition',
@@ -59,7 +60,8 @@ const pressure = (effectiveDateTime, valueQuantity, status = 'final') => ({
 t.test('age, sex and region', async (t) => {
   const region = { name: 'region', kind: 'region', values: ['021', 'New York'] }
   const study = studyOf([AGE, { name: 'sex', kind: 'sex' }, region])
-  const row = (patient, period = NOW) => rowOf(study, chart(patient), period)
+  const evaluate = await loadEngine(study)
+  const row = (patient, period = NOW) => evaluate(chart(patient), period).row
   t.strictSame(row({ gender: 'female' }), ['45..49', 'female', 'other'])
   t.equal(row({}, { until: '2026-06-02' })[0], '50..54', 'on the birthday')
   t.equal(row({ birthDate: '1920' })[0], '90+')
@@ -76,7 +78,8 @@ t.test('the cohort', async (t) => {
     has: [{ codes: [`${ICD}|E11`], since: '2020-03-01' }],
     lacks: [{ codes: [`${ICD}|N18`] }],
   })
-  const isIn = (...resources) => rowOf(study, chart({}, ...resources), NOW) !== undefined
+  const evaluate = await loadEngine(study)
+  const isIn = (...resources) => evaluate(chart({}, ...resources), NOW).row !== undefined
   t.ok(isIn(condition('E11.9', '2021-01-01')), 'an ICD category matches its codes')
   t.notOk(isIn(condition('E11.9', '2020-02-29')))
   t.notOk(isIn(condition('E11.9', '2020')), 'a year that is only partly within')
@@ -86,12 +89,13 @@ t.test('the cohort', async (t) => {
   t.notOk(isIn({ ...condition('E11.9', '2021'), resourceType: 'FamilyMemberHistory' }))
 })
 
-t.test('a measurement is the newest exact one in the unit', async (t) => {
-  const cell = (...resources) => rowOf(studyOf([AGE, SYSTOLIC]), chart({}, ...resources), NOW)[1]
+t.test('a measurement is the newest one, and never an older one in its place', async (t) => {
+  const evaluate = await loadEngine(studyOf([AGE, SYSTOLIC]))
+  const cell = (...resources) => evaluate(chart({}, ...resources), NOW).row[1]
   const first = pressure('2025-01-01T23:00:00-05:00', { value: 121 })
   t.equal(cell(first, pressure('2025-01-02T01:00:00Z', { value: 130 })), '121', 'by instant')
-  t.equal(cell(first, pressure('2026-01-01', { value: 17, code: 'kPa' })), '121')
-  t.equal(cell(first, pressure('2026-01-01', { value: 90, comparator: '<' })), '121')
+  t.equal(cell(first, pressure('2026-01-01', { value: 17, code: 'kPa' })), '128')
+  t.equal(cell(first, pressure('2026-01-01', { value: 90, comparator: '<' })), '')
   t.equal(cell(first, pressure('2026-01-01', { value: 90 }, 'entered-in-error')), '121')
   t.equal(cell(pressure('2026-01-01', { value: 300 })), '220')
   t.equal(cell(), '')
@@ -110,8 +114,9 @@ t.test('a week counts its own records, and a coded result is a category', async 
   })
   const facts = chart({}, result('2026-01-11T23:30:00+01:00', 'A'), result('2026-01-12', 'B'))
   const series = { start: '2026-01-05', epsilon: 0.1, budget: 0.3 }
+  const evaluate = await loadEngine(study)
   t.strictSame(
-    [1, 2, 3].map((week) => rowOf(study, facts, weekOf(series, week))?.[1]),
+    [1, 2, 3].map((week) => evaluate(facts, weekOf(series, week)).row?.[1]),
     ['A', 'B', undefined],
   )
   t.equal(weeksPaid(series), 3, 'although 0.3 / 0.1 is below 3 in floating point')
@@ -180,7 +185,7 @@ t.test(
   "each Synthea patient's row has the newest blood pressure",
   { skip: !synthea && CORPUS_ABSENT },
   async (t) => {
-    const study = studyOf([AGE, SYSTOLIC])
+    const evaluate = await loadEngine(studyOf([AGE, SYSTOLIC]))
     let measured = 0
     for (const name of readdirSync(synthea).filter((each) => /\.json(\.gz)?$/.test(each))) {
       const bytes = readFileSync(join(synthea, name))
@@ -195,11 +200,7 @@ t.test(
         .filter(({ code }) => code.coding[0].code === '8480-6')
       const expected =
         values.length === 0 ? '' : String(Math.round(values.at(-1).valueQuantity.value))
-      t.equal(
-        rowOf(study, factsOf(resources.map(stored)), { until: '2030-01-01' })[1],
-        expected,
-        name,
-      )
+      t.equal(evaluate(factsOf(resources.map(stored), NOW.until), NOW).row[1], expected, name)
       if (expected !== '') measured++
     }
     t.ok(measured > 0)

@@ -7,6 +7,7 @@ import { definitionOf, studyId, studyTerms } from '../../../datasets/studies/def
 import { demandLevelFits } from '../../../datasets/studies/level.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
+import { EXAMPLES } from './sources.ts'
 
 const example = (name) =>
   readFileSync(new URL(`../../../examples/study/${name}.yaml`, import.meta.url), 'utf8')
@@ -17,7 +18,7 @@ const changed = (study, change) => parseStudy(JSON.stringify({ ...study, ...chan
 
 t.test('defaults are filled in, and the result reads as itself', async (t) => {
   t.strictSame(TABLE.privacy, { k: 5, confidentiality: 'N', siteFloor: 2, overlaps: 3 })
-  for (const study of [TABLE, SERIES])
+  for (const study of [TABLE, SERIES, ...EXAMPLES])
     t.equal(JSON.stringify(changed(study, {})), JSON.stringify(study))
   t.strictSame(parseStudy(`\uFEFF${example('blood-sugar').replaceAll('\n', '\r\n')}`), TABLE)
 })
@@ -56,7 +57,57 @@ t.test('a mistake is refused with its field', async (t) => {
   for (const [study, change, message] of cases)
     t.throws(() => changed(study, change), { code: 'STUDY_INVALID', message }, String(message))
   t.throws(() => parseStudy('a: [1'), { code: 'STUDY_INVALID', message: /not valid YAML/ })
-  t.throws(() => parseStudy(' '.repeat(100_001)), { message: /at most 100000 characters/ })
+  t.throws(() => parseStudy(' '.repeat(1_000_001)), { message: /at most 1000000 characters/ })
+})
+
+t.test('the text of a stored study, and so its id, stays as it is', async (t) => {
+  const stored =
+    '{"name":"s","title":"s","description":"s","sites":[1],"cohort":{"has":[{"since":"2020-01-01","codes":["a|b"]}],"lacks":[]},' +
+    '"columns":[{"name":"age","kind":"age"},{"name":"c","kind":"category","categories":[{"name":"x","codes":["a|c"]}]},' +
+    '{"name":"m","kind":"measurement","codes":["a|d"],"unit":"per cent","min":0,"max":9,"step":1}],' +
+    '"purpose":"HRESCH","privacy":{"k":5,"confidentiality":"N","siteFloor":2,"overlaps":3},"waitDays":14}'
+  t.equal(JSON.stringify(parseStudy(stored)), stored)
+})
+
+t.test('a criterion that cannot be answered is refused by its place', async (t) => {
+  const visit = { event: 'visit' }
+  const has = (each, index) => ({ cohort: { index, has: [visit, { any: [each] }] } })
+  const days = (change) => ({
+    cohort: { index: visit },
+    columns: [
+      AGE,
+      { name: 'd', kind: 'days', event: 'death', window: { to: 90 }, step: 30, ...change },
+    ],
+  })
+  for (const [change, message] of [
+    [has({ event: 'diagnosis' }), /cohort.has.1.any.0.codes is needed/],
+    [has({ event: 'drug' }), /any.0.event must be one of diagnosis, medicine/],
+    [
+      has({ event: 'diagnosis', codes: ['RxNorm|6809'] }),
+      /any.0.event is diagnosis, but no such record/,
+    ],
+    [has({ event: 'death', codes: ['SCT|419620001'] }), /any.0 can have no codes/],
+    [has({ event: 'result', codes: ['LOINC|45484'] }), /any.0 can match no record.*45484/],
+    [has({ codeSet: 'lost' }), /any.0.codeSet names lost/],
+    [has({ ...visit, window: { to: 0 } }), /any.0.window needs cohort.index/],
+    [has({ ...visit, window: { from: 365, to: 0 } }, visit), /any.0.window.from is after to/],
+    [has({ ...visit, window: { from: 1 } }, { event: 'death' }), /any.0.window lies after/],
+    [has({ ...visit, window: { from: 0, to: 1 }, atLeast: 3 }, visit), /only 2/],
+    [has({ ...visit, atLeast: 3, atMost: 2 }), /any.0.atLeast is above atMost/],
+    [has({ ...visit, when: 'current' }), /any.0.when needs event: diagnosis/],
+    [has({ all: [visit], since: '2020-01-01' }), /any.0.since cannot stand beside all/],
+    [
+      { codeSets: [{ name: 'idle', codes: ['a|b'] }] },
+      /codeSets.0 \(idle\) is used by no criterion/,
+    ],
+    [{ ...days({}), cohort: {} }, /columns.1.window needs cohort.index/],
+    [days({ window: { from: 1 } }), /columns.1.window.to must be the last day/],
+    [days({ step: 7 }), /columns.1.step must be a number of days that divides/],
+    [{ columns: [AGE, { ...HBA1C, event: 'medicine' }] }, /columns.1.event must be result/],
+    [{ ...SERIES, cohort: { has: [{ none: [visit] }] } }, /which records make a case/],
+    [{ ...SERIES, cohort: { index: visit, has: [visit] } }, /cohort.index is only for a table/],
+  ])
+    t.throws(() => changed(TABLE, change), { code: 'STUDY_INVALID', message }, String(message))
 })
 
 t.test('a damaged file is read or refused, and never breaks the definition', async (t) => {
@@ -105,6 +156,18 @@ t.test('a sensitive code needs its confidentiality level', async (t) => {
   t.throws(() => demandLevelFits(changed(TABLE, { cohort }), labeller), {
     message: /privacy.confidentiality must be [RV], because .*86406008/,
   })
+  const [hiv] = cohort.has
+  const index = { event: 'visit' }
+  const columns = (column) => ({ cohort: { index }, columns: [AGE, { name: 'c', ...column }] })
+  for (const change of [
+    { cohort: { index: hiv } },
+    { cohort: { lacks: [{ all: [{ none: [hiv] }] }] } },
+    { codeSets: [{ name: 'set', ...hiv }], cohort: { has: [{ codeSet: 'set' }] } },
+    columns({ kind: 'presence', any: [hiv] }),
+    columns({ kind: 'category', categories: [{ name: 'x', any: [hiv] }] }),
+    columns({ kind: 'days', ...hiv, window: { to: 9 }, step: 1 }),
+  ])
+    t.throws(() => demandLevelFits(changed(TABLE, change), labeller), { message: /86406008/ })
   const declared = changed(TABLE, { cohort, privacy: { confidentiality: 'V' } })
   t.doesNotThrow(() => demandLevelFits(declared, labeller))
 })

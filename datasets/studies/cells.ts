@@ -1,0 +1,75 @@
+/** Computes the cells that hold a number: a measurement, and the days to an event. */
+import { textAt } from '../../client/summary/json.ts'
+import { numberIn, type Convert } from '../../client/summary/quantities.ts'
+import {
+  daysText,
+  measurementText,
+  NO_MEASUREMENT,
+  type Days,
+  type Measurement,
+} from './columns.ts'
+import type { VALUE_WARNINGS } from './criteria.ts'
+import { isExact, isWithin, mayBeWithin } from './days.ts'
+import type { Fact } from './facts.ts'
+import { isPartOf, originOf, outermost, periodOf, type Timeline } from './timeline.ts'
+import { valueIn } from './units.ts'
+
+/** Its text, or why it must stay empty. */
+export type Cell = string | { readonly reason: keyof typeof VALUE_WARNINGS }
+
+/** The result is chosen before its value is read, so that no older value takes its place. */
+export function measurementCell(column: Measurement, timeline: Timeline, convert: Convert): Cell {
+  const period = periodOf(column, timeline.index)
+  const possible = timeline.eventsOf(column).filter(({ start }) => mayBeWithin(start, period))
+  const tied = outermost(possible, column.pick ?? 'last')
+  if (tied.length === 0 || period.first > period.last) return NO_MEASUREMENT
+  if (!tied.every(({ start }) => isWithin(start, period))) return { reason: 'undated' }
+  // A corrected result replaces a final one of the same day, and that a preliminary one.
+  const isDated = tied.every(({ start }) => isExact(start))
+  const rank = tied.reduce((most, { value }) => Math.max(most, value!.rank), 0)
+  const cells = tied
+    .filter(({ value }) => !isDated || value!.rank === rank)
+    .map((fact) => valueCell(column, fact, convert))
+  const problem = cells.find((cell) => typeof cell !== 'string')
+  if (problem !== undefined) return problem
+  return new Set(cells).size === 1 ? cells[0]! : { reason: isDated ? 'conflict' : 'undated' }
+}
+
+function valueCell(column: Measurement, { value, terms }: Fact, convert: Convert): Cell {
+  const { quantity } = value!
+  if (!Number.isFinite(numberIn(quantity))) return { reason: 'not-a-number' }
+  if (textAt(quantity, 'comparator') !== '') return { reason: 'comparator' }
+  const converted = valueIn(column.unit, quantity, terms, convert)
+  return converted === undefined ? { reason: 'unit' } : measurementText(column, converted)
+}
+
+/** `known` are all the patient's facts up to `today`. */
+export function daysCell(
+  column: Days,
+  timeline: Timeline,
+  known: readonly Fact[],
+  today: number,
+): Cell {
+  const index = timeline.index!
+  const origin = originOf(column, index)
+  const death = known.find(({ event }) => event === 'death')?.start
+  const asked = periodOf({ ...column, window: { from: 1, ...column.window } }, index)
+  const period = { ...asked, last: Math.min(asked.last, today, death?.last ?? Infinity) }
+  const possible = timeline
+    .eventsOf(column)
+    .filter((fact) => mayBeWithin(fact.start, period) && period.first <= period.last)
+    .filter((fact) => !fact.value?.isMissing && !isPartOf(index, fact))
+  const first = outermost(possible, 'first')
+  if (!first.every(({ start }) => isExact(start))) return { reason: 'undated' }
+  if (first[0] !== undefined) return daysText(column, first[0].start.first - origin, true)
+  const isFollowed = column.censor === 'end-of-follow-up' && death === undefined
+  const last = Math.min(period.last, isFollowed ? Infinity : lastContactOf(known))
+  return daysText(column, Math.max(0, last - origin), false)
+}
+
+/** The last day on which the chart shows an event, a discharge or the death. */
+const lastContactOf = (facts: readonly Fact[]): number =>
+  facts.reduce((last, { event, start, end }) => {
+    const discharge = event === 'visit' && end !== undefined ? end.first : -Infinity
+    return Math.max(last, start.first, discharge)
+  }, -Infinity)

@@ -1,0 +1,37 @@
+/** Turns a record's date into day numbers. The day is the one written, in the record's own zone. */
+import { instantOf } from '../../client/summary/values.ts'
+import { maybeDayNumber } from '../../primitives/calendar.ts'
+
+/** The days that a date may mean: one for `2024-03-05`, 366 for `2024`, and all if there is none. */
+export interface Span {
+  readonly first: number
+  readonly last: number
+  /** Only if it has a time of day. */
+  readonly ms?: number
+}
+
+const UNKNOWN: Span = { first: -Infinity, last: Infinity }
+
+export function spanOf(date = ''): Span {
+  const day = date.slice(0, 10)
+  const first = maybeDayNumber(day + '0000-01-01'.slice(day.length))
+  if (first === undefined || ![4, 7, 10].includes(day.length)) return UNKNOWN
+  const ms = date.length > 10 ? instantOf(date) : -Infinity
+  if (day.length === 10) return { first, last: first, ...(ms > -Infinity && { ms }) }
+  const month = day.length === 4 ? `${day}-12` : day
+  const ends = [31, 30, 29, 28].map((each) => maybeDayNumber(`${month}-${each}`))
+  return { first, last: ends.find((each) => each !== undefined)! }
+}
+
+/** Of a day that was checked. */
+export const dayNumber = (day: string): number => maybeDayNumber(day)!
+
+export const isExact = ({ first, last }: Span): boolean => first === last
+export const isWithin = (span: Span, period: Span): boolean =>
+  span.first >= period.first && span.last <= period.last
+export const mayBeWithin = (span: Span, period: Span): boolean =>
+  span.last >= period.first && span.first <= period.last
+
+/** False if the dates leave the order open. */
+export const isBefore = (a: Span, b: Span): boolean =>
+  a.ms !== undefined && b.ms !== undefined ? a.ms < b.ms : a.last < b.first

@@ -1,0 +1,313 @@
+// Kinds of event, windows, counts, values and days to an event, on single patients.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { valuesOf } from '../../../datasets/studies/columns.ts'
+import { stepsOf } from '../../../datasets/studies/criteria.ts'
+import { loadEngine } from '../../../datasets/studies/row.ts'
+import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
+import { factsOfBundle, TODAY } from './sources.ts'
+
+const DIABETES = 'http://snomed.info/sct|44054006'
+const STROKE = 'http://snomed.info/sct|230690007'
+const METFORMIN = 'http://www.nlm.nih.gov/research/umls/rxnorm|6809'
+const HBA1C = 'http://loinc.org|4548-4'
+const STAY = 'http://terminology.hl7.org/CodeSystem/v3-ActCode|IMP'
+const VALUE = { kind: 'measurement', codes: [HBA1C], unit: '%', min: 4, max: 15, step: 0.1 }
+const ONSET = { index: { event: 'diagnosis', codes: [DIABETES] } }
+
+const coding = (code) => ({ system: code.split('|')[0], code: code.split('|')[1] })
+const concept = (code) => ({ coding: [coding(code)] })
+const record = (resourceType, ...fields) => Object.assign({ resourceType }, ...fields)
+const diagnosis = (onsetDateTime, code = DIABETES, more = {}) =>
+  record('Condition', { code: concept(code), onsetDateTime }, more)
+const order = (authoredOn, more) =>
+  record(
+    'MedicationRequest',
+    {
+      status: 'active',
+      intent: 'order',
+      authoredOn,
+      medicationCodeableConcept: concept(METFORMIN),
+    },
+    more,
+  )
+const result = (effectiveDateTime, value, code = '%', more = {}) =>
+  record(
+    'Observation',
+    { status: 'final', code: concept(HBA1C), effectiveDateTime, valueQuantity: { value, code } },
+    more,
+  )
+const stay = (start, end) =>
+  record('Encounter', { status: 'finished', class: coding(STAY), period: { start, end } })
+const died = (deceasedDateTime) => record('Patient', { deceasedDateTime })
+
+const studyOf = (column, cohort = {}) => {
+  const columns = [
+    { name: 'age', kind: 'age' },
+    { name: 'cell', ...column },
+  ]
+  return parseStudy(
+    JSON.stringify({ name: 's', title: 's', description: 's', sites: [1], cohort, columns }),
+  )
+}
+
+function bundleOf(resources) {
+  const { Patient = [], other = [] } = Object.groupBy(resources, ({ resourceType }) =>
+    resourceType === 'Patient' ? 'Patient' : 'other',
+  )
+  const patient = record('Patient', { id: 'p', birthDate: '1970-03-01' }, ...Patient)
+  const own = other.map((each, at) => ({
+    id: `r${at}`,
+    subject: { reference: 'Patient/p' },
+    ...each,
+  }))
+  const entry = [patient, ...own].map((resource) => ({ resource }))
+  return JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })
+}
+
+async function outcomes(column, cohort) {
+  const evaluate = await loadEngine(studyOf(column, cohort))
+  return (...resources) => evaluate(factsOfBundle(bundleOf(resources)), { until: TODAY })
+}
+
+/** Gives the cell, or the reason why it is empty, or the step that removes the patient. */
+async function cells(column, cohort) {
+  const outcomeOf = await outcomes(column, cohort)
+  const possible = valuesOf(studyOf(column, cohort).columns[1])
+  return (...resources) => {
+    const { row, removedBy, warnings } = outcomeOf(...resources)
+    if (row && !possible.includes(row[1])) throw new Error(`${row[1]} is no value of the column`)
+    return removedBy ?? (row[1] || (warnings[0]?.reason ?? ''))
+  }
+}
+const presence = (criterion, cohort) => cells({ kind: 'presence', ...criterion }, cohort)
+
+const cases = corpusPath('../cases/add-ons')
+t.test('the known wrong answers are right', { skip: !cases && CORPUS_ABSENT }, async (t) => {
+  for (const [name, column, cell, reasons = []] of [
+    ['newest-unit-a', VALUE, '7.0'],
+    ['newest-limit-a', VALUE, '', ['comparator']],
+    ['not-taken-a', { kind: 'presence', codes: [METFORMIN] }, 'no'],
+    ['not-diagnosed-a', { kind: 'presence', codes: [DIABETES] }, 'no'],
+    ['stay-class-a', { kind: 'presence', codes: [STAY] }, 'yes'],
+  ]) {
+    const chart = factsOfBundle(readFileSync(join(cases, `${name}.json`), 'utf8'))
+    const { row, warnings } = (await loadEngine(studyOf(column)))(chart, { until: TODAY })
+    t.strictSame([row[1], warnings.map(({ reason }) => reason)], [cell, reasons], name)
+  }
+})
+
+t.test('a medicine counts if it was taken, with or without a kind of event', async (t) => {
+  for (const event of [undefined, 'medicine']) {
+    const cell = await presence({ event, codes: [METFORMIN] })
+    t.equal(cell(order('2020-01-01')), 'yes')
+    t.equal(cell(order('2020-01-01', { status: 'completed' })), 'yes')
+    const product = record('Medication', {
+      id: 'm',
+      ingredient: [{ itemCodeableConcept: concept(METFORMIN) }],
+    })
+    const cited = { medicationCodeableConcept: undefined, medicationReference: { reference: '#m' } }
+    t.equal(cell(order('2020-01-01', { ...cited, contained: [product] })), 'yes', 'an ingredient')
+    const statuses = ['stopped', 'on-hold', 'draft', 'cancelled', 'entered-in-error']
+    const intents = ['proposal', 'plan', 'option'].map((intent) => ({ intent }))
+    for (const more of [
+      ...statuses.map((status) => ({ status })),
+      ...intents,
+      { doNotPerform: true },
+    ])
+      t.equal(cell(order('2020-01-01', more)), 'no', JSON.stringify(more))
+    for (const status of ['intended', 'not-taken'])
+      t.equal(cell(order('2020-01-01', { resourceType: 'MedicationStatement', status })), 'no')
+    t.equal(cell(record('AllergyIntolerance', { code: concept(METFORMIN) })), 'no')
+  }
+})
+
+t.test('a stopped medicine was taken in the past, and is not current', async (t) => {
+  const drug = { event: 'medicine', codes: [METFORMIN] }
+  const before = await presence({ ...drug, window: { from: -365, to: 0 } }, ONSET)
+  const index = diagnosis('2020-06-01')
+  const until = (end) => ({
+    dosageInstruction: [{ timing: { repeat: { boundsPeriod: { end } } } }],
+  })
+  t.equal(before(index, order('2020-01-01', { status: 'stopped' })), 'yes')
+  t.equal(before(index, order('2015-01-01', { status: 'stopped' })), 'no', 'its end is unknown')
+  t.equal(before(index, order('2015-01-01', { status: 'stopped', ...until('2019-06-02') })), 'yes')
+  t.equal(before(index, order('2015-01-01', until('2019-06-01'))), 'no')
+  t.equal(before(index, order('2015-01-01')), 'yes', 'it goes on')
+  t.equal(before(index, order('2020-06-02')), 'no')
+  const begun = await presence({ ...drug, when: 'starts', since: '2019-01-01' })
+  t.strictSame(
+    [begun(order('2015-01-01')), begun(order('2019-01-01', { status: 'stopped' }))],
+    ['no', 'yes'],
+  )
+  const current = await presence({ ...drug, when: 'current' })
+  const orders = [{}, until('2025-01-01'), { status: 'completed' }, { status: 'on-hold' }]
+  t.strictSame(
+    orders.map((more) => current(order('2020-01-01', more))),
+    ['yes', 'no', 'no', 'no'],
+  )
+})
+
+t.test("a diagnosis is the patient's own, and not a suspicion", async (t) => {
+  const answer = (code) =>
+    record('Observation', { status: 'final', code, valueCodeableConcept: concept(DIABETES) })
+  for (const event of [undefined, 'diagnosis']) {
+    const cell = await presence({ event, codes: [DIABETES] })
+    t.equal(cell(diagnosis('2020', DIABETES, { clinicalStatus: concept('x|resolved') })), 'yes')
+    for (const status of ['differential', 'provisional', 'unconfirmed', 'refuted'])
+      t.equal(
+        cell(diagnosis('2020', DIABETES, { verificationStatus: concept(`x|${status}`) })),
+        'no',
+      )
+    t.equal(cell(answer(concept('http://loinc.org|10157-6'))), 'no')
+    t.equal(cell(answer({ text: 'Family medical history' })), 'no')
+    t.equal(
+      cell(record('Procedure', { status: 'completed', reasonCode: [concept(DIABETES)] })),
+      'no',
+    )
+  }
+  const latex = 'http://snomed.info/sct|300916003'
+  const allergy = record('AllergyIntolerance', {
+    code: { ...concept(latex), text: 'Latex allergy' },
+  })
+  t.equal((await presence({ codes: [latex] }))(allergy), 'yes', 'a file without kinds finds it')
+  const drugAllergy = await presence({ event: 'allergy', codes: [METFORMIN] })
+  t.equal(drugAllergy(record('AllergyIntolerance', { code: concept(METFORMIN) })), 'yes')
+})
+
+t.test('counts are of days, and groups combine criteria', async (t) => {
+  const [diabetes, stroke] = [DIABETES, STROKE].map((code) => ({
+    event: 'diagnosis',
+    codes: [code],
+  }))
+  const twice = await presence({ ...diabetes, atLeast: 2, atMost: 2 })
+  const days = ['2020-01-01', '2020-01-01T10:00:00Z', '2020-02-01', '2020-03-01']
+  t.strictSame(
+    [1, 2, 3, 4].map((count) => twice(...days.slice(0, count).map((day) => diagnosis(day)))),
+    ['no', 'no', 'yes', 'no'],
+  )
+  t.equal((await presence({ ...diabetes, atMost: 1 }))(), 'yes')
+  const onlyOne = await presence({
+    all: [{ any: [diabetes, stroke] }, { none: [{ all: [diabetes, stroke] }] }],
+  })
+  const [a, b] = [diagnosis('2020'), diagnosis('2021', STROKE)]
+  t.strictSame([onlyOne(), onlyOne(a), onlyOne(b), onlyOne(a, b)], ['no', 'yes', 'yes', 'no'])
+})
+
+t.test('the outcome names the first step that removes a patient, and what matched', async (t) => {
+  const has = [{ event: 'medicine', codes: [METFORMIN] }]
+  const cohort = { ...ONSET, ageMin: 40, has, lacks: [{ event: 'death' }] }
+  const outcome = await outcomes({ kind: 'sex' }, cohort)
+  const charts = [[], [diagnosis('2010-02-28')], [diagnosis('2010-03-01')]]
+  const treated = [diagnosis('2010-03-01'), order('2011-01-01')]
+  t.strictSame(
+    [...charts, [...treated, died('2020')]].map((chart) => outcome(...chart).removedBy),
+    stepsOf(studyOf({ kind: 'sex' }, cohort)),
+  )
+  t.strictSame(outcome(...treated), {
+    row: ['40..44', 'other'],
+    matched: [DIABETES, METFORMIN],
+    met: ['cohort.index', 'cohort.has.0'],
+    warnings: [],
+  })
+  t.equal(outcome(...treated, diagnosis('2009')).removedBy, 'cohort.index', 'the first has no day')
+  t.ok(outcome(...treated, diagnosis('2011')).row)
+  const last = await outcomes({ kind: 'sex' }, { index: { ...ONSET.index, pick: 'last' } })
+  t.equal(last(diagnosis('2010-03-01'), diagnosis('2021-01-01')).row[0], '50..54')
+})
+
+t.test('a readmission counts from the discharge, and the stay itself is none', async (t) => {
+  const visit = { event: 'visit', codes: [STAY] }
+  const cell = await presence(
+    { ...visit, window: { anchor: 'end', from: 0, to: 30 } },
+    { index: visit },
+  )
+  const first = stay('2024-01-01', '2024-02-10')
+  t.equal(cell(first, stay('2024-03-11', '2024-03-12')), 'yes')
+  t.equal(cell(first, stay('2024-03-12', '2024-03-13')), 'no')
+  t.equal(
+    cell(stay('2024-01-01', '2024-01-02'), first, stay('2024-01-05', '2024-01-09')),
+    'no',
+    'wards',
+  )
+  t.equal(cell(stay('2024-01-01', '2024-01-01'), stay('2024-01-01', '2024-01-01')), 'no', 'a copy')
+  const morning = stay('2024-01-01T08:00:00Z', '2024-01-01T12:00:00Z')
+  t.equal(cell(morning, stay('2024-01-01T20:00:00Z')), 'yes')
+  t.equal(cell(morning, stay('2024-01-01T11:00:00Z')), 'no')
+  t.equal(cell(stay('2024-01-01')), 'cohort.index', 'no discharge')
+})
+
+t.test('a value that cannot be used leaves the cell empty, with the reason', async (t) => {
+  const cell = await cells(VALUE)
+  const old = result('2019-01-07', 12.4)
+  const instead = (more) => result('2026-01-01', 0, '%', { valueQuantity: undefined, ...more })
+  t.equal(cell(old, result('2026-01-01', 53, 'mmol/mol')), '7.0')
+  t.equal(cell(old, result('2026-01-01', 7, '%{HbA1c}')), '7.0')
+  t.equal(cell(old, result('2026-01-01', 9, 'g/dL')), 'unit')
+  t.equal(cell(old, instead({ valueQuantity: { value: 7 } })), 'unit')
+  t.equal(cell(old, instead({ valueString: '>14' })), 'comparator')
+  t.equal(cell(old, instead({ valueString: 'haemolysed' })), 'not-a-number')
+  t.equal(cell(old, instead({ dataAbsentReason: concept('x|error') })), 'not-a-number')
+  t.equal(cell(old, result(undefined, 7)), 'undated')
+  t.equal(cell(old, result('2019-01-07', 7)), 'conflict')
+  t.equal(cell(old, result('2019-01-07', 7, '%', { status: 'corrected' })), '7.0')
+  const report = {
+    code: concept(HBA1C),
+    effectiveDateTime: '2026-01-01',
+    result: [{ reference: 'Observation/r1' }],
+  }
+  const reported = (status) =>
+    cell(old, result('2026-01-01', 7), record('DiagnosticReport', report, { status }))
+  t.strictSame([reported('final'), reported('entered-in-error')], ['7.0', '12.4'])
+  const first = await cells({ ...VALUE, pick: 'first', window: { from: 0, to: 90 } }, ONSET)
+  const results = [old, result('2020-01-05', 8), result('2020-02-05', 7)]
+  t.equal(first(diagnosis('2020-01-01'), ...results), '8.0')
+  t.equal(first(diagnosis('2019-06-01'), ...results), '')
+})
+
+t.test('units are converted, by what was measured where they must be', async (t) => {
+  for (const [code, value, from, unit, step, expected] of [
+    ['4548-4', 6.5, '%', 'mmol/mol', 1, '48'],
+    ['2345-7', 7, 'mmol/l', 'mg/dL', 1, '126'],
+    ['2093-3', 200, 'mg/dL', 'mmol/L', 0.1, '5.2'],
+    ['2160-0', 88.4, 'µmol/L', 'mg/dL', 0.1, '1.0'],
+    ['17861-6', 5, 'meq/L', 'mmol/L', 0.1, '2.5'],
+    ['2823-3', 4.1, 'mEq/L', 'mmol/L', 0.1, '4.1'],
+    ['29463-7', 154, '[lb_av]', 'kg', 1, '70'],
+    ['8310-5', 98.6, '[degF]', 'Cel', 0.1, '37.0'],
+    ['33914-3', 60, 'mL/min/{1.73_m2}', 'mL/min', 1, 'unit'],
+    ['1751-7', 600, 'umol/L', 'g/L', 1, 'unit'],
+  ]) {
+    const codes = [`http://loinc.org|${code}`]
+    const cell = await cells({ ...VALUE, codes, unit, min: 0, max: 200, step })
+    t.equal(cell(result('2026-01-01', value, from, { code: concept(codes[0]) })), expected, code)
+  }
+})
+
+t.test('days to an event end at death, the last contact or the end of follow-up', async (t) => {
+  const column = {
+    kind: 'days',
+    event: 'diagnosis',
+    codes: [STROKE],
+    window: { to: 360 },
+    step: 30,
+  }
+  const cell = await cells(column, ONSET)
+  const index = diagnosis('2020-01-01')
+  const stroke = (day) => diagnosis(day, STROKE)
+  t.equal(cell(index, stroke('2020-01-31'), stroke('2020-06-01')), '30')
+  t.equal(cell(index, stroke('2020-02-01')), '60')
+  t.equal(cell(index, stroke('2020-01-01')), '0+', 'follow-up begins on the next day')
+  t.equal(cell(index, stroke('2021-06-01')), '360+')
+  t.equal(cell(index, stay('2020-02-01', '2020-04-15')), '90+')
+  t.equal(cell(index, died('2020-03-15'), stroke('2020-05-01')), '60+')
+  t.equal(cell(index, stroke('2020')), 'undated')
+  const followed = await cells({ ...column, censor: 'end-of-follow-up' }, ONSET)
+  t.strictSame([followed(index), followed(index, died('2020-03-15'))], ['360+', '60+'])
+  t.equal(followed(diagnosis('2026-03-01')), '90+', 'today')
+  const survival = await cells({ ...column, event: 'death', codes: [] }, ONSET)
+  t.equal(survival(index, died('2020-03-15')), '90')
+  t.equal(survival(index, record('Patient', { deceasedBoolean: true })), 'undated')
+})
