@@ -21,8 +21,13 @@ import { GatewayContext } from '../../gateway/core/context.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { studyFiles, valuesIn } from '../../gateway/studies/stores.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { compareWithSql } from '../datasets/studies/on-network.ts'
+import { EXAMPLES, syntheaBundles } from '../datasets/studies/sources.ts'
+import { sqlRows } from '../datasets/studies/sql-rows.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
+import { countSteps } from './study-count-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -97,6 +102,8 @@ await t.test(
   },
 )
 
+await countSteps(t, { net, scene, at, researcher, step, table: TABLE })
+
 await t.test('a steward can export what a release by hand needs', LONG, async (t) => {
   const files = await api.exportStudyFiles(stewards[0].client, at(1))
   t.equal(files.length, 4)
@@ -161,7 +168,7 @@ await t.test(
     const nobody = { ...TABLE, name: 'nobody', sites: [2], cohort: { ageMin: 100 } }
     t.match(await run(nobody), {
       code: 'STUDY_COHORT_SMALL',
-      message: /at Lakeside Clinic, fewer than 5/,
+      message: /at Lakeside Clinic, fewer than 5.*too few are left after cohort.age/,
     })
     const tooFew = { ...TABLE, name: 'too-few', sites: [2, 3], privacy: { k: 17 } }
     t.match(await run(tooFew), { code: 'STUDY_COHORT_SMALL', message: /fewer than k = 17/ })
@@ -302,4 +309,29 @@ await t.test('an erased patient is no longer known as a case', LONG, async (t) =
   )
   await net.restartGateway(2)
   t.notOk(await eventually(isCase, (is) => !is))
+})
+
+// It adds patients, so it comes last.
+await t.test('the rows of three studies equal those of an SQL query', { timeout: 0 }, async (t) => {
+  const isFull = bySize({ usual: false, full: true })
+  const size = isFull ? { perSite: 107, others: syntheaBundles() } : { perSite: 3 }
+  const files = await compareWithSql(t, net, { before: VOLUNTEERS, ...size })
+  if (!isFull) return
+  const expected = sqlRows(files, new Date().toISOString().slice(0, 10))
+  for (const each of EXAMPLES) {
+    // Of the earlier volunteers, only the study of strokes would take any. They were ill in 2026.
+    const earlier = { codes: example('respiratory').cohort.has[0].codes, since: '2026-01-01' }
+    const cohort = { ...each.cohort, lacks: [...each.cohort.lacks, earlier] }
+    const { state, message } = await run({ ...each, cohort, privacy: { overlaps: 20 } })
+    t.equal(state, 'done', message)
+    const [table] = await api.fetchStudy(researcher, at(4), { study: each.name, format: 'csv' })
+    const lines = Buffer.from(table.bytes).toString().trimEnd().split(/\r?\n/).slice(1)
+    t.strictSame(
+      lines.map((line) => line.split(',')[2].replaceAll('"', '')).sort(),
+      Object.values(expected[each.name])
+        .map((row) => row[2])
+        .sort(),
+      `the released table of ${each.name} has the same ${lines.length} values`,
+    )
+  }
 })
