@@ -65,6 +65,9 @@ export {
   type WalletCopy,
 } from './wallet-copies.ts'
 export * from '../studies/studies.ts'
+export { codeFaults } from '../studies/code-checks.ts'
+export { readCodeSet } from '../studies/code-set.ts'
+export { readStudyTable, type ReleasedTable } from '../studies/released-table.ts'
 export type * from '../studies/study-types.ts'
 export * from '../drugs/index.ts'
 export { watchNetwork, type NetworkState } from './network-watch.ts'

@@ -9,10 +9,11 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { formatNumber } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
-import { Badge, Card, Facts, Note, Page } from '../ui/page.tsx'
+import { Badge, Card, Facts, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
 import { explained, useGateway } from './gateway.ts'
 import { Terms } from './terms.tsx'
+import { Warnings } from './warnings.tsx'
 
 const words = text.approvals
 const TONES = { waiting: 'warning', approved: 'good', declined: 'danger' } as const
@@ -114,13 +115,7 @@ function Risk({ risk }: { readonly risk: StudyRisk }): JSX.Element {
           [words.after, after ? words.afterValue(percent(after.highest)) : words.noRows],
         ]}
       />
-      {warnings.length > 0 && (
-        <Note tone="warning">
-          {warnings.map((warning) => (
-            <p key={warning}>{warning}</p>
-          ))}
-        </Note>
-      )}
+      <Warnings warnings={warnings} />
     </>
   )
 }

@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/studies.ts'
+import { text as terms } from '../text/study-terms.ts'
 import { Button } from '../ui/button.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Card, Page } from '../ui/page.tsx'
@@ -29,10 +30,10 @@ export default function Catalogue(): JSX.Element {
         </List>
       </Card>
       <Card title={words.people}>
-        <p>{[text.terms.age, text.terms.sex, text.form.regions].join(', ')}</p>
+        <p>{[terms.age, terms.sex, text.form.regions].join(', ')}</p>
       </Card>
       <Card title={words.conditions} lead={words.more}>
-        <p>{CONDITION_NAMES.map((name) => text.conditions[name]).join(', ')}</p>
+        <p>{CONDITION_NAMES.map((name) => terms.conditions[name]).join(', ')}</p>
       </Card>
       <Card title={words.measurements}>
         <List>
@@ -42,7 +43,7 @@ export default function Catalogue(): JSX.Element {
               <Row
                 key={name}
                 icon="pulse"
-                title={text.measurements[name]}
+                title={terms.measurements[name]}
                 detail={words.range(min, max, unit)}
               />
             )

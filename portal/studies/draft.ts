@@ -1,6 +1,9 @@
 /** Turns the answers of the form into a study file. */
+import type { StudyCodeSet } from 'stele/portal'
 import { text } from '../text/studies.ts'
-import { UserError } from '../ui/states.tsx'
+import { text as terms } from '../text/study-terms.ts'
+import { columnOf, criterionOf, indexOf } from './criterion-draft.ts'
+import type { ColumnDraft, CriterionDraft } from './criterion-draft.ts'
 import { CONDITIONS, MEASUREMENT_NAMES, MEASUREMENTS, type Condition } from './presets.ts'
 
 export interface Draft {
@@ -15,6 +18,12 @@ export interface Draft {
   /** `age`, `sex`, and names of measurements. */
   readonly columns: readonly string[]
   readonly regions: string
+  /** These five are for a table only. */
+  readonly codeSets: readonly StudyCodeSet[]
+  readonly index: CriterionDraft | undefined
+  readonly has: readonly CriterionDraft[]
+  readonly lacks: readonly CriterionDraft[]
+  readonly moreColumns: readonly ColumnDraft[]
   readonly k: string
   readonly start: string
   readonly weeks: string
@@ -31,6 +40,11 @@ export const emptyDraft = (): Draft => ({
   ageMin: '',
   columns: ['age', 'sex'],
   regions: '',
+  codeSets: [],
+  index: undefined,
+  has: [],
+  lacks: [],
+  moreColumns: [],
   k: '5',
   start: new Date().toISOString().slice(0, 10),
   weeks: '12',
@@ -47,7 +61,7 @@ function nameOf(title: string): string {
   return words?.join('-').slice(0, 48) ?? `study-${number}`
 }
 
-function columnsOf({ kind, columns, regions, conditions }: Draft): object[] {
+function columnsOf({ kind, columns, regions, conditions, moreColumns }: Draft): { name: string }[] {
   const values = regions.split(',').flatMap((each) => each.trim() || [])
   const known = [
     ...['age', 'sex']
@@ -57,30 +71,39 @@ function columnsOf({ kind, columns, regions, conditions }: Draft): object[] {
   ]
   if (kind === 'series') {
     const categories = conditions.map((name) => ({
-      name: text.conditions[name],
+      name: terms.conditions[name],
       codes: CONDITIONS[name],
     }))
-    return categories.length > 1
-      ? [{ name: 'condition', kind: 'category', categories }, ...known]
-      : known
+    const condition = { name: 'condition', kind: 'category', categories }
+    return categories.length > 1 ? [condition, ...known] : known
   }
-  if (known.length === 0) throw new UserError(text.form.columnsMissing)
   const measured = MEASUREMENT_NAMES.filter((name) => columns.includes(name))
   return [
     ...known,
     ...measured.map((name) => ({ name, kind: 'measurement', ...MEASUREMENTS[name] })),
+    ...moreColumns.map(columnOf),
   ]
 }
 
-export async function studyFileOf(draft: Draft, charactersMax: number): Promise<string> {
-  const { kind, file, title, description, sites, conditions, ageMin, k, start } = draft
+/** What the researcher must still do. The gateway checks everything else. */
+export function problemOf(draft: Draft, charactersMax: number): string | undefined {
+  const { kind, file, sites, conditions, columns, regions } = draft
   if (kind === 'file') {
-    if (file === undefined) throw new UserError(text.form.fileMissing)
-    if (file.size > charactersMax) throw new UserError(text.form.fileTooLarge)
-    return file.text()
+    if (file === undefined) return text.form.fileMissing
+    return file.size > charactersMax ? text.form.fileTooLarge : undefined
   }
-  if (sites.length === 0) throw new UserError(text.form.sitesMissing)
-  if (kind === 'series' && conditions.length === 0) throw new UserError(text.form.casesMissing)
+  if (sites.length === 0) return text.form.sitesMissing
+  if (kind === 'series') return conditions.length === 0 ? text.form.casesMissing : undefined
+  const describesPerson =
+    columns.includes('age') || columns.includes('sex') || /[^\s,]/.test(regions)
+  if (!describesPerson) return text.form.columnsMissing
+  return studyTextOf(draft).length > charactersMax ? text.form.fileTooLarge : undefined
+}
+
+/** The study file of a table or a series. */
+export function studyTextOf(draft: Draft): string {
+  const { kind, title, description, sites, conditions, ageMin, k, start } = draft
+  const { codeSets, index, has, lacks } = kind === 'table' ? draft : emptyDraft()
   const codes = conditions.flatMap((name) => CONDITIONS[name])
   const epsilon = Number(draft.epsilon.replace(',', '.'))
   const budget = Number((epsilon * Number(draft.weeks)).toFixed(6))
@@ -89,12 +112,61 @@ export async function studyFileOf(draft: Draft, charactersMax: number): Promise<
     title,
     description,
     sites,
+    ...(codeSets.length > 0 && { codeSets }),
     cohort: {
       ...(ageMin !== '' && { ageMin: Number(ageMin) }),
-      has: codes.length > 0 ? [{ codes }] : [],
+      ...(index && { index: indexOf(index) }),
+      // The ticked conditions come last, so that the other criteria keep the form's numbers.
+      has: [...has.map(criterionOf), ...(codes.length > 0 ? [{ codes }] : [])],
+      ...(lacks.length > 0 && { lacks: lacks.map(criterionOf) }),
     },
     columns: columnsOf(draft),
     privacy: { k: Number(k) },
     ...(kind === 'series' && { purpose: 'PUBHLTH', series: { start, epsilon, budget } }),
   })
+}
+
+const PLACE =
+  /\b(?:cohort\.(index|has|lacks)|(columns|codeSets)\.(\d+))((?:(?:\.(?:any|all|none))?\.\d+)*)(?:\.(?=[a-z]))?/g
+
+/** Replaces places in the study file, such as `cohort.has.0.any.1`, by the form's `Criterion 1.2`. */
+export function withFormNames(message: string, draft: Draft): string {
+  if (draft.kind !== 'table') return message
+  const words = text.builder
+  const rename = (
+    place: string,
+    part?: 'index' | 'has' | 'lacks',
+    list?: string,
+    at?: string,
+    members = '',
+  ): string => {
+    const numbers = members
+      .match(/\d+/g)
+      ?.map((each) => Number(each) + 1)
+      .join('.')
+    const named = (list === 'columns' ? columnsOf(draft) : draft.codeSets)[Number(at)]?.name
+    const names = {
+      index: words.index,
+      has: words.has.one,
+      lacks: words.lacks.one,
+      columns: named ? words.column(named) : words.columns.one,
+      codeSets: words.codeSet,
+    }
+    const name = names[part ?? (list as 'columns' | 'codeSets')]
+    return `${[name, numbers].filter(Boolean).join(' ')}${place.endsWith('.') ? ': ' : ''}`
+  }
+  return message.replaceAll(PLACE, rename)
+}
+
+/** A name that a study file allows, and that no other code set has. */
+export function codeSetName(fileName: string, others: readonly StudyCodeSet[]): string {
+  const words = fileName.replace(/\.\w+$/, '').match(/[A-Za-z0-9]+/g) ?? []
+  const base = words
+    .join('-')
+    .replace(/^(?![A-Za-z])/, 'set-')
+    .slice(0, 36)
+  let name = base
+  for (let number = 2; others.some((each) => each.name === name); number++)
+    name = `${base}-${number}`
+  return name
 }

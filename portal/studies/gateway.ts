@@ -10,8 +10,8 @@ export function useGateway(): { readonly client: Client; readonly at: PortalInst
 }
 
 /** The gateway words these errors for researchers and stewards. */
-export function explained(error: unknown): never {
+export function explained(error: unknown, reword: (message: string) => string = String): never {
   if (errorCode(error)?.startsWith('STUDY_') !== true) throw error
-  const { message } = error as Error
+  const message = reword((error as Error).message)
   throw new UserError(`${message.charAt(0).toUpperCase()}${message.slice(1)}.`)
 }

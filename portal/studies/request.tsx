@@ -1,14 +1,18 @@
 /** The form for a new study. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { requestStudy, STUDY_FILE_CHARACTERS_MAX } from 'stele/portal'
+import { countCohort, requestStudy, STUDY_FILE_CHARACTERS_MAX } from 'stele/portal'
 import { useNetwork } from '../app/session.ts'
 import { text } from '../text/studies.ts'
+import { text as terms } from '../text/study-terms.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Check, Choice, Field, FileField, Form, Group, type Option } from '../ui/form.tsx'
 import { Card, Page } from '../ui/page.tsx'
-import { emptyDraft, studyFileOf, type Draft } from './draft.ts'
+import { UserError } from '../ui/states.tsx'
+import { CohortBuilder, ColumnBuilder, type Editing } from './builder.tsx'
+import { Count } from './count.tsx'
+import { emptyDraft, problemOf, studyTextOf, withFormNames, type Draft } from './draft.ts'
 import { explained, useGateway } from './gateway.ts'
 import { CONDITION_NAMES, MEASUREMENT_NAMES } from './presets.ts'
 
@@ -17,12 +21,12 @@ const KINDS = (['table', 'series', 'file'] as const).map((value) => ({
   value,
   label: words.kinds[value],
 }))
-const CONDITIONS = CONDITION_NAMES.map((value) => ({ value, label: text.conditions[value] }))
+const CONDITIONS = CONDITION_NAMES.map((value) => ({ value, label: terms.conditions[value] }))
 const PERSON = [
-  { value: 'age', label: text.terms.age },
-  { value: 'sex', label: text.terms.sex },
+  { value: 'age', label: terms.age },
+  { value: 'sex', label: terms.sex },
 ]
-const MEASURED = MEASUREMENT_NAMES.map((value) => ({ value, label: text.measurements[value] }))
+const MEASURED = MEASUREMENT_NAMES.map((value) => ({ value, label: terms.measurements[value] }))
 
 function Checks<T>(props: {
   readonly label: string
@@ -45,11 +49,6 @@ function Checks<T>(props: {
       ))}
     </Group>
   )
-}
-
-interface Editing {
-  readonly draft: Draft
-  readonly set: (change: Partial<Draft>) => void
 }
 
 function Fields({ draft, set }: Editing): JSX.Element {
@@ -87,6 +86,7 @@ function Fields({ draft, set }: Editing): JSX.Element {
         onChange={(conditions) => set({ conditions })}
       />
       <Field label={words.ageMin} type="number" {...bound('ageMin')} />
+      {!isSeries && <CohortBuilder draft={draft} set={set} />}
       <Checks
         label={isSeries ? words.lines : words.columns}
         options={isSeries ? PERSON : [...PERSON, ...MEASURED]}
@@ -94,6 +94,7 @@ function Fields({ draft, set }: Editing): JSX.Element {
         onChange={(columns) => set({ columns })}
       />
       <Field label={words.regions} hint={words.regionsHint} {...bound('regions')} />
+      {!isSeries && <ColumnBuilder draft={draft} set={set} />}
       <Field label={words.k} type="number" required {...bound('k')} />
       {isSeries && (
         <>
@@ -114,11 +115,16 @@ export function Request(props: {
   const [draft, setDraft] = useState(emptyDraft)
   const set = (change: Partial<Draft>): void => setDraft((before) => ({ ...before, ...change }))
   const change = useChange()
+  async function ask<T>(call: (...to: Parameters<typeof countCohort>) => Promise<T>): Promise<T> {
+    const problem = problemOf(draft, STUDY_FILE_CHARACTERS_MAX)
+    if (problem !== undefined) throw new UserError(problem)
+    const file = draft.kind === 'file' ? await draft.file!.text() : studyTextOf(draft)
+    return call(client, at, { text: file }).catch((error: unknown) =>
+      explained(error, (message) => withFormNames(message, draft)),
+    )
+  }
   const send = (): Promise<boolean> =>
-    change.run(async () => {
-      const file = await studyFileOf(draft, STUDY_FILE_CHARACTERS_MAX)
-      props.onSent((await requestStudy(client, at, { text: file }).catch(explained)).id)
-    })
+    change.run(async () => props.onSent((await ask(requestStudy)).id))
   return (
     <Page title={words.title} back={props.onBack}>
       <Card>
@@ -140,6 +146,7 @@ export function Request(props: {
           ) : (
             <Fields draft={draft} set={set} />
           )}
+          {draft.kind !== 'series' && <Count draft={draft} count={() => ask(countCohort)} />}
           <ChangeStatus change={change} />
           <Button kind="primary" submit busy={change.isPending}>
             {words.send}

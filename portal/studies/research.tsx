@@ -19,6 +19,7 @@ import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Badge, Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import { Disclosure, Selection } from './terms.tsx'
 
 const DAYS_SHOWN = 3
 
@@ -134,6 +135,7 @@ function StudyRow({
   return (
     <Row icon="flask" title={study.title} detail={text.by(researcher, institution)} aside={badge}>
       <p>{study.description}</p>
+      <Disclosure summary={text.terms}>{() => <Selection study={study} />}</Disclosure>
       {study.reward && <p>{text.reward}</p>}
       <p>{usesText(times)}</p>
       <ChangeStatus change={change}>{text.saved}</ChangeStatus>

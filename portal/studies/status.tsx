@@ -11,6 +11,7 @@ import { formatDate } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page, type Tone } from '../ui/page.tsx'
+import { Analysis } from './analysis.tsx'
 import { explained, useGateway } from './gateway.ts'
 import { Series } from './series.tsx'
 import { Terms } from './terms.tsx'
@@ -48,6 +49,7 @@ export function Status({
           <>
             <Progress status={status} onChanged={load.reload} />
             <Results status={status} />
+            {status.tables.length > 0 && <Analysis status={status} />}
             <Terms study={status.study} />
           </>
         )}

@@ -1,57 +1,74 @@
-/** A study's terms in words. */
-import type { JSX } from 'preact'
-import type { Study, StudyColumn, StudyCriterion } from 'stele/portal'
+/** A study's terms, for its researcher, its stewards and its patients. */
+import type { ComponentChildren, JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import type { Study, StudyCodeSet } from 'stele/portal'
 import { usePlaces } from '../sharing/sharer.ts'
-import { text } from '../text/studies.ts'
+import { text as words } from '../text/study-terms.ts'
 import { Card, Facts } from '../ui/page.tsx'
-import { wordFor } from './presets.ts'
+import { cohortLines, columnLines, indexLines, memberText, privacyText } from './sentences.ts'
+import type { Line } from './sentences.ts'
+import './studies.css'
 
-const words = text.terms
-
-function criterionText({ codes, since, until }: StudyCriterion): string {
-  const names = new Set(codes.map((code) => wordFor(code) ?? code.replace('|', ' ')))
-  const parts = [
-    [...names].join(words.or),
-    since && words.since(since),
-    until && words.until(until),
-  ]
-  return parts.filter(Boolean).join(' ')
+/** Its content is made only while it is open, because it can be thousands of lines. */
+export function Disclosure(props: {
+  readonly summary: string
+  readonly children: () => ComponentChildren
+}): JSX.Element {
+  const [isOpen, setOpen] = useState(false)
+  return (
+    <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      <summary>{props.summary}</summary>
+      {isOpen && props.children()}
+    </details>
+  )
 }
 
-function columnText(column: StudyColumn): string {
-  switch (column.kind) {
-    case 'age':
-    case 'sex':
-      return words[column.kind]
-    case 'region':
-      return words.region(column.values.join(', '))
-    case 'presence':
-      return words.presence(criterionText(column))
-    case 'variant':
-      return words.presence(words.variant(column.variant))
-    case 'category':
-      return column.categories.map(criterionText).join(words.or)
-    case 'measurement':
-      return words.measurement(criterionText(column), column.unit)
-  }
+function Lines({ lines }: { readonly lines: readonly Line[] }): JSX.Element {
+  return (
+    <ul class="study-lines">
+      {lines.map(({ text, members }, at) => (
+        <li key={at}>
+          {text}
+          {members && <Lines lines={members} />}
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+export function Members({ name, codes }: StudyCodeSet): JSX.Element {
+  return (
+    <Disclosure summary={words.members(name, codes.length)}>
+      {() => <Lines lines={codes.map((code) => ({ text: memberText(code) }))} />}
+    </Disclosure>
+  )
+}
+
+/** Whose records the study reads, what it takes from them, and how that is protected. */
+export function Selection({ study }: { readonly study: Study }): JSX.Element {
+  const parts = [
+    [words.index, indexLines(study)],
+    [words.cohort, cohortLines(study)],
+    [words.columns, columnLines(study)],
+  ] as const
+  const sets = study.codeSets?.map((each) => <Members key={each.name} {...each} />) ?? []
+  return (
+    <div class="study-terms">
+      <Facts
+        items={[
+          ...parts
+            .filter(([, lines]) => lines.length > 0)
+            .map(([label, lines]) => [label, <Lines key={label} lines={lines} />] as const),
+          ...(sets.length > 0 ? [[words.codeSets, sets] as const] : []),
+          [words.privacy, privacyText(study)],
+        ]}
+      />
+    </div>
+  )
 }
 
 export function Terms({ study }: { readonly study: Study }): JSX.Element {
   const places = usePlaces()
-  const { cohort, privacy, series, columns } = study
-  const patients = [
-    words.everyone,
-    cohort.ageMin !== undefined && words.ageMin(cohort.ageMin),
-    cohort.ageMax !== undefined && words.ageMax(cohort.ageMax),
-    cohort.sex,
-    ...cohort.has.map((each) => words.has(criterionText(each))),
-    ...cohort.lacks.map((each) => words.lacks(criterionText(each))),
-  ]
-  const protection = [
-    series ? words.weekly(series.start, series.epsilon, series.budget) : words.groups(privacy.k),
-    privacy.l !== undefined && words.diverse(privacy.l),
-    words.levels[privacy.confidentiality],
-  ]
   return (
     <Card title={words.title}>
       <Facts
@@ -59,12 +76,11 @@ export function Terms({ study }: { readonly study: Study }): JSX.Element {
           [words.description, study.description],
           [words.purpose, words.purposes[study.purpose]],
           [words.sites, places(study.sites)],
-          [words.cohort, patients.filter(Boolean).join(', ')],
-          [words.columns, columns.map(columnText).join('; ') || text.status.allCases],
-          [words.privacy, protection.filter(Boolean).join(', ')],
+          [words.wait, words.days(study.waitDays)],
           ...(study.reward ? [[words.reward, words.coins(study.reward.coins)] as const] : []),
         ]}
       />
+      <Selection study={study} />
     </Card>
   )
 }

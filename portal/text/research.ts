@@ -18,6 +18,7 @@ export const text = {
   usedOften: (times: number, last: string): string =>
     `Your data was used ${times} times, last on ${last}.`,
   reward: 'If this study uses your data, you can get coins. Look under Coins.',
+  terms: 'Which records it uses',
   notUsed: 'Your data has not been used.',
   usedBadge: 'Used',
   outBadge: 'You opted out',

@@ -21,6 +21,7 @@ export const text: typeof en.text = {
   used: (days) => `Sus datos se usaron el ${days}.`,
   usedOften: (times, last) => `Sus datos se usaron ${times} veces, la última el ${last}.`,
   reward: 'Si este estudio usa sus datos, puede recibir monedas. Búsquelas en Monedas.',
+  terms: 'Qué registros usa',
   notUsed: 'Sus datos no se han usado.',
   usedBadge: 'Usados',
   outBadge: 'No participa',
