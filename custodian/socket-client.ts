@@ -6,6 +6,7 @@ import { SteleError } from '../primitives/error.ts'
 import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
 import { PATIENTS_LOST } from './errors.ts'
+import type { VisitsAnswer, VisitsRequest } from './claims/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
 import type { MarkAnswer, MarkRequest } from './gateway-marks.ts'
@@ -195,6 +196,12 @@ export class CustodianDoorClient implements SectionKeyStore {
     const answer = await this.#ask({ kind: 'readFact', value }, FACT_TIMEOUT_MS)
     invariant(answer.kind === 'fact', 'the response fits the request')
     return answer.value
+  }
+
+  /** The visits that a claim's lines are for. A custodian of an earlier release finds none. */
+  async findVisits(value: VisitsRequest): Promise<VisitsAnswer> {
+    const answer = await this.#askIfKnown({ kind: 'findVisits', value }, FACT_TIMEOUT_MS)
+    return answer?.kind === 'visits' ? answer.value : []
   }
 
   /** Has the custodian apply the update rules. Undefined from a custodian of an earlier release. */

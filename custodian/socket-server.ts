@@ -11,6 +11,7 @@ import type { Logger } from '../primitives/ports.ts'
 import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import type { Backups } from './backups.ts'
+import { visitsAnswer, visitsRequest, type VisitsAnswer, type VisitsRequest } from './claims/messages.ts'
 import { findDuplicates } from './duplicates.ts'
 import { factAnswer, factRequest } from './record-proofs/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
@@ -76,6 +77,7 @@ export const doorRequest = variant({
   reachesNode: struct({}),
   duplicates: struct({}),
   gatewayMark: markRequest,
+  findVisits: visitsRequest,
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -96,6 +98,7 @@ export const doorAnswer = variant({
   reachesNode: boolean,
   duplicates: array(accountList, { max: 1_000_000 }),
   gatewayMark: markAnswer,
+  visits: visitsAnswer,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -115,6 +118,7 @@ interface DoorParts {
   readonly readHeld?: (asked: HeldRequest) => Promise<HeldAnswer>
   readonly update?: (subject: Uint8Array, request: Uint8Array) => Promise<Uint8Array>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
+  readonly findVisits?: (asked: VisitsRequest) => Promise<VisitsAnswer>
   readonly health?: { freeBytes(): Promise<bigint>; reachesNode(): Promise<boolean> }
   readonly logger: Logger
 }
@@ -137,12 +141,13 @@ export class CustodianDoor {
   readonly #readHeld: DoorParts['readHeld']
   readonly #update: DoorParts['update']
   readonly #readFact: DoorParts['readFact']
+  readonly #findVisits: DoorParts['findVisits']
   readonly #health: DoorParts['health']
   readonly #logger: Logger
   readonly #listen: Listen | undefined
   readonly #servers: Server[] = []
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, distinct = async (accounts) => accounts, studyRows, readFact, readHeld, update, health, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, distinct = async (accounts) => accounts, studyRows, readFact, readHeld, update, findVisits, health, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -160,6 +165,7 @@ export class CustodianDoor {
     this.#readFact = readFact
     this.#readHeld = readHeld
     this.#update = update
+    this.#findVisits = findVisits
     this.#health = health
     this.#logger = logger
   }
@@ -243,6 +249,9 @@ export class CustodianDoor {
       case 'readFact':
         invariant(this.#readFact !== undefined, 'a custodian with a ledger reads facts')
         return { kind: 'fact', value: await this.#readFact(asked.value) }
+      case 'findVisits':
+        invariant(this.#findVisits !== undefined, 'a custodian with a ledger finds visits')
+        return { kind: 'visits', value: await this.#findVisits(asked.value) }
       case 'update':
         invariant(this.#update !== undefined, 'a custodian with a ledger applies updates')
         return { kind: 'updated', value: await this.#update(asked.value.subject, asked.value.request) }

@@ -1,7 +1,7 @@
 /** Finds the UTC offset of a local time in an IANA time zone. */
 
 const DAY_MS = 86_400_000
-/** One for each zone of the configuration. */
+/** By zone, in lower case, so that other spellings do not add entries. */
 const formats = new Map<string, Intl.DateTimeFormat>()
 
 /** Not an abbreviation: `EST` would silently lack daylight saving, and `BST` means Bangladesh. */
@@ -24,9 +24,16 @@ export function offsetIn(zone: string, local: string): string {
   return before === after || fits(before) || !fits(after) ? before : after
 }
 
+/** The local `YYYY-MM-DD` of a moment. */
+export function dayIn(zone: string, ms: number): string {
+  const offsetMs = -Date.parse(`1970-01-01T00:00${offsetAt(zone, ms)}`)
+  return new Date(ms + offsetMs).toISOString().slice(0, 10)
+}
+
 function offsetAt(timeZone: string, ms: number): string {
   const format =
-    formats.get(timeZone) ?? new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' })
-  formats.set(timeZone, format)
+    formats.get(timeZone.toLowerCase()) ??
+    new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' })
+  formats.set(timeZone.toLowerCase(), format)
   return /GMT([+-](?:(?:0\d|1[0-3]):\d\d|14:00))/.exec(format.format(ms))?.[1] ?? '+00:00'
 }

@@ -19,7 +19,7 @@ export interface ClaimsOffice {
   list(page?: { readonly before?: number }): Promise<BillPage>
   show(claim: string): Promise<Bill>
   /**
-   * Submits each claim of a FHIR or 837P file. A fault in the file throws, and a refused claim is
+   * Submits each claim of a FHIR or X12 837 file. A fault in the file throws, and a refused claim is
    * in the result. `patient` is a record number, for a file whose names match no single patient.
    */
   submit(

@@ -1,23 +1,19 @@
 /** The provider's use of a patient's chart: it finds the patient and the services, and stores. */
-import { SERVICE_TYPES } from '../../client/claims/types.ts'
+import { CODE_LENGTH_MAX } from '../../custodian/claims/messages.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { isContradiction } from '../../custodian/patient-store.ts'
-import type { Claim } from '../../interop/claims/model.ts'
-import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { typeAndCodes } from '../../institution/resource-entry.ts'
+import { retry } from '../../institution/retry.ts'
+import type { Claim, ClaimLine } from '../../interop/claims/model.ts'
+import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
 import { OpenChart } from '../fhir/write/chart.ts'
 import { importFile } from '../portal/import-run.ts'
+import { citationOf, namesService, withServices } from './citations.ts'
 import { refusal } from './errors.ts'
 
 const RECORD_ID = /^[0-9a-f]{64}$/
-
-/** The id in `Type/ID`, a full URL, `urn:uuid:ID` or a bare id, and the types that it may have. */
-export function citationOf(reference: string): { id: string; types: string[] } {
-  const parts = reference.replace(/^urn:uuid:|\/_history\/.*/g, '').split('/')
-  const types = SERVICE_TYPES.filter((type) => (parts.at(-2) ?? type) === type)
-  return { id: parts.at(-1)!, types }
-}
 
 /** A FHIR id of 64 hex digits would be taken for a record id. */
 export const resourceIdOf = (claim: string): string => claim.slice(0, 32)
@@ -36,14 +32,25 @@ export async function chartOf(
   const text = (given ?? name).slice(0, 200).toWellFormed()
   const found = account === undefined && text !== '' ? await custodian.searchPatients(text) : []
   const charts: OpenChart[] = []
+  let isCertain = given !== undefined || account !== undefined
   for (const each of account === undefined ? found.map((one) => toHex(one.account)) : [account]) {
     const chart = await OpenChart.open(institution, each)
     if (chart.isDirectory) continue
     const result = await custodian.claimIdentity(chart.scope.subject, identity, 'check')
-    if (!isContradiction(result)) charts.push(chart)
+    if (isContradiction(result)) continue
+    charts.push(chart)
+    isCertain ||= patient.given !== '' && result.agreeing.includes('birthDate')
   }
   const survivors = new Set(charts.map((each) => each.stored.log.merged?.[0] ?? each.account))
-  if (survivors.size === 1) return holderOfServices(context, charts[0]!, claim)
+  if (survivors.size === 1) {
+    const chart = await holderOfServices(context, charts[0]!, claim)
+    const citesAll = claim.lines.every(({ records }) => records.some(namesService))
+    if (isCertain || citesAll || (await servicesIn(chart, claim)).size > 0) return chart
+    // A namesake may have had a visit on the same day.
+    const message =
+      'the claim cites no service, so its full name and date of birth must match the chart; correct them, or give the record number'
+    throw refusal('CLAIM_PATIENT_UNKNOWN', message)
+  }
   const message = `${charts.length === 0 ? 'no patient matches' : 'several patients match'} the claim; check its name and date of birth${given === undefined ? ', or give the record number' : ''}`
   throw refusal('CLAIM_PATIENT_UNKNOWN', message)
 }
@@ -59,8 +66,7 @@ async function holderOfServices(
   const closed = await closedAmong(context, merged)
   for (const account of merged.filter((each) => !closed.has(each))) {
     const chart = await OpenChart.open(named.institution, account)
-    const services = await servicesIn(chart, claim)
-    if (claim.lines.every(({ records }) => records.some((each) => services.has(each)))) return chart
+    if ('claim' in (await citeServices(chart, claim))) return chart
   }
   return named
 }
@@ -77,6 +83,29 @@ export async function servicesIn(chart: OpenChart, claim: Claim): Promise<Map<st
     }
   }
   return records
+}
+
+/** The claim with a record of this chart for each line, or why a line has none. */
+export async function citeServices(
+  chart: OpenChart,
+  claim: Claim,
+): ReturnType<typeof withServices> {
+  const cited = await servicesIn(chart, claim)
+  async function visitsOn(lines: readonly ClaimLine[]): Promise<(string | undefined)[]> {
+    const { client, door: custodian } = chart.institution
+    const asked = {
+      subject: chart.scope.subject,
+      tag: chart.scope.tags.tagOf(typeAndCodes('Encounter', [])[0]!),
+      timeZone: claim.timeZone ?? null,
+      cited: [...cited.values()].map(fromHex),
+      lines: lines.map(({ date, endDate, code }) => {
+        return { date, endDate, code: code.slice(0, CODE_LENGTH_MAX).toWellFormed() }
+      }),
+    }
+    const visits = await retry(client, () => custodian.findVisits(asked))
+    return visits.map((record) => (record ? toHex(record) : undefined))
+  }
+  return withServices(claim, { cited, visitsOn })
 }
 
 /** Returns false if the patient has erased the record, or forbids its collection. */

@@ -8,13 +8,15 @@ import { entryContent, type OpenedEntry } from '../../client/packs/open-entries.
 import { provenAccounts } from '../../client/proven-rows.ts'
 import type { Claim, Facts } from '../../interop/claims/model.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'
+import { daysOfRecord } from '../../interop/claims/visits.ts'
 import { asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { CallerAccounts } from '../auth/accounts.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { askMember } from '../core/peers.ts'
 import { hex32 } from '../core/schemas.ts'
-import { citationOf, resourceIdOf } from './chart.ts'
+import { resourceIdOf } from './chart.ts'
+import { citationOf } from './citations.ts'
 import { parsing, refusal } from './errors.ts'
 import { TEXT_BYTES_MAX, type ClaimCopy } from './files.ts'
 import { documentHash, type Proven } from './ledger.ts'
@@ -26,9 +28,6 @@ const OFFICE = {
   role: 'payer',
   readBack: false,
 } as const
-const NOT_GIVEN = ['planned', 'preparation', 'cancelled', 'not-done', 'entered-in-error']
-const STARTS = ['period.start', 'performedPeriod.start', 'performedDateTime']
-const ENDS = ['period.end', 'performedPeriod.end']
 
 const located = Type.Object({
   patient: hex32,
@@ -103,22 +102,31 @@ export async function readEvidence(
   if (claim === undefined || BigInt(claim.total) !== row.total)
     throw refusal('CLAIM_MISMATCH', 'the claim in the chart differs from the ledger')
   const resources = new Map([...texts].map(([record, each]) => [record, each.json]))
-  return { patient: where.patient, document, claim, facts: factsOf(claim, resources) }
+  return {
+    patient: where.patient,
+    document,
+    claim,
+    facts: factsOf(claim, resources, client.nowMs()),
+  }
 }
 
 /** `resources` is by record id. A service without a date proves nothing. */
-function factsOf(
+export function factsOf(
   claim: Claim,
   resources: ReadonlyMap<string, JsonObject>,
+  nowMs: number,
 ): Omit<Facts, 'paidLines'> {
   const records = claim.records.flatMap((reference) => {
     const { id, types } = citationOf(reference)
     return [...resources].flatMap(([record, json]) => {
       const isCited =
         types.includes(String(json['resourceType'])) && [record, json['id']].includes(id)
-      const [[date], [endDate]] = [daysAt(json, STARTS), daysAt(json, ENDS)]
-      if (!isCited || !date || NOT_GIVEN.includes(String(json['status']))) return []
-      return [{ reference, date, endDate: endDate ?? date }]
+      if (!isCited) return []
+      // The dates of a FHIR claim may be in UTC too, so the day in UTC still counts.
+      return [...new Set([undefined, claim.timeZone])].flatMap((timeZone) => {
+        const days = daysOfRecord(json, { nowMs, timeZone })
+        return days ? [{ reference, ...days }] : []
+      })
     })
   })
   const [deathDate] = [...resources.values()]

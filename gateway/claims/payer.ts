@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { readPlan } from '../../institution/claims/plan.ts'
 import { adjudicate, lineKeys } from '../../interop/claims/adjudicate.ts'
-import type { Claim } from '../../interop/claims/model.ts'
+import type { Claim, LineKey } from '../../interop/claims/model.ts'
 import { comparable } from '../../interop/claims/plan.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { isVoid } from '../../primitives/calls/claims.ts'
@@ -27,7 +27,7 @@ export async function setPlan(
 }
 
 /** The services that this payer has accepted for the insured person, from any provider. */
-async function paidLinesOf(context: GatewayContext, id: string, claim: Claim): Promise<string[]> {
+async function paidLinesOf(context: GatewayContext, id: string, claim: Claim): Promise<LineKey[]> {
   const copies = context.service(ClaimCopies)
   const ids = await copies.idsWhere(({ memberId }) => memberId === comparable(claim.memberId))
   const rows = (await proveClaims(context, ids)).filter(

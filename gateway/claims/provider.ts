@@ -7,6 +7,7 @@ import { catchUp } from '../../client/proven-rows.ts'
 import { claimFingerprint } from '../../interop/claims/adjudicate.ts'
 import type { Claim } from '../../interop/claims/model.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'
+import { unique } from '../../interop/claims/values.ts'
 import { write835 } from '../../interop/claims/write-835.ts'
 import { toFhirClaim, writeClaimResponse } from '../../interop/claims/write-fhir.ts'
 import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
@@ -19,7 +20,7 @@ import { prove } from '../core/ledger.ts'
 import { OpenChart } from '../fhir/write/chart.ts'
 import { badRequest, Refusal, tooLarge } from '../core/refusal.ts'
 import { askMember } from '../core/peers.ts'
-import { chartOf, resourceIdOf, servicesIn, storeIn } from './chart.ts'
+import { chartOf, citeServices, resourceIdOf, servicesIn, storeIn } from './chart.ts'
 import { parsing, refusal } from './errors.ts'
 import {
   billOf,
@@ -35,6 +36,11 @@ interface Choices {
   readonly payer?: number
   readonly patient?: string
 }
+
+/** Release 0.2.0 did not read these fields, so its claim ids do not depend on them. */
+const LATER_FIELDS = new Set(['institutional', 'prescription', 'revenueCode', 'drug', 'inMinutes'])
+const withoutLaterFields = (key: string, value: unknown): unknown =>
+  LATER_FIELDS.has(key) ? undefined : value
 
 /** Reads the whole file, and submits the claim at `index`. */
 export async function submitFromFile(
@@ -73,27 +79,28 @@ async function submit(
 ): Promise<{ claim: Bill; isNew: boolean }> {
   if (claim.use === 'void' || claim.use === 'information')
     throw ruleBroken('CLAIM_NOT_PAYABLE', 'the claim asks for no payment')
-  const chart = await chartOf(context, claim, patient)
-  const services = await servicesIn(chart, claim)
-  const bare = claim.lines.find(({ records }) => !records.some((each) => services.has(each)))
-  if (bare !== undefined) {
-    const message = `line ${bare.number} cites no Encounter or Procedure in the patient's chart`
-    throw refusal('CLAIM_NO_SERVICE_RECORD', message)
-  }
+  const timeZone = claim.timeZone ?? context.config.claimTimeZone
+  const zoned = { ...claim, ...(timeZone !== undefined && { timeZone }) }
+  const chart = await chartOf(context, zoned, patient)
+  const cited = await citeServices(chart, zoned)
+  if ('fault' in cited) throw refusal('CLAIM_NO_SERVICE_RECORD', cited.fault)
   // Other members lack the patient's tag key, and an erasure destroys it.
   const keyed = (domain: Domain, bytes: Uint8Array): Uint8Array =>
     createHmac('sha256', chart.tagKey)
       .update(domainBytes(domain, u32Bytes(payer), bytes))
       .digest()
-  const seed = keyed('claim-seed', utf8Bytes(JSON.stringify(claim)))
+  const seedOf = (text: string): Uint8Array => keyed('claim-seed', utf8Bytes(text))
+  const seed = seedOf(JSON.stringify(claim))
   const fingerprint = keyed('claim-fingerprint', claimFingerprint(claim))
   const { member } = context.institution
   const id = toHex(claimIdOf(member, seed))
+  const formerId = toHex(claimIdOf(member, seedOf(JSON.stringify(claim, withoutLaterFields))))
   const copies = context.service(ClaimCopies)
 
   return context.locks.run(`claims of ${chart.account}`, async () => {
-    const [known] = await proveClaims(context, [id])
-    let [copy] = await copies.get([id])
+    const rows = await proveClaims(context, unique([id, formerId]))
+    const known = rows.find((row) => row.id === id || !isVoid(row))
+    let [copy] = await copies.get([known?.id ?? id])
     if (known !== undefined) return { claim: billOf(known, copy), isNew: false }
     // The contract would refuse it too, but only after the chart has got the record.
     const [earlier] = await prove(
@@ -110,7 +117,7 @@ async function submit(
         `${first?.claim.number ?? 'an earlier claim'} has the same services`,
       )
     }
-    if (copy === undefined) await copies.put(id, (copy = copyOf(id, claim, chart.account)))
+    if (copy === undefined) await copies.put(id, (copy = copyOf(id, cited.claim, chart.account)))
     if (!(await storeIn(context, chart.account, copy.document)))
       throw refusal('CLAIM_NOT_STORED', "the patient's choices keep this claim out of the chart")
     const [document, total] = [documentHash(copy.document), BigInt(claim.total)]
@@ -129,7 +136,8 @@ function copyOf(id: string, claim: Claim, patient: string): ClaimCopy {
   })
   if (Buffer.byteLength(document) > TEXT_BYTES_MAX) throw tooLarge('the claim is larger than 1 MiB')
   // The payer reads the document, so both sides use what that says.
-  return { patient, document, claim: readClaimFile(utf8Bytes(document)).claims[0]!, decisions: [] }
+  const { claims } = parsing(() => readClaimFile(utf8Bytes(document)))
+  return { patient, document, claim: claims[0]!, decisions: [] }
 }
 
 /** Tells the payer which records to ask the ledger for. */

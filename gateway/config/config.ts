@@ -5,6 +5,7 @@ import { Compile } from 'typebox/compile'
 import { adminSchema } from '../../host/admin-config.ts'
 import { serverTlsSchema, trustedProxiesSchema } from '../../host/tls-config.ts'
 import { deepFreeze, parseYaml, readText } from '../../host/yaml.ts'
+import { isTimeZone } from '../../interop/time-zone.ts'
 import { CLOSED } from '../../primitives/closed-object.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { clientsSchema, openIdSchema } from './auth.ts'
@@ -72,6 +73,12 @@ export const gatewayConfigSchema = Type.Object(
     admin: Type.Optional(adminSchema),
     clients: clientsSchema,
     openId: Type.Optional(openIdSchema),
+    claimTimeZone: Type.Optional(
+      Type.String({
+        maxLength: 64,
+        description: "IANA time zone of claims' dates, for visits whose times are stored in UTC.",
+      }),
+    ),
     labelLists: Type.Array(Type.String({ minLength: 1 }), {
       maxItems: 16,
       default: [],
@@ -121,6 +128,8 @@ export function loadGatewayConfig(configPath: string): GatewayConfig {
   const file = (relative: string): string => resolve(dirname(resolve(configPath)), relative)
   if (parsed.portal === undefined && parsed.fhir === undefined)
     throw invalidConfig('portal', 'or `fhir` must be set')
+  if (parsed.claimTimeZone !== undefined && !isTimeZone(parsed.claimTimeZone))
+    throw invalidConfig('claimTimeZone', 'must be an IANA time zone, such as America/Chicago')
   return deepFreeze({ ...parsed, file })
 }
 

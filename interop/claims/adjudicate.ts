@@ -1,8 +1,26 @@
 /** Decides each line of a claim by a plan. The same input always gives the same decision. */
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { refusal } from './errors.ts'
-import type { Adjudication, Cents, Claim, ClaimLine, Denial, Facts, LineDecision } from './model.ts'
+import type {
+  Adjudication,
+  Cents,
+  Claim,
+  ClaimLine,
+  Denial,
+  Facts,
+  LineDecision,
+  LineKey,
+} from './model.ts'
 import { comparable, type Fee, type Plan } from './plan.ts'
+import {
+  areOtherItems,
+  billedUnits,
+  dayCount,
+  dayNumbers,
+  daysWithin,
+  isSameService,
+  keyOf,
+} from './services.ts'
 import { share, thousandthsOf, unique } from './values.ts'
 
 /** Each verdict that pays nothing: its denial, adjustment group, CARC and reason. */
@@ -19,30 +37,11 @@ const DENIALS = {
 } as const satisfies Record<string, readonly [Denial, string, string, string]>
 type Verdict = keyof typeof DENIALS
 
-/** Modifiers that make a service another one: a side, a body part, a component or a repeat. */
-const DISTINCT = /^(?:LT|RT|E[1-4]|[FT][1-9A]|26|TC|59|X[EPSU]|76|77|91)$/
+/** The days of all lines together. Each is priced by itself. */
+const DAYS_MAX = 100_000
 
-function keyOf(
-  { memberId, patient }: Claim,
-  line: Pick<ClaimLine, 'code' | 'date' | 'modifiers'>,
-): string {
-  const modifiers = unique(line.modifiers.map(comparable)).filter((each) => DISTINCT.test(each))
-  return [
-    comparable(memberId || patient.reference),
-    patient.dependent ? comparable(patient.given) : '',
-    line.date,
-    comparable(line.code),
-    ...modifiers.sort(),
-  ].join('|')
-}
-
-const withoutModifiers = (key: string): string => key.split('|', 4).join('|')
-
-/**
- * A key for the service of each line or, with `adjudication`, of each accepted line. Keys hold
- * personal data. They leave out the provider, whose id is spelled differently in each format.
- */
-export function lineKeys(claim: Claim, adjudication?: Adjudication): string[] {
+/** A key for the service of each line or, with `adjudication`, of each accepted line. */
+export function lineKeys(claim: Claim, adjudication?: Adjudication): LineKey[] {
   const lines = claim.lines.filter((_, index) => adjudication?.lines[index]?.denial === undefined)
   return lines.map((line) => keyOf(claim, line))
 }
@@ -51,8 +50,13 @@ export function lineKeys(claim: Claim, adjudication?: Adjudication): string[] {
  * The same for the same services, whatever the claim's number, format, order or prices. These are
  * personal data, not a hash: only a keyed hash of them may be published.
  */
-export const claimFingerprint = (claim: Claim): Uint8Array =>
-  utf8Bytes(unique(lineKeys(claim)).sort().join('\n'))
+export function claimFingerprint(claim: Claim): Uint8Array {
+  const services = lineKeys(claim).map(({ person, date, endDate, code, modifiers, item }) => {
+    const days = unique([date, endDate]).join('/')
+    return [person, days, code, ...modifiers, ...(item === '' ? [] : [`=${item}`])].join('|')
+  })
+  return utf8Bytes(unique(services).sort().join('\n'))
+}
 
 /** A FHIR date may lack its day or month. It then stands for the whole month or year. */
 const isAfter = (day: string, limit: string | undefined): boolean =>
@@ -74,6 +78,10 @@ function coverageFault(
   return periods.every(({ start }) => date < start) ? 'early' : 'late'
 }
 
+/** A procedure that the plan does not list is priced by its revenue code. */
+const feeOf = ({ code, revenueCode = '' }: ClaimLine, { fees }: Plan): Fee | undefined =>
+  fees.get(comparable(code)) ?? fees.get(revenueCode)
+
 /** The first rule that a line breaks by itself. */
 function faultOf(claim: Claim, line: ClaimLine, plan: Plan, facts: Facts): Verdict | undefined {
   if (isAfter(line.endDate, facts.deathDate)) return 'dead'
@@ -86,7 +94,7 @@ function faultOf(claim: Claim, line: ClaimLine, plan: Plan, facts: Facts): Verdi
       !isAfter(line.date, endDate),
   )
   if (!isRecorded) return 'unrecorded'
-  const fee = plan.fees.get(comparable(line.code))
+  const fee = feeOf(line, plan)
   if (fee?.covered !== true) return 'uncovered'
   const codes = claim.diagnoses
     .filter((_, index) => line.diagnoses.length === 0 || line.diagnoses.includes(index))
@@ -95,55 +103,116 @@ function faultOf(claim: Claim, line: ClaimLine, plan: Plan, facts: Facts): Verdi
   return fee.diagnoses.length === 0 || isIndicated ? undefined : 'diagnosis'
 }
 
-function verdictsOf(claim: Claim, plan: Plan, facts: Facts): (Verdict | undefined)[] {
-  const earlier = new Set(facts.paidLines)
-  const accepted = new Set(facts.paidLines.map(withoutModifiers))
-  const seen = new Set<string>()
-  const faults = claim.lines.map((line) => {
+/** A line that is paid for at least one day. Both lists have an entry for each day of `key`. */
+interface Payable {
+  readonly line: ClaimLine
+  readonly key: LineKey
+  readonly fee: Fee
+  readonly repeated: readonly boolean[]
+  readonly bundled: readonly boolean[]
+}
+
+function verdictsOf(claim: Claim, plan: Plan, facts: Facts): (Verdict | Payable)[] {
+  const accepted: { readonly key: LineKey; readonly line?: ClaimLine }[] = facts.paidLines.map(
+    (key) => ({ key }),
+  )
+  const verdicts = claim.lines.map((line) => {
     const key = keyOf(claim, line)
-    // Within a claim, lines of one code with other amounts are other items, such as two drugs.
-    const item = `${key} ${line.units} ${line.charge}`
-    const fault =
-      earlier.has(key) || seen.has(item) ? 'duplicate' : faultOf(claim, line, plan, facts)
-    if (fault === undefined) {
-      seen.add(item)
-      accepted.add(withoutModifiers(key))
-    }
-    return fault
-  })
-  return claim.lines.map(({ code, date }, index) => {
-    const wholes = plan.fees.get(comparable(code))?.bundledInto ?? []
-    const isPart = wholes.some((whole) =>
-      accepted.has(keyOf(claim, { code: whole, date, modifiers: [] })),
+    const earlier = accepted.filter(
+      (each) => isSameService(key, each.key) && !(each.line && areOtherItems(line, each.line)),
     )
-    return faults[index] ?? (isPart ? 'bundled' : undefined)
+    const repeated = daysWithin(
+      key,
+      earlier.map((each) => each.key),
+    )
+    const fault = repeated.every(Boolean) ? 'duplicate' : faultOf(claim, line, plan, facts)
+    if (fault !== undefined) return fault
+    accepted.push({ key, line })
+    return { line, key, fee: feeOf(line, plan)!, repeated }
+  })
+  const keys = accepted.map(({ key }) => key)
+  return verdicts.map((verdict) => {
+    if (typeof verdict === 'string') return verdict
+    const { key, fee, repeated } = verdict
+    const wholes = keys.filter(
+      ({ person, code }) => fee.bundledInto.includes(code) && person === key.person,
+    )
+    const bundled = daysWithin(key, wholes)
+    return bundled.every((isPart, at) => isPart || repeated[at])
+      ? 'bundled'
+      : { ...verdict, bundled }
   })
 }
 
-/** What the earlier lines of a claim have used up. */
+/** What the earlier lines of a claim have used up. Days are given by their numbers. */
 interface Used {
-  /** Thousandths, by day and code. */
-  readonly units: Map<string, bigint>
+  /** Thousandths, by fee and day. */
+  readonly units: Map<Fee, Map<number, bigint>>
   /** By day. */
-  readonly copays: Map<string, Cents>
+  readonly copays: Map<number, Cents>
   paidByOthers: Cents
+}
+
+/** What becomes of a line's units, in thousandths. */
+interface Units {
+  readonly billed: bigint
+  readonly repeated: bigint
+  readonly bundled: bigint
+  readonly payable: bigint
+  /** The days with payable units. */
+  readonly days: readonly number[]
 }
 
 const least = (a: bigint, b: bigint): bigint => (a < b ? a : b)
 
-function price(claim: Claim, line: ClaimLine, fee: Fee, used: Used): LineDecision {
-  const { number, charge, date } = line
-  const service = `${date} ${comparable(line.code)}`
-  const [billed, before] = [thousandthsOf(line.units), used.units.get(service) ?? 0n]
-  const units =
-    fee.maxUnits === undefined ? billed : least(billed, thousandthsOf(fee.maxUnits) - before)
-  used.units.set(service, before + units)
-  const eligible = Number(share(charge, units, billed))
-  const allowed = Number(least(BigInt(eligible), share(fee.allowed, units, 1000n)))
+/** Spreads the units evenly over the line's days, and limits each day by itself. */
+function unitsOf({ line, key, fee, repeated, bundled }: Payable, used: Used): Units {
+  const billed = billedUnits(line, fee)
+  const units = { billed, repeated: 0n, bundled: 0n, payable: 0n, days: [] as number[] }
+  const usedByDay = used.units.get(fee) ?? new Map<number, bigint>()
+  used.units.set(fee, usedByDay)
+  const days = dayNumbers(key)
+  const billedBefore = (at: number): bigint => (billed * BigInt(at)) / BigInt(days.length)
+  for (const [at, day] of days.entries()) {
+    const ofDay = billedBefore(at + 1) - billedBefore(at)
+    if (repeated[at] || bundled[at]) {
+      units[repeated[at] ? 'repeated' : 'bundled'] += ofDay
+      continue
+    }
+    const before = usedByDay.get(day) ?? 0n
+    const payable =
+      fee.maxUnits === undefined ? ofDay : least(ofDay, thousandthsOf(fee.maxUnits) - before)
+    usedByDay.set(day, before + payable)
+    units.payable += payable
+    if (payable > 0n) units.days.push(day)
+  }
+  return units
+}
 
-  const copaid = used.copays.get(date) ?? 0
-  const copay = Math.min(allowed, Math.max(0, fee.copay - copaid))
-  used.copays.set(date, copaid + copay)
+/** One copay for each day, but no more copays than units: a month's rental has one. */
+function copayOf({ payable, days }: Units, fee: Fee, allowed: Cents, used: Used): Cents {
+  let copay = 0
+  for (const day of days.slice(0, Number((payable + 999n) / 1000n))) {
+    const copaid = used.copays.get(day) ?? 0
+    const due = Math.min(allowed - copay, Math.max(0, fee.copay - copaid))
+    used.copays.set(day, copaid + due)
+    copay += due
+  }
+  return copay
+}
+
+function price(claim: Claim, service: Payable, used: Used): LineDecision {
+  const { line, fee } = service
+  const { number, charge } = line
+  const units = unitsOf(service, used)
+  const { billed, repeated, bundled, payable } = units
+  const chargeFor = (part: bigint): Cents => Number(share(charge, part, billed))
+  const unrepeated = chargeFor(billed - repeated)
+  const unbundled = chargeFor(billed - repeated - bundled)
+  const eligible = chargeFor(payable)
+  const feeUnits = payable + thousandthsOf(fee.baseUnits)
+  const allowed = Number(least(BigInt(eligible), share(fee.allowed, feeUnits, 1000n)))
+  const copay = copayOf(units, fee, allowed, used)
   const coinsurance = Number(share(allowed - copay, BigInt(fee.coinsurance), 100_00n))
 
   // Other payers' money counts against the plan's part first, and then against the patient's.
@@ -151,7 +220,9 @@ function price(claim: Claim, line: ClaimLine, fee: Fee, used: Used): LineDecisio
   used.paidByOthers += others
   const patientShare = Math.min(copay + coinsurance, allowed - others)
   const adjustments = [
-    { group: 'CO', code: '151', amount: charge - eligible },
+    { group: 'OA', code: '18', amount: charge - unrepeated },
+    { group: 'CO', code: '97', amount: unrepeated - unbundled },
+    { group: 'CO', code: '151', amount: unbundled - eligible },
     { group: 'CO', code: '45', amount: eligible - allowed },
     { group: 'OA', code: '23', amount: others },
     { group: 'PR', code: '3', amount: Math.min(copay, patientShare) },
@@ -159,7 +230,9 @@ function price(claim: Claim, line: ClaimLine, fee: Fee, used: Used): LineDecisio
   ].filter(({ amount }) => amount > 0)
   const reason = [
     allowed < eligible ? "Covered up to the plan's price." : 'Covered.',
-    units < billed && 'More units were billed than the plan allows.',
+    repeated > 0n && 'Some of these days were already billed.',
+    bundled > 0n && 'On some days it is part of another service.',
+    payable < billed - repeated - bundled && 'More units were billed than the plan allows.',
     others > 0 && 'Another plan has paid toward it.',
     patientShare > 0 && 'The patient pays a share.',
   ]
@@ -182,13 +255,12 @@ export function adjudicate(claim: Claim, plan: Plan, facts: Facts): Adjudication
   if (claim.use === 'void' || claim.use === 'information') throw refuse('asks for no payment')
   if (claim.currency !== plan.currency)
     throw refuse(`is not in ${plan.currency}, the plan's currency`)
+  if (claim.lines.reduce((all, line) => all + dayCount(line), 0) > DAYS_MAX)
+    throw refuse(`has lines that together span more than ${DAYS_MAX} days`)
   const used: Used = { units: new Map(), copays: new Map(), paidByOthers: 0 }
-  const lines = verdictsOf(claim, plan, facts).map((verdict, index) => {
-    const line = claim.lines[index]!
-    return verdict
-      ? deny(line, verdict)
-      : price(claim, line, plan.fees.get(comparable(line.code))!, used)
-  })
+  const lines = verdictsOf(claim, plan, facts).map((verdict, index) =>
+    typeof verdict === 'string' ? deny(claim.lines[index]!, verdict) : price(claim, verdict, used),
+  )
   const total = (key: 'charge' | 'allowed' | 'paid' | 'patientShare'): Cents =>
     lines.reduce((all, line) => all + line[key], 0)
   const denied = lines.filter(({ denial }) => denial !== undefined).length

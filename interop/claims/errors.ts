@@ -5,7 +5,7 @@ export const CLAIM_FILE_ERRORS = {
   CLAIM_FILE_INVALID:
     'The file is not a readable claim or remittance. The message names the X12 segment or the FHIR field. Correct it and send the file again. See docs/add-ons/claims.md#claim-formats.',
   CLAIM_FILE_UNSUPPORTED:
-    'The file is of a kind that is not read, such as an 837I, a 270 or a 271. Send an 837P, an 835, or a FHIR R4 Claim or ClaimResponse in JSON.',
+    'The file is of a kind that is not read, such as an 837D, a 270 or a 271. Send an 837P, an 837I, an 835, or a FHIR R4 Claim or ClaimResponse in JSON.',
   CLAIM_FILE_TOO_LARGE: 'The file or one of its claims exceeds the limit in the message. Split it.',
   CLAIM_FILE_ENVELOPE:
     'An X12 envelope is incomplete, or its count or control number is wrong. The file was probably cut off or edited. Export it again.',
@@ -16,7 +16,7 @@ export const CLAIM_FILE_ERRORS = {
   CLAIM_PLAN_INVALID:
     "The payer's plan file is invalid. The message names the key and the rule. See docs/add-ons/claims.md#claim-formats.",
   CLAIM_NOT_PAYABLE:
-    "The claim is a cancellation, asks for no payment, or is in another currency than the plan's, so it was not adjudicated. Submit an original claim in the plan's currency.",
+    "The claim is a cancellation, asks for no payment, is in another currency than the plan's, or spans too many days, so it was not adjudicated. Submit an original claim in the plan's currency.",
 } as const
 
 /** An X12 segment by its position in the file, from 1, or the path of a field. */

@@ -17,7 +17,7 @@ export interface Patient {
   readonly family: string
   readonly given: string
   readonly birthDate: string
-  /** `Claim.patient.reference`; empty for an 837P. */
+  /** `Claim.patient.reference`; empty for an 837. */
   readonly reference: string
   /** True for a dependent who is billed under the subscriber's member id. */
   readonly dependent: boolean
@@ -30,19 +30,28 @@ export interface Diagnosis {
   readonly code: string
 }
 
-export interface ClaimLine {
+/** The first and the last day. */
+export interface Days {
+  readonly date: string
+  readonly endDate: string
+}
+
+export interface ClaimLine extends Days {
   /** From 1, and unique in the claim. */
   readonly number: number
   /** The FHIR URI of the code system. */
   readonly system: string
-  /** The procedure code. */
+  /** The procedure code, or the revenue code of a line that has none. */
   readonly code: string
+  /** The hospital's department, in four digits. */
+  readonly revenueCode?: string
+  /** The National Drug Code. */
+  readonly drug?: string
   readonly modifiers: readonly string[]
-  /** The first and the last day of the service. */
-  readonly date: string
-  readonly endDate: string
   /** Above zero, with at most three decimals. */
   readonly units: number
+  /** Present if `units` counts minutes, as for anaesthesia. */
+  readonly inMinutes?: true
   readonly charge: Cents
   /** Indexes into `Claim.diagnoses`, from 0. */
   readonly diagnoses: readonly number[]
@@ -71,6 +80,22 @@ export interface Claim {
   readonly paidByOthers: Cents
   /** Every cited service record once, as written: `Encounter/ID`, `urn:uuid:ID` or a bare id. */
   readonly records: readonly string[]
+  /** Only in a hospital's claim: its statement period, and its type of bill, such as `0131`. */
+  readonly institutional?: Days & { readonly billType: string }
+  /** Only in a pharmacy's claim: the reference to the prescription. */
+  readonly prescription?: string
+  /** The IANA time zone of the claim's dates, if the provider states it. */
+  readonly timeZone?: string
+}
+
+/** What identifies the service of a line. It holds personal data. */
+export interface LineKey extends Days {
+  readonly person: string
+  readonly code: string
+  /** Only those that make it another service, sorted. */
+  readonly modifiers: readonly string[]
+  /** The drug or the prescription, if the claim names one. */
+  readonly item: string
 }
 
 /** A part of a charge that is not paid. */
@@ -127,7 +152,7 @@ export interface Facts {
   }[]
   readonly deathDate?: string
   /** `lineKeys(claim, adjudication)` of the earlier claims. */
-  readonly paidLines: readonly string[]
+  readonly paidLines: readonly LineKey[]
 }
 
 export interface RemittedLine {

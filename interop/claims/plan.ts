@@ -11,6 +11,10 @@ export interface Fee {
   readonly allowed: Cents
   /** For each day of service in a claim. */
   readonly maxUnits: number | undefined
+  /** What one unit is, if a line is billed in minutes. */
+  readonly minutesPerUnit: number | undefined
+  /** Paid once for each line, besides the billed units. */
+  readonly baseUnits: number
   readonly covered: boolean
   readonly copay: Cents
   /** In hundredths of a percent. */
@@ -70,6 +74,8 @@ export const planFileSchema = Type.Object(
           code: text,
           allowed: text,
           maxUnits: optional,
+          minutesPerUnit: optional,
+          baseUnits: optional,
           covered: Type.Optional(Type.Enum(['true', 'True', 'TRUE', 'false', 'False', 'FALSE'])),
           ...costSharing,
           bundledInto: texts,
@@ -98,6 +104,9 @@ function numberAt(field: string, value: string, parse = parseCharge): number {
   }
 }
 
+const unitsAt = (field: string, value: string | undefined): number | undefined =>
+  value === undefined ? undefined : numberAt(field, value, parseUnits)
+
 function percentAt(field: string, value: string): number {
   const hundredths = numberAt(field, value.replace(/ ?%$/, ''))
   if (hundredths > 100_00) throw invalidPlan(field, 'must be at most 100')
@@ -119,7 +128,9 @@ function feesOf(file: PlanFile): Map<string, Fee> {
     if (fees.has(comparable(fee.code))) throw invalidPlan(`${at}.code`, 'is listed twice')
     fees.set(comparable(fee.code), {
       allowed: numberAt(`${at}.allowed`, fee.allowed),
-      maxUnits: fee.maxUnits ? numberAt(`${at}.maxUnits`, fee.maxUnits, parseUnits) : undefined,
+      maxUnits: unitsAt(`${at}.maxUnits`, fee.maxUnits),
+      minutesPerUnit: unitsAt(`${at}.minutesPerUnit`, fee.minutesPerUnit),
+      baseUnits: fee.baseUnits === '0' ? 0 : (unitsAt(`${at}.baseUnits`, fee.baseUnits) ?? 0),
       covered: fee.covered?.toLowerCase() !== 'false',
       copay: fee.copay ? numberAt(`${at}.copay`, fee.copay) : copay,
       coinsurance: fee.coinsurancePercent

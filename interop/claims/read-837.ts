@@ -1,6 +1,6 @@
-/** Reads the claims of an 837P transaction set. */
+/** Reads the claims of an 837P or 837I transaction set. */
 import { invalid, type Warn } from './errors.ts'
-import type { Claim, ClaimLine, Diagnosis, Party, Patient } from './model.ts'
+import type { Claim, ClaimLine, Days, Diagnosis, Party, Patient } from './model.ts'
 import { SYSTEMS } from './systems.ts'
 import {
   balance,
@@ -9,6 +9,7 @@ import {
   limited,
   parseCharge,
   parseUnits,
+  revenueCodeOf,
   serviceDays,
   sum,
   unique,
@@ -18,13 +19,23 @@ import { all, find, forbid, loopsOf, one, type Loop, type Segment } from './x12.
 /** What the hierarchical levels above a claim say about it. */
 type Context = Partial<Pick<Claim, 'provider' | 'currency' | 'payer' | 'memberId' | 'patient'>>
 
+/** The segment of a service line: SV1 in an 837P, and SV2 in an 837I. */
+export type ServiceSegment = 'SV1' | 'SV2'
+
+/** What the lines of a claim take from it. */
+interface Header extends Pick<Claim, 'diagnoses' | 'records'> {
+  /** Only in an 837I. */
+  readonly statement: Days | undefined
+}
+
 /** By CLM05-3. */
 const FREQUENCIES = new Map<string, Claim['use']>([
+  ['0', 'information'],
   ['7', 'replacement'],
   ['8', 'void'],
 ])
 
-export function read837(set: Loop, warn: Warn): Claim[] {
+export function read837(set: Loop, service: ServiceSegment, warn: Warn): Claim[] {
   const [header, levels] = loopsOf(set, 'HL')
   forbid(header, 'CLM')
   const isReport = find(header, 'BHT')?.text(6) === 'RP'
@@ -32,10 +43,10 @@ export function read837(set: Loop, warn: Warn): Claim[] {
   const claims = levels.flatMap((level) => {
     const [hl] = level
     const [head, loops] = loopsOf(level, 'CLM')
-    forbid(head, 'LX', 'SV1')
+    forbid(head, 'LX', 'SV1', 'SV2')
     const context = contextOf(head, contexts.get(hl.text(2)), warn)
     contexts.set(hl.text(1), context)
-    return loops.map((loop) => claimOf(loop, context, isReport, warn))
+    return loops.map((loop) => claimOf(loop, context, { service, isReport }, warn))
   })
   if (claims.length === 0) throw invalid(set[0].place(), 'has no CLM segment')
   return claims
@@ -68,35 +79,41 @@ const partyOf = (name: Segment): Party => ({
   name: `${name.text(4)} ${name.required(3)}`.trim(),
 })
 
-function claimOf(loop: Loop, context: Context, isReport: boolean, warn: Warn): Claim {
+function claimOf(
+  loop: Loop,
+  context: Context,
+  { service, isReport }: { readonly service: ServiceSegment; readonly isReport: boolean },
+  warn: Warn,
+): Claim {
   const [clm] = loop
   const { provider, currency = '', payer, memberId = '', patient } = context
   if (!provider || !payer || !patient) throw invalid(clm.place(), 'is outside a subscriber loop')
   const [head, services] = loopsOf(loop, 'LX')
-  forbid(head, 'SV1')
+  forbid(head, 'SV1', 'SV2')
   // From the first SBR on, the names and amounts are those of other payers.
   const [own, otherPayers] = loopsOf(head, 'SBR')
   const diagnoses = limited(diagnosesOf(own, warn), 'diagnoses', clm.place())
-  const cited = citations(own)
-  const lines = limited(services, 'lines', clm.place()).map((service, index) =>
-    lineOf(service, index + 1, diagnoses.length, cited, warn),
+  const statement = service === 'SV2' ? daysOf(one(own, 'DTP', '434')) : undefined
+  const header = { diagnoses, records: citations(own), statement }
+  const lines = limited(services, 'lines', clm.place()).map((line, index) =>
+    lineOf(line, index + 1, header, warn),
   )
   const total = parseCharge(clm.text(2), clm.place(2))
   balance(
     total,
     lines.map(({ charge }) => charge),
     clm.place(2),
-    'the sum of SV102',
+    `the sum of ${service === 'SV1' ? 'SV102' : 'SV203'}`,
   )
   const payments = all(otherPayers.flat(), 'AMT', 'D').map((amt) =>
     parseCharge(amt.text(2), amt.place(2)),
   )
   const isInformation = isReport || clm.text(19) === '08'
+  const [facility = '', , frequency = ''] = clm.components(5, warn)
+  const billType = /^\d\d\w$/.test(facility + frequency) ? `0${facility}${frequency}` : ''
   const claim: Claim = {
     number: clm.required(1),
-    use: isInformation
-      ? 'information'
-      : (FREQUENCIES.get(clm.components(5, warn)[2] ?? '') ?? 'claim'),
+    use: isInformation ? 'information' : (FREQUENCIES.get(frequency) ?? 'claim'),
     currency,
     provider,
     payer,
@@ -107,6 +124,7 @@ function claimOf(loop: Loop, context: Context, isReport: boolean, warn: Warn): C
     total,
     paidByOthers: sum(payments, clm.place()),
     records: citations(loop),
+    ...(statement && { institutional: { ...statement, billType } }),
   }
   return checked(claim, clm.place())
 }
@@ -129,19 +147,57 @@ function diagnosesOf(segments: readonly Segment[], warn: Warn): Diagnosis[] {
   )
 }
 
-function lineOf(
-  loop: Loop,
-  number: number,
-  diagnosisCount: number,
-  cited: readonly string[],
-  warn: Warn,
-): ClaimLine {
-  const service = one(loop, 'SV1')
-  const [qualifier, code = '', ...rest] = service.components(1, warn)
-  if (code === '') throw invalid(service.place(1), 'has no procedure code')
-  const system = /^\d/.test(code) ? SYSTEMS.cpt : SYSTEMS.hcpcs
-  const dtp = one(loop, 'DTP', '472')
+function daysOf(dtp: Segment): Days {
   const [, first = dtp.text(3), last = first] = /^(\d{8})-(\d{8})$/.exec(dtp.text(3)) ?? []
+  return serviceDays(first, last, dtp.place(3))
+}
+
+function lineOf(loop: Loop, number: number, header: Header, warn: Warn): ClaimLine {
+  const { statement } = header
+  const service = statement
+    ? institutionalService(loop, statement, warn)
+    : professionalService(loop, header.diagnoses.length, warn)
+  const records = citations(loop)
+  const drug = all(loop, 'LIN')
+    .find((lin) => lin.text(2) === 'N4')
+    ?.text(3)
+  return {
+    number,
+    ...service,
+    records: records.length > 0 ? records : header.records,
+    controlNumber: find(loop, 'REF', '6R')?.text(2) ?? '',
+    ...(drug && { drug }),
+  }
+}
+
+type Service = Omit<ClaimLine, 'number' | 'records' | 'controlNumber'>
+
+function procedureOf(
+  service: Segment,
+  index: number,
+  warn: Warn,
+): Pick<ClaimLine, 'system' | 'code' | 'modifiers'> {
+  const [qualifier, code = '', ...rest] = service.components(index, warn)
+  if (code === '') throw invalid(service.place(index), 'has no procedure code')
+  const hcpcs = /^\d/.test(code) ? SYSTEMS.cpt : SYSTEMS.hcpcs
+  const system = qualifier === 'HC' ? hcpcs : qualifier === 'HP' ? SYSTEMS.hipps : ''
+  return { system, code, modifiers: rest.slice(0, 4).filter(Boolean) }
+}
+
+/** The charge is at `index`, and is followed by the unit of measure and the quantity. */
+function amountsOf(
+  service: Segment,
+  index: number,
+): Pick<ClaimLine, 'units' | 'charge' | 'inMinutes'> {
+  return {
+    units: parseUnits(service.text(index + 2) || '1', service.place(index + 2)),
+    charge: parseCharge(service.text(index), service.place(index)),
+    ...(service.text(index + 1).toUpperCase() === 'MJ' && { inMinutes: true }),
+  }
+}
+
+function professionalService(loop: Loop, diagnosisCount: number, warn: Warn): Service {
+  const service = one(loop, 'SV1')
   const pointers = unique(
     service
       .components(7, warn)
@@ -150,17 +206,26 @@ function lineOf(
   )
   const diagnoses = pointers.filter((at) => Number.isInteger(at) && at >= 0 && at < diagnosisCount)
   if (diagnoses.length < pointers.length) warn(service.place(7), 'points to a missing diagnosis')
-  const records = citations(loop)
   return {
-    number,
-    system: qualifier === 'HC' ? system : '',
-    code,
-    modifiers: rest.slice(0, 4).filter(Boolean),
-    ...serviceDays(first, last, dtp.place(3)),
-    units: parseUnits(service.text(4) || '1', service.place(4)),
-    charge: parseCharge(service.text(2), service.place(2)),
+    ...procedureOf(service, 1, warn),
+    ...daysOf(one(loop, 'DTP', '472')),
+    ...amountsOf(service, 2),
     diagnoses,
-    records: records.length > 0 ? records : cited,
-    controlNumber: find(loop, 'REF', '6R')?.text(2) ?? '',
   }
+}
+
+/** The lines of a stay often have neither a procedure code nor a date. */
+function institutionalService(loop: Loop, statement: Days, warn: Warn): Service {
+  const service = one(loop, 'SV2')
+  const revenueCode = revenueCodeOf(service.text(1), service.place(1))
+  const procedure =
+    service.text(2) === ''
+      ? { system: SYSTEMS.revenue, code: revenueCode, modifiers: [] }
+      : procedureOf(service, 2, warn)
+  const days = find(loop, 'DTP', '472') ? daysOf(one(loop, 'DTP', '472')) : statement
+  if (days.date < statement.date || days.endDate > statement.endDate)
+    warn(service.place(), 'is dated outside the statement period')
+  if (Number(service.text(7)) > 0)
+    warn(service.place(7), 'marks a charge as not covered, but the plan decides that')
+  return { ...procedure, revenueCode, ...days, ...amountsOf(service, 3), diagnoses: [] }
 }

@@ -1,8 +1,9 @@
 /** Reads a FHIR R4 Claim. */
+import { isTimeZone } from '../time-zone.ts'
 import { invalid, type Warn } from './errors.ts'
 import { partyOf, type Field, type Resolve } from './fhir.ts'
-import type { Cents, Claim, ClaimLine, Patient } from './model.ts'
-import { PAID_BY_OTHERS, SYSTEMS } from './systems.ts'
+import type { Cents, Claim, ClaimLine, Days, Patient } from './model.ts'
+import { PAID_BY_OTHERS, SYSTEMS, TIME_ZONE } from './systems.ts'
 import {
   balance,
   checked,
@@ -10,6 +11,7 @@ import {
   limited,
   parseCharge,
   parseUnits,
+  revenueCodeOf,
   serviceDays,
   share,
   sum,
@@ -36,8 +38,8 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
   const { records, ofItem } = citationsOf(claim, items)
   const charges = chargesOf(claim, items, warn)
   const lines = items.map((item, index): ClaimLine => {
-    const coding = codingOf(item.at('productOrService'))
-    if (coding.code === '') throw invalid(item.at('productOrService').place, 'has no code')
+    const coding = serviceOf(item)
+    const drug = drugOf(item)
     const sequence = item.text('sequence') || String(index + 1)
     if (!/^[1-9]\d{0,8}$/.test(sequence))
       throw invalid(item.at('sequence').place, 'must be a whole number from 1')
@@ -52,11 +54,12 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
         .map((each) => codingOf(each).code)
         .filter(Boolean),
       ...daysOf(item, claim),
-      units: unitsOf(item),
+      ...quantityOf(item),
       charge: charges[index]!,
       diagnoses: pointers.filter((at) => at >= 0),
       records: ofItem(item),
       controlNumber: item.text('id'),
+      ...(drug && { drug }),
     }
   })
 
@@ -70,6 +73,9 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
   const payments = claim
     .list('supportingInfo')
     .filter((info) => info.text('code.text') === PAID_BY_OTHERS)
+  const type = claim.text('type.coding.code')
+  const prescription = type === 'pharmacy' && claim.text('prescription.reference')
+  const timeZone = timeZoneOf(claim)
   const read: Claim = {
     number,
     use: useOf(claim),
@@ -89,11 +95,14 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
       claim.place,
     ),
     records,
+    ...(type === 'institutional' && { institutional: statementOf(claim, lines) }),
+    ...(prescription && { prescription }),
+    ...(timeZone && { timeZone }),
   }
   return checked(read, claim.place)
 }
 
-/** Prefers a coding that an 837P could carry, so that both formats give the same code. */
+/** Prefers a coding that an 837 could carry, so that both formats give the same code. */
 function codingOf(concept: Field): { system: string; code: string } {
   const codings = concept
     .list('coding')
@@ -102,12 +111,55 @@ function codingOf(concept: Field): { system: string; code: string } {
   return billed ?? codings.find(({ code }) => code !== '') ?? { system: '', code: '' }
 }
 
+/** FHIR requires a product or service, so a line with only a revenue code has a placeholder. */
+function serviceOf(item: Field): Pick<ClaimLine, 'system' | 'code' | 'revenueCode'> {
+  const product = item.at('productOrService')
+  const coding = codingOf(product)
+  const revenue = codingOf(item.at('revenue'))
+  const isNubc = /nubc/i.test(revenue.system) || /^\d{3,4}$/.test(revenue.code)
+  const revenueCode = isNubc && revenueCodeOf(revenue.code, item.at('revenue').place)
+  if (revenueCode && (coding.code === '' || /data-absent-reason|NullFlavor/.test(coding.system)))
+    return { system: SYSTEMS.revenue, code: revenueCode, revenueCode }
+  if (coding.code === '') throw invalid(product.place, 'has no code')
+  return { ...coding, ...(revenueCode && { revenueCode }) }
+}
+
+const drugOf = (item: Field): string | undefined =>
+  [item, ...item.list('detail')]
+    .flatMap((each) => each.list('productOrService.coding'))
+    .find((coding) => coding.text('system') === SYSTEMS.ndc)
+    ?.text('code')
+
+/** Without a usable billable period, the statement runs from the first to the last service. */
+function statementOf(claim: Field, lines: readonly Days[]): Days & { billType: string } {
+  const days = lines.flatMap(({ date, endDate }) => [date, endDate]).sort()
+  const date = dayOf(claim.text('billablePeriod.start')) ?? days[0]!
+  const endDate = dayOf(claim.text('billablePeriod.end')) ?? days.at(-1)!
+  const type = claim
+    .list('supportingInfo')
+    .find((info) => info.text('code.coding.system') === SYSTEMS.billType)
+  const billType = type?.text('code.coding.code').padStart(4, '0') ?? ''
+  return { date, endDate: endDate < date ? date : endDate, billType }
+}
+
+function timeZoneOf(claim: Field): string | undefined {
+  const info = claim.list('supportingInfo').find((each) => each.text('code.text') === TIME_ZONE)
+  const zone = info?.at('valueString')
+  if (zone === undefined || isTimeZone(zone.string)) return zone?.string
+  throw invalid(zone.place, 'must be an IANA time zone, such as America/Chicago')
+}
+
 const sequencesOf = (item: Field, name: string): string[] =>
   unique(item.list(name).map(({ string }) => string))
 
 const unitsOf = (item: Field): number => item.at('quantity').amount(parseUnits) ?? 1
 
-function daysOf(item: Field, claim: Field): { date: string; endDate: string } {
+function quantityOf(item: Field): Pick<ClaimLine, 'units' | 'inMinutes'> {
+  const isMinutes = /^(?:min(?:ute)?s?|MJ)$/i.test(item.text('quantity.code', 'quantity.unit'))
+  return { units: unitsOf(item), ...(isMinutes && { inMinutes: true }) }
+}
+
+function daysOf(item: Field, claim: Field): Days {
   const day = item.at('servicedDate')
   const period = [item.at('servicedPeriod'), claim.at('billablePeriod')].find(
     ({ exists }) => exists,

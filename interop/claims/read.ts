@@ -5,7 +5,7 @@ import { describe, invalid, refusal, type Warn } from './errors.ts'
 import { resourcesOf } from './fhir.ts'
 import type { Claim, ClaimFile, Remittance } from './model.ts'
 import { read835 } from './read-835.ts'
-import { read837 } from './read-837.ts'
+import { read837, type ServiceSegment } from './read-837.ts'
 import { readFhirClaim } from './read-fhir-claim.ts'
 import { readFhirResponse } from './read-fhir-response.ts'
 import { readSets, type Segment } from './x12.ts'
@@ -14,7 +14,7 @@ export const CLAIM_FILE_BYTES_MAX: number = 16 * 1024 * 1024
 
 const FILE = { field: 'the file' }
 const SUPPORTED =
-  'only X12 837P (version 5010) and 835, and FHIR Claim and ClaimResponse in JSON, are read'
+  'only X12 837P and 837I (version 5010) and 835, and FHIR Claim and ClaimResponse in JSON, are read'
 
 /** Throws a `SteleError` with one of the codes in errors.ts. */
 export function readClaimFile(bytes: Uint8Array): ClaimFile {
@@ -35,8 +35,8 @@ export function readClaimFile(bytes: Uint8Array): ClaimFile {
   if (format === 'x12') {
     readSets(text, (header, version) => {
       if (header.text(1) === '835') return (set) => void remittances.push(read835(set, warn))
-      refuseAllBut837P(header, version)
-      return (set) => read837(set, warn).forEach((claim) => claims.push(claim))
+      const service = serviceSegmentOf(header, version)
+      return (set) => read837(set, service, warn).forEach((claim) => claims.push(claim))
     })
   } else if (/^[{[]/.test(text)) {
     for (const { resource, resolve } of resourcesOf(text)) {
@@ -66,14 +66,11 @@ function textOf(bytes: Uint8Array): string {
   return text.replace(/^ï»¿/, '').trim()
 }
 
-function refuseAllBut837P(header: Segment, version: string): void {
+function serviceSegmentOf(header: Segment, version: string): ServiceSegment {
   const id = header.text(1)
-  if (id === '837' && /X222/i.test(version)) return
-  const kind = /X223|X096/i.test(version)
-    ? 'an 837I'
-    : /X224|X097/i.test(version)
-      ? 'an 837D'
-      : 'an 837 of another version'
+  if (id === '837' && /X222/i.test(version)) return 'SV1'
+  if (id === '837' && /X223/i.test(version)) return 'SV2'
+  const kind = /X224|X097/i.test(version) ? 'an 837D' : 'an 837 of another version'
   const name =
     id === '837' ? kind : `transaction set ${/^\d{3}$/.test(id) ? id : 'of no known kind'}`
   throw refusal(

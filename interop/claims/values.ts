@@ -1,6 +1,6 @@
 /** Exact amounts, quantities and dates, and the limits that both formats share. */
 import { invalid, refusal, type Place } from './errors.ts'
-import type { Cents, Claim } from './model.ts'
+import type { Cents, Claim, Days } from './model.ts'
 
 /** Fifteen digits pass through a JSON number unchanged. */
 const DIGITS_MAX = 15
@@ -67,16 +67,18 @@ export function dayOf(text: string): string | undefined {
   return day !== undefined && new Date(day).toJSON()?.startsWith(day) ? day : undefined
 }
 
-export function serviceDays(
-  first: string,
-  last: string,
-  place: Place,
-): { date: string; endDate: string } {
+export function serviceDays(first: string, last: string, place: Place): Days {
   const [date, endDate] = [dayOf(first), dayOf(last)]
   if (date === undefined || endDate === undefined)
     throw invalid(place, 'must give the date of service, as a valid year, month and day')
   if (endDate < date) throw invalid(place, 'ends before it starts')
   return { date, endDate }
+}
+
+/** Billing systems often drop the leading zero. */
+export function revenueCodeOf(text: string, place: Place): string {
+  if (!/^\d{3,4}$/.test(text)) throw invalid(place, 'must be a revenue code of four digits')
+  return text.padStart(4, '0')
 }
 
 export const unique = <T>(items: readonly T[]): T[] => [...new Set(items)]

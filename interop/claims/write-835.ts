@@ -35,14 +35,21 @@ const day = (date: string): string => date.replaceAll('-', '')
 const empty = (count: number): string[] => Array<string>(count).fill('')
 const when = (condition: boolean, segment: Elements): Elements[] => (condition ? [segment] : [])
 
+function qualifierOf({ system }: ClaimLine): string {
+  if (system === SYSTEMS.revenue) return 'NU'
+  if (system === SYSTEMS.hipps) return 'HP'
+  return system === SYSTEMS.cpt || /hcpcs/i.test(system) ? 'HC' : 'ER'
+}
+
 function serviceOf(line: ClaimLine, decision: LineDecision): Elements[] {
-  const isHcpcs = line.system === SYSTEMS.cpt || /hcpcs/i.test(line.system)
+  const qualifier = qualifierOf(line)
+  const revenueCode = qualifier === 'NU' ? '' : (line.revenueCode ?? '')
   const modifiers = line.modifiers.filter((each) => /^[A-Z0-9]{2}$/i.test(each)).slice(0, 4)
-  const procedure = [isHcpcs ? 'HC' : 'ER', required(line.code, 48), ...modifiers].join(':')
+  const procedure = [qualifier, required(line.code, 48), ...modifiers].join(':')
   const adjustments = decision.adjustments.filter((each) => each.amount !== 0)
   const isOneDay = line.date === line.endDate
   return [
-    ['SVC', procedure, amount(line.charge), amount(decision.paid), '', String(line.units)],
+    ['SVC', procedure, amount(line.charge), amount(decision.paid), revenueCode, String(line.units)],
     ['DTM', isOneDay ? '472' : '150', day(line.date)],
     ...when(!isOneDay, ['DTM', '151', day(line.endDate)]),
     ...unique(adjustments.map(({ group }) => group)).map((group) => [
@@ -58,17 +65,36 @@ function serviceOf(line: ClaimLine, decision: LineDecision): Elements[] {
 }
 
 function claimOf(claim: Claim, adjudication: Adjudication, id: string): Elements[] {
-  const { patient } = claim
+  const { patient, institutional } = claim
   const { outcome, charge, paid, patientShare } = adjudication
   const status = outcome === 'denied' ? '4' : claim.paidByOthers > 0 ? '2' : '1'
   const owed = patientShare === 0 ? '' : amount(patientShare)
   const memberId = clean(claim.memberId, 80)
   const member = memberId.length < 2 ? [] : ['MI', memberId]
   const name = [required(patient.family, 60), clean(patient.given, 35), ...empty(3)]
+  // The facility and the frequency of the claim.
+  const bill = /^0(\d\d)([\dA-Z])$/.exec(institutional?.billType ?? '')?.slice(1) ?? []
+  const statement = institutional
+    ? [
+        ['DTM', '232', day(institutional.date)],
+        ['DTM', '233', day(institutional.endDate)],
+      ]
+    : []
   return [
-    ['CLP', required(claim.number, 38), status, amount(charge), amount(paid), owed, 'ZZ', id],
+    [
+      'CLP',
+      required(claim.number, 38),
+      status,
+      amount(charge),
+      amount(paid),
+      owed,
+      'ZZ',
+      id,
+      ...bill,
+    ],
     ['NM1', 'QC', '1', ...name, ...(patient.dependent ? [] : member)],
     ...when(patient.dependent && member.length > 0, ['NM1', 'IL', '1', ...empty(5), ...member]),
+    ...statement,
     ...claim.lines.flatMap((line, index) => serviceOf(line, adjudication.lines[index]!)),
   ]
 }

@@ -1,9 +1,10 @@
 /** Writes a claim as a FHIR R4 Claim, and its adjudication as a ClaimResponse. */
 import type { JsonObject } from '../fhir/json.ts'
 import type { Adjudication, Cents, Claim, Party, Payment } from './model.ts'
-import { isNpi, PAID_BY_OTHERS, SYSTEMS } from './systems.ts'
+import { isNpi, PAID_BY_OTHERS, SYSTEMS, TIME_ZONE } from './systems.ts'
 import { formatCents } from './values.ts'
 
+const MINUTES = { unit: 'min', system: SYSTEMS.ucum, code: 'min' }
 const OUTCOMES = { paid: 'Accepted.', partial: 'Partly denied.', denied: 'Denied.' } as const
 
 /** FHIR allows no control characters, and no empty text, list or object. */
@@ -28,6 +29,12 @@ const party = ({ id, name }: Party, system = ''): JsonObject => ({
   display: name || (id === '' ? 'Not stated' : ''),
 })
 
+const typeOf = ({ institutional, prescription }: Claim): JsonObject =>
+  concept(
+    SYSTEMS.claimType,
+    institutional ? 'institutional' : prescription ? 'pharmacy' : 'professional',
+  )
+
 const providerOf = ({ provider }: Claim): JsonObject =>
   party(provider, isNpi(provider.id) ? SYSTEMS.npi : '')
 
@@ -46,7 +53,7 @@ export interface FhirClaimOptions {
 
 /** `readClaimFile` reads the result as the same claim, except for the date of birth. */
 export function toFhirClaim(claim: Claim, options: FhirClaimOptions): JsonObject {
-  const { currency, records, use } = claim
+  const { currency, records, use, institutional } = claim
   const patient = patientOf(claim, options.patient)
   const information: JsonObject[] = records.map((record) => ({
     valueReference: /[/:]/.test(record) ? { reference: record } : { identifier: { value: record } },
@@ -55,6 +62,9 @@ export function toFhirClaim(claim: Claim, options: FhirClaimOptions): JsonObject
     const { value } = money(claim.paidByOthers, currency)
     information.push({ code: { text: PAID_BY_OTHERS }, valueQuantity: { value, unit: currency } })
   }
+  if (institutional?.billType)
+    information.push({ code: concept(SYSTEMS.billType, institutional.billType) })
+  if (claim.timeZone) information.push({ code: { text: TIME_ZONE }, valueString: claim.timeZone })
   const coverage = {
     resourceType: 'Coverage',
     id: 'coverage',
@@ -70,15 +80,17 @@ export function toFhirClaim(claim: Claim, options: FhirClaimOptions): JsonObject
     contained: [coverage],
     identifier: [{ value: claim.number }],
     status: use === 'void' ? 'cancelled' : use === 'information' ? 'draft' : 'active',
-    type: concept(SYSTEMS.claimType, 'professional'),
+    type: typeOf(claim),
     use: 'claim',
     patient,
+    billablePeriod: { start: institutional?.date, end: institutional?.endDate },
     created: options.created,
     insurer: party(claim.payer),
     provider: providerOf(claim),
     priority: concept(SYSTEMS.priority, 'normal'),
     related:
       use === 'replacement' ? [{ relationship: concept(SYSTEMS.relatedClaim, 'prior') }] : [],
+    prescription: { reference: claim.prescription },
     supportingInfo: information.map((info, index) => ({
       sequence: index + 1,
       category: concept(SYSTEMS.information, 'info'),
@@ -94,13 +106,18 @@ export function toFhirClaim(claim: Claim, options: FhirClaimOptions): JsonObject
       sequence: line.number,
       diagnosisSequence: line.diagnoses.map((index) => index + 1),
       informationSequence: line.records.map((record) => records.indexOf(record) + 1),
-      productOrService: concept(line.system, line.code),
+      revenue: line.revenueCode && concept(SYSTEMS.revenue, line.revenueCode),
+      productOrService:
+        line.system === SYSTEMS.revenue && line.revenueCode
+          ? concept(SYSTEMS.absent, 'not-applicable')
+          : concept(line.system, line.code),
       modifier: line.modifiers.map((code) => concept('', code)),
       ...(line.date === line.endDate
         ? { servicedDate: line.date }
         : { servicedPeriod: { start: line.date, end: line.endDate } }),
-      quantity: { value: line.units },
+      quantity: { value: line.units, ...(line.inMinutes && MINUTES) },
       net: money(line.charge, currency),
+      detail: line.drug && [{ sequence: 1, productOrService: concept(SYSTEMS.ndc, line.drug) }],
     })),
     total: money(claim.total, currency),
   }) as JsonObject
@@ -129,7 +146,7 @@ export function writeClaimResponse(
     resourceType: 'ClaimResponse',
     identifier: [{ value: payment.id }],
     status: 'active',
-    type: concept(SYSTEMS.claimType, 'professional'),
+    type: typeOf(claim),
     use: 'claim',
     patient: patientOf(claim),
     created: payment.time,

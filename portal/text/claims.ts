@@ -71,7 +71,7 @@ export const staff = {
   claim: (provider: string): string => `Claim from ${provider}`,
   submit: 'Submit claims',
   claimFile: 'Claim file',
-  claimHint: 'An X12 837P or a FHIR Claim, at most 1 MiB.',
+  claimHint: 'An X12 837P or 837I, or a FHIR Claim, at most 1 MiB.',
   payer: 'Payer',
   patient: 'Record number (optional)',
   patientHint: 'Only if the name and date of birth in the file match no single patient.',

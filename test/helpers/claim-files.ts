@@ -4,6 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { readPlan } from '../../institution/claims/plan.ts'
 import type { Claim, ClaimFile, Facts } from '../../interop/claims/model.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'
+import { SYSTEMS } from '../../interop/claims/systems.ts'
 
 export const examplePath = (name: string): string =>
   fileURLToPath(new URL(`../../examples/claims/${name}`, import.meta.url))
@@ -43,6 +44,23 @@ export const WRITER_CASES: Record<string, Claim> = {
     paidByOthers: 1000,
   },
   dependent: { ...VISIT, patient: { ...VISIT.patient, given: 'MIA', dependent: true } },
+  stay: {
+    ...withLines(
+      {
+        code: '0120',
+        system: SYSTEMS.revenue,
+        revenueCode: '0120',
+        modifiers: [],
+        units: 2,
+        endDate: '2026-03-04',
+      },
+      { revenueCode: '0510' },
+    ),
+    institutional: { date: '2026-03-02', endDate: '2026-03-04', billType: '0111' },
+    timeZone: 'America/Chicago',
+  },
+  minutes: withLines({ units: 61, inMinutes: true }),
+  pharmacy: { ...withLines({ drug: '00338004938' }), prescription: 'MedicationRequest/1' },
   hostile: {
     ...withLines({
       code: BREAKOUT,
@@ -68,3 +86,35 @@ export function interchange(type: '837' | '835', ...groups: string[][][]): strin
   const isa = example('visit.837').split('~')[0]
   return [isa, ...segments, `IEA*${groups.length}*000000001`, ''].join('~')
 }
+
+/**
+ * An 837P or 837I for Nia Okafor that cites no record. Each service is its segments after the LX,
+ * and has a charge in whole dollars.
+ */
+export function uncited837(kind: 'P' | 'I', services: string[], statement = ''): string {
+  const chargeOf = (service: string): number => Number(service.split('*')[kind === 'P' ? 2 : 3])
+  const total = services.reduce((all, service) => all + chargeOf(service), 0)
+  const set = [
+    'HL*1**20*1',
+    'NM1*85*2*CLINIC*****XX*1234567893',
+    'HL*2*1*22*0',
+    'NM1*IL*1*OKAFOR*NIA****MI*EX1000001',
+    'DMG*D8*19710412*F',
+    'NM1*PR*2*PLAN*****PI*P1',
+    `CLM*N-1*${total}***11:${kind === 'P' ? 'B' : 'A'}:1`,
+    ...(kind === 'I' ? [`DTP*434*RD8*${statement}`] : []),
+    'HI*ABK:J189',
+    ...services.flatMap((service, at) => [`LX*${at + 1}`, ...service.split('~')]),
+  ]
+  const text = interchange('837', [set])
+  return kind === 'P' ? text : text.replace('X222A1', 'X223A2')
+}
+
+export const encounter = (id: string, start: string, end?: string, more: object = {}) => ({
+  resourceType: 'Encounter',
+  id,
+  status: 'finished',
+  class: { code: 'AMB' },
+  period: { start, end },
+  ...more,
+})

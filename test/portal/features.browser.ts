@@ -12,6 +12,7 @@ import { writingSteps } from './chart/writing-steps.ts'
 import { drugSteps } from './features/drugs-steps.ts'
 import { claimRules } from './features/claims-rules.ts'
 import { claimSteps } from './features/claims-steps.ts'
+import { visitRules } from './features/claims-visits.ts'
 import { proofsSteps } from './features/proofs-steps.ts'
 
 t.setTimeout(0)
@@ -27,6 +28,7 @@ await t.test('coins', LONG, (t) => coinSteps(t, network, openDevice))
 await t.test('drug tracing', LONG, (t) => drugSteps(t, network, openDevice))
 await t.test('an insurance claim', LONG, (t) => claimSteps(t, network, openDevice))
 await t.test('refused and denied claims', LONG, (t) => claimRules(t, network))
+await t.test('claims that cite no visit', LONG, (t) => visitRules(t, network))
 await t.test('a summary for any doctor', LONG, (t) => linkSteps(t, network, openDevice))
 await t.test('notes, uploads and reports', LONG, (t) => writingSteps(t, network, openDevice))
 await t.test('the rules on documents and reports', LONG, (t) => writingRules(t, network))

@@ -3,7 +3,15 @@ import type { Command } from 'commander'
 import { readInput } from '../../../host/input-file.ts'
 import { markedEncoding } from '../../../host/text.ts'
 import { adjudicate, lineKeys } from '../../../interop/claims/adjudicate.ts'
-import type { Adjudication, Adjustment, Claim, Remittance } from '../../../interop/claims/model.ts'
+import type {
+  Adjudication,
+  Adjustment,
+  Claim,
+  ClaimLine,
+  Days,
+  LineKey,
+  Remittance,
+} from '../../../interop/claims/model.ts'
 import { comparable, type Plan } from '../../../interop/claims/plan.ts'
 import { formatCents } from '../../../interop/claims/values.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -19,7 +27,9 @@ Examples:
 Nothing is stored or sent. In JSON, amounts are whole cents. See docs/add-ons/claims.md#claim-formats.`
 
 const ASSUMPTION =
-  'This preview assumes that the cited records exist, that the patient is alive, and that no claim outside this file was paid.'
+  'This preview assumes that the chart has a visit for each line, that the patient is alive, and that no claim outside this file was paid.'
+
+const ASSUMED_VISIT = { reference: 'Encounter/assumed' }
 
 interface Options {
   readonly plan?: string
@@ -30,7 +40,10 @@ export function registerClaimCheck(claim: Command): void {
   claim
     .command('check')
     .description('check and preview a claim or remittance file; needs no node')
-    .argument('<file>', 'X12 837P or 835, FHIR Claim or ClaimResponse, or - for standard input')
+    .argument(
+      '<file>',
+      'X12 837P, 837I or 835, FHIR Claim or ClaimResponse, or - for standard input',
+    )
     .option('--plan <file>', "also preview the adjudication by a payer's plan")
     .option('--json', 'print the result as JSON')
     .addHelpText('after', HELP)
@@ -63,12 +76,15 @@ async function planAt(path: string): Promise<Plan> {
 }
 
 function preview(claims: readonly Claim[], plan: Plan): Adjudication[] {
-  const paidByMember = new Map<string, string[]>()
+  const paidByMember = new Map<string, LineKey[]>()
   return claims.map((claim) => {
     const member = comparable(claim.memberId)
     const paidLines = paidByMember.get(member) ?? []
-    const records = claim.records.map((reference) => ({ reference }))
-    const adjudication = adjudicate(claim, plan, { records, paidLines })
+    const lines = claim.lines.map((line) => ({ ...line, records: [ASSUMED_VISIT.reference] }))
+    const adjudication = adjudicate({ ...claim, lines }, plan, {
+      records: [ASSUMED_VISIT],
+      paidLines,
+    })
     paidByMember.set(member, [...paidLines, ...lineKeys(claim, adjudication)])
     return adjudication
   })
@@ -77,14 +93,23 @@ function preview(claims: readonly Claim[], plan: Plan): Adjudication[] {
 const adjustmentsText = (adjustments: readonly Adjustment[]): string =>
   adjustments.map(({ group, code, amount }) => `${group}-${code} ${formatCents(amount)}`).join(', ')
 
+const daysText = ({ date, endDate }: Days): string =>
+  date === endDate ? date : `${date} to ${endDate}`
+
+function codeText({ code, modifiers, revenueCode = code }: ClaimLine): string {
+  const procedure = [code, ...modifiers].join('-')
+  return revenueCode === code ? procedure : `${revenueCode} ${procedure}`
+}
+
 function claimText(claim: Claim, adjudication: Adjudication | undefined): string {
-  const { provider, payer, lines } = claim
+  const { provider, payer, lines, institutional } = claim
   const facts = [
     [claim.use, claim.number],
     ['provider', provider.name || provider.id],
     ['payer', payer.name || payer.id || 'not stated'],
     ['member', claim.memberId || 'not stated'],
-    ['records', claim.records.join(', ') || 'none cited, so a payer would deny every line'],
+    ...(institutional ? [['statement', daysText(institutional)]] : []),
+    ['records', claim.records.join(', ') || 'none cited, so the visit is found by its date'],
     ['total', `${formatCents(claim.total)} ${claim.currency} in ${counted(lines.length, 'line')}`],
   ]
   const heading = ['LINE', 'DATE', 'CODE', 'UNITS', 'CHARGE']
@@ -96,8 +121,9 @@ function claimText(claim: Claim, adjudication: Adjudication | undefined): string
     ])
     heading.push('PAID', 'ADJUSTMENTS', 'REASON')
   }
-  const rows = lines.map(({ number, date, code, modifiers, units, charge }, index) => {
-    const row = [`${number}`, date, [code, ...modifiers].join('-'), `${units}`, formatCents(charge)]
+  const rows = lines.map((line, index) => {
+    const units = `${line.units}${line.inMinutes ? ' min' : ''}`
+    const row = [`${line.number}`, daysText(line), codeText(line), units, formatCents(line.charge)]
     const decision = adjudication?.lines[index]
     if (decision === undefined) return row
     return [

@@ -43,7 +43,7 @@ export function registerStaff(claim: Command): void {
 
   claim.commandsGroup("A provider's clerks and administrators:")
   add(claim, 'submit', 'send the claims of a file to a payer', 'examples/claims/ana.837 --as adler')
-    .argument('<file>', 'X12 837P or FHIR Claim, at most 1 MiB')
+    .argument('<file>', 'X12 837P or 837I, or FHIR Claim, at most 1 MiB')
     .option('--payer <member>', 'by name or number (default: the only payer)', memberNumber)
     .option(
       '--patient <number>',

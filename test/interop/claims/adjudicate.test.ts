@@ -21,7 +21,11 @@ t.test('fees, cost sharing, units and other payers', async (t) => {
   t.strictSame(decide(withLines({ units: 2, charge: 25000 })), [
     '6300 CO-151:12500 CO-45:3500 PR-3:2000 PR-2:700',
   ])
-  t.strictSame(decide(withLines({}, { charge: 9000 })), [PAID, '0 CO-151:9000'], 'split units')
+  t.strictSame(
+    decide(withLines({}, { charge: 9000, modifiers: ['76'] })),
+    [PAID, '0 CO-151:9000'],
+    'split units',
+  )
   t.strictSame(decide(withLines({ charge: 1500 })), ['0 PR-3:1500'])
   t.strictSame(decide({ ...withLines({}), paidByOthers: 8000 }), [
     '0 CO-45:3500 OA-23:8000 PR-3:1000',

@@ -6,7 +6,7 @@ import t from 'tap'
 import { CLAIM_FILE_ERRORS } from '../../../interop/claims/errors.ts'
 import { CLAIM_FILE_BYTES_MAX, readClaimFile } from '../../../interop/claims/read.ts'
 import { formatCents, parseCents } from '../../../interop/claims/values.ts'
-import { example, interchange, read, VISIT } from '../../helpers/claim-files.ts'
+import { example, interchange, read, uncited837, VISIT } from '../../helpers/claim-files.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const X12 = example('visit.837')
@@ -16,6 +16,11 @@ const line = (charge: string): string[] => [
   `SV1*HC:99213*${charge}*UN*1`,
   'DTP*472*D8*20260302',
 ]
+const STAY = uncited837(
+  'I',
+  ['SV2*120**1500*DA*3', 'SV2*0636*HC:J3490*40*UN*2~DTP*472*D8*20260306~LIN**N4*00338004938'],
+  '20260302-20260305',
+)
 const REMITTANCE = interchange('835', [
   [
     'BPR*I*14.5*C*CHK************20260310',
@@ -72,6 +77,22 @@ t.test('an 837P gives its parties, lines and citations', async (t) => {
       records: ['Encounter/visit-1'],
     },
   )
+})
+
+t.test('an 837I gives its statement, revenue codes and lines without a procedure', async (t) => {
+  const { claims, warnings } = read(STAY)
+  const statement = { date: '2026-03-02', endDate: '2026-03-05' }
+  t.match(claims, [
+    {
+      total: 1540_00,
+      institutional: { ...statement, billType: '0111' },
+      lines: [
+        { ...statement, code: '0120', revenueCode: '0120', units: 3, charge: 1500_00 },
+        { date: '2026-03-06', code: 'J3490', revenueCode: '0636', drug: '00338004938' },
+      ],
+    },
+  ])
+  t.match(warnings, [/^SV2 .* outside the statement period/])
 })
 
 t.test('delimiters, line breaks and encodings do not matter', async (t) => {
@@ -230,7 +251,11 @@ t.test('a refusal names its place, and no personal data', async (t) => {
     [X12, 'GE*1*1~', '', 'ENVELOPE', /^IEA .* ST or GE/],
     [X12, 'IEA*1*000000001', 'IEA*1*2', 'ENVELOPE', /^IEA02/],
     [X12, 'IEA*1*000000001~', '', 'ENVELOPE', /cut off/],
-    [X12, '0001*005010X222A1', '0001*005010X223A2', 'UNSUPPORTED', /837I, which is not supported/],
+    [X12, '0001*005010X222A1', '0001*005010X224A2', 'UNSUPPORTED', /837D, which is not supported/],
+    [X12, '0001*005010X222A1', '0001*005010X223A2', 'INVALID', /lacks its DTP\*434/],
+    [STAY, 'SV2*120', 'SV2*ROOM', 'INVALID', /^SV201 .* revenue code/],
+    [STAY, '*1500*DA', '*1501*DA', 'UNBALANCED', /the sum of SV203/],
+    [STAY, '-20260305', '-20260301', 'INVALID', /ends before it starts/],
     [X12, 'ST*837', 'ST*270', 'UNSUPPORTED', /270, which is not supported/],
     [REMITTANCE, '*14.5*', '*17*', 'UNBALANCED', /^BPR02/],
     [REMITTANCE, 'A2*2', 'A2*3', 'UNBALANCED', /^CLP04/],
@@ -290,7 +315,7 @@ t.test('the X12 corpus', { skip: corpus === undefined && CORPUS_ABSENT }, async 
   t.ok(names.length >= 22)
   for (const name of names) {
     const text = readFileSync(join(corpus!, name), 'utf8')
-    if (!/\.83[57]$/.test(name)) {
+    if (!/\.83[57]i?$/.test(name)) {
       t.throws(() => read(text), { code: 'CLAIM_FILE_UNSUPPORTED' }, name)
       continue
     }

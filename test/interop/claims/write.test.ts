@@ -37,6 +37,18 @@ for (const [name, claim] of Object.entries(WRITER_CASES)) {
   })
 }
 
+t.test("a hospital's 835 returns its revenue codes, type of bill and statement", async (t) => {
+  const claim = WRITER_CASES['stay']!
+  const text = write835(claim, adjudicate(claim, PLAN, FACTS), PLAN.payer, PAYMENT)
+  for (const part of [
+    '*A1B2C3*11*1~',
+    'DTM*232*20260302~\nDTM*233*20260304~',
+    'SVC*NU:0120*125*0**2~',
+    'SVC*HC:99213:25*125*63*0510*1~',
+  ])
+    t.match(text, part)
+})
+
 t.test('a stored claim keeps its use', async (t) => {
   for (const use of ['replacement', 'void', 'information'] as const)
     t.equal(read(toFhirClaim({ ...VISIT, use }, { created: PAYMENT.time })).claims[0]!.use, use)

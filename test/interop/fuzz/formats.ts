@@ -6,6 +6,7 @@ import { EDGE_CASES as DOCUMENT } from '../../helpers/ccda.ts'
 import { corpusPath } from '../../helpers/corpus.ts'
 import { EDGE_CASES, message, obr, obx } from '../../helpers/hl7v2.ts'
 import { STYLE, workbook } from '../../helpers/workbook.ts'
+import { X12 } from './x12.ts'
 
 const SAMPLE_BYTES_MAX = 64 * 1024
 
@@ -59,6 +60,7 @@ export const FORMATS = {
     tokens: ['\x0b', '\x1c', '\x1c\r', '\x1c\x0b'],
     levels: [['\x0b', '\x1c\r']],
   },
+  x12: X12,
   ccda: { samples: [DOCUMENT], corpus: ['ccda', '*.xml'], ...XML },
   json: {
     samples: [

@@ -10,6 +10,7 @@ import { buildAck, readHeader } from '../../../interop/hl7v2/ack.ts'
 import { convertFile } from '../../../interop/hl7v2/convert.ts'
 import { readTable } from '../../../interop/table/reader.ts'
 import { SteleError } from '../../../primitives/error.ts'
+import { x12 } from './x12.ts'
 
 const FRAME_BYTES_MAX = 1000
 const EXPECTATIONS = ['published', 'generalised', 'decimal', 'age', 'period', 'postcode', 'text']
@@ -74,6 +75,7 @@ async function table(bytes, seed) {
 const PARSERS = {
   hl7v2: [hl7v2, /^HL7_/],
   mllp: [mllp, /^MLLP_/],
+  x12: [x12, /^CLAIM_/],
   ccda: [ccda, /^CCDA_/],
   json: [json, /^FHIR_/],
   csv: [table, /^(?:CSV|TABLE)_/],

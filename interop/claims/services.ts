@@ -1,0 +1,102 @@
+/** Says which service a line bills, on which days, and how many of the plan's units that is. */
+import { DAY_MS } from '../../primitives/time.ts'
+import type { Claim, ClaimLine, Days, LineKey } from './model.ts'
+import { comparable, type Fee } from './plan.ts'
+import { SYSTEMS } from './systems.ts'
+import { share, thousandthsOf, unique } from './values.ts'
+
+/** Modifiers for a side, a body part, a component, a repeat or the discarded rest of a drug. */
+const DISTINCT = /^(?:LT|RT|E[1-4]|[FT][1-9A]|L[CDM]|R[CI]|26|TC|59|X[EPSU]|76|77|91|JW)$/
+const AMBULANCE = /^A0\d{3}$/
+/** The origin and the destination of an ambulance. */
+const ROUTE = /^[DEGHIJNPRS][DEGHIJNPRSX]$/
+const ANAESTHESIA = /^0[01]\d{3}$/
+const ANAESTHESIA_MINUTES_PER_UNIT = 15
+/** The revenue codes for room and board, and for intensive and coronary care. */
+const ROOM = /^0(?:1\d|2[01])\d$/
+
+const dayNumber = (date: string): number => Date.parse(date) / DAY_MS
+
+export const dayCount = ({ date, endDate }: Days): number =>
+  dayNumber(endDate) - dayNumber(date) + 1
+
+/** The number of each day, counted from 1970. */
+export function dayNumbers(days: Days): number[] {
+  const first = dayNumber(days.date)
+  return Array.from({ length: dayCount(days) }, (_, at) => first + at)
+}
+
+/** An operation past midnight is one service. A room is not billed for the day of discharge. */
+function lastDayOf(line: ClaimLine): string {
+  if (line.inMinutes) return line.date
+  const days = dayCount(line)
+  const isByNight = ROOM.test(line.revenueCode ?? '') && days > 1 && line.units < days
+  if (!isByNight) return line.endDate
+  return new Date(Date.parse(line.endDate) - DAY_MS).toISOString().slice(0, 10)
+}
+
+/** An NDC with dashes may lack the zeros that pad its parts to 5, 4 and 2 digits. */
+function itemOf({ prescription = '' }: Claim, { drug }: ClaimLine): string {
+  if (drug === undefined) return comparable(prescription.split(/[/:]/).at(-1)!)
+  return comparable(
+    drug
+      .split('-')
+      .map((part, at) => part.padStart([5, 4, 2][at] ?? 0, '0'))
+      .join(''),
+  )
+}
+
+/** It leaves out the provider, whose id is spelled differently in each format. */
+export function keyOf(claim: Claim, line: ClaimLine): LineKey {
+  const { memberId, patient } = claim
+  const code = comparable(line.code)
+  const modifiers = unique(line.modifiers.map(comparable)).filter(
+    (each) => DISTINCT.test(each) || (AMBULANCE.test(code) && ROUTE.test(each)),
+  )
+  const dependent = patient.dependent ? comparable(patient.given) : ''
+  return {
+    person: `${comparable(memberId || patient.reference)}|${dependent}`,
+    code,
+    modifiers: modifiers.sort(),
+    item: itemOf(claim, line),
+    date: line.date,
+    endDate: lastDayOf(line),
+  }
+}
+
+/** Apart from the days. A line that names no drug may be for any drug. */
+export const isSameService = (a: LineKey, b: LineKey): boolean =>
+  a.code === b.code &&
+  a.person === b.person &&
+  (a.item === b.item || a.item === '' || b.item === '') &&
+  a.modifiers.join() === b.modifiers.join()
+
+/**
+ * A revenue code alone names a department, which can bill several items in one claim. Two such
+ * lines are taken for one item if they have the same units, and charges within 1%.
+ */
+export const areOtherItems = (a: ClaimLine, b: ClaimLine): boolean =>
+  a.system === SYSTEMS.revenue &&
+  (a.units !== b.units || Math.abs(a.charge - b.charge) * 100 > Math.max(a.charge, b.charge))
+
+/** For each of the days, whether one of `others` includes it. */
+export function daysWithin(days: Days, others: readonly Days[]): boolean[] {
+  const first = dayNumber(days.date)
+  const within = Array<boolean>(dayCount(days)).fill(false)
+  for (const { date, endDate } of others) {
+    if (endDate < days.date || date > days.endDate) continue
+    within.fill(true, Math.max(0, dayNumber(date) - first), dayNumber(endDate) - first + 1)
+  }
+  return within
+}
+
+/**
+ * In thousandths. Minutes become units to one decimal, as Medicare counts anaesthesia time.
+ * They are one unit if the length of a unit is unknown.
+ */
+export function billedUnits(line: ClaimLine, fee: Fee): bigint {
+  if (!line.inMinutes) return thousandthsOf(line.units)
+  const usual = ANAESTHESIA.test(line.code) ? ANAESTHESIA_MINUTES_PER_UNIT : line.units
+  const tenths = share(10, thousandthsOf(line.units), thousandthsOf(fee.minutesPerUnit ?? usual))
+  return (tenths > 0n ? tenths : 1n) * 100n
+}
