@@ -4,7 +4,7 @@
  */
 import type { Client } from '../create-client.ts'
 import { callPortalSigned, type PortalAddress } from '../gateway/call.ts'
-import type { Captured, DrugOrder, OwnRecall, Recall, StockLine } from './types.ts'
+import type { Captured, Dispensed, DrugOrder, OwnRecall, Recall, StockLine } from './types.ts'
 import type { Trace, Verification } from './types.ts'
 
 export * from './types.ts'
@@ -36,7 +36,7 @@ export async function captureEvents(
   }
 }
 
-export const dispenseDrug: Action<Code & Patient, { isNew: boolean }> = (client, at, params) =>
+export const dispenseDrug: Action<Code & Patient, Dispensed> = (client, at, params) =>
   callPortalSigned(client, at, 'drug_dispense', params)
 
 /** Staff are taken to have the pack in hand, unless `isRemote` is set. */

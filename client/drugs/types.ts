@@ -32,6 +32,13 @@ export interface Verification {
   readonly isFlagged: boolean
   /** The pharmacy handed it to the patient who asks. */
   readonly isYours: boolean
+  /** A partner has reported a copy of the code. For the pack's holder, that is only a warning. */
+  readonly isReported?: boolean
+}
+
+export interface Dispensed extends Pick<Verification, 'isReported'> {
+  /** False if the patient had the pack already. */
+  readonly isNew: boolean
 }
 
 export interface TracedEvent {

@@ -23,7 +23,7 @@ export const DRUGS_CODES = {
   DRUG_EXPIRED: 'the lot has expired; return it to its manufacturer, or destroy it',
   DRUG_PART_INVALID: 'this is not the next part of the event; capture the document again',
   DRUG_TOO_LARGE:
-    'a container has at most 32 lots and 4 levels, a lot 256 holders, and a call 256 items and 640 rows',
+    'a container has at most 32 lots of units, 64 of cases, 64 counted for open orders, and 4 levels; a lot 256 holders, and a call 256 items and 640 rows',
   DRUG_TERMS_INVALID: 'a range needs its minimum first, and an order a quantity of at least 1',
   DRUG_ORDER_CLOSED: 'the institution has no such order, or it is paid or refunded already',
   DRUG_ORDER_RUNNING: 'the order has not timed out; until then only the seller can refund it',

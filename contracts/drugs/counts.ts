@@ -1,18 +1,26 @@
 /** Keeps the units for each lot, member and site in step with the outermost items. */
 import { DRUG_LIMITS } from '../../primitives/calls/drugs.ts'
 import type { Draft } from './draft.ts'
-import { holdings, lots, stock, stockCounts, stockLists, type ItemRow } from './tables.ts'
+import { holdings, lots, stock, stockCounts, stockLists } from './tables.ts'
+import type { Content, ItemRow } from './tables.ts'
 
 const NONE = { held: 0, outgoing: 0, incoming: 0 }
 
+type Units = Pick<Content, 'lot' | 'count'>
+
 /**
- * Adds the item's contents to the counts of the place where it is, or takes them away. Returns
- * false if a lot would have too many holders.
+ * Adds `counts` to the holdings of the members that have `item`, or takes them away. Returns false
+ * if a lot would have too many holders.
  */
-export function count(draft: Draft, item: ItemRow, sign: 1 | -1): boolean {
+export function countHolders(
+  draft: Draft,
+  item: ItemRow,
+  counts: readonly Units[],
+  sign: 1 | -1,
+): boolean {
   let fits = true
-  const { state, holder, site, shipment } = item
-  for (const { lot, count: units } of item.contents) {
+  const { state, holder, shipment } = item
+  for (const { lot, count: units } of counts) {
     const add = (member: number, field: keyof typeof NONE): void => {
       const before = draft.get(holdings, lot, member)
       if (before === undefined) {
@@ -27,8 +35,17 @@ export function count(draft: Draft, item: ItemRow, sign: 1 | -1): boolean {
       add(holder, 'outgoing')
       add(shipment!.to, 'incoming')
     }
-    if (state !== 'held') continue
-    add(holder, 'held')
+    if (state === 'held') add(holder, 'held')
+  }
+  return fits
+}
+
+/** As `countHolders` for the item's contents, which are also the stock of its site. */
+export function count(draft: Draft, item: ItemRow, sign: 1 | -1): boolean {
+  const { state, holder, site, contents } = item
+  const fits = countHolders(draft, item, contents, sign)
+  if (state !== 'held') return fits
+  for (const { lot, count: units } of contents) {
     const before = draft.get(stock, holder, site, lot)
     draft.put(stock, [holder, site, lot], (before ?? 0) + sign * units)
     if (before !== undefined) continue

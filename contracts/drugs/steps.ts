@@ -5,20 +5,37 @@ import { NO_SERIAL, orderId } from '../../primitives/calls/drugs.ts'
 import type { DrugAction, DrugStep } from '../../primitives/calls/drugs.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { isHeld } from '../coin/ledger.ts'
+import { casesIn, countCases, followCase, moveCases } from './cases.ts'
 import type { DrugCode } from './codes.ts'
 import { flaggedNow, merged, within } from './contents.ts'
 import { count } from './counts.ts'
+import {
+  packDeliveries,
+  putDeliveries,
+  returnedTo,
+  unpackDeliveries,
+  voided,
+} from './deliveries.ts'
 import type { Draft } from './draft.ts'
+import { eventBy } from './events.ts'
 import { isAmong, lotFault, ownerOf, partnersOf, type DrugSettings } from './partners.ts'
-import { events, history, items, lots, orders, products } from './tables.ts'
-import type { HistoryRow, ItemRow } from './tables.ts'
+import {
+  events,
+  history,
+  items,
+  laterEvents,
+  laterSenders,
+  lots,
+  orders,
+  products,
+} from './tables.ts'
+import type { CaseCount, Delivery, EventRow, HistoryRow, ItemRow, OrderRow } from './tables.ts'
 
 export interface Sender {
   readonly settings: DrugSettings
   readonly member: number
   readonly nowMs: bigint
-  /** A gateway's trial run stores nothing, and leaves it out. */
-  readonly protocol?: number
+  readonly protocol: number
 }
 
 /** `at` is the index of the item at fault. `fulfilled` is an order that the caller must pay. */
@@ -62,17 +79,23 @@ class StepRun {
   readonly #draft: Draft
   readonly #sender: Sender
   readonly #step: DrugStep
+  readonly #isV2: boolean
+  /** Another member recorded the event's hash first. */
+  #isLater = false
 
   constructor(draft: Draft, sender: Sender, step: DrugStep) {
     this.#draft = draft
     this.#sender = sender
     this.#step = step
+    this.#isV2 = sender.protocol >= AUTHORITY_PROTOCOL
   }
 
   all(): void {
     const { event, offset, isLast, timeMs, action } = this.#step
     const { settings, member: by, nowMs } = this.#sender
-    const before = this.#draft.get(events, event)
+    const first = this.#draft.get(events, event)
+    this.#isLater = this.#isV2 && first !== undefined && first.by !== by
+    const before = this.#isLater ? eventBy(this.#draft, event, by) : first
     if (before !== undefined && (before.isComplete || offset < before.done)) return
     demand(isAmong(partnersOf(settings), by), 'DRUG_ROLE_INVALID')
     demand(offset === (before?.done ?? 0) && (before?.by ?? by) === by, 'DRUG_PART_INVALID')
@@ -83,7 +106,9 @@ class StepRun {
     demand(this.#partners.size <= DRUG_LIMITS.holdersMax, 'DRUG_TOO_LARGE')
     const step = action.kind === 'label' ? 'commission' : action.kind
     const [partners, done] = [[...this.#partners], offset + itemCount(action)]
-    this.#draft.put(events, [event], { step, by, partners, timeMs, done, isComplete: isLast })
+    const row: EventRow = { step, by, partners, timeMs, done, isComplete: isLast }
+    if (this.#isLater) this.#draft.put(laterEvents, [event, by], row)
+    else this.#draft.put(events, [event], row)
     demand(this.#draft.size <= DRUG_LIMITS.rowsMax, 'DRUG_TOO_LARGE')
   }
 
@@ -136,6 +161,7 @@ class StepRun {
       box = { ...box, level: 1, contents: [] }
     }
     const packing = { container: id, position: box.steps + 1 }
+    const cases: CaseCount[] = []
     this.#each(children, (childId) => {
       demand(!equalBytes(childId, id), 'DRUG_CONTAINER_INVALID')
       const child = this.#held(childId)
@@ -146,8 +172,12 @@ class StepRun {
       demand(level <= DRUG_LIMITS.levelsMax, 'DRUG_TOO_LARGE')
       demand(box.contents.length <= DRUG_LIMITS.lotsMax, 'DRUG_TOO_LARGE')
       this.#save(childId, { ...child, parent: packing }, { packing })
+      if (!this.#isV2) return
+      cases.push(...casesIn(this.#draft, childId, child))
+      demand(packDeliveries(this.#draft, id, childId), 'DRUG_TOO_LARGE')
     })
     this.#save(id, box, { children })
+    demand(moveCases(this.#draft, id, cases, 1), 'DRUG_TOO_LARGE')
   }
 
   #unpack({ container: id, items: children }: Args<'unpack'>): void {
@@ -155,15 +185,21 @@ class StepRun {
     let box = this.#held(id)
     demand(box.level > 0, 'DRUG_CONTAINER_INVALID')
     const packing = { container: id, position: box.steps + 1 }
+    const cases: CaseCount[] = []
     this.#each(children, (childId) => {
       const row = this.#draft.get(items, childId)
       demand(row, 'DRUG_UNKNOWN')
       demand(row.parent && equalBytes(row.parent.container, id), 'DRUG_CONTAINER_INVALID')
       const child = within(row, box)
       box = { ...box, contents: merged(box.contents, child.contents, -1) }
+      if (this.#isV2) {
+        cases.push(...casesIn(this.#draft, childId, child))
+        demand(unpackDeliveries(this.#draft, childId, row), 'DRUG_TOO_LARGE')
+      }
       this.#save(childId, { ...child, parent: null }, { packing })
     })
     this.#save(id, box, { children })
+    demand(moveCases(this.#draft, id, cases, -1), 'DRUG_TOO_LARGE')
   }
 
   #ship({ to: site, order, items: ids }: Args<'ship'>): void {
@@ -172,7 +208,9 @@ class StepRun {
     this.#partners.add(to)
     this.#each(ids, (id) => {
       const item = this.#held(id)
-      this.#requireUsable(item, to)
+      this.#requireUsable(id, item, to)
+      // A return counts from its shipping, or the seller could leave its receipt out.
+      if (this.#isV2) this.#recount(returnedTo(this.#draft, id, to), -1)
       this.#move(id, item, { state: 'shipped', shipment: { to, order } })
     })
   }
@@ -188,34 +226,59 @@ class StepRun {
       demand(shipment, 'DRUG_OUT_OF_ORDER')
       demand(shipment.to === member || holder === owner, 'DRUG_NOT_HOLDER')
       this.#partners.add(holder).add(shipment.to)
+      if (this.#isV2) this.#endReturn(id, item, shipment.to)
       const number = shipment.order ?? order
-      if (number !== null) this.#deliver(orderId(member, number), item)
+      if (number !== null) this.#deliver(orderId(member, number), id, item)
       this.#move(id, item, { state: 'held', holder: member, site, shipment: null })
     })
   }
 
-  #deliver(id: Uint8Array, { holder, contents }: ItemRow): void {
+  /** Returned units are off their orders for good when they arrive, and count again if taken back. */
+  #endReturn(id: Uint8Array, item: ItemRow, to: number): void {
+    const returned = returnedTo(this.#draft, id, to)
+    if (to !== this.#sender.member) return this.#recount(returned, 1)
+    const ended = returned.map((delivery) => voided(delivery, item))
+    demand(putDeliveries(this.#draft, id, ended), 'DRUG_TOO_LARGE')
+  }
+
+  #recount(returned: readonly Delivery[], sign: 1 | -1): void {
+    for (const { order: id, count: units } of returned) {
+      const order = this.#draft.get(orders, id)!
+      this.#putOrder(id, { ...order, received: order.received + sign * units })
+    }
+  }
+
+  #deliver(id: Uint8Array, goods: Uint8Array, item: ItemRow): void {
     const order = this.#draft.get(orders, id)
-    if (order?.seller !== holder || !isHeld(this.#draft, id)) return
+    if (order?.seller !== item.holder || !isHeld(this.#draft, id)) return
     let { received, spoiled } = order
-    for (const content of contents) {
+    const delivered: Delivery[] = []
+    for (const content of item.contents) {
       const lot = this.#draft.get(lots, content.lot)!
       if (lot.gtin !== order.gtin) continue
-      const bad = lotFault(lot, this.#sender.nowMs) ? content.count : content.flagged
-      received += content.count - bad
-      spoiled += bad
+      const fault = lotFault(lot, this.#sender.nowMs)
+      const good = fault ? 0 : content.count - content.flagged
+      received += good
+      spoiled += content.count - good
+      if (good === 0) continue
+      const setAt = item.steps + 1
+      delivered.push({ order: id, lot: content.lot, count: good, setAt, voidAt: content.flaggedAt })
     }
-    const counts = { received: this.#capped(received), spoiled: this.#capped(spoiled) }
+    this.#putOrder(id, { ...order, received, spoiled })
+    if (this.#isV2) demand(putDeliveries(this.#draft, goods, delivered), 'DRUG_TOO_LARGE')
+  }
+
+  #putOrder(id: Uint8Array, order: OrderRow): void {
+    const counts = { received: this.#capped(order.received), spoiled: this.#capped(order.spoiled) }
     this.#draft.put(orders, [id], { ...order, ...counts })
-    if (received < order.quantity) return
+    if (order.received < order.quantity) return
     // One payment for each step bounds the cost of a call.
     demand(equalBytes((this.fulfilled ??= id), id), 'DRUG_TOO_LARGE')
   }
 
-  /** Goods that go back and forth count each time, so the sums of an order have no other bound. */
+  /** Spoiled goods that go back and forth count each time, so the sums have no other bound. */
   #capped(units: number): number {
-    const { protocol = AUTHORITY_PROTOCOL } = this.#sender
-    return protocol >= AUTHORITY_PROTOCOL ? Math.min(units, UNITS_MAX) : units
+    return this.#isV2 ? Math.min(units, UNITS_MAX) : units
   }
 
   #dispense({ items: ids }: Args<'dispense'>): void {
@@ -223,7 +286,7 @@ class StepRun {
     this.#each(ids, (id) => {
       const item = this.#held(id)
       demand(item.level === 0, 'DRUG_CONTAINER_INVALID')
-      this.#requireUsable(item)
+      this.#requireUsable(id, item)
       this.#move(id, item, { state: 'dispensed' })
     })
   }
@@ -237,9 +300,12 @@ class StepRun {
   }
 
   /** Recalled and expired goods may only go back to their manufacturer. */
-  #requireUsable({ contents }: ItemRow, to?: number): void {
-    for (const content of contents) {
-      const lot = this.#draft.get(lots, content.lot)!
+  #requireUsable(id: Uint8Array, item: ItemRow, to?: number): void {
+    // A case that version 1 stored is not yet in its own list.
+    const cases = this.#isV2 ? [item, ...casesIn(this.#draft, id, item)] : []
+    for (const part of [...item.contents, ...cases]) {
+      if (part.lot === null) continue
+      const lot = this.#draft.get(lots, part.lot)!
       const fault = lotFault(lot, this.#sender.nowMs)
       if (fault !== undefined) demand(lot.manufacturer === to, fault)
     }
@@ -305,6 +371,10 @@ class StepRun {
   #move(id: Uint8Array, item: ItemRow, change: Partial<ItemRow>): void {
     this.#count(item, -1)
     this.#count({ ...item, ...change }, 1)
+    if (this.#isV2) {
+      countCases(this.#draft, id, item, -1)
+      demand(countCases(this.#draft, id, { ...item, ...change }, 1), 'DRUG_TOO_LARGE')
+    }
     this.#save(id, { ...item, ...change })
   }
 
@@ -317,5 +387,7 @@ class StepRun {
     const steps = item.steps + 1
     this.#draft.put(items, [id], { ...item, steps, ...(action.kind !== 'observe' && { timeMs }) })
     this.#draft.put(history, [id, steps], { event, packing: null, children: [], ...entry })
+    if (this.#isLater) this.#draft.put(laterSenders, [id, steps], this.#sender.member)
+    if (this.#isV2) demand(followCase(this.#draft, id, item), 'DRUG_TOO_LARGE')
   }
 }

@@ -86,7 +86,7 @@ const eventRow = struct({
   isComplete: boolean,
 })
 export type EventRow = Infer<typeof eventRow>
-/** By CBV event hash. */
+/** By CBV event hash, for the first member that recorded it. */
 export const events = table(5, 'events', [idPart], eventRow)
 
 /** (lot, member) → units. Units in transit count for the shipper and for the addressee. */
@@ -118,7 +118,7 @@ const orderRow = struct({
   seller: memberId,
   gtin: u64,
   quantity: u32,
-  /** Units that arrived in good condition. */
+  /** Units that arrived in good condition. Version 2 takes returned units off again. */
   received: u32,
   /** Units that arrived flagged, recalled or expired. */
   spoiled: u32,
@@ -126,3 +126,36 @@ const orderRow = struct({
 export type OrderRow = Infer<typeof orderRow>
 /** The coin's escrow of the same id has the amount, the timeout and the state. */
 export const orders = table(12, 'orders', [idPart], orderRow)
+
+// Only version 2 writes the tables below.
+
+/** `listed` of the cases are in `holdings`. A case filled with its own lot is there by its units. */
+const caseCount = struct({ lot: hash32, count: u32, listed: u32 })
+export type CaseCount = Infer<typeof caseCount>
+/** container → the cases in it at any depth, including itself. */
+export const cases = table(
+  13,
+  'cases',
+  [idPart],
+  array(caseCount, { max: DRUG_LIMITS.caseLotsMax }),
+)
+
+/**
+ * `count` of an item's units of the lot count towards the order. The other two fields are positions
+ * in the item's history. No unit that was packed before `voidAt` counts. Of the others, those that
+ * were packed before `setAt` count unless they were flagged.
+ */
+const delivery = struct({ order: hash32, lot: hash32, count: u32, setAt: u32, voidAt: u32 })
+export type Delivery = Infer<typeof delivery>
+/** By item. Entries of closed orders mean nothing. */
+export const deliveries = table(
+  14,
+  'deliveries',
+  [idPart],
+  array(delivery, { max: DRUG_LIMITS.deliveriesMax }),
+)
+
+/** (CBV event hash, member), for a hash that another member recorded first. */
+export const laterEvents = table(15, 'laterEvents', [idPart, u32Part], eventRow)
+/** (item, position in its history) → member, if that event is in `laterEvents`. */
+export const laterSenders = table(16, 'laterSenders', [idPart, u32Part], memberId)

@@ -111,6 +111,7 @@ export const PERMISSIONS = {
     ...COIN_WRITES,
     'drugs.products': 'write', 'drugs.lots': 'write', 'drugs.items': 'write', 'drugs.history': 'write', 'drugs.events': 'write', 'drugs.holdings': 'write',
     'drugs.stock': 'write', 'drugs.stockCounts': 'write', 'drugs.stockLists': 'write', 'drugs.recallCount': 'write', 'drugs.recalls': 'write', 'drugs.orders': 'write',
+    'drugs.cases': 'write', 'drugs.deliveries': 'write', 'drugs.laterEvents': 'write', 'drugs.laterSenders': 'write',
   },
   anonymization: {
     ...POLICY_READS, 'membership.roster': 'read',

@@ -138,7 +138,9 @@ async function catchClone(scene: NetworkScene, say: Say): Promise<void> {
     /^duplicate: another institution/,
   )
   await run(scene, say, 'rao', 'report', codeOf('B2'))
-  assert.equal(await verdictAt(WHOLESALER, codeOf('B2')), 'duplicate')
+  assert.equal(await verdictAt(PHARMACY, codeOf('B2')), 'duplicate')
+  // A report only warns the pack's holder.
+  assert.match(await run(scene, say, 'castellano', 'verify', codeOf('B2')), /^genuine.*reported/s)
 }
 
 async function recall(scene: NetworkScene, say: Say): Promise<void> {

@@ -1,5 +1,5 @@
 /** Captures EPCIS events: checks them all, stores their details, and then records them. */
-import type { Captured } from '../../client/drugs/types.ts'
+import type { Captured, Dispensed } from '../../client/drugs/types.ts'
 import { items } from '../../contracts/drugs/tables.ts'
 import type { Unit } from '../../interop/epcis/model.ts'
 import { readEpcis } from '../../interop/epcis/read.ts'
@@ -35,7 +35,9 @@ export async function capture(
   )
   const account = patient === undefined ? undefined : await patientOf(context, patient)
   return context.locks.run('capturing drug events', async () => {
-    const batches = await plan(await openLedger(context), used)
+    const { client } = context.institution
+    const { protocol = 1 } = await client.call('node_info', {}, { signal: context.signal })
+    const batches = await plan({ ...(await openLedger(context)), protocol }, used)
     const fresh = new Set(batches.flatMap(({ events }) => events))
     if (account !== undefined) await context.service(Patients).add(account, packsIn(used))
     const deadline = performance.now() + SENDING_MS_MAX
@@ -74,10 +76,11 @@ function packsIn(document: readonly UsedEvent[]): Pack[] {
 export async function dispense(
   context: GatewayContext,
   params: { readonly code: string; readonly patient: string },
-): Promise<{ isNew: boolean }> {
+): Promise<Dispensed> {
   const [unit, patient] = [scanItem(params.code), await patientOf(context, params.patient)]
   if (!('gtin' in unit)) throw badRequest('the code is that of a container')
-  const { verdict, reason, isYours } = await verify(context, params.code, { patient, inHand: true })
+  const answer = await verify(context, params.code, { patient, inHand: true })
+  const { verdict, reason, isYours, isReported } = answer
   if (isYours && verdict !== 'duplicate') return { isNew: false }
   if (verdict !== 'genuine') throw notGenuine(verdict, reason)
   const { rows } = await openLedger(context)
@@ -93,5 +96,5 @@ export async function dispense(
     disposition: 'dispensed',
   })
   await capture(context, { document, patient })
-  return { isNew: true }
+  return { isNew: true, ...(isReported && { isReported }) }
 }

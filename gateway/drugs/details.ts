@@ -1,7 +1,8 @@
 /** What the ledger has only hashes of: events, for their parties, and names, for all partners. */
 import { Type } from 'typebox'
+import { eventBy } from '../../contracts/drugs/events.ts'
 import { takesPart, type DrugSettings } from '../../contracts/drugs/partners.ts'
-import { events, products, type EventRow } from '../../contracts/drugs/tables.ts'
+import { products, type EventRow } from '../../contracts/drugs/tables.ts'
 import { EPCIS_LIMITS } from '../../interop/epcis/errors.ts'
 import type { TraceEvent } from '../../interop/epcis/model.ts'
 import { readEpcis } from '../../interop/epcis/read.ts'
@@ -15,7 +16,7 @@ import { askMember } from '../core/peers.ts'
 import { openLedger, type Ledger } from './ledger.ts'
 import { TEXT_LENGTH_MAX } from './schemas.ts'
 
-const eventStore = (context: GatewayContext): Promise<Store<string>> =>
+export const eventStore = (context: GatewayContext): Promise<Store<string>> =>
   context.store('drug-events', 3 * EPCIS_LIMITS.bytes)
 const textStore = (context: GatewayContext): Promise<Store<string>> => context.store('drug-texts')
 
@@ -40,9 +41,9 @@ export async function produce(
   hash: string,
   member: number,
 ): Promise<{ text: string }> {
-  const { rows, settings } = await openLedger(context)
+  const { rows, settings, member: own } = await openLedger(context)
   if (kind === 'event') {
-    const row = await rows.read((reader) => reader.get(events, fromHex(hash)))
+    const row = await rows.read((reader) => eventBy(reader, fromHex(hash), own))
     if (row === undefined || !mayRead(row, member, settings))
       throw forbidden("only the event's trading partners and the regulators may read it")
   } else if (!takesPart(settings, member)) throw forbidden('only trading partners may read that')

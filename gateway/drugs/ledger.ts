@@ -10,7 +10,7 @@ import { Refusal } from '../core/refusal.ts'
 export const refusal = (code: DrugCode, message: string = DRUGS_CODES[code]): Refusal =>
   new Refusal(409, code, message)
 
-export interface Ledger extends Sender {
+export interface Ledger extends Omit<Sender, 'protocol'> {
   readonly rows: RemoteState
 }
 

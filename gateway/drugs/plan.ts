@@ -1,16 +1,20 @@
 /** Runs a document's events through the contract's rules, and cuts them into calls that fit. */
 import { DRUGS_CODES, type DrugCode } from '../../contracts/drugs/codes.ts'
 import { Draft } from '../../contracts/drugs/draft.ts'
-import { runStep } from '../../contracts/drugs/steps.ts'
+import { eventAt, eventBy } from '../../contracts/drugs/events.ts'
+import { lotFault, ownerOf, partnersOf } from '../../contracts/drugs/partners.ts'
+import { runStep, type Sender } from '../../contracts/drugs/steps.ts'
 import { events, history, items } from '../../contracts/drugs/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import type { Item, TraceEvent, Unit } from '../../interop/epcis/model.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
 import { DRUG_LIMITS, itemCount, textHash } from '../../primitives/calls/drugs.ts'
 import type { DrugAction, DrugStep } from '../../primitives/calls/drugs.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { oneTo } from '../core/ledger.ts'
 import { Refusal, tooLarge } from '../core/refusal.ts'
 import { dayOf, idOf } from './codes.ts'
+import { childrenOf, lotsIn } from './containers.ts'
 import type { Ledger } from './ledger.ts'
 
 export const ITEMS_MAX = 25_000
@@ -26,12 +30,23 @@ export interface Batch {
 }
 
 /** Leaves out what the ledger has. Throws the first refusal, with its event and field. */
-export async function plan(ledger: Ledger, document: readonly UsedEvent[]): Promise<Batch[]> {
-  const { rows } = ledger
+export async function plan(
+  ledger: Ledger & Sender,
+  document: readonly UsedEvent[],
+): Promise<Batch[]> {
+  const { rows, member, protocol } = ledger
   if (document.reduce((sum, event) => sum + event.items.length, 0) > ITEMS_MAX)
     throw tooLarge(`the events list more than ${ITEMS_MAX} items; split the document`)
   const open = await rows.read((reader) =>
-    document.filter(({ hash }) => reader.get(events, hash)?.isComplete !== true),
+    document.filter(({ hash }) => eventBy(reader, hash, member)?.isComplete !== true),
+  )
+  const taken = new Set(
+    await rows.read((reader) =>
+      open.filter(({ hash }) => (reader.get(events, hash)?.by ?? member) !== member),
+    ),
+  )
+  const repeated = new Set(
+    await rows.read((reader) => [...taken].filter((event) => isInHistory(reader, event))),
   )
   const named = open.flatMap((e) => ('container' in e ? [e.container, ...e.items] : e.items))
   const ids = named.map(idOf)
@@ -41,7 +56,12 @@ export async function plan(ledger: Ledger, document: readonly UsedEvent[]): Prom
   const batches: Batch[] = []
   // EPCIS gives the events of a document no order.
   for (const event of open.toSorted((a, b) => a.timeMs - b.timeMs)) {
-    const before = await rows.read(() => state.get(events, event.hash))
+    const canRecord = protocol >= AUTHORITY_PROTOCOL || !taken.has(event)
+    // Both parties to a shipment can take these two steps, so the other's record may differ.
+    const isShared = event.step === 'observe' || event.step === 'receive'
+    if (repeated.has(event) && !(isShared && canRecord)) continue
+    if (!canRecord) throw hashTaken(event)
+    const before = await rows.read(() => eventBy(state, event.hash, member))
     if (before?.isComplete) continue
     let offset = before?.done ?? 0
     const isEmptying = event.step === 'unpack' && event.items.length === 0
@@ -57,11 +77,17 @@ export async function plan(ledger: Ledger, document: readonly UsedEvent[]): Prom
         return { draft: attempt, outcome: runStep(attempt, ledger, step) }
       })
       if ('code' in outcome) {
-        if (outcome.code !== 'DRUG_TOO_LARGE' || count <= 1)
-          throw refusalAt(event, outcome.code, outcome.at, offset)
         size = Math.ceil(count / 2)
-        continue
+        if (outcome.code === 'DRUG_TOO_LARGE' && count > 1) continue
+        if (offset === 0 && repeated.has(event)) break
+        throw refusalAt(event, outcome.code, outcome.at, offset)
       }
+      if (action.kind === 'ship')
+        await rows.read(() =>
+          requireUsable(state, ledger, action.value, (code, at) =>
+            refusalAt(event, code, at, offset),
+          ),
+        )
       draft.writeTo(state)
       add(batches, event, step, draft.size)
       left.splice(0, count)
@@ -87,14 +113,38 @@ function add(batches: Batch[], event: UsedEvent, step: DrugStep, rows: number): 
   batch.rows += rows
 }
 
-function childrenOf(reader: Reader, container: Uint8Array): Uint8Array[] {
-  const ever = oneTo(reader.get(items, container)?.steps ?? 0).flatMap(
-    (position) => reader.get(history, container, position)?.children ?? [],
-  )
-  return [...new Map(ever.map((id) => [toHex(id), id])).values()].filter((id) => {
-    const parent = reader.get(items, id)?.parent
-    return parent && equalBytes(parent.container, container)
+/**
+ * Whether the history of the event's goods has the event, as when a document repeats a supplier's
+ * events. The hash alone proves nothing, since any partner can record any step under it.
+ */
+function isInHistory(reader: Reader, event: UsedEvent): boolean {
+  const id = idOf('container' in event ? event.container : event.items[0]!)
+  const { timeMs } = factsOf(event)
+  return oneTo(reader.get(items, id)?.steps ?? 0).some((position) => {
+    const entry = reader.get(history, id, position)
+    const row = entry && equalBytes(entry.event, event.hash) && eventAt(reader, id, position)
+    return row && row.isComplete && row.step === event.step && row.timeMs === timeMs
   })
+}
+
+/** Throws for a recalled or expired case that the contract does not know to be in the shipment. */
+function requireUsable(
+  reader: Reader,
+  { settings, nowMs }: Ledger,
+  { to, items: ids }: Extract<DrugAction, { kind: 'ship' }>['value'],
+  refuse: (code: DrugCode, at: number) => Refusal,
+): void {
+  const addressee = ownerOf(partnersOf(settings), 'gln', to)
+  for (const [at, lots] of ids.map((id) => lotsIn(reader, id)).entries())
+    for (const lot of lots) {
+      const fault = lotFault(lot, nowMs)
+      if (fault !== undefined && lot.manufacturer !== addressee) throw refuse(fault, at)
+    }
+}
+
+function hashTaken({ position }: UsedEvent): Refusal {
+  const message = `event ${position}: another partner has recorded something else under this event's hash. Capture it again once the members have voted for protocol 3`
+  return new Refusal(409, 'UPGRADE_VOTE_MISSING', message, { event: position })
 }
 
 function factsOf(event: UsedEvent): Pick<DrugStep, 'event' | 'timeMs' | 'temperature'> {

@@ -10,6 +10,7 @@ import { oneTo } from '../core/ledger.ts'
 import { gtinText, idOf, parseKey } from './codes.ts'
 import { Details, keepText } from './details.ts'
 import { openLedger, send, type Ledger } from './ledger.ts'
+import { oldCaseHolders } from './old-cases.ts'
 import { isConfirmed, Patients, type Pack } from './patients.ts'
 
 /** One row for each member that ever had the lot, however many units there are. */
@@ -31,13 +32,30 @@ async function noticeOf(details: Details, row: LotRow): Promise<RecallNotice> {
   }
 }
 
-async function recallOf(ledger: Ledger, details: Details, lot: Uint8Array): Promise<Recall> {
+function summed(holders: Recall['holders']): Recall['holders'] {
+  return [...Map.groupBy(holders, ({ member }) => member).values()].map((own) =>
+    own.reduce((sum, { member, held, outgoing, incoming }) => ({
+      member,
+      held: sum.held + held,
+      outgoing: sum.outgoing + outgoing,
+      incoming: sum.incoming + incoming,
+    })),
+  )
+}
+
+/** The holders that the asking member may see. */
+export async function holdersFor(
+  context: GatewayContext,
+  ledger: Ledger,
+  lot: Uint8Array,
+  { isFresh = false } = {},
+): Promise<Recall['holders']> {
   const { rows, member, settings } = ledger
-  const row = (await rows.read((reader) => reader.get(lots, lot)))!
-  const seesAll = row.manufacturer === member || settings.regulators.includes(member)
-  const all = await rows.read((reader) => holdersOf(reader, lot))
-  const holders = all.filter((each) => seesAll || each.member === member)
-  return { ...(await noticeOf(details, row)), holders }
+  const { gtin, manufacturer } = (await rows.read((reader) => reader.get(lots, lot)))!
+  const counted = await rows.read((reader) => holdersOf(reader, lot))
+  if (manufacturer === member)
+    return summed([...counted, ...(await oldCaseHolders(context, ledger, { lot, gtin, isFresh }))])
+  return counted.filter((each) => each.member === member || settings.regulators.includes(member))
 }
 
 export async function recall(
@@ -48,7 +66,9 @@ export async function recall(
   const lot = lotId(gtin, await keepText(context, params.lot))
   await send(context, 'recall', { lot, reason: await keepText(context, params.reason) })
   const ledger = await openLedger(context)
-  return recallOf(ledger, new Details(context, ledger), lot)
+  const row = (await ledger.rows.read((reader) => reader.get(lots, lot)))!
+  const holders = await holdersFor(context, ledger, lot, { isFresh: true })
+  return { ...(await noticeOf(new Details(context, ledger), row)), holders }
 }
 
 /** The lot of a pack, if the patient did get the pack and the lot is recalled. */
@@ -84,7 +104,9 @@ export async function listRecalls(
     const accounts = affected.filter((each) => each.lot === toHex(lot)).map((each) => each.account)
     const patients = []
     for (const account of new Set(accounts)) patients.push(await contactOf(context, account))
-    list.push({ ...(await recallOf(ledger, details, lot)), ...(withPatients && { patients }) })
+    const row = (await ledger.rows.read((reader) => reader.get(lots, lot)))!
+    const holders = await holdersFor(context, ledger, lot)
+    list.push({ ...(await noticeOf(details, row)), holders, ...(withPatients && { patients }) })
   }
   return list
 }

@@ -1,19 +1,23 @@
 /** Follows an item from its commission on, through the containers that it was in. */
 import type { Trace, TracedEvent } from '../../client/drugs/types.ts'
-import { events, history, items } from '../../contracts/drugs/tables.ts'
+import { eventAt } from '../../contracts/drugs/events.ts'
+import { history, items } from '../../contracts/drugs/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { eventId } from '../../interop/epcis/hash.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { oneTo } from '../core/ledger.ts'
 import { idOf, scanItem } from './codes.ts'
+import { currentItem } from './containers.ts'
 import { Details, mayRead } from './details.ts'
 import { openLedger, refusal } from './ledger.ts'
-import { currentItem } from './verify.ts'
 
 interface Link {
   readonly event: Uint8Array
   readonly depth: number
+  /** The item whose history has the event, and where. */
+  readonly item: Uint8Array
+  readonly position: number
 }
 
 /** The item's events between two positions of its history, with those of its containers. */
@@ -29,12 +33,15 @@ export function eventsOf(
     if (depth > 0 && children.length > 0) return []
     // A packed item's next entry is always its unpacking.
     if (packing !== null) isPacked = !isPacked
-    if (packing === null || !isPacked) return [{ event, depth }]
+    const link = { event, depth, item: id, position: after + at + 1 }
+    if (packing === null || !isPacked) return [link]
     const until = entries[at + 1]?.packing!.position
     const window = { after: packing.position, ...(until && { before: until }), depth: depth + 1 }
-    return [{ event, depth }, ...eventsOf(reader, packing.container, window)]
+    return [link, ...eventsOf(reader, packing.container, window)]
   })
-  return [...new Map(links.map((link) => [toHex(link.event), link])).values()]
+  const keyOf = ({ event, item, position }: Link): string =>
+    `${toHex(event)} ${eventAt(reader, item, position)?.by}`
+  return [...new Map(links.map((link) => [keyOf(link), link])).values()]
 }
 
 export async function trace(context: GatewayContext, code: string): Promise<Trace> {
@@ -43,7 +50,10 @@ export async function trace(context: GatewayContext, code: string): Promise<Trac
   const item = await ledger.rows.read((reader) => currentItem(reader, id))
   if (item === undefined) throw refusal('DRUG_UNKNOWN')
   const links = await ledger.rows.read((reader) =>
-    eventsOf(reader, id).map((link) => ({ ...link, row: reader.get(events, link.event)! })),
+    eventsOf(reader, id).map((link) => ({
+      ...link,
+      row: eventAt(reader, link.item, link.position)!,
+    })),
   )
   const details = new Details(context, ledger)
   const traced: TracedEvent[] = []

@@ -1,23 +1,17 @@
 /** Judges a scanned code against the ledger. */
 import type { Verification } from '../../client/drugs/types.ts'
-import { within } from '../../contracts/drugs/contents.ts'
 import { lotFault } from '../../contracts/drugs/partners.ts'
-import { items, lots, type ItemRow } from '../../contracts/drugs/tables.ts'
+import { lots } from '../../contracts/drugs/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import type { Gs1Code } from '../../interop/gs1/code.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { dateOf, dayOf, idOf, scan } from './codes.ts'
+import { currentItem, lotsIn } from './containers.ts'
 import { Details } from './details.ts'
 import { openLedger } from './ledger.ts'
 import { isConfirmed, Patients } from './patients.ts'
-
-/** The item with the state, place and excursions that it has through its containers. */
-export function currentItem(reader: Reader, id: Uint8Array): ItemRow | undefined {
-  const item = reader.get(items, id)
-  return item?.parent ? within(item, currentItem(reader, item.parent.container)!) : item
-}
 
 interface Asker {
   readonly nowMs: bigint
@@ -29,24 +23,27 @@ interface Asker {
 /** The first rule that applies decides. */
 export function judge(
   reader: Reader,
-  item: ItemRow,
+  id: Uint8Array,
   code: Gs1Code,
   { nowMs, heldBy, isYours }: Asker,
 ): Pick<Verification, 'verdict' | 'reason'> {
   const verdict = 'duplicate'
+  const item = currentItem(reader, id)!
   const own = item.lot && reader.get(lots, item.lot)!
   if (own && code.lot !== undefined && !equalBytes(textHash(code.lot), own.number))
     return { verdict, reason: 'other lot' }
   if (own && code.expiry !== undefined && dayOf(code.expiry) !== own.expiryDay)
     return { verdict, reason: 'other expiry' }
-  const faults = item.contents.map(({ lot }) => lotFault(reader.get(lots, lot)!, nowMs))
+  const faults = lotsIn(reader, id).map((lot) => lotFault(lot, nowMs))
   if (faults.includes('DRUG_RECALLED')) return { verdict: 'recalled' }
-  if (item.reportedBy !== null) return { verdict, reason: 'reported' }
+  const isWithAsker = heldBy !== undefined && [item.holder, item.shipment?.to].includes(heldBy)
+  // Any partner can report any code, so a report must not freeze the goods of their rightful holder.
+  const isRightful = isWithAsker || isYours
+  if (item.reportedBy !== null && !isRightful) return { verdict, reason: 'reported' }
   if (item.state === 'destroyed') return { verdict, reason: 'destroyed' }
   if (item.state === 'dispensed' && !isYours) return { verdict: 'already dispensed' }
   if (faults.includes('DRUG_EXPIRED')) return { verdict: 'expired' }
-  if (heldBy !== undefined && heldBy !== item.holder && heldBy !== item.shipment?.to)
-    return { verdict, reason: 'elsewhere' }
+  if (heldBy !== undefined && !isWithAsker) return { verdict, reason: 'elsewhere' }
   return { verdict: 'genuine' }
 }
 
@@ -69,7 +66,8 @@ export async function verify(
     const asker = { nowMs: ledger.nowMs, heldBy: inHand ? ledger.member : undefined, isYours }
     const isFlagged = item.contents.some(({ flagged }) => flagged > 0)
     const lot = item.lot && reader.get(lots, item.lot)!
-    return { ...judge(reader, item, code, asker), isFlagged, isYours, lot }
+    const warning = item.reportedBy !== null && { isReported: true }
+    return { ...judge(reader, id, code, asker), isFlagged, isYours, ...warning, lot }
   })
   if (found === undefined) return { verdict: 'unknown', ...unknown }
   const { lot, ...answer } = found

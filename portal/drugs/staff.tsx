@@ -43,11 +43,13 @@ function Packs({ client, at }: Place): JSX.Element {
   async function check(code: string): Promise<JSX.Element> {
     const answer = await verifyDrug(client, at, { code, isRemote })
     const trace = answer.verdict === 'unknown' ? undefined : await traceDrug(client, at, { code })
+    const isWarned = answer.isReported && answer.reason !== 'reported'
     return (
       <>
-        <Note tone={toneOf(answer)}>
+        <Note tone={isWarned && answer.verdict === 'genuine' ? 'warning' : toneOf(answer)}>
           <strong>{text.verdicts[answer.verdict]}</strong>
           {answer.reason && <p>{text.reasons[answer.reason]}</p>}
+          {isWarned && <p>{text.reasons.reported}</p>}
           {answer.name && <p>{answer.name}</p>}
           {answer.isFlagged && <p>{text.flagged}</p>}
         </Note>

@@ -14,6 +14,10 @@ export const DRUG_LIMITS = {
   rowsMax: 640,
   /** In one container, at any depth. */
   lotsMax: 32,
+  /** Lots of the cases in one container, at any depth. */
+  caseLotsMax: 64,
+  /** Pairs of an open order and a lot, for which the units in one container count. */
+  deliveriesMax: 64,
   /** Of containers above a unit. */
   levelsMax: 4,
   /** Members that have ever had units of one lot. */

@@ -1,16 +1,19 @@
 // A contract world with drug tracing on, which captures events as a gateway does.
 import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
 import { readerOf } from '../../contracts/index.ts'
+import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { RemoteState } from '../../datasets/remote-state.ts'
 import { idOf } from '../../gateway/drugs/codes.ts'
+import { currentItem } from '../../gateway/drugs/containers.ts'
 import { plan } from '../../gateway/drugs/plan.ts'
-import { currentItem, judge } from '../../gateway/drugs/verify.ts'
+import { judge } from '../../gateway/drugs/verify.ts'
 import { checkDigit } from '../../interop/gs1/elements.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { lotId, textHash } from '../../primitives/calls/drugs.ts'
+import { ballotBytes } from '../../primitives/calls/membership.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
-import { bytes32, ContractWorld } from './contract-world.ts'
+import { bytes32, ContractWorld, signerOf } from './contract-world.ts'
 import { setFeature } from './features.ts'
 
 export const [PHARMACY, CLINIC, WHOLESALER, MAKER] = [1, 2, 3, 4]
@@ -54,8 +57,8 @@ export class DrugWorld extends ContractWorld {
   #events = 0
 
   /** The cost limit is the lowest that a network can have. */
-  constructor() {
-    super(4, { ...DEFAULT_PARAMETERS, blockCostMax: 2_500_000 }, NEWEST_PROTOCOL)
+  constructor(protocol = NEWEST_PROTOCOL) {
+    super(4, { ...DEFAULT_PARAMETERS, blockCostMax: 2_500_000 }, protocol)
     setFeature(this, 'drugs', this.settings)
   }
 
@@ -75,11 +78,28 @@ export class DrugWorld extends ContractWorld {
     }))
   }
 
-  plan(member, events) {
+  voteForProtocol3() {
+    const value = { contract: 'membership', version: 3, height: this.height + 120n }
+    const args = { change: { kind: 'activate', value }, until: this.timeMs + DAY_MS }
+    const proposal = this.call(this.institution(1), 'membership', 'propose', args).tx
+    for (const member of [1, 2, 3]) {
+      const ballot = { proposal, vote: 'yes', reason: 'agreed', text: null }
+      const signature = signerOf(`governance ${member}`).sign(ballotBytes(this.chain, ballot))
+      this.call(this.institution(member), 'membership', 'vote', { ballot, signature })
+    }
+    while (this.height < value.height) this.block([])
+  }
+
+  ledger(member) {
     const rows = new RemoteState(async (keys, onProven) => {
       for (const key of keys) onProven(key, this.state.get(key), { timeMs: this.timeMs })
     })
-    return plan({ rows, settings: this.settings, member, nowMs: this.timeMs }, events)
+    const protocol = protocolAt(this.reader, this.height)
+    return { rows, settings: this.settings, member, nowMs: this.timeMs, protocol }
+  }
+
+  plan(member, events) {
+    return plan(this.ledger(member), events)
   }
 
   /** Throws the check's refusal. The contract must accept whatever passed the check. */
@@ -106,7 +126,7 @@ export class DrugWorld extends ContractWorld {
   }
 
   verdict(code, asker = {}) {
-    const answer = judge(this.reader, this.item(code), code, { nowMs: this.timeMs, ...asker })
+    const answer = judge(this.reader, idOf(code), code, { nowMs: this.timeMs, ...asker })
     return Object.values(answer).join(': ')
   }
 

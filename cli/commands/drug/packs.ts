@@ -24,6 +24,8 @@ const REASONS: Record<NonNullable<Verification['reason']>, string> = {
   elsewhere: 'another institution has the pack with this code; see `stele drug report`',
 }
 
+const REPORTED = `warning: ${REASONS.reported}; inspect the pack`
+
 export function registerPacks(drug: Command): void {
   const capture = drug
     .command('capture')
@@ -59,12 +61,13 @@ export function registerPacks(drug: Command): void {
         const patient = patientOf(who, portal, options)
         const answer = await dispenseDrug(portal.client, portal.at, { code, patient })
         show(options, answer, answer.isNew ? 'dispensed' : 'the patient has this pack already')
+        if (answer.isReported) say(REPORTED)
       }),
   )
 
   const report = drug
     .command('report')
-    .description('report a copied code; it then verifies as a duplicate everywhere, for good')
+    .description('report a copied code for good: its holder is warned, and others see a duplicate')
     .argument('<code>', CODE)
   withExamples(report, `report ${SAMPLE_CODE} --as rao`).action(
     (code: string, options: PortalOptions) =>
@@ -103,12 +106,13 @@ async function runVerify(code: string, options: PortalOptions & { remote?: true 
       ? verifyOwnDrug(ownAccounts(portal), code)
       : verifyDrug(portal.client, portal.at, { code, isRemote: options.remote === true }),
   )
-  const { verdict, reason, name, expiry, isFlagged, isYours } = answer
+  const { verdict, reason, name, expiry, isFlagged, isYours, isReported } = answer
   const lines = [
     reason ? `${verdict}: ${REASONS[reason]}` : verdict,
     name && plain(name),
     expiry && `expires ${expiry}`,
     isYours && 'your pharmacy gave this pack to you',
+    isReported && reason !== 'reported' && REPORTED,
     isFlagged && 'warning: it was stored or shipped outside its temperature range',
   ]
   show(options, answer, lines.filter(Boolean).join('\n'))
