@@ -44,9 +44,10 @@ export function instrument(edits = []) {
     load(url, context, nextLoad) {
       const loaded = nextLoad(url, context)
       const path = url.startsWith(ROOT) ? url.slice(ROOT.length) : ''
-      if (!COUNTED.test(path)) return loaded
       const own = edits.filter(({ file }) => file === path)
-      return { ...loaded, source: withCounters(own.reduce(edited, String(loaded.source))) }
+      if (own.length === 0 && !COUNTED.test(path)) return loaded
+      const source = own.reduce(edited, String(loaded.source))
+      return { ...loaded, source: COUNTED.test(path) ? withCounters(source) : source }
     },
   })
 }

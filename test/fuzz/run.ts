@@ -7,6 +7,7 @@ import { Finding } from './finding.ts'
 import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
 import { compacting } from './moves/compaction.ts'
+import { drugs } from './moves/drugs.ts'
 import { FEATURE_SETTINGS, featureVote, restoring, upgrade } from './moves/governance.ts'
 import { enrolment } from './moves/identity.ts'
 import { isCall, MOVES, THEMES } from './moves/index.ts'
@@ -14,6 +15,7 @@ import { merging } from './moves/merges.ts'
 import { opening } from './moves/payments.ts'
 import { reading } from './moves/reading.ts'
 import { ISSUER, ISSUER_KEYS } from './moves/search.ts'
+import { disputes } from './moves/supply.ts'
 import { volumes } from './moves/volumes.ts'
 import { DAY, HOUR, MINUTE, Scene } from './scene.ts'
 
@@ -87,6 +89,7 @@ export function planOf(seed) {
   const chosen = THEMES.filter(([, share]) => d.chance(share)).map(([moves]) => moves)
   const themes = chosen.length > 0 ? chosen : [d.of(...THEMES)[0]]
   // These take no draw, so that the seeds in fixes.ts keep their plans.
+  if (seed % 4 < 2 && themes.includes(drugs)) themes.push(disputes)
   if (seed % 5 === 1) themes.push(compacting)
   if (seed % 8 === 5) themes.push(merging)
   if (seed % 23 === 1) themes.push(restoring)

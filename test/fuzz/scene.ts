@@ -13,6 +13,7 @@ import { bytes32, signerOf, testGenesis } from '../helpers/contract-world.ts'
 import { Checks } from './checks.ts'
 import { Facts } from './model/facts.ts'
 import { guarded, Replicas } from './replicas.ts'
+import { SupplyChecks } from './supply-checks.ts'
 
 export const MINUTE = 60_000n
 export const HOUR = 60n * MINUTE
@@ -58,6 +59,7 @@ export class Scene {
       this.chain,
     )
     this.checks = new Checks(this, tally)
+    this.supply = new SupplyChecks(this)
     for (const { member } of genesis.members) this.addInstitution(member)
   }
 
@@ -181,6 +183,7 @@ export class Scene {
       return Object.assign(results[position], { code, cause, events: Object.fromEntries(decoded) })
     })
     this.checks.block(results, included, proposal)
+    this.supply.block(included)
     for (const result of included) if (result.code === 'OK') result.done?.(result)
     this.#activate(({ due }) => due)
     return results

@@ -92,13 +92,13 @@ function onOrder(s, d) {
   return { by: s.institution(d.of(buyer, buyer, seller)), args: { order: id } }
 }
 
-function stepOf(s, d, member, action) {
+export function stepOf(s, d, member, action) {
   const temperature = d.rarely(0.25, () => ({ min: 40n, max: d.of(60n, 200n) }), null)
   const step = { event: d.bytes(), timeMs: s.now, offset: 0, isLast: true, temperature, action }
   return { call: 'drugs.record', by: s.institution(member), args: { steps: [step] } }
 }
 
-function recording(s, d, kind) {
+export function recording(s, d, kind) {
   const [member, value, made = []] = ACTIONS[kind](s, d)
   const done = () => made.forEach((id, at) => s.add('item', { name: `item-${s.step}-${at}`, id }))
   return { ...stepOf(s, d, member, { kind, value }), done, made }

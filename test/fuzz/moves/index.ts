@@ -13,6 +13,7 @@ import { claims, coin } from './payments.ts'
 import { reading } from './reading.ts'
 import { datasets, trials } from './research.ts'
 import { credentials, search } from './search.ts'
+import { disputes } from './supply.ts'
 import { volumes } from './volumes.ts'
 
 /** Each theme with the share of the runs that have it. The dear ones are rarer. */
@@ -43,6 +44,7 @@ export const MOVES = Object.assign(
   {},
   reading,
   compacting,
+  disputes,
   merging,
   restoring,
   volumes,
