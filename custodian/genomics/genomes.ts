@@ -111,7 +111,13 @@ export class Genomes {
       if (refused.has(subject) || group.some((id) => this.#declines(people.get(id), use))) continue
       const found = await this.#copies(subject, people.get(subject)!, query)
       if (found.size === 0) continue
-      for (const entry of found.keys()) cohort.update(`${nameOf(entry)} `)
+      for (const entry of found.keys()) {
+        cohort.update(`${nameOf(entry)} `)
+        // A caller may hold an answer from a release that did not normalise. The same noise on
+        // both counts would show their exact difference.
+        if (this.#indexes.get(subject)?.get(nameOf(entry))?.normalises(query) !== false)
+          cohort.update('normalised ')
+      }
       // The same noise on the counts before and after a merge would show the patient's genotype.
       if (byPatient.has(group[0]!)) cohort.update(`with ${group[0]} `)
       byPatient.set(group[0]!, Math.max(byPatient.get(group[0]!) ?? 0, ...found.values()))

@@ -1,7 +1,7 @@
 /** Imports a VCF file: checks all of it, finds each sample's patient, and then stores the genomes. */
 import { NO_IDENTITY } from '../../custodian/patient-identity.ts'
 import { ScratchStore } from '../../host/scratch-store.ts'
-import type { Assembly } from '../../interop/genomics/alleles.ts'
+import { ASSEMBLIES, type Assembly } from '../../interop/genomics/alleles.ts'
 import { genomicsError, quote } from '../../interop/genomics/errors.ts'
 import type { Chunks } from '../../interop/genomics/lines.ts'
 import type { SampleRow } from '../../interop/genomics/sample-sheet.ts'
@@ -34,6 +34,8 @@ export interface GenomeImport {
   readonly limits?: readonly string[] | undefined
   readonly assembly?: Assembly | undefined
   readonly onSample: (outcome: SampleOutcome) => void
+  /** Called before anything is stored. */
+  readonly onWarning?: (warning: string) => void
 }
 
 export interface SampleOutcome extends GenomeOutcome {
@@ -78,16 +80,18 @@ export async function importGenomes(
 
 async function splitSamples(
   chunks: Chunks,
-  { sheet, subject, assembly: stated }: GenomeImport,
+  { sheet, subject, assembly: stated, onWarning }: GenomeImport,
   store: ScratchStore,
 ): Promise<Sample[]> {
   const wanted: (SampleRow & { name: string; column: number; file: SampleFile })[] = []
   let hasGenotypes = false
-  await readVcf(chunks, {
-    onHeader({ samples, assembly = stated }) {
+  const { warnings = [] } = await readVcf(chunks, {
+    onHeader({ samples, assembly: named = stated }) {
       if (samples.length === 0)
         throw genomicsError('GENOME_SAMPLES_INVALID', 'the file has no samples')
-      if (assembly === undefined) throw usage('the header names no assembly; give --assembly')
+      if (named === undefined) throw usage('the header names no assembly, or two; give --assembly')
+      const assembly = ASSEMBLIES.find((each) => each === named)
+      if (assembly === undefined) throw usage(`the file is on ${named}; lift it over to GRCh38`)
       if (assembly !== (stated ?? assembly))
         throw usage(`the header says ${assembly}, not ${stated}`)
       if (subject !== undefined && samples.length > 1)
@@ -114,6 +118,7 @@ async function splitSamples(
     },
   })
   if (!hasGenotypes) throw genomicsError('GENOME_SAMPLES_INVALID', 'the file has no genotypes (GT)')
+  for (const warning of warnings) onWarning?.(warning)
   return wanted.map(({ name, patient, limits, file }) => ({
     name,
     patient,

@@ -14,37 +14,57 @@ export interface Allele {
   readonly ref: string
   readonly alt: string
   readonly type: string
+  /** How far an insertion or deletion can move right within the bases that were given. */
+  readonly slack: number
 }
 
-const CHROMOSOME_1 = { GRCh38: 248_956_422, GRCh37: 249_250_621 } as const
+const ASSEMBLY_NAMES: Readonly<Record<Assembly, RegExp>> = {
+  GRCh38: /grch38|hg38|hs38|assembly38|GCF_000001405\.(2[6-9]|[34]\d)/i,
+  GRCh37: /grch37|hg19|hs37|g1k_v37|\bb37|assembly19|GCF_000001405\.(1[3-9]|2[0-5])/i,
+}
 
+export const assembliesNamed = (text: string): Assembly[] =>
+  ASSEMBLIES.filter((each) => ASSEMBLY_NAMES[each].test(text))
+
+/** Undefined if the text names no assembly, or both. */
 export function assemblyNamed(text: string): Assembly | undefined {
-  if (/grch38|hg38|hs38|assembly38|GCF_000001405\.(2[6-9]|[34]\d)/i.test(text)) return 'GRCh38'
-  const isOlder = /grch37|hg19|hs37|g1k_v37|\bb37|assembly19|GCF_000001405\.(1[3-9]|2[0-5])/i
-  return isOlder.test(text) ? 'GRCh37' : undefined
+  const named = assembliesNamed(text)
+  return named.length === 1 ? named[0] : undefined
 }
 
-export const assemblyOfLength = (contig: string, length: number): Assembly | undefined =>
-  contigOf(contig) === '1' ? ASSEMBLIES.find((each) => CHROMOSOME_1[each] === length) : undefined
+/** PLINK numbers the last chromosomes, and gives the pseudoautosomal regions of X other names. */
+const ALIASES = new Map(
+  Object.entries({
+    X: '23 25 XY PAR1 PAR2',
+    Y: '24',
+    MT: '26 M MITO NC_012920 J01415',
+  }).flatMap(([contig, names]) => names.split(' ').map((name) => [name, contig] as const)),
+)
+/** GenBank's accessions of chromosomes 1 to Y are CM000663 to CM000686. */
+const GENBANK_BEFORE_FIRST = 662
 
-/** "chr7", "7" and "NC_000007.14" give "7". */
+/** "chr7", "07", "NC_000007.14" and "CM000669.2" give "7". "23" gives "X". */
 export function contigOf(name: string): string {
-  const bare = name.replace(/^(refseq:|chr)/i, '').toUpperCase()
-  const number = Number(/^NC_0000([01]\d|2[0-4])\.\d+$/.exec(bare)?.[1])
-  if (number > 0) return number === 23 ? 'X' : number === 24 ? 'Y' : String(number)
-  return bare === 'M' || bare === 'NC_012920.1' ? 'MT' : bare
+  const bare = name.replace(/^(refseq:|chr(om(osome)?)?_?)/i, '').toUpperCase()
+  const accession = bare.replace(/\.\d+$/, '')
+  const refSeq = /^NC_0000(0[1-9]|1\d|2[0-4])$/.exec(accession)?.[1]
+  const genBank = /^CM000(66[3-9]|67\d|68[0-6])$/.exec(accession)?.[1]
+  const plain = genBank ? String(Number(genBank) - GENBANK_BEFORE_FIRST) : (refSeq ?? bare)
+  return ALIASES.get(plain) ?? ALIASES.get(accession) ?? plain.replace(/^0(?=\d$)/, '')
 }
 
-/** Removes shared bases at the end while each side keeps one, and then those at the start. */
+/** Removes shared bases at the end and then at the start, which moves an indel furthest left. */
 export function trimAllele(position: number, reference: string, alternate: string): Allele {
   const [r, a] = [reference.toUpperCase(), alternate.toUpperCase()]
   const shorter = Math.min(r.length, a.length)
-  let [head, tail] = [0, 0]
-  while (tail < shorter - 1 && r.at(-1 - tail) === a.at(-1 - tail)) tail++
-  while (head < shorter - tail && r[head] === a[head]) head++
+  let [prefix, tail] = [0, 0]
+  while (tail < shorter && r.at(-1 - tail) === a.at(-1 - tail)) tail++
+  while (prefix < shorter && r[prefix] === a[prefix]) prefix++
+  const head = Math.min(prefix, shorter - tail)
   const [ref, alt] = [r.slice(head, r.length - tail), a.slice(head, a.length - tail)]
   const start = position + head
-  return { start, end: start + Math.max(ref.length, 1), ref, alt, type: typeOf(ref, alt) }
+  const end = start + Math.max(ref.length, 1)
+  return { start, end, ref, alt, type: typeOf(ref, alt), slack: prefix - head }
 }
 
 function typeOf(ref: string, alt: string): string {
@@ -53,8 +73,8 @@ function typeOf(ref: string, alt: string): string {
 }
 
 /** The value of an INFO field for one ALT allele, counted from 0. */
-export function valueFor({ info }: Site, key: string, at: number): string | undefined {
-  const values = info.get(key)?.split(',')
+function valueFor({ info }: Site, key: string, at: number): string | undefined {
+  const values = info.get(key)?.split(',', at + 2)
   return values?.length === 1 ? values[0] : values?.[at]
 }
 
@@ -69,5 +89,5 @@ export function alleleOf(site: Site, at: number): Allele | undefined {
   const start = type === 'BND' ? pos - 1 : pos
   const length = type === 'INS' ? 0 : Math.abs(Number(valueFor(site, 'SVLEN', at)) || 0)
   const end = Number(site.info.get('END')) || start + length
-  return { start, end: Math.max(end, start + 1), ref: '', alt, type }
+  return { start, end: Math.max(end, start + 1), ref: '', alt, type, slack: 0 }
 }

@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 
 export const GENOMICS_ERRORS = {
   VCF_INVALID:
-    'The file is damaged or breaks a rule of VCF 4.1 to 4.4. Nothing was stored. Correct the line that the message names, or export the file again.',
+    'The file is damaged or breaks a rule of VCF 4.0 to 4.5. Nothing was stored. Correct the line that the message names, or export the file again.',
   VCF_TOO_LARGE:
     'The file is beyond a limit in docs/add-ons/genomics.md. Nothing was stored. Split it by sample or by chromosome.',
   GENOME_LIMITS_INVALID:

@@ -1,5 +1,5 @@
 /** Reads and checks the header of a VCF file. */
-import { assemblyOfLength, assemblyNamed, type Assembly } from './alleles.ts'
+import { AssemblyEvidence } from './assembly.ts'
 import { fail, quote } from './errors.ts'
 
 export interface FieldType {
@@ -15,7 +15,9 @@ export interface VcfHeader {
   readonly info: Map<string, FieldType>
   readonly format: Map<string, FieldType>
   samples: readonly string[]
-  assembly: Assembly | undefined
+  readonly evidence: AssemblyEvidence
+  /** Known after the column line. It may be none of `ASSEMBLIES`. */
+  assembly: string | undefined
 }
 
 const reserved = (table: string): ReadonlyMap<string, FieldType> =>
@@ -37,13 +39,13 @@ const COLUMNS = ['#CHROM', 'POS', 'ID', 'REF', 'ALT', 'QUAL', 'FILTER', 'INFO']
 const TYPES = ['Integer', 'Float', 'Character', 'String']
 const STRUCTURED = ['INFO', 'FORMAT', 'FILTER', 'ALT', 'contig', 'META', 'SAMPLE', 'PEDIGREE']
 const FIELD =
-  /\s*([^\s=,"]+)=("(?:[^"\\]|\\.)*"(?:;"[^"]*")*|\[[^\]]*\](?=,|$)|[^,"][^,]*|)(?:,|$)/y
+  /\s*([^\s=,"]+)=("(?:[^"\\]|\\.)*"(?:;"[^"]*")*|\[[^[\]]*\](?=,|$)|[^,"][^,]*|)(?:,|$)/y
 const META_LINE_MAX = 2 ** 20
 
-export function beginHeader(line: string): VcfHeader {
-  const version = /^##fileformat=VCFv(4\.[1-4])$/.exec(line)?.[1]
-  if (version === undefined)
-    fail(`the first line must be ##fileformat=VCFv4.1 to VCFv4.4, not ${quote(line)}`)
+/** Undefined if the line does not begin a VCF file of a known version. */
+export function beginHeader(line: string): VcfHeader | undefined {
+  const version = /^##fileformat=VCFv(4\.[0-5])$/.exec(line)?.[1]
+  if (version === undefined) return undefined
   const isStrict = version >= '4.3'
   return {
     version,
@@ -51,14 +53,16 @@ export function beginHeader(line: string): VcfHeader {
     info: new Map(isStrict ? RESERVED.INFO : []),
     format: new Map(isStrict ? RESERVED.FORMAT : []),
     samples: [],
+    evidence: new AssemblyEvidence(),
     assembly: undefined,
   }
 }
 
+/** Takes what it can from the line before it fails. */
 export function readMetaLine(header: VcfHeader, line: string): void {
   const [, key, value] = /^##([^=]+)=(.+)$/s.exec(line) ?? []
   if (key === undefined || value === undefined) fail('a header line must be ##key=value')
-  if (key === 'reference') header.assembly ??= assemblyNamed(value)
+  if (key === 'reference') header.evidence.addName(value)
   if ((key === 'assembly' || key === 'pedigreeDB') && !isLocation(value))
     fail(`##${key} must be a valid URL`)
   // Before 4.3, these two had no fixed form.
@@ -66,11 +70,15 @@ export function readMetaLine(header: VcfHeader, line: string): void {
   const fields = fieldsOf(key, value)
   const id = fields.get('ID')
   if (!id) fail(`##${key} needs an ID`)
+  if (key === 'contig') {
+    header.evidence.addContig(id, Number(fields.get('length')))
+    header.evidence.addName(fields.get('assembly') ?? '')
+  }
   if (/\s/.test(id) && key !== 'FILTER') fail(`the ${key} ID ${quote(id)} has white space`)
   if (header.version < '4.4' && key !== 'contig') checkOrder(key, [...fields.keys()])
   const [number, type] = [fields.get('Number'), fields.get('Type')]
   const isTyped = key === 'INFO' || key === 'FORMAT' || key === 'META'
-  if (number === undefined ? isTyped : !/^(\d+|[ARGP.])$/.test(number))
+  if (number === undefined ? isTyped : !/^(\d+|[ARGPM.]|L[ARG])$/.test(number))
     fail(`the Number of ${key} ${quote(id)} must be a whole number, A, R, G or a dot`)
   const types = key === 'FORMAT' ? TYPES : [...TYPES, 'Flag']
   if (type === undefined ? isTyped : !types.includes(type))
@@ -78,7 +86,7 @@ export function readMetaLine(header: VcfHeader, line: string): void {
   if (/^(INFO|FORMAT|FILTER|ALT)$/.test(key) && fields.get('Description')?.[0] !== '"')
     fail(`${key} ${quote(id)} needs a Description in double quotes`)
   if (key === 'INFO' || key === 'FORMAT') declare(header, key, id, { number: number!, type: type! })
-  else checkNames(header, key, id, fields)
+  else checkNames(key, id, fields)
 }
 
 function fieldsOf(key: string, value: string): Map<string, string> {
@@ -106,13 +114,13 @@ function checkOrder(key: string, names: readonly string[]): void {
 }
 
 function declare(header: VcfHeader, key: 'INFO' | 'FORMAT', id: string, field: FieldType): void {
+  header[key === 'INFO' ? 'info' : 'format'].set(id, field)
   const fixed = header.isStrict ? RESERVED[key].get(id) : undefined
   if (fixed !== undefined && (fixed.number !== field.number || fixed.type !== field.type))
     fail(`${key} ${id} is reserved, and must have Number=${fixed.number} and Type=${fixed.type}`)
-  header[key === 'INFO' ? 'info' : 'format'].set(id, field)
 }
 
-function checkNames(header: VcfHeader, key: string, id: string, fields: Map<string, string>): void {
+function checkNames(key: string, id: string, fields: Map<string, string>): void {
   if (key === 'ALT' && /[<>]/.test(id)) fail(`the ALT ID ${quote(id)} has an angle bracket`)
   if (key === 'ALT' && id.includes(':') && !/^(DEL|INS|DUP|INV|CNV|BND):/.test(id))
     fail(
@@ -125,8 +133,6 @@ function checkNames(header: VcfHeader, key: string, id: string, fields: Map<stri
   // GRCh38 has contigs such as HLA-A*01:01.
   if ((key === 'contig' || key === 'SAMPLE') && /[<>[\]*=]/.test(id.replace(/^HLA-\w+\*/, '')))
     fail(`the ${key} ID ${quote(id)} has one of the characters < > [ ] * =`)
-  if (key === 'contig')
-    header.assembly = assemblyOfLength(id, Number(fields.get('length'))) ?? header.assembly
 }
 
 /** A path passes too. A host is a name or a full address, never a bare number. */

@@ -10,6 +10,7 @@ export const VCF_LIMITS = {
   lineBytesMax: 16 * 2 ** 20,
   headerBytesMax: 64 * 2 ** 20,
   samplesMax: 10_000,
+  contigsMax: 100_000,
   blankLinesMax: 1_000,
 } as const
 
@@ -36,6 +37,8 @@ export async function readLines(
     if (pendingBytes > VCF_LIMITS.lineBytesMax) throw tooLarge('a line may have at most 16 MiB')
   }
   for await (const chunk of decompress(chunks, invalid)) {
+    if (total === 0 && chunk.toString('latin1', 0, 4) === 'PK\x03\x04')
+      throw invalid('the file is a ZIP archive or a workbook; unpack it, or export it as VCF')
     if (total === 0 && chunk.subarray(0, 16).includes(0))
       throw invalid(
         'the file is not UTF-8 text; convert BCF with bcftools, and save UTF-16 as UTF-8',

@@ -1,6 +1,7 @@
-/** Reads and checks one data line of a VCF file. */
+/** Reads one data line of a VCF file. Only a fault in a part that Stele stores refuses the line. */
 import { fail, quote } from './errors.ts'
 import type { FieldType, VcfHeader } from './header.ts'
+import type { Tolerate } from './warnings.ts'
 
 export interface Site {
   readonly chrom: string
@@ -30,52 +31,80 @@ const ALT =
   /^(?:[ACGTN]+|\*|<[^\s<>]+>|(?:[ACGTN]+|\.)([[\]])[^\s[\]]+:\d+\1|([[\]])[^\s[\]]+:\d+\2(?:[ACGTN]+|\.)|\.[ACGTN]+|[ACGTN]+\.)$/i
 const GENOTYPE = /^[/|]?(?:\d+|\.)(?:[/|](?:\d+|\.))*$/
 const PLOIDY_MAX = 1_000
+/** Each ALT allele is compared with REF, so their product bounds the work. */
+const COMPARED_BASES_MAX = 2 ** 25
+const STORED = { info: ['END', 'SVLEN'], format: ['GT', 'DP', 'GQ', 'PS', 'FT'] }
+/** ID, QUAL and INFO. */
+const OPTIONAL_COLUMNS = [2, 5, 7]
 
-export function readSite(header: VcfHeader, line: string): Site {
+/** Reports a fault in one INFO or FORMAT field. */
+type Report = (kind: keyof typeof STORED, key: string, cause: string) => void
+
+export function readSite(header: VcfHeader, line: string, tolerate: Tolerate): Site {
+  const report: Report = (kind, key, cause) =>
+    STORED[kind].includes(key) ? fail(cause) : tolerate(`${kind} ${quote(key)}`, cause)
   const cells = line.split('\t')
   const expected = header.samples.length === 0 ? 8 : 9 + header.samples.length
   if (cells.length !== expected)
     fail(`the line has ${cells.length} tab-separated columns, and the header has ${expected}`)
-  const empty = cells.indexOf('')
-  if (empty >= 0) fail(`column ${empty + 1} is empty; write a dot for a missing value`)
+  for (let at = cells.indexOf(''); at >= 0; at = cells.indexOf('', at)) {
+    const cause = `column ${at + 1} is empty; write a dot for a missing value`
+    if (!OPTIONAL_COLUMNS.includes(at)) fail(cause)
+    tolerate('empty column', cause)
+    cells[at] = '.'
+  }
   const [chrom = '', pos = '', id = '', ref = '', alt = '', qual = '', filter = '', info = ''] =
     cells
   if (/^#|[\s,"]/.test(chrom)) fail(`CHROM ${quote(chrom)} is not the name of a sequence`)
   if (!/^\d+$/.test(pos) || Number(pos) > INTEGER.max)
     fail(`POS ${quote(pos)} is not a whole number from 0 to ${INTEGER.max}`)
-  if (/\s/.test(id)) fail(`ID ${quote(id)} has white space`)
+  if (/\s/.test(id)) tolerate('ID', `ID ${quote(id)} has white space`)
   if (!/^[ACGTN]+$/i.test(ref)) fail(`REF ${quote(ref)} may have only the bases A, C, G, T and N`)
   const alts = alt === '.' ? [] : alt.split(',')
+  if (ref.length * alts.length > COMPARED_BASES_MAX)
+    fail(`REF is too long for ${alts.length} ALT alleles; split the site with bcftools norm`)
   for (const each of alts)
     if (!ALT.test(each)) fail(`ALT ${quote(each)} is not bases, *, a symbolic allele or a breakend`)
   if (qual !== '.' && (!FLOAT.test(qual) || Number(qual) < 0))
-    fail(`QUAL ${quote(qual)} is not a number of at least 0`)
+    tolerate('QUAL', `QUAL ${quote(qual)} is not a number of at least 0`)
   if (/\s|(^|;)0?(;|$)/.test(filter)) fail(`FILTER ${quote(filter)} is not a list of filter names`)
   const keys = cells[8]?.split(':') ?? []
   if (keys.indexOf('GT') > 0) fail('GT must be the first key of FORMAT')
-  if (new Set(keys).size < keys.length || keys.some((key) => !/^\S+$/.test(key)))
-    fail(`FORMAT ${quote(cells[8]!)} has an empty or repeated key, or white space`)
+  const seen = new Set<string>()
+  for (const key of keys) {
+    const isRepeated = seen.size === seen.add(key).size
+    if (!isRepeated && /^\S+$/.test(key)) continue
+    const cause = `FORMAT ${quote(cells[8]!)} has an empty or repeated key, or white space`
+    report('format', key.trim(), cause)
+  }
   // Most samples of a cohort have one of a few values.
   const known = new Map<string, Call>()
   const calls = cells.slice(9).map((cell, at) => {
-    const call = known.get(cell) ?? readCall(header, keys, cell, alts.length, header.samples[at]!)
+    const call =
+      known.get(cell) ?? readCall(header, keys, cell, alts.length, header.samples[at]!, report)
     known.set(cell, call)
     return call
   })
-  const fields = readInfo(header, info, alts.length)
+  const fields = readInfo(header, info, alts.length, report)
   return { chrom, pos: Number(pos), id, ref, alts, filter, info: fields, keys, calls }
 }
 
-function readInfo(header: VcfHeader, text: string, altCount: number): Map<string, string> {
+function readInfo(
+  header: VcfHeader,
+  text: string,
+  altCount: number,
+  report: Report,
+): Map<string, string> {
   const fields = new Map<string, string>()
   for (const entry of text === '.' ? [] : text.replace(/;$/, '').split(';')) {
     const at = entry.indexOf('=')
     const [key, value] = at < 0 ? [entry, ''] : [entry.slice(0, at), entry.slice(at + 1)]
-    if (!/^\S+$/.test(key)) fail(`INFO has a key that is empty or has white space: ${quote(key)}`)
-    if (fields.has(key) && header.isStrict) fail(`INFO gives ${quote(key)} twice`)
+    if (!/^\S+$/.test(key))
+      report('info', key.trim(), `INFO has a key that is empty or has white space: ${quote(key)}`)
+    if (fields.has(key) && header.isStrict) report('info', key, `INFO gives ${quote(key)} twice`)
     fields.set(key, value)
     const fault = faultOf(header, header.info.get(key), value, altCount)
-    if (fault !== undefined) fail(`INFO ${quote(key)} ${fault}`)
+    if (fault !== undefined) report('info', key, `INFO ${quote(key)} ${fault}`)
   }
   return fields
 }
@@ -86,6 +115,7 @@ function readCall(
   cell: string,
   altCount: number,
   sample: string,
+  report: Report,
 ): Call {
   const values = cell.split(':')
   if (values.length > keys.length)
@@ -95,7 +125,8 @@ function readCall(
     const key = keys[at]!
     if (key !== 'GT') {
       const fault = faultOf(header, header.format.get(key), value, altCount)
-      if (fault !== undefined) fail(`${quote(key)} of sample ${quote(sample)} ${fault}`)
+      if (fault !== undefined)
+        report('format', key, `${quote(key)} of sample ${quote(sample)} ${fault}`)
       continue
     }
     if (value.length > 2 * PLOIDY_MAX || !GENOTYPE.test(value))

@@ -1,5 +1,5 @@
 /** Writes the part of a VCF file that is about one sample, and nothing about any other. */
-import { valueFor, type Assembly } from './alleles.ts'
+import type { Assembly } from './alleles.ts'
 import type { Call, Site } from './site.ts'
 
 const FIELDS: Readonly<Record<string, string>> = {
@@ -27,7 +27,8 @@ export const sampleHeader = (sample: string, assembly: Assembly): string =>
 export function sampleLine(site: Site, { alleles, values }: Call): string {
   const isAlone = site.calls.length === 1
   if (alleles.length === 0 || (!isAlone && alleles.every((allele) => allele < 1))) return ''
-  const kept = [...site.alts.keys()].filter((at) => isAlone || alleles.includes(at + 1))
+  const carried = [...new Set(alleles)].filter((allele) => allele > 0).map((allele) => allele - 1)
+  const kept = isAlone ? [...site.alts.keys()] : carried.sort((a, b) => a - b)
   const genotype = values[0]!
     .replace(/^[/|]/, '')
     .replaceAll(/\d+/g, (allele) => String(kept.indexOf(Number(allele) - 1) + 1))
@@ -40,7 +41,9 @@ export function sampleLine(site: Site, { alleles, values }: Call): string {
     // The call failed a filter of its own.
     if (key === 'FT' && !hasPassed(value) && hasPassed(filter)) filter = 'FT'
   }
-  const lengths = kept.map((at) => valueFor(site, 'SVLEN', at) ?? '')
+  const given = site.info.get('SVLEN')?.split(',') ?? []
+  // Cutting a value that is too long for the pattern below keeps the joined text short.
+  const lengths = kept.map((at) => given[given.length === 1 ? 0 : at]?.slice(0, 11) ?? '')
   const info = [`END=${site.info.get('END')}`, `SVLEN=${lengths.join(',')}`].filter((each) =>
     /^\w+=-?\d{1,9}(,-?\d{1,9})*$/.test(each),
   )

@@ -8,7 +8,7 @@ import { flushOrWarn } from '../../support/flush-index.ts'
 import { openOneFile } from '../../support/input-file.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { accountId } from '../../support/references.ts'
-import { VCF_ARGUMENT } from './check.ts'
+import { VCF_ARGUMENT, warn } from './check.ts'
 
 interface PutOptions {
   readonly config: string
@@ -68,7 +68,13 @@ async function put(path: string, options: PutOptions): Promise<void> {
   }
   const institution = await openDesk(options)
   try {
-    await importGenomes(institution, chunks, { ...options, sheet, limits, onSample })
+    await importGenomes(institution, chunks, {
+      ...options,
+      sheet,
+      limits,
+      onSample,
+      onWarning: warn,
+    })
     await flushOrWarn(institution)
   } finally {
     if (options.json !== true && outcomes.length > 0) printOutcomes(outcomes)

@@ -117,8 +117,9 @@ t.test('a faulty data line is refused with its number and cause', async (t) => {
     ['1 4 . A C . . . GT 0/1 0/0', /out of order/],
     ['1 9 . Z C . . . GT 0/1 0/0', /REF "Z"/],
     ['1 9 . A C,, . . . GT 0/1 0/0', /ALT ""/],
-    ['1 9 . A C -1 . . GT 0/1 0/0', /QUAL/],
-    ['1 9 . A C . . AC=1,2 GT 0/1 0/0', /Number=A asks for 1/],
+    ['1 9 . A <DEL> . . END=x GT 0/1 0/0', /"END" is "x"/],
+    ['1 9 . A C .  . GT 0/1 0/0', /column 7 is empty/],
+    ['1 9 . A C . . . GT:GT 0/1 0/0', /repeated key/],
     ['1 9 . A C . . . DP:GT 1:0/1 1:0/0', /GT must be the first/],
     ['1 9 . A C . . . GT 0/1 0/2', /"child" is "0\/2", but ALT lists only 1/],
     ['1 9 . A C . . . GT 0/1 1-Jan', /not a genotype/],
@@ -129,10 +130,74 @@ t.test('a faulty data line is refused with its number and cause', async (t) => {
   }
   await t.rejects(read(fileOf([], { samples: 'a a' })), /two samples are named "a"/)
   await t.rejects(read(fileOf([], { samples: 'a\0' })), /control character/)
-  await t.rejects(read(fileOf([], { version: '4.0' })), /VCFv4.1 to VCFv4.4/)
+  await t.rejects(read(fileOf([], { version: '3.3' })), /VCFv4.0 to VCFv4.5/)
   const older = { version: '4.2', meta: ['##FORMAT=<ID=AD,Number=.,Type=Integer,Description="">'] }
   await t.resolves(read(fileOf([], older)), 'GATK declares AD like this')
   await t.resolves(read(fileOf(['1 5 . A C . . . GT |0|1 /1'], { version: '4.4' })))
+})
+
+t.test('a fault in a part that is not stored is one warning, and changes no part', async (t) => {
+  const good = ['1 5 . A C . . . GT 0/1 0/0', '1 9 . A C . . . GT 0/1 1/1']
+  const expected = await partOf(fileOf(good), 0)
+  const spoiled = (old, text) => good.map((line) => line.replace(old, text))
+  for (const [text, warning] of [
+    [fileOf(spoiled('C .', 'C -1')), /^line 3: QUAL "-1".*\(and 1 more like it\)$/],
+    [fileOf(spoiled('. GT', 'AC=1,2 GT')), /Number=A asks for 1/],
+    [fileOf(spoiled('. GT', 'DP=1.5 GT')), /INFO "DP" is "1.5"/],
+    [fileOf(spoiled('. GT', 'X=1;X=2 GT')), /"X" twice/],
+    [fileOf(spoiled('. GT', ' GT')), /column 8 is empty/],
+    [fileOf(spoiled('GT 0/1', 'GT:AD 0/1:2e+06,1')), /"AD" of sample "mother"/],
+    [fileOf(good).replace('5\t.', '5\ta b'), /ID "a b"/],
+    [
+      fileOf(good, { meta: ['##INFO=<ID=X,Number=1,Type=int,Description=x>'] }),
+      /^line 2: the Type/,
+    ],
+    [fileOf(good, { meta: ['##made by hand'] }), /##key=value/],
+  ]) {
+    const { variantCalls, warnings } = await read(text)
+    t.match([variantCalls, warnings.length, warnings[0]], [3, 1, warning])
+    t.equal(await partOf(text, 0), expected)
+  }
+  const many = Array.from({ length: 50 }, (_, at) => `##key${at}`)
+  t.equal((await read(fileOf(good, { meta: many }))).warnings.at(-1), '30 more warnings')
+  for (const version of ['4.0', '4.5'])
+    t.match(await read(fileOf(good, { version })), { version, variantCalls: 3 })
+})
+
+t.test("the chromosomes' lengths decide the assembly before any name", async (t) => {
+  const contig = (id, length) => `##contig=<ID=${id},length=${length}>`
+  for (const [meta, assembly, warning] of [
+    [['##reference=/refs/hg19.fa', contig('chr22', 50818468)], 'GRCh38', /names GRCh37, but/],
+    [[contig(23, 155270560), '##reference=GRCh38'], 'GRCh37', /"23" has the length of GRCh37/],
+    [['##reference=GRCh38', contig(1, 248387328)], 'T2T-CHM13', /names GRCh38/],
+    [['##reference=/hg19_to_hg38/out.fa'], null, /names both/],
+    [['##reference=hg19', contig('chrM', 16571)], 'GRCh37', /chrM/],
+    [['##reference=/hg38/old/hs37d5.fa', contig(1, 1234)], 'GRCh37'],
+    [['##contig=<ID=1,assembly=b37>'], 'GRCh37'],
+  ]) {
+    const report = await read(fileOf([], { meta }))
+    t.equal(report.assembly, assembly)
+    t.match(report.warnings?.join() ?? 'none', warning ?? /^none$/)
+  }
+  const mixed = [contig(1, 248956422), contig(2, 243199373)]
+  await t.rejects(read(fileOf([], { meta: mixed })), /mixes assemblies/)
+  const beyond = fileOf(['22 51000000 . A C . . . GT 0/1 0/0'], { meta: ['##reference=GRCh38'] })
+  t.match((await read(beyond)).warnings, [/beyond the end of its chromosome in GRCh38/])
+})
+
+t.test('a file of another format is named', async (t) => {
+  for (const [text, message] of [
+    ['# Raw data\n#\n# rsid\tchromosome\tposition\tgenotype\n', /consumer raw data.*bcftools/],
+    ['#download\nrsid\tchromosome\tposition\tallele1\tallele2\n', /consumer raw data/],
+    ['##fileformat=MyHeritage\nRSID,CHROMOSOME,POSITION,RESULT\n', /consumer raw data/],
+    ['"rs1","1","752566","AG"\r\n', /consumer raw data/],
+    ['[Header]\nGSGT Version\t2.0\n', /Illumina/],
+    ['1\trs1\t0\t752566\tA\tG\n', /PLINK/],
+    ['@read\nACGT\n', /FASTQ/],
+    ['PK\x03\x04\0\0', /ZIP/],
+    ['Dear colleague\n', /first line must be/],
+  ])
+    await t.rejects(read(text), { code: 'VCF_INVALID', message, details: { line: 1 } })
 })
 
 t.test('limits end the reading of an endless file', async (t) => {
@@ -197,7 +262,17 @@ t.test('alleles and chromosomes have one spelling', async (t) => {
     'X',
     'MT',
   ])
-  t.strictSame(trimAllele(9, 'att', 'AT'), { start: 10, end: 11, ref: 'T', alt: '', type: 'DEL' })
+  for (const [contig, names] of Object.entries({
+    7: '07 Chr07 chromosome7 CM000669.2 NC_000007',
+    X: '23 chr23 25 XY PAR1 PAR2 x CM000685.1',
+    Y: '24 NC_000024.10 CM000686.2',
+    MT: '26 chrMT NC_012920.1 J01415.2',
+    'GL000207.1': 'GL000207.1',
+  }))
+    t.strictSame([...new Set(names.split(' ').map(contigOf))], [contig])
+  const deletion = { start: 10, end: 11, ref: 'T', alt: '', type: 'DEL', slack: 1 }
+  t.strictSame(trimAllele(9, 'att', 'AT'), deletion)
+  t.strictSame(trimAllele(10, 'TTG', 'TG'), deletion, 'anchored on the right')
   const site = {
     pos: 20,
     ref: 'T',
@@ -206,12 +281,13 @@ t.test('alleles and chromosomes have one spelling', async (t) => {
   }
   t.match(alleleOf(site, 0), { start: 20, end: 70, type: 'DUP' })
   t.strictSame([alleleOf(site, 1), alleleOf(site, 2)], [undefined, undefined])
+  const keyOf = ({ slack: _, ...allele }) => JSON.stringify(allele)
   const bases = fc.stringMatching(/^[AC]{1,4}$/)
   const property = fc.property(bases, bases, bases, (ref, alt, padding) => {
     const plain = trimAllele(5, ref, alt)
     const again = trimAllele(plain.start, plain.ref, plain.alt)
     const padded = trimAllele(5, ref + padding, alt + padding)
-    return [again, padded].every((each) => JSON.stringify(each) === JSON.stringify(plain))
+    return [again, padded].every((each) => keyOf(each) === keyOf(plain))
   })
   t.doesNotThrow(() => fc.assert(property, { seed: 27 }))
 })
