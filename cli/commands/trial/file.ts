@@ -5,6 +5,7 @@ import { markedEncoding } from '../../../host/text.ts'
 import { parseYaml } from '../../../host/yaml.ts'
 import { draftOfFile, type Draft } from '../../../interop/trials/draft.ts'
 import { invalidFile } from '../../../interop/trials/errors.ts'
+import { otherFormatOf } from '../../../interop/trials/other-formats.ts'
 import { chooseStudy, draftOfStudy, studiesIn } from '../../../interop/trials/registry.ts'
 import { trialFileSchema, type TrialFile } from '../../../interop/trials/schema.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -13,6 +14,7 @@ export { protocolOf, reportedOf } from '../../../interop/trials/draft.ts'
 
 const FILE_BYTES_MAX = 32 * 1024 * 1024
 const YAML_LENGTH_MAX = 1024 * 1024
+const HEAD_BYTES = 4096
 const compiled = Compile(trialFileSchema)
 
 /** `study` chooses among several records, by NCT number. */
@@ -24,9 +26,10 @@ export async function readTrialFile(path: string, study?: string): Promise<Draft
 }
 
 export function parseTrialFile(bytes: Uint8Array, study?: string): Draft {
-  const text = textOf(bytes)
-  if (/^\s*</.test(text))
-    throw invalidFile('the file is XML or a web page; download the record as JSON')
+  const encoding = markedEncoding(bytes) ?? 'utf-8'
+  const other = otherFormatOf(new TextDecoder(encoding).decode(bytes.subarray(0, HEAD_BYTES)))
+  if (other !== undefined) throw invalidFile(other)
+  const text = textOf(bytes, encoding)
   const studies = /^\s*[{[]/.test(text) ? studiesIn(jsonOf(text)) : undefined
   if (studies !== undefined) return draftOfStudy(chooseStudy(studies, study))
   if (text.length > YAML_LENGTH_MAX)
@@ -40,9 +43,9 @@ export function parseTrialFile(bytes: Uint8Array, study?: string): Draft {
   }
 }
 
-function textOf(bytes: Uint8Array): string {
+function textOf(bytes: Uint8Array, encoding: string): string {
   try {
-    return new TextDecoder(markedEncoding(bytes) ?? 'utf-8', { fatal: true }).decode(bytes)
+    return new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch {
     throw invalidFile('the file is not text in UTF-8; save it as UTF-8')
   }

@@ -67,6 +67,12 @@ t.test('a bad file is refused with its cause', async (t) => {
   const cases = [
     ['{"protocolSection": {', /well-formed JSON/],
     ['<clinical_study/>', /XML/],
+    ['NCT Number,Study Title\r\nNCT00000001,"Sleep: a trial"\r\n', /CSV; download .* as JSON/],
+    ['\ufeff"Rank";"Title"\n1;Sleep\n', /CSV/],
+    ['My search\n\nNCT Number\tStudy Title\n', /CSV/],
+    ['PK\x03\x04', /ZIP/],
+    ['TY  - DBASE\n', /RIS/],
+    [{ resourceType: 'ResearchStudy' }, /FHIR/],
     [{ FullStudiesResponse: {} }, /classic API/],
     [{ studies: [] }, /no study/],
     [record('12'), /NCT and eight digits/],
