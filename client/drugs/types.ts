@@ -23,7 +23,13 @@ export interface Verification {
   readonly verdict: Verdict
   /** Why a code is unknown or a duplicate. */
   readonly reason?:
-    'no serial' | 'other lot' | 'other expiry' | 'reported' | 'destroyed' | 'elsewhere'
+    | 'no serial'
+    | 'no separator'
+    | 'other lot'
+    | 'other expiry'
+    | 'reported'
+    | 'destroyed'
+    | 'elsewhere'
   /** Null if the manufacturer has given none, or cannot be reached. */
   readonly name: string | null
   /** YYYY-MM-DD. */

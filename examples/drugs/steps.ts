@@ -133,6 +133,8 @@ async function catchClone(scene: NetworkScene, say: Say): Promise<void> {
   assert.equal(await verdictAt(CLINIC, codeOf('A1')), 'already dispensed')
   assert.equal(await verdictAt(CLINIC, codeOf('A9')), 'unknown')
   assert.equal(await verdictAt(WHOLESALER, codeOf('B2')), 'genuine')
+  // Some scanners drop the separator after the serial number.
+  assert.equal(await verdictAt(WHOLESALER, `01${GTIN}21B210LOT-B`), 'genuine')
   assert.match(
     await run(scene, say, 'rao', 'verify', codeOf('B2')),
     /^duplicate: another institution/,

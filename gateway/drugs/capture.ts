@@ -3,16 +3,18 @@ import type { Captured, Dispensed } from '../../client/drugs/types.ts'
 import { items } from '../../contracts/drugs/tables.ts'
 import type { Unit } from '../../interop/epcis/model.ts'
 import { readEpcis } from '../../interop/epcis/read.ts'
-import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { findPatientAccount } from '../core/own-patients.ts'
 import { badRequest, notFound, Refusal } from '../core/refusal.ts'
-import { fromInput, idOf, scanItem } from './codes.ts'
+import { fromInput, idOf } from './codes.ts'
 import { keepEvent, keepText } from './details.ts'
 import { notGenuine } from './errors.ts'
 import { openLedger, send } from './ledger.ts'
 import { Patients, type Pack } from './patients.ts'
 import { plan, type UsedEvent } from './plan.ts'
+import { withRecordedHashes } from './recorded-hashes.ts'
+import { scanItem } from './scans.ts'
 import { verify } from './verify.ts'
 
 /** A request must end before the caller's timeout. */
@@ -28,8 +30,8 @@ export async function capture(
   context: GatewayContext,
   { document, patient }: { readonly document: string; readonly patient?: string },
 ): Promise<Captured> {
-  const all = fromInput(() => readEpcis(utf8Bytes(document)))
-  const used = all.flatMap((e, at) => (e.step === 'other' ? [] : [{ ...e, position: at + 1 }]))
+  const all = fromInput(() => readEpcis(document))
+  const read = all.flatMap((e, at) => (e.step === 'other' ? [] : [{ ...e, position: at + 1 }]))
   const skipped = all.flatMap((e, at) =>
     e.step === 'other' ? [{ event: at + 1, reason: e.reason }] : [],
   )
@@ -37,7 +39,9 @@ export async function capture(
   return context.locks.run('capturing drug events', async () => {
     const { client } = context.institution
     const { protocol = 1 } = await client.call('node_info', {}, { signal: context.signal })
-    const batches = await plan({ ...(await openLedger(context)), protocol }, used)
+    const ledger = await openLedger(context)
+    const used = await withRecordedHashes(ledger, read)
+    const batches = await plan({ ...ledger, protocol }, used)
     const fresh = new Set(batches.flatMap(({ events }) => events))
     if (account !== undefined) await context.service(Patients).add(account, packsIn(used))
     const deadline = performance.now() + SENDING_MS_MAX
@@ -77,7 +81,8 @@ export async function dispense(
   context: GatewayContext,
   params: { readonly code: string; readonly patient: string },
 ): Promise<Dispensed> {
-  const [unit, patient] = [scanItem(params.code), await patientOf(context, params.patient)]
+  const unit = await scanItem(await openLedger(context), params.code)
+  const patient = await patientOf(context, params.patient)
   if (!('gtin' in unit)) throw badRequest('the code is that of a container')
   const answer = await verify(context, params.code, { patient, inHand: true })
   const { verdict, reason, isYours, isReported } = answer

@@ -1,11 +1,10 @@
 /** Turns GS1 codes into the ledger's ids, and back. */
 import type { Item } from '../../interop/epcis/model.ts'
-import { parseGs1Code, type Gs1Code } from '../../interop/gs1/code.ts'
 import { checkElement } from '../../interop/gs1/elements.ts'
 import { itemId, NO_SERIAL, textHash } from '../../primitives/calls/drugs.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { badRequest, Refusal } from '../core/refusal.ts'
+import { Refusal } from '../core/refusal.ts'
 
 export const idOf = (item: Item): Uint8Array =>
   'sscc' in item
@@ -24,19 +23,6 @@ export function fromInput<T>(read: () => T): T {
     if (!(error instanceof SteleError)) throw error
     throw new Refusal(400, error.code, error.message, error.details)
   }
-}
-
-/** `item` is absent if the code names only a product. */
-export function scan(text: string): Gs1Code & { readonly item: Item | undefined } {
-  const code = fromInput(() => parseGs1Code(text))
-  const { gtin, serial, sscc } = code
-  return { ...code, item: gtin && serial ? { gtin, serial } : sscc ? { sscc } : undefined }
-}
-
-export function scanItem(text: string): Item {
-  const { item } = scan(text)
-  if (item === undefined) throw badRequest('the code has no serial number')
-  return item
 }
 
 export function parseKey(kind: 'gtin' | 'gln', digits: string): bigint {

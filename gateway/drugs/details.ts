@@ -3,10 +3,11 @@ import { Type } from 'typebox'
 import { eventBy } from '../../contracts/drugs/events.ts'
 import { takesPart, type DrugSettings } from '../../contracts/drugs/partners.ts'
 import { products, type EventRow } from '../../contracts/drugs/tables.ts'
+import { hashesOf } from '../../interop/epcis/aliases.ts'
 import { EPCIS_LIMITS } from '../../interop/epcis/errors.ts'
 import type { TraceEvent } from '../../interop/epcis/model.ts'
 import { readEpcis } from '../../interop/epcis/read.ts'
-import { equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -67,8 +68,9 @@ export class Details {
     const kept = await (await eventStore(this.#context)).get(toHex(hash))
     const source = kept ?? (await this.#ask(by, 'event', hash, EPCIS_LIMITS.bytes))
     try {
-      const found = source === undefined ? [] : readEpcis(utf8Bytes(source))
-      return found.length === 1 && equalBytes(found[0]!.hash, hash) ? found[0] : undefined
+      const found = source === undefined ? [] : readEpcis(source)
+      const hashes = found.length === 1 ? hashesOf(found[0]!) : []
+      return hashes.some((each) => equalBytes(each, hash)) ? found[0] : undefined
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
       this.#context.logger.warn({ member: by, code: error.code }, 'an event was not readable')

@@ -1,8 +1,9 @@
 /** Everything that the routes call. It loads on the first request for drug tracing. */
 import type { GatewayContext } from '../core/context.ts'
-import { idOf, parseKey, scanItem } from './codes.ts'
+import { idOf, parseKey } from './codes.ts'
 import { keepText } from './details.ts'
-import { send } from './ledger.ts'
+import { openLedger, send } from './ledger.ts'
+import { scanItem } from './scans.ts'
 
 export { capture, dispense } from './capture.ts'
 export { produce } from './details.ts'
@@ -22,5 +23,5 @@ export async function registerProduct(
   await send(context, 'product', { gtin, name, range: range ?? null })
 }
 
-export const reportClone = (context: GatewayContext, code: string): Promise<void> =>
-  send(context, 'report', { item: idOf(scanItem(code)) })
+export const reportClone = async (context: GatewayContext, code: string): Promise<void> =>
+  send(context, 'report', { item: idOf(await scanItem(await openLedger(context), code)) })

@@ -7,10 +7,11 @@ import { eventId } from '../../interop/epcis/hash.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { oneTo } from '../core/ledger.ts'
-import { idOf, scanItem } from './codes.ts'
+import { idOf } from './codes.ts'
 import { currentItem } from './containers.ts'
 import { Details, mayRead } from './details.ts'
 import { openLedger, refusal } from './ledger.ts'
+import { scanItem } from './scans.ts'
 
 interface Link {
   readonly event: Uint8Array
@@ -45,8 +46,8 @@ export function eventsOf(
 }
 
 export async function trace(context: GatewayContext, code: string): Promise<Trace> {
-  const id = idOf(scanItem(code))
   const ledger = await openLedger(context)
+  const id = idOf(await scanItem(ledger, code))
   const item = await ledger.rows.read((reader) => currentItem(reader, id))
   if (item === undefined) throw refusal('DRUG_UNKNOWN')
   const links = await ledger.rows.read((reader) =>

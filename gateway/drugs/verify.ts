@@ -7,11 +7,12 @@ import type { Gs1Code } from '../../interop/gs1/code.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { dateOf, dayOf, idOf, scan } from './codes.ts'
+import { dateOf, dayOf, idOf } from './codes.ts'
 import { currentItem, lotsIn } from './containers.ts'
 import { Details } from './details.ts'
 import { openLedger } from './ledger.ts'
 import { isConfirmed, Patients } from './patients.ts'
+import { scan } from './scans.ts'
 
 interface Asker {
   readonly nowMs: bigint
@@ -52,9 +53,10 @@ export async function verify(
   text: string,
   { patient, inHand }: { readonly patient?: string; readonly inHand?: boolean },
 ): Promise<Verification> {
-  const code = scan(text)
   const ledger = await openLedger(context)
+  const code = await scan(ledger, text)
   const unknown = { name: null, expiry: null, isFlagged: false, isYours: false }
+  if (code.isInDoubt) return { verdict: 'unknown', reason: 'no separator', ...unknown }
   if (code.item === undefined) return { verdict: 'unknown', reason: 'no serial', ...unknown }
   const id = idOf(code.item)
   const packs = patient === undefined ? [] : await context.service(Patients).packsOf(patient)

@@ -3,7 +3,7 @@ import { SaxesParser, type SaxesTagNS } from 'saxes'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Spend } from '../conversion.ts'
-import { encodingOf } from '../fhir/text.ts'
+import { declaredEncodingOf } from '../fhir/text.ts'
 import { checkLimit } from './limits.ts'
 
 export interface Element {
@@ -52,11 +52,8 @@ export function parseXml(bytes: Uint8Array): Element {
 }
 
 function decode(bytes: Uint8Array): string {
-  const head = Buffer.from(bytes.subarray(0, 200)).toString('latin1')
-  // A declared UTF encoding is often wrong, and the bytes tell. So does a byte order mark.
-  const declared = /^\s*<\?xml[^>]*encoding\s*=\s*["'](?!utf|unicode)([\w.:-]+)/i.exec(head)?.[1]
   try {
-    return new TextDecoder(declared ?? encodingOf(bytes), { fatal: true }).decode(bytes)
+    return new TextDecoder(declaredEncodingOf(bytes), { fatal: true }).decode(bytes)
   } catch (cause) {
     const message =
       'the CDA document is not text in UTF-8, UTF-16 or a known encoding that it declares; ' +

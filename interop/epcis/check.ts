@@ -44,7 +44,10 @@ const object =
 const URI = /^[a-z][\w+.-]*:\S+$/i
 const uri = matches(URI, 'must be a URI')
 const text = rule((value) => typeof value === 'string', 'must be text')
-const number = rule((value) => typeof value === 'number', 'must be a number, without quotes')
+const number = rule(
+  (value) => typeof value === 'number',
+  'must be a number, without quotes in JSON',
+)
 const time = rule((value) => parseTime(value) !== undefined, TIME_RULE)
 const word = ({ words }: Vocabulary): Rule =>
   rule(
@@ -65,12 +68,14 @@ const DEVICE = {
   time,
   ...each('deviceID deviceMetadata rawData dataProcessingMethod bizRules', uri),
 }
+const BOOLEANS: readonly unknown[] = [true, false, 'true', 'false', '1', '0']
 const REPORT = {
   ...DEVICE,
   ...each('type exception component stringValue hexBinaryValue uom', text),
   ...each('microorganism chemicalSubstance coordinateReferenceSystem uriValue', uri),
   ...each('value minValue maxValue meanValue sDev percRank percValue', number),
-  booleanValue: rule((value) => typeof value === 'boolean', 'must be true or false'),
+  // XML gives text, which must stay text because the hash spells a JSON boolean differently.
+  booleanValue: rule((value) => BOOLEANS.includes(value), 'must be true or false'),
 }
 const SENSOR = {
   sensorMetadata: object({ ...DEVICE, startTime: time, endTime: time }),
@@ -116,10 +121,10 @@ const EVENTS: Fields = {
   }),
 }
 
-/** Returns false for an event of a custom type, whose fields are its own. */
+/** Returns false for an event of a custom type, whose fields are its own, or of EPCIS 1.0's QuantityEvent. */
 export function checkEvent({ fields, position }: RawEvent): boolean {
   const type = typeOf(fields)
-  if (URI.test(type)) return false
+  if (URI.test(type) || type === 'QuantityEvent') return false
   if (!Object.hasOwn(EVENTS, type)) refuseField(position, 'type', 'is not a type of EPCIS event')
   EVENTS[type]!(fields, '', position)
 

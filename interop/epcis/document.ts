@@ -1,7 +1,9 @@
 /** Finds the events of an EPCIS document and their namespaces. No context is ever fetched. */
 import { asList, asObject, valuesAt, type JsonObject } from '../fhir/json.ts'
-import { encodingOf } from '../fhir/text.ts'
+import { declaredEncodingOf } from '../fhir/text.ts'
 import { checkLimit, refuseDocument, refuseField } from './errors.ts'
+import { REPOSITORY } from './vocabulary.ts'
+import { documentOfXml } from './xml.ts'
 
 export type RawEvent = {
   /** Counts from 1. */
@@ -12,12 +14,14 @@ export type RawEvent = {
   readonly namespaces: ReadonlyMap<string, string>
 }
 
-/** The namespace of `ignoreFields`, with which a repository lists the fields that it has added. */
-const REPOSITORY = 'https://repository-x.example.com/'
+/** An XML or JSON document. Text is taken as decoded, whatever encoding it declares. */
+export type EpcisInput = Uint8Array | string
 
-export function parseDocument(bytes: Uint8Array): { root: JsonObject; events: RawEvent[] } {
-  checkLimit('bytes', bytes.length)
-  const root = asObject(parseJson(bytes)) ?? refuseDocument('the JSON is not an EPCIS document')
+export function parseDocument(input: EpcisInput): { root: JsonObject; events: RawEvent[] } {
+  checkLimit('bytes', typeof input === 'string' ? Buffer.byteLength(input) : input.length)
+  const text = typeof input === 'string' ? input.replace(/^\ufeff/, '') : decodeDocument(input)
+  const json = /^\s*</.test(text) ? documentOfXml(text) : parseJson(text)
+  const root = asObject(json) ?? refuseDocument('the JSON is not an EPCIS document')
   const results = asObject(valuesAt(root, 'epcisBody.queryResults')[0])
   const body = asObject(results?.['resultsBody'] ?? root['epcisBody'])
   const single = body === undefined && ('eventTime' in root || typeOf(root).endsWith('Event'))
@@ -79,16 +83,20 @@ function prefixesOf(holder: JsonObject): Map<string, string> {
   return prefixes
 }
 
-function parseJson(bytes: Uint8Array): unknown {
-  let text = ''
+export function decodeDocument(bytes: Uint8Array): string {
   try {
-    text = new TextDecoder(encodingOf(bytes), { fatal: true }).decode(bytes)
+    return new TextDecoder(declaredEncodingOf(bytes), { fatal: true }).decode(bytes)
+  } catch {
+    return refuseDocument('the file is not text in UTF-8, UTF-16 or an encoding that it declares')
+  }
+}
+
+function parseJson(text: string): unknown {
+  try {
     return JSON.parse(text)
   } catch (error) {
-    if (!(error instanceof SyntaxError)) refuseDocument('the file is not text in UTF-8 or UTF-16')
-    if (/^\s*</.test(text)) refuseDocument('the file is XML; export it as EPCIS 2.0 JSON-LD')
     // The rest of the parser's message may quote the document.
-    const place = / \(line \d+ column \d+\)$/.exec(error.message)?.[0] ?? ''
-    return refuseDocument(`the file is not well-formed JSON${place}`)
+    const place = / \(line \d+ column \d+\)$/.exec((error as Error).message)?.[0] ?? ''
+    return refuseDocument(`the file is not XML or well-formed JSON${place}`)
   }
 }

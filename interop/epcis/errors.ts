@@ -3,7 +3,7 @@ import { SteleError } from '../../primitives/error.ts'
 
 export const EPCIS_ERRORS = {
   EPCIS_MALFORMED:
-    'The file is not an EPCIS 2.0 capture document, query document or event in JSON or JSON-LD. Export it in that form.',
+    'The file is not an EPCIS capture document, query document or event in XML (1.2 or 2.0) or JSON-LD. Export it in one of those forms.',
   EPCIS_EVENT_INVALID:
     'An event breaks a rule of EPCIS 2.0, so the whole document was refused. Correct the field that the details name. Events count from 1.',
   EPCIS_TOO_LARGE:
@@ -31,6 +31,8 @@ export const EPCIS_LIMITS = {
   events: 10_000,
   values: 500_000,
   'levels of nesting': 32,
+  'attributes in an element': 100,
+  'characters in a namespace': 256,
   'characters when expanded': 32_000_000,
 } as const
 

@@ -71,7 +71,9 @@ export function lotOf(event: RawEvent): { lot?: string; expiry?: string } {
   for (const [key, value] of Object.entries(asObject(event.fields['ilmd']) ?? {})) {
     const name = /^(?:cbvmda:|urn:epcglobal:cbv:mda[:#]?)(\w+)$/.exec(expanded(event, key))?.[1]
     if (name !== 'lotNumber' && name !== 'itemExpirationDate') continue
-    const text = typeof value === 'string' ? value.trim() : ''
+    const written = typeof value === 'string' ? value.trim() : ''
+    // A date in XML may have a zone.
+    const text = name === 'lotNumber' ? written : written.replace(/(?:Z|[+-]\d\d:\d\d)$/, '')
     const fail = (rule: string): never => refuseField(event.position, `ilmd.${key}`, rule)
     if (name === 'lotNumber' && !isLotOrSerial(text))
       fail('must be text of 1 to 20 characters that GS1 allows')

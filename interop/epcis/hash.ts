@@ -36,7 +36,7 @@ const CHILD_ORDER = new Map(
 )
 const UNHASHED = names('type eventID recordTime errorDeclaration')
 const COMMENTS = names('#text comment rdfs:comment')
-const TYPED_LISTS = names('bizTransactionList sourceList destinationList')
+export const TYPED_LISTS = names('bizTransactionList sourceList destinationList')
 const WORD_FIELDS = Object.entries({
   bizStep: VOCABULARIES.bizStep,
   disposition: VOCABULARIES.disposition,
@@ -110,10 +110,11 @@ function elementsOf(event: RawEvent): Element[] {
   return element('', event.fields).children
 }
 
-/** A source, destination or transaction is one string, with its type first. */
+/** A source, destination or transaction is one string, with its type where the document has it. */
 function typedEntry({ text, children }: Element): Element {
   const type = unordered(children.filter(({ name }) => name === 'type'))
-  const name = type + unordered(children.filter((child) => child.name !== 'type'))
+  const rest = unordered(children.filter(({ name }) => name !== 'type'))
+  const name = children[0]?.name === 'type' ? type + rest : rest + type
   return { name, text, children: [] }
 }
 

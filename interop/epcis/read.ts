@@ -1,7 +1,7 @@
-/** Checks an EPCIS 2.0 document and reads its events as steps of drug tracing. */
+/** Checks an EPCIS document and reads its events as steps of drug tracing. */
 import { asList, valuesAt } from '../fhir/json.ts'
 import { checkEvent } from './check.ts'
-import { parseDocument, typeOf, type RawEvent } from './document.ts'
+import { parseDocument, typeOf, type EpcisInput, type RawEvent } from './document.ts'
 import { refuseDocument, refuseField } from './errors.ts'
 import {
   expanded,
@@ -17,9 +17,7 @@ import { eventId, hashEvent } from './hash.ts'
 import { canonicalLink } from './links.ts'
 import type { EventStep, Step, TraceEvent } from './model.ts'
 import { parseTime } from './values.ts'
-import { VOCABULARIES } from './vocabulary.ts'
-
-const STANDARD_CONTEXT = 'https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld'
+import { STANDARD_CONTEXT, VOCABULARIES } from './vocabulary.ts'
 
 /** Patterns of an event's type, action, business step and disposition. The first match counts. */
 const STEPS: readonly (readonly [RegExp, Exclude<Step, 'other'>])[] = [
@@ -34,8 +32,8 @@ const STEPS: readonly (readonly [RegExp, Exclude<Step, 'other'>])[] = [
 ]
 
 /** Returns every event in document order, or throws an `EPCIS_*` error or `GS1_CHECK_DIGIT`. */
-export function readEpcis(bytes: Uint8Array): TraceEvent[] {
-  const { root, events } = parseDocument(bytes)
+export function readEpcis(input: EpcisInput): TraceEvent[] {
+  const { root, events } = parseDocument(input)
   if (asList(root['@context']).length === 0) refuseDocument('the document has no @context')
   if ('epcisBody' in root && !/^EPCIS(Query)?Document$/.test(typeOf(root)))
     refuseDocument('the type of the document must be EPCISDocument or EPCISQueryDocument')
@@ -51,7 +49,12 @@ function readEvent(event: RawEvent): TraceEvent {
   const timeMs = parseTime(fields['eventTime'])!
   const facts = { hash, id: eventId(hash), source, timeMs }
   if (!standard)
-    return { ...facts, transactions: [], temperatures: [], ...other('has a custom type') }
+    return {
+      ...facts,
+      transactions: [],
+      temperatures: [],
+      ...other('has a custom type, or is a QuantityEvent'),
+    }
 
   const [location, readPoint] = ['bizLocation.id', 'readPoint.id'].map((path) =>
     glnOf(event, path, valuesAt(fields, path)[0]),

@@ -2,6 +2,11 @@
 
 export type Vocabulary = { readonly base: string; readonly words: ReadonlySet<string> }
 
+export const STANDARD_CONTEXT = 'https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld'
+
+/** The namespace of `ignoreFields`, with which a repository lists the fields that it has added. */
+export const REPOSITORY = 'https://repository-x.example.com/'
+
 const [CBV, GS1] = ['https://ref.gs1.org/cbv/', 'https://gs1.org/voc/']
 
 const vocabulary = (base: string, words: string): Vocabulary => ({

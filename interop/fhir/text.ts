@@ -11,6 +11,13 @@ export function encodingOf([first, second]: Uint8Array): Encoding {
   return 'utf-8'
 }
 
+/** For a file that may be XML. A declared UTF encoding is often wrong, and the bytes tell. */
+export function declaredEncodingOf(bytes: Uint8Array): string {
+  const head = String.fromCharCode(...bytes.subarray(0, 200))
+  const declared = /^\s*<\?xml[^>]*encoding\s*=\s*["'](?!utf|unicode)([\w.:-]+)/i.exec(head)?.[1]
+  return declared ?? encodingOf(bytes)
+}
+
 /** Decodes text without its byte order mark, whole or piece by piece. Throws `FHIR_NOT_JSON`. */
 export function createDecoder(
   encoding: Encoding,

@@ -1,4 +1,5 @@
 /** Reads the code on a pack: a GS1 element string, its bracketed form, or a Digital Link. */
+import { SteleError } from '../../primitives/error.ts'
 import { checkElement, expiryDate, leadingAi, predefinedLength } from './elements.ts'
 import { refuseCode, refuseElement } from './errors.ts'
 
@@ -15,18 +16,22 @@ type Element = readonly [ai: string, value: string]
 
 export const CODE_LENGTH_MAX = 2048
 const FIELDS = { gtin: '01', serial: '21', lot: '10', expiry: '17', sscc: '00' }
-const GS = '\u001d'
+export const GS = '\u001d'
 /** What scanners and people write for the group separator. */
-const STAND_INS = /[<[{](?:GS|FNC1)[>\]}]|\\x1d|\\u001d|\\035|~d029|[␝↔^~|]/gi
+const STAND_INS = /[<[{](?:GS|FNC1)[>\]}]|\\x1d|\\u001d|\\035|~d029|[␝↔^~| \t]/gi
 /** The names that early Digital Links use for AIs. */
 const NAMES = new Map(
   Object.entries({ gtin: '01', sscc: '00', ser: '21', lot: '10', exp: '17', cpv: '22' }),
 )
 
+/** Without the identifier of the barcode's kind, which some scanners put first. */
+export const withoutSymbology = (text: string): string =>
+  text.trim().replace(/^\](?:d[12]|Q[13]|C1|e0|J1)/, '')
+
 /** `nowMs` decides the century of the expiry date. Throws `GS1_CODE_INVALID` or `GS1_CHECK_DIGIT`. */
 export function parseGs1Code(text: string, nowMs: number = Date.now()): Gs1Code {
   if (text.length > CODE_LENGTH_MAX) refuseCode(`a code has at most ${CODE_LENGTH_MAX} characters`)
-  const code = text.trim().replace(/^\](?:d[12]|Q[13]|C1|e0|J1)/, '')
+  const code = withoutSymbology(text)
   const split = /^https?:\/\//i.test(code) ? ofLink : code.startsWith('(') ? ofBrackets : ofString
   const values = new Map<string, string>()
   for (const [ai, value] of split(code)) {
@@ -39,6 +44,16 @@ export function parseGs1Code(text: string, nowMs: number = Date.now()): Gs1Code 
   if (values.has('17')) values.set('17', expiryDate(values.get('17')!, nowMs))
   const present = Object.entries(FIELDS).filter(([, ai]) => values.has(ai))
   return Object.fromEntries(present.map(([field, ai]) => [field, values.get(ai)]))
+}
+
+/** Undefined if `parseGs1Code` refuses the text. */
+export function maybeGs1Code(text: string, nowMs: number = Date.now()): Gs1Code | undefined {
+  try {
+    return parseGs1Code(text, nowMs)
+  } catch (error) {
+    if (error instanceof SteleError) return undefined
+    throw error
+  }
 }
 
 function* ofString(code: string): Generator<Element> {

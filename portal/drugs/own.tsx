@@ -24,6 +24,7 @@ export default function Medicines(): JSX.Element {
       <Note tone={toneOf(answer)}>
         {answer.name && <strong>{answer.name}</strong>}
         <p>{answer.reason === 'no serial' ? text.noSerial : text.verdicts[answer.verdict]}</p>
+        {answer.reason === 'no separator' && <p>{text.noSeparator}</p>}
         {answer.isFlagged && <p>{text.flagged}</p>}
         {answer.isYours && <p>{text.yours}</p>}
       </Note>

@@ -22,6 +22,7 @@ export const text = {
     recalled: 'This medicine is recalled. Call your pharmacy before your next dose.',
   } satisfies Record<Verdict, string>,
   noSerial: 'That code is the same on every box. Use the square code, which has a part (21).',
+  noSeparator: 'The scan may be incomplete. Type the code as it is printed, with its brackets.',
   yours: 'Your pharmacy gave this box to you.',
   flagged: 'It got too warm or too cold on its way. Ask your pharmacy before you take it.',
   recalls: 'Your recalled medicines',
@@ -53,6 +54,7 @@ export const staff = {
   } satisfies Record<Verdict, string>,
   reasons: {
     'no serial': 'The code has no serial number.',
+    'no separator': 'The scanner may have dropped a separator. Type the code with its brackets.',
     'other lot': 'This serial number belongs to another lot.',
     'other expiry': 'This serial number has another expiry date.',
     reported: 'A copy of this code has been reported.',

@@ -25,6 +25,28 @@ export const objectEvent = (fields: object = {}): Record<string, unknown> => ({
   ...fields,
 })
 
+/** An EPCIS 1.2 document with the header that US trading partners send. */
+export const xmlDocument = (events: string): string => `<?xml version="1.0" encoding="UTF-8"?>
+<epcis:EPCISDocument xmlns:epcis="urn:epcglobal:epcis:xsd:1" schemaVersion="1.2"
+  xmlns:cbvmda="urn:epcglobal:cbv:mda" xmlns:a="https://a.example/"
+  xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+  xmlns:sbdh="http://www.unece.org/cefact/namespaces/StandardBusinessDocumentHeader">
+<EPCISHeader>
+  <sbdh:StandardBusinessDocumentHeader><sbdh:HeaderVersion>1.0</sbdh:HeaderVersion>
+  </sbdh:StandardBusinessDocumentHeader>
+  <extension><EPCISMasterData><VocabularyList><Vocabulary type="urn:epcglobal:epcis:vtype:Location">
+    <VocabularyElementList><VocabularyElement id="urn:epc:id:sgln:9521004.00000.0">
+      <attribute id="urn:epcglobal:cbv:mda#name">Maker &amp; Co</attribute>
+    </VocabularyElement></VocabularyElementList>
+  </Vocabulary></VocabularyList></EPCISMasterData></extension>
+</EPCISHeader>
+<EPCISBody><EventList>${events}</EventList></EPCISBody>
+</epcis:EPCISDocument>`
+
+export const xmlEvent = (fields: string, type = 'ObjectEvent'): string =>
+  `<${type}><eventTime>2026-03-01T13:00:00+01:00</eventTime>
+  <eventTimeZoneOffset>+01:00</eventTimeZoneOffset>${fields}</${type}>`
+
 export const keyOf = (length: number): fc.Arbitrary<string> =>
   fc
     .string({

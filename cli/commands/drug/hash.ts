@@ -19,13 +19,14 @@ export function registerDrugHash(drug: Command): void {
   drug
     .command('hash')
     .description('print the CBV 2.0 hash of each event, one on each line; needs no node')
-    .argument('<file>', 'an EPCIS 2.0 document or event in JSON-LD, or - for standard input')
+    .argument('<file>', 'EPCIS 1.2 or 2.0 in XML or JSON-LD, or - for standard input')
     .option('--json', 'print { "hashes": [...] }')
     .addHelpText(
       'after',
       `
 Examples:
   stele drug hash events.jsonld
+  stele drug hash shipment.xml
   cat events.jsonld | stele drug hash - --json`,
     )
     .action(async (path: string, { json }: { readonly json?: boolean }) => {

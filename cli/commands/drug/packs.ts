@@ -17,6 +17,7 @@ import { show, withExamples } from './support.ts'
 
 const REASONS: Record<NonNullable<Verification['reason']>, string> = {
   'no serial': 'the code has no serial number',
+  'no separator': 'the scanner may have dropped a separator; type the code with its brackets',
   'other lot': 'this serial number belongs to another lot',
   'other expiry': 'this serial number has another expiry date',
   reported: 'a copy of this code has been reported',
@@ -30,7 +31,7 @@ export function registerPacks(drug: Command): void {
   const capture = drug
     .command('capture')
     .description("record your institution's EPCIS events; a repeat records only what is missing")
-    .argument('<file>', 'an EPCIS 2.0 document or event in JSON-LD, or - for standard input')
+    .argument('<file>', 'EPCIS 1.2 or 2.0 in XML or JSON-LD, or - for standard input')
     .option('--patient <patient>', `who got the packs that the file dispenses: ${PATIENT}`)
   withExamples(capture, 'capture examples/drugs/1-manufacturer.jsonld --as lindqvist').action(
     runCapture,
@@ -82,12 +83,12 @@ async function runCapture(
   file: string,
   options: PortalOptions & { patient?: string },
 ): Promise<void> {
-  const bytes = await readEpcisFile(file)
+  const { decodeDocument } = await import('../../../interop/epcis/document.ts')
+  const document = decodeDocument(await readEpcisFile(file))
   // A file that is no valid EPCIS is refused before the wallet opens.
-  ;(await import('../../../interop/epcis/read.ts')).readEpcis(bytes)
+  ;(await import('../../../interop/epcis/read.ts')).readEpcis(document)
   const { isUnfinished: _, ...result } = await withPortal(options, (portal) => {
     const patient = options.patient && patientOf(options.patient, portal, options)
-    const document = new TextDecoder().decode(bytes)
     return captureEvents(portal.client, portal.at, { document, ...(patient && { patient }) })
   })
   const { recorded, known, skipped } = result

@@ -23,6 +23,8 @@ export const text: typeof en.text = {
   },
   noSerial:
     'Ese código es igual en todas las cajas. Use el código cuadrado, que tiene una parte (21).',
+  noSeparator:
+    'Puede que la lectura esté incompleta. Escriba el código tal como está impreso, con sus paréntesis.',
   yours: 'Su farmacia le entregó esta caja a usted.',
   flagged:
     'Se calentó o se enfrió demasiado en el camino. Pregunte en su farmacia antes de usarlo.',

@@ -26,18 +26,16 @@ const hashOf = (event: object) => eventHashes(epcisDocument([event], PREFIXES))[
 
 const vectors = corpusPath('epcis/event-hash')
 t.test('the published vectors match', { skip: !vectors && CORPUS_ABSENT }, async (t) => {
-  const files = globSync(join(vectors!, 'examples/*.jsonld'))
-  t.ok(files.length >= 16)
+  const files = globSync(join(vectors!, 'examples/*.{jsonld,xml}'))
+  t.ok(files.length >= 26)
   for (const file of files) {
-    const expected = readFileSync(file.replace(/jsonld$/, 'hashes'), 'utf8')
-      .trim()
-      .split(/\s+/)
+    const expected = readFileSync(file.replace(/\w+$/, 'hashes'), 'utf8').trim().split(/\s+/)
     t.strictSame(eventHashes(readFileSync(file)), expected, file)
   }
-  const equal = eventHashes(
-    readFileSync(join(vectors!, 'expected_equal/ReferenceEventHashAlgorithm.json')),
-  )
-  t.strictSame(equal, [equal[0], equal[0]])
+  for (const file of globSync(join(vectors!, 'expected_equal/*'))) {
+    const hashes = eventHashes(readFileSync(file))
+    t.strictSame([hashes.length > 1, new Set(hashes).size], [true, 1], file)
+  }
 })
 
 t.test('the hashed text has the order and forms of the reference implementation', async (t) => {
@@ -60,8 +58,8 @@ t.test('the hashed text has the order and forms of the reference implementation'
       'bizStep=https://ref.gs1.org/cbv/BizStep-shipping',
       'readPointid=https://id.gs1.org/414/9506000000015{https://a.example/}near=1.5',
       'ilmdcbvmda:lotNumber=L1readPoint{https://b.example/ns#}late=https://a.example/x',
-      'sourceListtype=https://ref.gs1.org/cbv/SDT-owning_party',
-      'source=https://id.gs1.org/417/9506000000015{https://a.example/}flag=True',
+      'sourceListsource=https://id.gs1.org/417/9506000000015',
+      'type=https://ref.gs1.org/cbv/SDT-owning_party{https://a.example/}flag=True',
       '{https://a.example/}tagList{https://a.example/}tag=\uff21{https://a.example/}tag=\u{1f600}',
     ].join(''),
   )
@@ -91,9 +89,9 @@ t.test('numbers, times and links have one form', async (t) => {
     t.equal(canonicalLink(uri), uri)
 })
 
-/** The same JSON with every list and every object in another order. */
+/** The same JSON with every list and every object in another order, but for a destination's keys. */
 function shuffled(value: unknown, ranks: Iterator<number>): unknown {
-  if (typeof value !== 'object' || value === null) return value
+  if (typeof value !== 'object' || value === null || 'destination' in value) return value
   const entries = Object.entries(value)
     .map(([key, child]) => ({ rank: ranks.next().value, key, child: shuffled(child, ranks) }))
     .toSorted((a, b) => a.rank - b.rank)
@@ -190,5 +188,5 @@ t.test('`stele drug hash` prints the hashes and nothing else', async (t) => {
   )
   const refused = await commandLine.run('drug', 'hash', 'events.xml')
   t.strictSame([refused.code, refused.stdout], [1, ''])
-  t.match(refused.stderr, /EPCIS_MALFORMED: the file is XML/)
+  t.match(refused.stderr, /EPCIS_MALFORMED: the XML is not an EPCIS event/)
 })

@@ -1,0 +1,29 @@
+/** Keeps an event from being recorded twice under the hashes of two spellings. */
+import { events } from '../../contracts/drugs/tables.ts'
+import { hashesOf } from '../../interop/epcis/aliases.ts'
+import { eventId } from '../../interop/epcis/hash.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { Ledger } from './ledger.ts'
+import type { UsedEvent } from './plan.ts'
+
+/** Gives each event the hash under which the ledger, or the document, already has it. */
+export async function withRecordedHashes(
+  { rows, member }: Pick<Ledger, 'rows' | 'member'>,
+  document: readonly UsedEvent[],
+): Promise<UsedEvent[]> {
+  const candidates = document.map(hashesOf)
+  const recorded = await rows.read((reader) =>
+    candidates.map((hashes) => {
+      const known = hashes.filter((hash) => reader.get(events, hash) !== undefined)
+      return known.find((hash) => reader.get(events, hash)?.by === member) ?? known[0]
+    }),
+  )
+  const chosen = new Map<string, Uint8Array>()
+  return document.map((event, at) => {
+    const keys = candidates[at]!.map(toHex)
+    const earlier = keys.map((key) => chosen.get(key)).find((each) => each !== undefined)
+    const hash = recorded[at] ?? earlier ?? event.hash
+    for (const key of keys) chosen.set(key, hash)
+    return { ...event, hash, id: eventId(hash) }
+  })
+}
