@@ -5,6 +5,7 @@ import { ccda, problem, result, section, template } from '../../helpers/ccda.ts'
 import { message, msh, obx, segment } from '../../helpers/hl7v2.ts'
 import { workbook } from '../../helpers/workbook.ts'
 import { bundleOf } from './formats.ts'
+import { GENOME_AND_DRUG_EXTREMES } from './genomes-and-drugs.ts'
 
 type Extreme = readonly [name: string, outcome: string, input: () => string | Uint8Array]
 
@@ -190,7 +191,7 @@ const xlsx: Extreme[] = [
   ],
 ]
 
-export const EXTREMES = { hl7v2, ccda: documents, json, csv, xlsx }
+export const EXTREMES = { hl7v2, ccda: documents, json, csv, xlsx, ...GENOME_AND_DRUG_EXTREMES }
 
 /** Inputs with two parts of size `n`, which must not cost `n` times `n`. */
 export const PAIRS = {

@@ -7,6 +7,7 @@ import { corpusPath } from '../../helpers/corpus.ts'
 import { EDGE_CASES, message, obr, obx } from '../../helpers/hl7v2.ts'
 import { STYLE, workbook } from '../../helpers/workbook.ts'
 import { X12 } from './x12.ts'
+import { GENOME_AND_DRUG_FORMATS } from './genomes-and-drugs.ts'
 
 const SAMPLE_BYTES_MAX = 64 * 1024
 
@@ -53,6 +54,7 @@ export const FORMATS = {
     tokens: '| ^ ~ & \\ "" \\H\\ \\XFF\\ \\.br\\ ED SN CWE \rMSH| \rPID|||2 \rORC \x1c'.split(' '),
     levels: [['\rBHS|^~\\&', '\rBTS']],
   },
+  ...GENOME_AND_DRUG_FORMATS,
   mllp: {
     samples: [Buffer.concat(MESSAGES.map((text) => frameOf(Buffer.from(text))))],
     unit: /\v[^\v]*/,

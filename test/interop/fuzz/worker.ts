@@ -11,6 +11,7 @@ import { convertFile } from '../../../interop/hl7v2/convert.ts'
 import { readTable } from '../../../interop/table/reader.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { x12 } from './x12.ts'
+import { GENOME_AND_DRUG_READERS } from './genome-and-drug-readers.ts'
 
 const FRAME_BYTES_MAX = 1000
 const EXPECTATIONS = ['published', 'generalised', 'decimal', 'age', 'period', 'postcode', 'text']
@@ -74,6 +75,7 @@ async function table(bytes, seed) {
 
 const PARSERS = {
   hl7v2: [hl7v2, /^HL7_/],
+  ...GENOME_AND_DRUG_READERS,
   mllp: [mllp, /^MLLP_/],
   x12: [x12, /^CLAIM_/],
   ccda: [ccda, /^CCDA_/],
