@@ -20,6 +20,7 @@ export type EpcisInput = Uint8Array | string
 export function parseDocument(input: EpcisInput): { root: JsonObject; events: RawEvent[] } {
   checkLimit('bytes', typeof input === 'string' ? Buffer.byteLength(input) : input.length)
   const text = typeof input === 'string' ? input.replace(/^\ufeff/, '') : decodeDocument(input)
+  if (text.trim() === '') refuseDocument('the file is empty')
   const json = /^\s*</.test(text) ? documentOfXml(text) : parseJson(text)
   const root = asObject(json) ?? refuseDocument('the JSON is not an EPCIS document')
   const results = asObject(valuesAt(root, 'epcisBody.queryResults')[0])

@@ -7,7 +7,7 @@ const FORMATS: readonly (readonly [RegExp, string])[] = [
   [/^\s*TY {2}- /, 'a citation in RIS'],
   [/^\s*\{\s*"resourceType"/, 'FHIR'],
   // In YAML, a colon or a comment comes before the first comma of a file.
-  [/^\s*[^\s#:{[%][^#:\n]*[,;\t][^:\n]*\n|^"?NCT Number"?[,;\t]/, 'a table in CSV'],
+  [/^\s*[^\s#:{[%-][^#:\n]*[,;\t][^:\n]*\n|^"?NCT Number"?[,;\t]/, 'a table in CSV'],
   [/^[^:{[]*\n[^:#\n]*\bNCT Number"?[,;\t]/, 'a table in CSV'],
 ]
 
