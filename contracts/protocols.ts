@@ -8,6 +8,7 @@ import { accessV3 } from './access/version-3.ts'
 import { charts } from './charts/contract.ts'
 import { chartsV2 } from './charts/version-2.ts'
 import { claims } from './claims/contract.ts'
+import { claimsV2 } from './claims/version-2.ts'
 import { coin } from './coin/contract.ts'
 import { coinV2 } from './coin/version-2.ts'
 import { consentV2 } from './consent/version-2.ts'
@@ -31,6 +32,7 @@ import { recordsV2 } from './records/version-2.ts'
 import type { Contract, ProofRight } from './runtime/contract.ts'
 import { search } from './search/contract.ts'
 import { trials } from './trials/contract.ts'
+import { trialsV2 } from './trials/version-2.ts'
 
 // The default policy is generated from the chain parameters, so they are part of its proof.
 const proofRights: readonly ProofRight[] = [
@@ -66,6 +68,8 @@ const THIRD: readonly Contract[] = [
   coinV2,
   drugsV2,
   identityV3,
+  claimsV2,
+  trialsV2,
 ]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */

@@ -29,6 +29,8 @@ export interface Bill extends Pick<InsuranceClaimRow, 'provider' | 'payer' | 'st
   readonly submittedMs: number
   readonly total: number
   readonly payable: number
+  /** Only for the patient, from the first dispute on, and from protocol 3 on. */
+  readonly disputesLeft?: number
   /** Absent at the payer until it adjudicates, and once the patient is erased. */
   readonly details?: {
     /** The provider's own claim number. */

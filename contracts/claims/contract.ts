@@ -48,7 +48,7 @@ const submit = call({
 })
 
 /** A call by which one of `parties` changes a claim. `next` returns the new row. */
-function step<A extends { readonly claim: Uint8Array }>(
+export function step<A extends { readonly claim: Uint8Array }>(
   schema: Schema<A>,
   parties: readonly ('provider' | 'payer')[],
   next: (row: Row, args: A, context: CheckContext) => Checked<Row>,

@@ -40,3 +40,12 @@ export const memberClaims = defineTable({
   key: [u32Part, u32Part],
   value: hash32,
 })
+
+/** (claim, party) → how many disputes the party has relayed. Only version 2 counts them. */
+export const relayed = defineTable({
+  contract,
+  name: 'relayed',
+  number: 5,
+  key: [idPart, u32Part],
+  value: u32,
+})

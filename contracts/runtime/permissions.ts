@@ -90,7 +90,7 @@ export const PERMISSIONS = {
   },
   trials: {
     'membership.members': 'read', 'trials.trials': 'write', 'trials.versions': 'write', 'trials.participants': 'write', 'trials.entries': 'write',
-    'trials.slots': 'write', 'trials.results': 'write', 'trials.memberCounts': 'write', 'trials.memberTrials': 'write',
+    'trials.slots': 'write', 'trials.results': 'write', 'trials.memberCounts': 'write', 'trials.memberTrials': 'write', 'trials.siteEntries': 'write',
   },
   features: {
     'membership.members': 'read', 'membership.roster': 'read', 'features.features': 'write', 'features.votes': 'write',
@@ -102,10 +102,11 @@ export const PERMISSIONS = {
   },
   coin: {
     ...COIN_WRITES, 'identity.accounts': 'write', 'coin.supply': 'write', 'coin.fees': 'write', 'coin.sold': 'write', 'coin.drawn': 'write', 'coin.rewards': 'write',
-    'anonymization.datasets': 'read', 'anonymization.requests': 'read', 'anonymization.selections': 'read', 'anonymization.releases': 'read',
+    'anonymization.datasets': 'read', 'anonymization.requests': 'write', 'anonymization.selections': 'read', 'anonymization.releases': 'write',
+    'anonymization.versions': 'read', 'anonymization.comparisons': 'read', 'anonymization.budgets': 'write',
   },
   claims: {
-    ...COIN_WRITES, 'claims.claims': 'write', 'claims.fingerprints': 'write', 'claims.memberCounts': 'write', 'claims.memberClaims': 'write',
+    ...COIN_WRITES, 'claims.claims': 'write', 'claims.fingerprints': 'write', 'claims.memberCounts': 'write', 'claims.memberClaims': 'write', 'claims.relayed': 'write',
   },
   drugs: {
     ...COIN_WRITES,

@@ -10,7 +10,8 @@ export const TRIALS_CODES = {
     'the sites must be distinct members and include all earlier sites, and the reporting window 1 to 365 days',
   TRIAL_OUT_OF_TURN:
     'the call does not name the current version, or the next version or revision; read the trial again',
-  TRIAL_FULL: 'the trial has 64 versions of its protocol or results, or 50,000 entries',
+  TRIAL_FULL:
+    'the trial has 64 versions of its protocol or results, or it has 50,000 entries and this site has used its share',
   TRIAL_LOCKED: 'the data are locked, so the trial takes only withdrawals and results',
   TRIAL_NOT_LOCKED: 'results come after the data lock; lock the trial first',
   PARTICIPANT_UNKNOWN: 'this site has enrolled no such participant in the trial',

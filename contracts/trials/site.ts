@@ -1,6 +1,7 @@
 /** A site's calls: a participant's consent and withdrawal, and case report entries. */
 import { TRIAL_LIMITS, trialsCalls, trialsEvents } from '../../primitives/calls/trials.ts'
 import type { ParticipantRow, TrialRow } from '../../primitives/calls/trials.ts'
+import type { Infer } from '../../primitives/codec.ts'
 import { call, pass } from '../runtime/contract.ts'
 import type { CheckContext, Checked } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
@@ -64,18 +65,27 @@ export const withdraw = call({
   },
 })
 
+/** Checks everything about an entry but the trial's size. */
+export function nextEntry(
+  context: CheckContext,
+  args: Infer<typeof trialsCalls.entry>,
+): Checked<{ readonly row: TrialRow; readonly person: ParticipantRow }> {
+  const found = atSite(context, args)
+  if ('code' in found) return found
+  const { row, person } = found.prepared
+  if (row.lockedMs !== null) return refuse('TRIAL_LOCKED')
+  if (person === undefined) return refuse('PARTICIPANT_UNKNOWN')
+  if (person.version !== row.version) return refuse('PARTICIPANT_CONSENT_OUTDATED')
+  const before = context.get(slots, args.trial, args.participant, args.slot)?.revision ?? 0
+  return args.revision === before + 1 ? pass({ row, person }) : refuse('TRIAL_OUT_OF_TURN')
+}
+
 export const entry = call({
   args: trialsCalls.entry,
   check(context, args) {
-    const found = atSite(context, args)
-    if ('code' in found) return found
-    const { row, person } = found.prepared
-    if (row.lockedMs !== null) return refuse('TRIAL_LOCKED')
-    if (person === undefined) return refuse('PARTICIPANT_UNKNOWN')
-    if (person.version !== row.version) return refuse('PARTICIPANT_CONSENT_OUTDATED')
-    const before = context.get(slots, args.trial, args.participant, args.slot)?.revision ?? 0
-    if (args.revision !== before + 1) return refuse('TRIAL_OUT_OF_TURN')
-    return row.entries < TRIAL_LIMITS.entriesMax ? pass({ row, person }) : refuse('TRIAL_FULL')
+    const found = nextEntry(context, args)
+    const isFull = 'prepared' in found && found.prepared.row.entries >= TRIAL_LIMITS.entriesMax
+    return isFull ? refuse('TRIAL_FULL') : found
   },
   apply(context, { trial, participant, slot, revision, commitment }, { row, person }) {
     const number = row.entries + 1

@@ -83,3 +83,12 @@ export const memberTrials = defineTable({
   key: [u32Part, u32Part],
   value: hash32,
 })
+
+/** (trial, site) → how many entries the site has made. Only version 2 counts them. */
+export const siteEntries = defineTable({
+  contract,
+  name: 'siteEntries',
+  number: 9,
+  key: [idPart, u32Part],
+  value: u32,
+})

@@ -10,6 +10,7 @@ import { CLOSED, hex32 } from '../core/schemas.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { badRequest } from '../core/refusal.ts'
+import { withDisputesLeft } from './disputes.ts'
 import { refusal } from './errors.ts'
 import { billOf, ClaimCopies } from './files.ts'
 import {
@@ -136,15 +137,17 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
     copies.idsWhere(({ patient }) => patient === toHex(account))
   api.signed('claim_own', fields({}), async (_, signer) => {
     const bills = await Promise.all((await proveClaims(context, await idsOf(signer))).map(current))
-    return { bills: bills.filter(({ details }) => details !== undefined) }
+    const readable = bills.filter(({ details }) => details !== undefined)
+    return { bills: await withDisputesLeft(context, readable) }
   })
   const dispute = fields({ claim: hex32, reason: Type.Enum(DISPUTE_REASONS) })
   api.signed('claim_dispute', dispute, async ({ claim: own, reason }, signer) => {
     if (!(await idsOf(signer)).includes(own)) throw ruleBroken('CLAIM_NOT_FOUND')
-    return change(
+    const bill = await change(
       own,
       (row, id) => row.dispute?.state === 'open' || send(context, 'dispute', { claim: id, reason }),
     )
+    return (await withDisputesLeft(context, [bill]))[0]
   })
 
   /** The claim, if the signer is the gateway of its `party`. */

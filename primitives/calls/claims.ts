@@ -7,7 +7,10 @@ import { hash32, memberId } from '../ids.ts'
 
 export const DISPUTE_REASONS = ['not-received', 'not-mine', 'wrong-amount', 'paid-before'] as const
 export type DisputeReason = (typeof DISPUTE_REASONS)[number]
-/** For one claim, so that disputes cannot hold up its payment for ever. */
+/**
+ * For one claim, so that disputes cannot hold up its payment for ever. From protocol 3 on, the
+ * provider and the payer can each relay so many.
+ */
 export const DISPUTES_MAX = 3
 
 /** The provider is part of the id, so no other member can take it first. */
@@ -37,9 +40,13 @@ export type InsuranceClaimRow = Infer<typeof insuranceClaimRow>
 export const isVoid = ({ state }: Pick<InsuranceClaimRow, 'state'>): boolean =>
   state === 'denied' || state === 'cancelled'
 
-export const isDisputable = (row: Pick<InsuranceClaimRow, 'state' | 'dispute'>): boolean =>
-  row.state !== 'cancelled' &&
-  (row.dispute === null || (row.dispute.state === 'rejected' && row.dispute.number < DISPUTES_MAX))
+/** Without `disputesLeft`, every dispute counts against one limit, as under protocol 2. */
+export const isDisputable = ({
+  state,
+  dispute,
+  disputesLeft = DISPUTES_MAX - (dispute?.number ?? 0),
+}: Pick<InsuranceClaimRow, 'state' | 'dispute'> & { readonly disputesLeft?: number }): boolean =>
+  state !== 'cancelled' && (dispute === null || (dispute.state === 'rejected' && disputesLeft > 0))
 
 const key = (table: number, ...parts: readonly Uint8Array[]): Uint8Array =>
   concatBytes(Uint8Array.of(16, table), ...parts)

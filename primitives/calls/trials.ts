@@ -10,7 +10,7 @@ export const TRIAL_LIMITS = {
   /** Of the protocol, and of the results. */
   versionsMax: 64,
   windowDaysMax: 365,
-  /** Corrections count. */
+  /** Corrections count. From protocol 3 on, a site can still enter its share of them beyond it. */
   entriesMax: 50_000,
 } as const
 
@@ -85,6 +85,7 @@ export const trialKeys = {
   results: (trial: Uint8Array, number: number) => key(6, trial, number),
   memberCounts: (member: number) => key(7, member),
   memberTrials: (member: number, number: number) => key(8, member, number),
+  siteEntries: (trial: Uint8Array, site: number) => key(9, trial, site),
 } as const
 
 const trial = hash32

@@ -4,15 +4,24 @@ import t from 'tap'
 import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
 import { claims, fingerprints, memberClaims, memberCounts } from '../../contracts/claims/tables.ts'
 import { balanceOf } from '../../contracts/coin/movements.ts'
-import { claimIdOf, claimKeys, DISPUTES_MAX, isVoid } from '../../primitives/calls/claims.ts'
+import { counted } from '../../gateway/claims/disputes.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import {
+  claimIdOf,
+  claimKeys,
+  DISPUTES_MAX,
+  isDisputable,
+  isVoid,
+} from '../../primitives/calls/claims.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 import { setFeature } from '../helpers/features.ts'
+import { voteForProtocol3 } from '../helpers/protocol-vote.ts'
 
 const [PROVIDER, OTHER, PAYER] = [1, 2, 4]
 
-function setUp(coins = 1000n) {
-  const world = new ChartWorld()
+function setUp(coins = 1000n, genesis = {}) {
+  const world = new ChartWorld(genesis)
   setFeature(world, 'claims', { payers: [PAYER, 9] })
   setFeature(world, 'coin', {
     ...SAMPLE_SETTINGS.find(({ kind }) => kind === 'coin').value,
@@ -33,6 +42,7 @@ function setUp(coins = 1000n) {
     const claim = claimIdOf(PROVIDER, bytes32(seed))
     return {
       row: () => world.reader.get(claims, claim),
+      bill: () => counted(world.reader, { id: toHex(claim), ...world.reader.get(claims, claim) }),
       submit: (changes, member = PROVIDER) => by(member, 'submit', { ...terms(seed), ...changes }),
       withdraw: (member = PROVIDER) => by(member, 'withdraw', { claim }),
       decide: (payable, denied = false, member = PAYER) =>
@@ -119,7 +129,7 @@ t.test('a dispute holds up the payment until the payer answers', async (t) => {
     t.same([a.dispute(PROVIDER), a.dispute()], ['OK', 'CLAIM_OUT_OF_TURN'])
     t.same([a.pay(), a.pay(false), a.resolve(false)], ['CLAIM_DISPUTED', 'CLAIM_DISPUTED', 'OK'])
   }
-  t.same([a.dispute(), a.pay()], ['CLAIM_OUT_OF_TURN', 'OK'])
+  t.same([a.dispute(PROVIDER), a.pay()], ['CLAIM_OUT_OF_TURN', 'OK'])
 
   const other = { fingerprint: bytes32('other visit') }
   t.same([b.submit(other), b.decide(300n), b.dispute(), b.resolve(true)], ['OK', 'OK', 'OK', 'OK'])
@@ -129,6 +139,37 @@ t.test('a dispute holds up the payment until the payer answers', async (t) => {
     Array(5).fill('OK'),
   )
   t.match(c.row(), { state: 'paid', dispute: { state: 'upheld' } })
+})
+
+/** Disputes through `member` until that is refused. Returns how many the payer has rejected. */
+function useUp(claim, member) {
+  let count = 0
+  while (count < 10 && claim.dispute(member) === 'OK' && claim.resolve(false) === 'OK') count++
+  return count
+}
+
+t.test("neither party can use up the patient's disputes", async (t) => {
+  for (const [first, second] of [
+    [PAYER, PROVIDER],
+    [PROVIDER, PAYER],
+  ]) {
+    const claim = setUp().claimOf('a')
+    t.same([claim.submit(), claim.decide(300n), isDisputable(claim.bill())], ['OK', 'OK', true])
+    t.equal(useUp(claim, first), 3)
+    t.same([claim.bill().disputesLeft, isDisputable(claim.bill())], [3, true])
+    t.equal(useUp(claim, second), 3)
+    t.same([claim.bill().disputesLeft, isDisputable(claim.bill())], [0, false])
+    t.same([claim.row().dispute.number, claim.pay()], [6, 'OK'])
+  }
+})
+
+t.test('the vote for protocol 3 gives back the disputes that a payer used up', async (t) => {
+  const { world, claimOf } = setUp(1000n, { v: 2 })
+  const claim = claimOf('a')
+  claim.submit()
+  t.same([useUp(claim, PAYER), useUp(claim, PROVIDER), isDisputable(claim.bill())], [3, 0, false])
+  voteForProtocol3(world)
+  t.same([isDisputable(claim.bill()), useUp(claim, PROVIDER)], [true, 3])
 })
 
 t.test('in any order of steps, one service is paid at most once', async (t) => {

@@ -9,11 +9,11 @@ import { writerOf } from '../../../contracts/runtime/table.ts'
 import { concatBytes, toHex } from '../../../primitives/bytes.ts'
 import { COPY_KEY_PREFIX, flagsOf, tagsOf } from '../../../primitives/calls/chart-log.ts'
 import { erasureDecisionBytes, reopeningBytes } from '../../../primitives/calls/charts.ts'
-import { ballotBytes } from '../../../primitives/calls/membership.ts'
 import { firstHalf, idInChart } from '../../../primitives/calls/pack-labels.ts'
 import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
 import { chooser } from '../../helpers/choose.ts'
 import { signerOf } from '../../helpers/contract-world.ts'
+import { voteForProtocol3 } from '../../helpers/protocol-vote.ts'
 import { bySize } from '../../helpers/size.ts'
 
 t.setTimeout(bySize({ usual: 120_000, full: 1_800_000 }))
@@ -158,18 +158,6 @@ t.test('a call on a large chart costs what it costs on a small one', async (t) =
   )
   t.ok(costs.length >= packs / 5 && Math.max(...costs) < 1_000_000, `${costs.length} volumes`)
 })
-
-function voteForProtocol3(world) {
-  const value = { contract: 'membership', version: 3, height: world.height + 120n }
-  const args = { change: { kind: 'activate', value }, until: world.timeMs + DAY_MS }
-  const proposal = world.call(world.institution(2), 'membership', 'propose', args).tx
-  for (const member of [2, 3, 4]) {
-    const ballot = { proposal, vote: 'yes', reason: 'agreed', text: null }
-    const signature = signerOf(`governance ${member}`).sign(ballotBytes(world.chain, ballot))
-    world.call(world.institution(member), 'membership', 'vote', { ballot, signature })
-  }
-  while (world.height < value.height) world.block([])
-}
 
 t.test('a chart that protocol 2 filled takes every kind of change after the vote', async (t) => {
   const world = new ChartWorld({ v: 2 })

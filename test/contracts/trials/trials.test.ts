@@ -1,10 +1,12 @@
 // The `trials` contract: who may call it, and in which order.
 import t from 'tap'
 import { readerOf } from '../../../contracts/index.ts'
+import { writerOf } from '../../../contracts/runtime/table.ts'
 import * as tables from '../../../contracts/trials/tables.ts'
 import { TRIAL_LIMITS, trialId, trialKeys } from '../../../primitives/calls/trials.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { bytes32, ContractWorld } from '../../helpers/contract-world.ts'
+import { voteForProtocol3 } from '../../helpers/protocol-vote.ts'
 
 const [SPONSOR, SITE, OTHER_SITE, OUTSIDER] = [4, 1, 2, 3]
 const [seed, participant, slot] = ['seed', 'participant', 'slot'].map(bytes32)
@@ -117,6 +119,35 @@ t.test('versions, entries and results are bounded', async (t) => {
   t.equal(send('results', { number: 65 }), 'TRIAL_FULL')
 })
 
+t.test("from protocol 3 on, no site can use up another's share of the entries", async (t) => {
+  const { world, send, get } = after('register', 'consent')
+  const { put } = writerOf(world.state)
+  const setTotal = (entries) =>
+    put(tables.trials, [trial], { ...get(tables.trials, trial), entries })
+  let forms = 0
+  const enter = (site, version = 1) => {
+    const own = { participant: bytes32(`participant of ${site}`) }
+    send('consent', { ...own, version }, site)
+    return send('entry', { ...own, slot: bytes32(`form ${forms++}`) }, site)
+  }
+  setTotal(50_000)
+  t.equal(enter(OTHER_SITE), 'TRIAL_FULL', 'protocol 2 keeps its result')
+  voteForProtocol3(world)
+  t.equal(enter(OTHER_SITE), 'OK')
+  t.match(get(tables.entries, trial, 50_001), { site: OTHER_SITE })
+
+  setTotal(49_999)
+  put(tables.siteEntries, [trial, SITE], 49_998)
+  t.same([enter(SITE), enter(SITE)], ['OK', 'TRIAL_FULL'], 'a large site may fill the trial')
+  put(tables.siteEntries, [trial, OTHER_SITE], 24_999)
+  t.same([enter(OTHER_SITE), enter(OTHER_SITE)], ['OK', 'TRIAL_FULL'])
+
+  t.equal(send('amend', { sites: [...sites, OUTSIDER] }), 'OK')
+  t.equal(enter(OUTSIDER, 2), 'OK', 'a site that joins a full trial has a share too')
+  put(tables.siteEntries, [trial, OUTSIDER], 16_665)
+  t.same([enter(OUTSIDER, 2), enter(OUTSIDER, 2)], ['OK', 'TRIAL_FULL'])
+})
+
 t.test("the keys that clients prove are the tables' keys", async (t) => {
   const parts = {
     trials: [trial],
@@ -127,6 +158,7 @@ t.test("the keys that clients prove are the tables' keys", async (t) => {
     results: [trial, 4],
     memberCounts: [5],
     memberTrials: [5, 6],
+    siteEntries: [trial, 7],
   }
   for (const [name, table] of Object.entries(tables))
     t.same(trialKeys[name](...parts[name]), table.keyOf(...parts[name]), name)

@@ -177,7 +177,8 @@ export async function claimRules(t, network) {
   await t.rejects(disputeBill(dead.client, dead.at, portals, dispute), { code: 'CLAIM_NOT_FOUND' })
   t.equal((await disputeBill(alex.client, alex.at, without(2), dispute)).dispute.state, 'open')
   await payer.resolve(id, { upheld: false })
-  t.equal((await disputeBill(alex.client, alex.at, without(4), dispute)).dispute.number, 2)
+  const relayed = await disputeBill(alex.client, alex.at, without(4), dispute)
+  t.same([relayed.dispute.number, relayed.disputesLeft], [2, 4], 'each party relays three')
   await payer.resolve(id, { upheld: true })
   t.same(denialsOf(await second.show(id)), denialsOf(decided))
 
