@@ -72,12 +72,16 @@ function judge(reader: Reader, id: Uint8Array, round: number): Pick<Release, 'so
   return { sound, faulty, state: known === 'unproven' && !isRefused(faulty + silent, members.length) ? 'unproven' : 'open' }
 }
 
+export function freeRequest(context: ApplyContext, id: Uint8Array, found: Release): void {
+  const asked = context.get(releaseRequests, found.request)!
+  context.put(releaseRequests, [found.request], { ...asked, release: NO_RELEASE })
+  giveBack(context, id, found, asked)
+}
+
 /** Frees the request of a release that was not accepted, and gives the recipient its budget back. One that a verdict refused has its author named; one that stayed unproven names nobody. */
 function drop(context: ApplyContext, id: Uint8Array, found: Release, verdict?: Verdict): void {
-  const { dataset, version, author, request } = found
-  const asked = context.get(releaseRequests, request)!
-  context.put(releaseRequests, [request], { ...asked, release: NO_RELEASE })
-  giveBack(context, id, found, asked)
+  const { dataset, version, author } = found
+  freeRequest(context, id, found)
   if (verdict === undefined) context.emit('unproven', anonymizationEvents.unproven, { release: id, dataset, version })
   else context.emit('refused', anonymizationEvents.refused, { release: id, dataset, version, author, verdict })
 }

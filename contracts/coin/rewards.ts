@@ -1,11 +1,12 @@
 /** A sponsor's reward for a release. It uses only the patient counts that the ledger has already. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { coinCalls, rewardEscrowId } from '../../primitives/calls/coin.ts'
+import { end, freeRequest } from '../anonymization/attesting.ts'
 import { NO_RELEASE } from '../anonymization/data-sets.ts'
 import { divideBig } from '../anonymization/kernel/whole.ts'
 import { datasets, releaseRequests, releases, selections } from '../anonymization/tables.ts'
 import { settingsOf } from '../features/tables.ts'
-import { call, pass } from '../runtime/contract.ts'
+import { call, pass, type Checked } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
 import { accountOfMember, lock, refund, spendFault, transfer } from './ledger.ts'
 import { escrows, rewards } from './tables.ts'
@@ -64,5 +65,30 @@ export const settleReward = call({
       if (to !== undefined && sum > 0n && site !== reward.sponsor)
         transfer(context, from, to, sum, 'reward', request)
     }
+  },
+})
+
+/**
+ * Also pays the sponsor back once the table is overdue by the rule of `anonymization.end`. It ends
+ * the table in the same step, because one that was accepted later would earn its patients nothing.
+ */
+export const settleOrEnd = call({
+  args: coinCalls.settleReward,
+  check(context, args): Checked<{ readonly settling: unknown; readonly overdue?: Uint8Array }> {
+    const checked = settleReward.check(context, args)
+    if (!('code' in checked)) return pass({ settling: checked.prepared })
+    if (checked.code !== 'COIN_NOT_DUE') return checked
+    const { release } = context.get(releaseRequests, args.request)!
+    if ('code' in end.check(context, { release })) return checked
+    const settling = { reward: context.get(rewards, args.request)!, contributors: [] }
+    return pass({ settling, overdue: release })
+  },
+  apply(context, args, { settling, overdue }) {
+    if (overdue !== undefined) {
+      const found = context.get(releases, overdue)!
+      context.put(releases, [overdue], { ...found, state: 'unproven' })
+      freeRequest(context, overdue, found)
+    }
+    settleReward.apply(context, args, settling)
   },
 })

@@ -1,5 +1,6 @@
 // The coin's calls: who may send each, what it moves, and what it refuses.
 import t from 'tap'
+import * as sets from '../../../contracts/anonymization/tables.ts'
 import * as ledger from '../../../contracts/coin/ledger.ts'
 import { addMonths, monthAt } from '../../../contracts/coin/months.ts'
 import { supplyOf } from '../../../contracts/coin/movements.ts'
@@ -11,6 +12,7 @@ import { COIN_LIMITS, coinKeys, paymentId, POOL } from '../../../primitives/call
 import { rewardEscrowId } from '../../../primitives/calls/coin.ts'
 import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
 import { accept, claimTable, CoinWorld } from '../../helpers/coin-world.ts'
+import { voteForProtocol3 } from '../../helpers/protocol-vote.ts'
 
 t.setTimeout(0)
 const pool = { account: POOL }
@@ -178,7 +180,7 @@ t.test('a reward pays each site for its patients once the release is accepted', 
       [2, 7],
       [3, 9],
     ])
-    world.wait(31)
+    world.wait(29)
     t.equal(settle(), 'COIN_NOT_DUE', 'the members may still accept it')
     t.equal(world.send(1, 'refund', { escrow: rewardEscrowId(request) }), 'COIN_NOT_DUE')
     accept(study, release)
@@ -202,6 +204,91 @@ t.test('a reward with no release goes back, also while the coin is off', async (
   world.wait(30)
   t.equal(world.send(1, 'settleReward', { request }), 'OK')
   t.same([world.balance(1), world.balance(2)], [100n, 0n])
+})
+
+/** Member 1 pays, holds, burns or sells under one reference. */
+function underOneReference(world) {
+  const terms = { amount: 5n, reference: world.fresh() }
+  const to = world.members[2].account
+  const service = world.fresh()
+  const args = { transfer: { to }, hold: { to, service, days: 2 }, confirmPurchase: { buyer: 3 } }
+  return (call, changes) => world.send(1, call, { ...terms, ...args[call], ...changes })
+}
+
+t.test('a reference serves one payment of any kind', async (t) => {
+  const world = new CoinWorld()
+  world.buy(1, 1000n)
+  const calls = ['transfer', 'hold', 'burn', 'confirmPurchase']
+  for (const first of calls) {
+    const send = underOneReference(world)
+    t.equal(send(first), 'OK')
+    for (const second of calls) {
+      const code = second === first ? 'COIN_DONE_ALREADY' : 'COIN_REFERENCE_USED'
+      t.equal(send(second), code, `${first}, then ${second}`)
+      t.equal(send(second, { amount: 2000n }), 'COIN_REFERENCE_USED', 'also above the balance')
+    }
+  }
+  t.equal(world.balance(1), 985n)
+})
+
+t.test("the pool does not take another provider's bill for a retry", async (t) => {
+  const world = new CoinWorld()
+  const args = { account: world.join('ana').account, amount: 50n, cost: world.fresh() }
+  const pay = (provider) => world.send(1, 'payFromPool', { ...args, provider })
+  t.same([pay(3), pay(4), pay(3)], ['OK', 'COIN_REFERENCE_USED', 'COIN_DONE_ALREADY'])
+  t.same([world.balance(3), world.balance(4), world.balance(pool)], [50n, 0n, 250n])
+})
+
+/** Member 1 locks all of its 100 coins, and claims a table on that day of the request. */
+function rewardedTable(world, day) {
+  const study = world.startStudy()
+  const { id: request } = study.request()
+  world.buy(1, 100n - world.balance(1))
+  world.send(1, 'offerReward', { request, amount: 100n })
+  if (day > 0) world.wait(day)
+  const release = claimTable(study, request, [[2, 9]])
+  return { study, request, release, settle: () => world.send(4, 'settleReward', { request }) }
+}
+
+t.test('the reward for a table that is never judged goes back, and ends the table', async (t) => {
+  for (const [claimed, due] of [
+    [0, 30],
+    [29, 36],
+  ]) {
+    const world = new CoinWorld()
+    const { study, request, release, settle } = rewardedTable(world, claimed)
+    const { dataset } = world.reader.get(sets.releaseRequests, request)
+    const budget = [dataset, 'HRESCH', 2]
+    const { put } = writerOf(world.state)
+    put(sets.comparisons, [release], { compared: 0, round: 0, charged: 7 })
+    put(sets.budgets, budget, 10)
+    world.wait(due - claimed - 1)
+    t.equal(settle(), 'COIN_NOT_DUE', 'the members have a week at least')
+    world.wait(1)
+    t.same([settle(), settle()], ['OK', 'COIN_DONE_ALREADY'])
+    t.same([world.balance(1), world.balance(2)], [100n, 0n])
+    t.equal(world.reader.get(sets.releases, release).state, 'unproven')
+    t.equal(study.attest(2, release).code, 'RELEASE_DECIDED', 'the sponsor gets no table for free')
+    t.equal(world.reader.get(sets.budgets, ...budget), 3, 'the recipient gets its budget back')
+  }
+})
+
+t.test('protocol 2 keeps its results, and what it stored works after the vote', async (t) => {
+  const world = new CoinWorld({ v: 2 })
+  const { settle } = rewardedTable(world, 0)
+  world.wait(400)
+  t.equal(settle(), 'COIN_NOT_DUE')
+  world.buy(1, 15n)
+  const [both, held] = [underOneReference(world), underOneReference(world)]
+  t.same([both('hold'), both('transfer'), held('hold')], ['OK', 'OK', 'OK'])
+  const bill = { account: world.join('ana').account, amount: 50n, cost: world.fresh() }
+  const pay = (provider) => world.send(1, 'payFromPool', { ...bill, provider })
+  t.same([pay(3), pay(4)], ['OK', 'COIN_DONE_ALREADY'])
+
+  voteForProtocol3(world)
+  t.same([settle(), world.balance(1)], ['OK', 100n])
+  t.same([both('hold'), both('transfer'), pay(3)], Array(3).fill('COIN_DONE_ALREADY'))
+  t.equal(held('transfer'), 'COIN_REFERENCE_USED')
 })
 
 t.test('a network that has not voted refuses, and stores nothing', async (t) => {
