@@ -7,6 +7,7 @@ import { demand } from './finding.ts'
 import { steps } from './instrument.ts'
 import { opened, owed } from './model/requests.ts'
 import { plain } from './model/facts.ts'
+import { Fairness } from './model/fairness.ts'
 import { guarded, thrown } from './replicas.ts'
 
 /** The most steps for one unit of cost. The report shows the highest ratio of a search. */
@@ -22,6 +23,7 @@ const KEPT_ENTRIES_MAX = 64
 const EXPECTED = ['OK', 'CALL_UNKNOWN', 'CONTRACT_UNKNOWN']
 
 export class Checks {
+  fairness = new Fairness()
   #scene
   #tally
   #permits = []
@@ -47,6 +49,7 @@ export class Checks {
       const { id, events, signKey } = result
       const args = call === 'access.requestVolume' ? result.args.request : result.args
       const sent = { call, ...plain({ id, by: result.by.id, args, events, signKey }) }
+      this.fairness.follow(facts, sent, code)
       if (call.startsWith('access.'))
         this.#request(result, sent, results.length === 1 && proposal.cost)
       if (code === 'OK') facts.apply(sent)

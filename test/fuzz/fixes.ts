@@ -2,10 +2,12 @@
 //
 // `check` is the check that must then fail. `seed` is where the test starts to search. If the
 // generators change, the test goes on to the next seeds, and prints the one to put here.
+import { FAIRNESS_FIXES } from './fairness-fixes.ts'
 import { SUPPLY_FIXES } from './supply-fixes.ts'
 
 export const FIXES = {
   ...SUPPLY_FIXES,
+  ...FAIRNESS_FIXES,
   'cost-limit': {
     bug: 'Requests run past the cost limit, and dropped ones count for nothing.',
     check: 'work',

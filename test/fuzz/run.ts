@@ -8,6 +8,7 @@ import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
 import { compacting } from './moves/compaction.ts'
 import { drugs } from './moves/drugs.ts'
+import { paying, researching } from './moves/fairness.ts'
 import { FEATURE_SETTINGS, featureVote, restoring, upgrade } from './moves/governance.ts'
 import { enrolment } from './moves/identity.ts'
 import { isCall, MOVES, THEMES } from './moves/index.ts'
@@ -92,6 +93,7 @@ export function planOf(seed) {
   if (seed % 4 < 2 && themes.includes(drugs)) themes.push(disputes)
   if (seed % 5 === 1) themes.push(compacting)
   if (seed % 8 === 5) themes.push(merging)
+  if (seed % 19 === 17) themes.push(paying, researching)
   if (seed % 23 === 1) themes.push(restoring)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)

@@ -4,6 +4,7 @@ import { custody, erasing, storing } from './charts.ts'
 import { compacting } from './compaction.ts'
 import { consenting } from './consent.ts'
 import { drugs } from './drugs.ts'
+import { paying, researching } from './fairness.ts'
 import { emergencies, family } from './family.ts'
 import { membership, policy, restoring } from './governance.ts'
 import { accounts, links, readBack, theft } from './identity.ts'
@@ -46,6 +47,8 @@ export const MOVES = Object.assign(
   compacting,
   disputes,
   merging,
+  paying,
+  researching,
   restoring,
   volumes,
   ...THEMES.map(([moves]) => moves),
