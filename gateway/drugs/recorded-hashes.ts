@@ -1,4 +1,5 @@
 /** Keeps an event from being recorded twice under the hashes of two spellings. */
+import { eventBy } from '../../contracts/drugs/events.ts'
 import { events } from '../../contracts/drugs/tables.ts'
 import { hashesOf } from '../../interop/epcis/aliases.ts'
 import { eventId } from '../../interop/epcis/hash.ts'
@@ -15,7 +16,7 @@ export async function withRecordedHashes(
   const recorded = await rows.read((reader) =>
     candidates.map((hashes) => {
       const known = hashes.filter((hash) => reader.get(events, hash) !== undefined)
-      return known.find((hash) => reader.get(events, hash)?.by === member) ?? known[0]
+      return known.find((hash) => eventBy(reader, hash, member) !== undefined) ?? known[0]
     }),
   )
   const chosen = new Map<string, Uint8Array>()
