@@ -147,7 +147,7 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
       own,
       (row, id) => row.dispute?.state === 'open' || send(context, 'dispute', { claim: id, reason }),
     )
-    return (await withDisputesLeft(context, [bill]))[0]
+    return (await withDisputesLeft(context, [bill]))[0]!
   })
 
   /** The claim, if the signer is the gateway of its `party`. */
