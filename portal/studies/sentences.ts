@@ -50,7 +50,7 @@ function criterionLine(criterion: StudyCriterion): Line {
   const countsStopped = (when ?? window ?? until) !== undefined
   const text = listed([
     eventsText(criterion),
-    isTimed && words.timings[when ?? (isMedicine ? 'overlaps' : 'starts')],
+    isTimed && event !== 'death' && words.timings[when ?? (isMedicine ? 'overlaps' : 'starts')],
     isMedicine && when !== 'current' && (countsStopped ? words.alsoStopped : words.unlessStopped),
     atLeast !== undefined && words.atLeast(atLeast),
     atMost !== undefined && words.atMost(atMost),

@@ -90,7 +90,7 @@ export const text = {
     anchors: { start: 'Its start', end: 'Its end, such as the discharge' },
     when: 'Timing',
     whens: {
-      '': 'The usual for this kind',
+      '': 'Default',
       starts: 'Begins in the period',
       overlaps: 'Under way in the period',
       current: 'Holds today',
