@@ -9,6 +9,13 @@ const SITES = ['City Hospital', 'Lakeside Clinic', 'St Brigid Hospital']
 const TITLE = 'Blood sugar <b>by age</b>'
 const SERIES = 'Flu by week'
 
+const SNOMED = 'http://snomed.info/sct'
+/** The second code has a wrong check digit. */
+const VALUE_SET = {
+  resourceType: 'ValueSet',
+  compose: { include: [{ system: SNOMED, concept: [{ code: '6142004' }, { code: '6142005' }] }] },
+}
+
 const button = (page, name) => page.getByRole('button', { name, exact: true })
 const tick = (page, name) => page.getByRole('checkbox', { name }).click()
 
@@ -18,6 +25,48 @@ async function downloaded(page, name) {
     page.getByRole('button', { name }).click(),
   ])
   return readFileSync(await file.path(), 'utf8')
+}
+
+const group = (page, name) => page.getByRole('group', { name, exact: true })
+
+/** Days from the last HbA1c to influenza, without the patients who have died. */
+async function buildSurvival(t, page) {
+  const upload = (name, content) =>
+    page
+      .getByLabel('Add a code set')
+      .setInputFiles({ name, mimeType: 'text/plain', buffer: Buffer.from(content) })
+  await upload('flu.csv', 'code\n6142004')
+  await see(page, 'The file has no column for the code system')
+  await upload('flu.json', JSON.stringify(VALUE_SET))
+  await see(page, '6142005 cannot exist')
+
+  await tick(page, /Count days from an index event/)
+  const index = group(page, 'Index event')
+  await index.getByLabel('Kind of event').selectOption('Result')
+  await index.getByLabel('Which one').selectOption('The last')
+  await index.getByLabel('Other codes').fill('http://loinc.org|4548-4')
+
+  await button(page, 'Add an exclusion').click()
+  await group(page, 'Exclusion 1').getByLabel('Kind of event').selectOption('Any of (or)')
+  await button(page, 'Add to the group: Exclusion 1').click()
+  const death = group(page, 'Exclusion 1.1')
+  await death.getByLabel('Kind of event').selectOption('Death')
+  await death.getByLabel('To day').fill('soon')
+
+  await button(page, 'Add a column').click()
+  const column = group(page, 'Column 1')
+  await column.getByLabel('Name').fill('flu')
+  await column.getByLabel('Holds').selectOption('Days to an event')
+  await column.getByLabel('Code set').selectOption('flu')
+  await column.getByLabel('To day').fill('84')
+  await column.getByLabel('Step in days').fill('7')
+
+  await button(page, 'Count the cohort').click()
+  await see(page, 'Exclusion 1.1: window.to must be')
+  await death.getByLabel('To day').fill('0')
+  await button(page, 'Count the cohort').click()
+  await see(page, 'Patients in the cohort:')
+  t.match(await group(page, 'Patients removed').innerText(), /index event[^]+without \(death/)
 }
 
 export async function studySteps(t, net, openDevice) {
@@ -44,6 +93,7 @@ export async function studySteps(t, net, openDevice) {
   await button(researcher, 'New study').click()
   await begin(TITLE)
   await tick(researcher, 'HbA1c')
+  await buildSurvival(t, researcher)
   await researcher.getByLabel('Smallest group').fill('1')
   await button(researcher, 'Send to the institutions').click()
   await see(researcher, /Privacy.k must be >= 2/)
@@ -71,6 +121,9 @@ export async function studySteps(t, net, openDevice) {
       await see(steward, 'Risk before')
       if (at === 0 && title === TITLE) {
         t.match(await steward.locator('main').innerText(), /Patients who consent\s+5\b/)
+        await see(steward, 'a record of death, until the day of the index event')
+        await steward.getByText('Codes of flu (2)').click()
+        await see(steward, `${SNOMED} 6142004: Influenza`)
         await checkScreen(t, steward, 'study-review')
       }
       await button(steward, 'Approve').click()
@@ -93,6 +146,15 @@ export async function studySteps(t, net, openDevice) {
     parse(await downloaded(researcher, `CSV: Table ${table}`), { columns: true })
   t.equal((await rowsOf(1)).length, 3 * VOLUNTEERS + 1)
   t.match(await downloaded(researcher, 'Report: Table 1'), 'Blood sugar &#60;b&#62;by age')
+  await see(researcher, 'The sites do not link patients')
+  await researcher.getByText('Show as a table').click()
+  // From 3 November, three volunteers have influenza on day 64, and three each on days 71 and 75.
+  t.match(
+    await group(researcher, 'Survival curve').innerText(),
+    /All patients\s+70\s+12\s+3\s+3\s+75.0 %\s+All patients\s+77\s+6\s+6\s+0\s+0.0 %/,
+  )
+  await researcher.getByLabel('Split by').selectOption({ index: 1 })
+  await researcher.locator('.survival .chart-key').nth(1).waitFor()
   await checkScreen(t, researcher, 'study-results')
 
   await goTo(ben, '/more')
@@ -101,6 +163,8 @@ export async function studySteps(t, net, openDevice) {
   await see(ben, 'Your data was used on')
   await button(ben, `Leave me out: ${TITLE}`).click()
   await see(ben, 'You opted out')
+  await ben.getByText('Which records it uses').first().click()
+  await see(ben, 'Everyone who consents')
   await checkScreen(t, ben, 'research')
 
   await button(researcher, 'Request a new table').click()
