@@ -1,4 +1,5 @@
 /** How the gateway asks the custodian for the visits that a claim's lines are for. */
+import { tag } from '../../primitives/calls/labels.ts'
 import { array, fixedBytes, optional, struct, text, type Infer } from '../../primitives/codec.ts'
 
 const LINES = { max: 999 }
@@ -10,7 +11,7 @@ export const CODE_LENGTH_MAX = 48
 export const visitsRequest = struct({
   subject: id,
   /** The chart's tag for the type Encounter. Only records with it are opened. */
-  tag: id,
+  tag,
   timeZone: optional(text({ max: 64 })),
   /** The records that the claim cites for other lines. */
   cited: array(id, LINES),
