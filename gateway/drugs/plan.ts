@@ -60,6 +60,8 @@ export async function plan(
     // Both parties to a shipment can take these two steps, so the other's record may differ.
     const isShared = event.step === 'observe' || event.step === 'receive'
     if (repeated.has(event) && !(isShared && canRecord)) continue
+    // Its temperatures would flag units that were not in the container then.
+    if (repeated.has(event) && (await rows.read(() => isPackedSince(state, event)))) continue
     if (!canRecord) throw hashTaken(event)
     const before = await rows.read(() => eventBy(state, event.hash, member))
     if (before?.isComplete) continue
@@ -124,6 +126,19 @@ function isInHistory(reader: Reader, event: UsedEvent): boolean {
     const entry = reader.get(history, id, position)
     const row = entry && equalBytes(entry.event, event.hash) && eventAt(reader, id, position)
     return row && row.isComplete && row.step === event.step && row.timeMs === timeMs
+  })
+}
+
+/** Whether anything went into one of the event's containers after the ledger got the event. */
+function isPackedSince(reader: Reader, event: UsedEvent): boolean {
+  return event.items.map(idOf).some((id) => {
+    const positions = oneTo(reader.get(items, id)?.steps ?? 0)
+    const entries = positions.map((position) => reader.get(history, id, position))
+    const at = entries.findLastIndex((entry) => entry && equalBytes(entry.event, event.hash))
+    const isFilling = (position: number): boolean =>
+      Boolean(entries[position - 1]?.children.length) &&
+      eventAt(reader, id, position)?.step === 'pack'
+    return at >= 0 && positions.slice(at + 1).some(isFilling)
   })
 }
 

@@ -275,3 +275,16 @@ t.test('containers are bounded, and the fullest calls fit the lowest cost limit'
   await world.capture(CLINIC, ...[1, 2, 3].map((at) => pack(boxes[at], [boxes[at - 1]])))
   await t.rejects(world.capture(CLINIC, pack(boxes[4], [boxes[3]])), { code })
 })
+
+t.test(
+  "a supplier's excursion, repeated, does not flag units that were packed later",
+  async (t) => {
+    const world = await started()
+    await world.capture(MAKER, pack(box(1), [a]))
+    const [warm] = world.events(observe([box(1)], 81))
+    await world.capture(MAKER, warm, unpack(box(1)), pack(box(1), [b]), ship([box(1)], PHARMACY))
+    await world.capture(PHARMACY, warm, receive([box(1)], gln(PHARMACY)))
+    const flagged = (item) => world.item(item).contents[0].flagged
+    t.same([a, b].map(flagged), [1, 0])
+  },
+)
