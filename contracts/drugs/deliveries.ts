@@ -68,7 +68,9 @@ export function unpackDeliveries(draft: Draft, id: Uint8Array, child: ItemRow): 
   for (const outer of deliveriesOf(draft, container)) {
     const content = child.contents.find(({ lot }) => equalBytes(lot, outer.lot))
     let share = draft.getList(deliveries, id)?.find((each) => isSame(each, outer))
-    if (outer.voidAt > position) share &&= voided(share, child)
+    // A case that counted as a unit, and was filled later, was no part of the next delivery.
+    const isLeftOut = content === undefined && outer.setAt > position
+    if (outer.voidAt > position || isLeftOut) share &&= voided(share, child)
     else if (content !== undefined && outer.setAt > position) {
       const count = content.count - content.flagged
       share = { ...outer, count, setAt: child.steps + 1, voidAt: content.flaggedAt }

@@ -288,3 +288,23 @@ t.test(
     t.same([a, b].map(flagged), [1, 0])
   },
 )
+
+t.test('a case that was delivered empty, and again when filled, can be unpacked', async (t) => {
+  const world = await started()
+  setFeature(world, 'coin', sampleSettings('coin'))
+  const purchase = { buyer: MAKER, amount: 1n, reference: bytes32('wire') }
+  world.call(world.institution(1), 'coin', 'confirmPurchase', purchase)
+  const number = textHash('po')
+  const terms = { seller: WHOLESALER, gtin: BigInt(GTIN), quantity: 9, amount: 1n, days: 2 }
+  t.equal(world.send(MAKER, 'order', { number, ...terms }), 'OK')
+  const buyBack = async (item) => {
+    await world.move([item], MAKER, WHOLESALER)
+    await world.move([item], WHOLESALER, MAKER, { transactions: [{ type: 'po', id: 'po' }] })
+  }
+  await buyBack(a)
+  const other = unit('other')
+  await world.capture(MAKER, commission([other], 'M'), pack(a, [other]), pack(box(1), [a, b]))
+  await buyBack(box(1))
+  await world.capture(MAKER, unpack(box(1)), ship([a, b], WHOLESALER))
+  t.equal(world.reader.get(orders, orderId(MAKER, number)).received, 0)
+})
