@@ -1,10 +1,10 @@
 /** The noisy count of a cohort: a site's answer, and the sum that the researcher sees. */
 import type { CohortCount } from '../../client/studies/count-types.ts'
-import type { Study } from '../../client/studies/study-types.ts'
+import type { Study, StudyColumn } from '../../client/studies/study-types.ts'
 import { addNoise } from '../../privacy/dp/noise.ts'
 import type { Uniform } from '../../privacy/dp/uniform.ts'
 import { codeWarnings } from './code-checks.ts'
-import { stepsOf } from './criteria.ts'
+import { leavesOf, needsAge, stepsOf } from './criteria.ts'
 import { millionths } from './definition.ts'
 import { marginOfSum } from './series.ts'
 import { stepText } from './words.ts'
@@ -17,6 +17,25 @@ export interface SiteCount {
   readonly cells: readonly number[]
   readonly epsilon: number
   readonly countsLeft: number
+}
+
+/**
+ * A study with the same cohort, and none of the researcher's columns. Cells are made only for the
+ * cohort, so a cell that fails or takes long would tell without noise that somebody is in it.
+ */
+export function cohortOnly(study: Study): Study {
+  const columns: StudyColumn[] = [{ name: 'person', kind: needsAge(study) ? 'age' : 'sex' }]
+  // Such a window removes the patients whose index event has no end.
+  if (leavesOf(study).some(({ criterion }) => criterion.window?.anchor === 'end')) {
+    const window = { to: 0, anchor: 'end' } as const
+    columns.push({ name: 'end', kind: 'presence', event: 'death', codes: [], window })
+  }
+  const used = new Set(leavesOf({ ...study, columns }).map(({ criterion }) => criterion.codeSet))
+  return {
+    ...study,
+    columns,
+    codeSets: (study.codeSets ?? []).filter(({ name }) => used.has(name)),
+  }
 }
 
 /** For counts to which one patient adds 1 at most. */

@@ -7,7 +7,7 @@ import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { parameters } from '../../contracts/membership/tables.ts'
 import { policyJudge } from '../../contracts/policy/judge.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import { withNoise, type SiteCount } from '../../datasets/studies/count.ts'
+import { cohortOnly, withNoise, type SiteCount } from '../../datasets/studies/count.ts'
 import { stepsOf } from '../../datasets/studies/criteria.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
@@ -78,8 +78,8 @@ export async function count(
     throw studyError('STUDY_INVALID', 'the study is not for this institution')
   await demandMayCount(context, study, { member, requester })
   const period = periodNow(study)
-  return releaseCount(context, { member, study, period }, async () => {
-    const offered = { offer: { owner: member, text: JSON.stringify(study) } }
+  return releaseCount(context, { member, study, period }, async (counted) => {
+    const offered = { offer: { owner: member, text: JSON.stringify(counted) } }
     // No limit on the size, because the refusal would tell a count without noise.
     const { cohort, tallies } = await buildCohort(context, offered, period, { rowsMax: Infinity })
     return [...stepsOf(study).map((step) => tallies.removed.get(step) ?? 0), cohort.length]
@@ -93,12 +93,13 @@ export async function count(
 export async function releaseCount(
   context: GatewayContext,
   asked: { readonly member: number; readonly study: Study; readonly period: Period },
-  exactCells: () => Promise<number[]>,
+  exactCells: (counted: Study) => Promise<number[]>,
 ): Promise<SiteCount> {
   const { member, study, period } = asked
   const { epsilon, memberBudget, totalBudget } = context.config.cohortCounts
-  const { purpose, cohort, codeSets } = study
-  const identity = [member, epsilon, period, purpose, cohort, codeSets, stepsOf(study)]
+  const counted = cohortOnly(study)
+  const { purpose, cohort, codeSets, columns } = counted
+  const identity = [member, epsilon, period, purpose, cohort, codeSets, columns]
   const question = sha256Hex(utf8Bytes(JSON.stringify(identity)))
   const budget = budgetOf(context)
   const limits = { epsilon, clientBudget: memberBudget, totalBudget }
@@ -109,7 +110,7 @@ export async function releaseCount(
   const answers = await studyFiles(context, 'counts')
   return answers.exclusive(question, async () => {
     const stored = await answers.get(question)
-    const cells = stored ?? withNoise(await exactCells(), epsilon, secretUniform)
+    const cells = stored ?? withNoise(await exactCells(counted), epsilon, secretUniform)
     if (stored === undefined) await answers.put(question, cells)
     return { cells, epsilon, countsLeft }
   })

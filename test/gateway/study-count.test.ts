@@ -3,6 +3,9 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { readerOf } from '../../contracts/runtime/table.ts'
+import { stepsOf } from '../../datasets/studies/criteria.ts'
+import { factsOf } from '../../datasets/studies/facts.ts'
+import { loadEngine } from '../../datasets/studies/row.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
@@ -71,6 +74,42 @@ t.test('a count that failed is paid once', async (t) => {
   const context = contextIn(testDirectory(t), {})
   await t.rejects(ask(context, { cells: () => Promise.reject(new Error('no custodian')) }))
   t.match(await ask(context), { countsLeft: 19 })
+})
+
+t.test("a count has the study's cohort, and computes none of its columns", async (t) => {
+  const context = contextIn(testDirectory(t), {})
+  const period = { until: '2026-01-01' }
+  const countedOf = async (...columns) => {
+    const written = {
+      ...studyOf(0),
+      ...(columns.some(({ codeSet }) => codeSet) && { codeSets: [{ name: 'x', codes: ['a|b'] }] }),
+      cohort: { index: { event: 'visit' } },
+      columns: [{ name: 'sex', kind: 'sex' }, ...columns],
+    }
+    const study = parseStudy(JSON.stringify(written))
+    let counted
+    await releaseCount(context, { member: 4, study, period }, async (each) => {
+      counted = parseStudy(JSON.stringify(each))
+      return EXACT
+    })
+    t.strictSame(stepsOf(counted), stepsOf(study))
+    return counted
+  }
+  // The custodian cannot send this cell. It would fail only if somebody is in the cohort.
+  const categories = [
+    { name: '\uFEFFtell', codeSet: 'x' },
+    { name: 'seen', event: 'visit' },
+  ]
+  const telling = { name: 'telling', kind: 'category', categories }
+  const plain = await countedOf(telling, { name: 'x', kind: 'presence', codeSet: 'x' })
+  const window = { from: 1, anchor: 'end' }
+  const fromEnd = await countedOf({ name: 'back', kind: 'presence', event: 'visit', window })
+  await countedOf({ name: 'age', kind: 'age' })
+
+  const json = { resourceType: 'Encounter', status: 'finished', period: { start: '2025-01-01' } }
+  const chart = factsOf([{ json, codes: [], date: '2025-01-01' }], period.until)
+  t.strictSame((await loadEngine(plain))(chart, period).row, ['other'])
+  t.equal((await loadEngine(fromEnd))(chart, period).removedBy, 'cohort.index')
 })
 
 t.test('only codes can make a study that is sent to a gateway large', async (t) => {
