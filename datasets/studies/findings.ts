@@ -1,11 +1,12 @@
 /** What a researcher must know beside a table: which codes matched, and what could mislead. */
 import type { Study } from '../../client/studies/study-types.ts'
 import type { Uniform } from '../../privacy/dp/uniform.ts'
+import { parseTerm } from '../../privacy/search/terms.ts'
 import { codeWarnings } from './code-checks.ts'
 import { withNoise } from './count.ts'
 import { leavesOf, listedCodes, stepsOf, VALUE_WARNINGS } from './criteria.ts'
 import { marginOf } from './series.ts'
-import { metFlag, valueFlag, type Tallies } from './tallies.ts'
+import { isMetFlag, metFlag, valueFlag, type Tallies } from './tallies.ts'
 import { criterionText, stepText } from './words.ts'
 
 /** For each code. */
@@ -16,11 +17,21 @@ export interface SiteMatches {
   readonly day: string
   /** Codes with their noisy counts. Small ones are left out. */
   readonly counts: readonly (readonly [string, number])[]
-}
-
-export interface SiteFindings extends SiteMatches {
   readonly flags: readonly string[]
 }
+
+/**
+ * Criteria are also met by patients outside the cohort. If that were told anew for each table, a
+ * change would show the record of a patient who came or left. Unusable values are the table's own.
+ */
+export const siteFindings = (first: SiteMatches, flags: readonly string[]): SiteMatches => ({
+  ...first,
+  flags: [...first.flags.filter(isMetFlag), ...flags.filter((flag) => !isMetFlag(flag))],
+})
+
+/** The fewest patients of a site about whom the researcher's gateway may learn anything. */
+export const floorOf = ({ privacy, sites }: Study): number =>
+  sites.length > 1 ? privacy.siteFloor : privacy.k
 
 export interface Findings {
   /** The first day on which a site counted. */
@@ -34,22 +45,26 @@ export interface Findings {
 
 /** The researcher's gateway sees these, so each count keeps to the site floor. */
 export function noisyMatches(
-  { privacy, sites }: Study,
+  study: Study,
   matches: Tallies['matches'],
   uniform: Uniform,
 ): SiteMatches['counts'] {
-  const floor = sites.length > 1 ? privacy.siteFloor : privacy.k
+  const floor = floorOf(study)
   // Sorted, because the order of the tallies follows the order of the patients.
   const codes = [...matches.keys()].filter((code) => matches.get(code)! >= floor).toSorted()
-  const exact = codes.map((code) => matches.get(code)!)
+  // Spellings of one code, such as E11.9 and E119, share a count, or its noise would average out.
+  const spellings = [...Map.groupBy(codes, (code) => parseTerm('code', code).value).values()]
+  const exact = spellings.map((same) => Math.max(...same.map((code) => matches.get(code)!)))
   const noisy = withNoise(exact, MATCH_EPSILON, uniform)
-  return codes.flatMap((code, at) => (noisy[at]! >= floor ? [[code, noisy[at]!] as const] : []))
+  return spellings.flatMap((same, at) =>
+    noisy[at]! >= floor ? same.map((code) => [code, noisy[at]!] as const) : [],
+  )
 }
 
 /** `allNo` names the table's columns in which every row says `no`. */
 export function findingsOf(
   study: Study,
-  sites: readonly SiteFindings[],
+  sites: readonly SiteMatches[],
   allNo: readonly string[],
 ): Findings {
   const flags = sites.flatMap((site) => site.flags)
@@ -73,7 +88,7 @@ export function findingsOf(
   }
 }
 
-/** Criteria that nobody matches, values that could not be used, and codes that cannot exist. */
+/** Criteria that hardly anybody matches, values that could not be used, and codes that cannot exist. */
 export function dataWarnings(study: Study, flags: readonly string[]): string[] {
   const present = new Set(flags)
   const unmatched = leavesOf(study)
@@ -81,7 +96,7 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
     .map(({ path, criterion }) => {
       const column = study.columns[Number(/^columns\.(\d+)/.exec(path)?.[1])]
       const place = column === undefined ? path : `the column ${column.name}`
-      return `No consenting patient has a record for ${place} (${criterionText(criterion)}). Check its codes and its kind of event: a missing record does not mean "no".`
+      return `Few or no consenting patients had a record for ${place} (${criterionText(criterion)}). Check its codes and its kind of event: a missing record does not mean "no".`
     })
   const unusable = study.columns.flatMap(({ name }) =>
     Object.entries(VALUE_WARNINGS)
@@ -105,7 +120,7 @@ export function smallCohortText(
     const leaves = leavesOf(study).filter(({ path }) => `${path}.`.startsWith(`${step}.`))
     const isUnmatched =
       leaves.length > 0 && leaves.every(({ path }) => !flags.includes(metFlag(path)))
-    const cause = isUnmatched ? 'none has a record for' : 'too few are left after'
+    const cause = isUnmatched ? 'few or none have a record for' : 'too few are left after'
     return `${text}; ${cause} ${step} (${stepText(study, step)})`
   }
   return text

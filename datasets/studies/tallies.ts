@@ -16,11 +16,12 @@ export interface Tallies {
   readonly removed: ReadonlyMap<string, number>
   /** By code: the patients who have it. */
   readonly matches: ReadonlyMap<string, number>
-  /** Those that at least one patient has, sorted. */
+  /** Those that at least one patient has, sorted. A criterion must be met by `floor` patients. */
   readonly flags: readonly string[]
 }
 
 export const metFlag = (path: string): string => `met ${path}`
+export const isMetFlag = (flag: string): boolean => flag.startsWith(metFlag(''))
 export const valueFlag = (column: string, reason: string): string => `value ${reason} ${column}`
 
 export const flagsOfOutcome = ({ met, warnings }: Outcome): string[] => [
@@ -29,15 +30,19 @@ export const flagsOfOutcome = ({ met, warnings }: Outcome): string[] => [
 ]
 
 /** A merged patient counts once, and is removed only if all of the accounts are. */
-export function tally(outcomes: readonly PatientOutcome[]): Tallies {
+export function tally(outcomes: readonly PatientOutcome[], floor = 1): Tallies {
   const removed = new Map<string, number>()
   const matches = new Map<string, number>()
+  const flagged = new Map<string, number>()
   const add = (counts: Map<string, number>, key: string): void =>
     void counts.set(key, (counts.get(key) ?? 0) + 1)
   for (const accounts of Map.groupBy(outcomes, ({ patient }) => patient).values()) {
     if (accounts.every(({ removedBy }) => removedBy !== null)) add(removed, accounts[0]!.removedBy!)
     for (const code of new Set(accounts.flatMap(({ matched }) => matched))) add(matches, code)
+    for (const flag of new Set(accounts.flatMap(({ flags }) => flags))) add(flagged, flag)
   }
-  const flags = [...new Set(outcomes.flatMap((outcome) => outcome.flags))].toSorted()
-  return { removed, matches, flags }
+  const flags = [...flagged.keys()].filter(
+    (flag) => !isMetFlag(flag) || flagged.get(flag)! >= floor,
+  )
+  return { removed, matches, flags: flags.toSorted() }
 }

@@ -29,6 +29,13 @@ export interface Cohort extends Pick<RowsAnswer, 'consenting' | 'cohort'> {
   readonly tallies: Tallies
 }
 
+interface CohortOptions {
+  readonly request?: Uint8Array
+  readonly rowsMax?: number
+  /** For tallies that leave the site. */
+  readonly floor?: number
+}
+
 /** Up to today. For a series, the last seven days. */
 export const periodNow = ({ series }: Study): Period => ({
   since: series && dayOf(Date.now() - 6 * DAY_MS),
@@ -39,7 +46,7 @@ export async function buildCohort(
   context: GatewayContext,
   offered: OwnedText,
   { since, until }: Period,
-  { request, rowsMax = COHORT_MAX }: { request?: Uint8Array; rowsMax?: number } = {},
+  { request, rowsMax = COHORT_MAX, floor }: CohortOptions = {},
 ): Promise<Cohort> {
   const state = remoteState(context.institution.client, 'final', { signal: context.signal })
   const optOuts = (await (await studyFiles(context, 'optOuts')).get(optOutKey(offered))) ?? []
@@ -69,7 +76,10 @@ export async function buildCohort(
       state,
       parts.flatMap(({ cohort }) => cohort),
     ),
-    tallies: tally(parts.flatMap(({ outcomes }) => outcomes)),
+    tallies: tally(
+      parts.flatMap(({ outcomes }) => outcomes),
+      floor,
+    ),
   }
 }
 

@@ -18,7 +18,12 @@ import type { KeptFile } from '../../datasets/federated/selection.ts'
 import { closeSelections } from '../../datasets/federated/steps.ts'
 import { definitionOf } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
-import { noisyMatches, smallCohortText } from '../../datasets/studies/findings.ts'
+import {
+  floorOf,
+  noisyMatches,
+  siteFindings,
+  smallCohortText,
+} from '../../datasets/studies/findings.ts'
 import { systemRandom } from '../../host/system.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -75,7 +80,7 @@ export async function select(
     await sendOnce(sendAndWait(client, call), 'SELECTION_TWICE')
   }
   const matches = await (await studyFiles(context, 'matches')).get(offered.id)
-  const findings = matches && flags && { ...matches, flags }
+  const findings = matches && flags && siteFindings(matches, flags)
   return { selection: file, isComputed: joint !== undefined, ...(findings && { findings }) }
 }
 
@@ -86,13 +91,14 @@ async function buildSelection(
   { until }: ReleaseRequest,
 ): Promise<{ file: string; original: string; joint?: string; flags: readonly string[] }> {
   const study = studyOf(offered)
-  const { sites, privacy, columns } = study
+  const { columns } = study
+  const needed = floorOf(study)
   const about = { request: fromHex(request), member: context.institution.member }
   const period = periodNow(study)
   const { cohort, tallies } = await buildCohort(context, offered, period, {
     request: about.request,
+    floor: needed,
   })
-  const needed = sites.length > 1 ? privacy.siteFloor : privacy.k
   if (cohort.length < needed)
     throw studyError(
       'STUDY_COHORT_SMALL',
@@ -101,7 +107,7 @@ async function buildSelection(
   const matches = await studyFiles(context, 'matches')
   if ((await matches.get(offered.id)) === undefined) {
     const counts = noisyMatches(study, tallies.matches, secretUniform)
-    await matches.put(offered.id, { day: period.until, counts })
+    await matches.put(offered.id, { day: period.until, counts, flags: tallies.flags })
   }
   const { persons, kept, original } = sealPersons(cohort)
   const rows = pack(keptFile, { ...about, columns: columns.map(({ name }) => name), persons: kept })

@@ -2,7 +2,7 @@
 import { Type, type Static } from 'typebox'
 import type { OfferedStudy } from '../../client/studies/study-types.ts'
 import type { SiteCount } from '../../datasets/studies/count.ts'
-import type { SiteFindings } from '../../datasets/studies/findings.ts'
+import type { SiteMatches } from '../../datasets/studies/findings.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 
 export const STEP_METHOD = 'study_step'
@@ -42,7 +42,7 @@ export interface Results {
     readonly selection: string
     readonly isComputed: boolean
     /** Older gateways send none. */
-    readonly findings?: SiteFindings
+    readonly findings?: SiteMatches
   }
   /** False if another site fell silent. All must then start again. */
   readonly compute: { readonly isComputed: boolean }

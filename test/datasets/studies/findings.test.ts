@@ -1,7 +1,12 @@
 // What a researcher learns beside a table and from a count, and what stays hidden.
 import t from 'tap'
 import { totalCount, withNoise } from '../../../datasets/studies/count.ts'
-import { findingsOf, noisyMatches, smallCohortText } from '../../../datasets/studies/findings.ts'
+import {
+  findingsOf,
+  noisyMatches,
+  siteFindings,
+  smallCohortText,
+} from '../../../datasets/studies/findings.ts'
 import { studySections } from '../../../datasets/studies/report.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { flagsOfOutcome, tally } from '../../../datasets/studies/tallies.ts'
@@ -69,6 +74,28 @@ t.test('a site sends no match count below its floor, and no exact ones', async (
   t.ok(sent.filter(([code, count]) => count !== exact.get(code)).length > 100)
 })
 
+t.test('spellings of one code share their noise', async (t) => {
+  const spelt = (_, dots) => [`http://hl7.org/fhir/sid/icd-10-cm|E11${'.'.repeat(dots)}9`, 50]
+  const sent = noisyMatches(STUDY, new Map(Array.from({ length: 100 }, spelt)), seeded())
+  t.equal(sent.length, 100)
+  t.equal(new Set(sent.map(([, count]) => count)).size, 1)
+})
+
+t.test("a site does not tell that one patient's record meets a criterion", async (t) => {
+  const flagsOf = (...patients) =>
+    tally(
+      patients.map((patient) => ({ ...outcome(patient, null), flags: ['met a', 'value unit b'] })),
+      2,
+    ).flags
+  t.strictSame(flagsOf('ana'), ['value unit b'])
+  t.strictSame(flagsOf('ana', 'ana'), ['value unit b'], 'nor if she has two accounts')
+  t.strictSame(flagsOf('ana', 'ben'), ['met a', 'value unit b'])
+
+  const first = { day: '2026-01-01', counts: [], flags: ['met a', 'value unit b'] }
+  const later = siteFindings(first, ['met c', 'value conflict b'])
+  t.strictSame(later.flags, ['met a', 'value conflict b'], 'a further table shows no change')
+})
+
 t.test('the report names what matched nobody and what could not be used', async (t) => {
   const flags = flagsOfOutcome({
     met: ['cohort.has.0', 'columns.2'],
@@ -86,7 +113,7 @@ t.test('the report names what matched nobody and what could not be used', async 
   t.equal(findings.warnings.length, 3)
   t.match(findings.warnings, [
     /Every row says "no" in the column stroke/,
-    /No consenting patient has a record for the column stroke.*230690007/,
+    /Few or no consenting patients had a record for the column stroke.*230690007/,
     /The column hba1c is empty where the result is a limit/,
   ])
   const { text } = studySections(STUDY, findings)
@@ -106,7 +133,10 @@ t.test('a small cohort is explained by its step, without a count', async (t) => 
   const textOf = (removed, flags) =>
     smallCohortText(STUDY, { removed: new Map(Object.entries(removed)), flags }, SMALL)
   const SMALL = { cohort: 0, needed: 3 }
-  t.match(textOf({ 'cohort.age': 9, 'cohort.has.0': 7 }, []), /none has a record for cohort.has.0/)
+  t.match(
+    textOf({ 'cohort.age': 9, 'cohort.has.0': 7 }, []),
+    /few or none have a record for cohort.has.0/,
+  )
   t.match(
     textOf({ 'cohort.has.0': 7 }, ['met cohort.has.0']),
     /too few are left after cohort.has.0/,
