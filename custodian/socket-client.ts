@@ -22,7 +22,7 @@ import type { RememberedLabels } from './patient-file.ts'
 import { identifying, NO_IDENTITY, splitNotes, type PatientIdentity } from './patient-identity.ts'
 import { holds, mainNumber, narrow, type Candidate } from './patient-matching.ts'
 import type { ClaimMode, ClaimResult, PatientMatches } from './patient-store.ts'
-import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
+import type { BareRowsAnswer, RowsAnswer, RowsRequest } from './studies/messages.ts'
 import type { AnswerOf, RequestOf, ReviewRequest } from './review-requests.ts'
 import type { IndexCommand, IndexStatus } from './search/status.ts'
 import { BODY_BYTES_MAX, doorAnswer, doorRequest } from './socket-server.ts'
@@ -296,9 +296,10 @@ export class CustodianDoorClient implements SectionKeyStore {
   }
 
   /** The rows of those accounts that consent to a study and are in its cohort. */
-  async studyRows(asked: RowsRequest): Promise<RowsAnswer> {
-    const answer = await this.#ask({ kind: 'studyRows', value: asked }, REVIEWS_TIMEOUT_MS)
-    invariant(answer.kind === 'studyRows', 'the response fits the request')
+  /** A custodian of an earlier release gives no outcomes. */
+  async studyRows(asked: RowsRequest): Promise<BareRowsAnswer & Partial<RowsAnswer>> {
+    const answer = (await this.#askIfKnown({ kind: 'studyOutcomes', value: asked }, REVIEWS_TIMEOUT_MS)) ?? (await this.#ask({ kind: 'studyRows', value: asked }, REVIEWS_TIMEOUT_MS))
+    invariant(answer.kind === 'studyOutcomes' || answer.kind === 'studyRows', 'the response fits the request')
     return answer.value
   }
 

@@ -27,7 +27,7 @@ import { packKeysSchema, packNotesSchema } from './pack-key-store.ts'
 import { labelsSchema } from './patient-file.ts'
 import { identitySchema, notesSchema, splitNotes } from './patient-identity.ts'
 import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from './patient-store.ts'
-import { rowsAnswer, rowsRequest } from './studies/messages.ts'
+import { bareRowsAnswer, rowsAnswer, rowsRequest } from './studies/messages.ts'
 import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
 import type { Indexer } from './search/indexer.ts'
@@ -78,6 +78,7 @@ export const doorRequest = variant({
   duplicates: struct({}),
   gatewayMark: markRequest,
   findVisits: visitsRequest,
+  studyOutcomes: rowsRequest,
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -86,7 +87,7 @@ export const doorAnswer = variant({
   patients: patientMatches, reviews: reviewAnswer,
   accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema, labelsAdded, labelsFinished,
   backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
-  studyRows: rowsAnswer,
+  studyRows: bareRowsAnswer,
   candidates: array(struct({ account: fixedBytes(32), identity: identitySchema, notes: notesSchema }), { max: 64 }),
   fact: factAnswer,
   held: heldAnswer,
@@ -99,6 +100,7 @@ export const doorAnswer = variant({
   duplicates: array(accountList, { max: 1_000_000 }),
   gatewayMark: markAnswer,
   visits: visitsAnswer,
+  studyOutcomes: rowsAnswer,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -244,8 +246,11 @@ export class CustodianDoor {
       case 'backUp':
         return this.#backUp(asked.value.subject)
       case 'studyRows':
+      case 'studyOutcomes': {
         invariant(this.#studyRows !== undefined, 'a custodian with a ledger builds rows')
-        return { kind: 'studyRows', value: await this.#studyRows(asked.value) }
+        const { outcomes, ...rows } = await this.#studyRows(asked.value)
+        return asked.kind === 'studyRows' ? { kind: 'studyRows', value: rows } : { kind: 'studyOutcomes', value: { ...rows, outcomes } }
+      }
       case 'readFact':
         invariant(this.#readFact !== undefined, 'a custodian with a ledger reads facts')
         return { kind: 'fact', value: await this.#readFact(asked.value) }

@@ -19,7 +19,7 @@ export const rowsRequest = struct({
 })
 export type RowsRequest = Infer<typeof rowsRequest>
 
-export const rowsAnswer = struct({
+const rows = {
   consenting: u32,
   /** Charts of consenting patients that could not be read whole. */
   unreadable: u32,
@@ -30,6 +30,14 @@ export const rowsAnswer = struct({
     }),
     { max: ACCOUNTS_AT_ONCE },
   ),
+}
+
+/** What gateways and custodians of release 0.2.0 exchange. */
+export const bareRowsAnswer = struct(rows)
+export type BareRowsAnswer = Infer<typeof bareRowsAnswer>
+
+export const rowsAnswer = struct({
+  ...rows,
   /** For each consenting account with records: a `PatientOutcome`. */
   outcomes: array(
     struct({ patient: label, removedBy: optional(label), matched: labels, flags: labels }),

@@ -109,10 +109,12 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
 /** Names the step after which fewer than `needed` patients are left, and gives no count. */
 export function smallCohortText(
   study: Study,
-  { removed, flags }: Tallies,
+  tallies: Tallies | undefined,
   { cohort, needed }: { readonly cohort: number; readonly needed: number },
 ): string {
   const text = `fewer than ${needed} consenting patients are in the cohort`
+  if (tallies === undefined) return text
+  const { removed, flags } = tallies
   let left = cohort
   for (const step of stepsOf(study).toReversed()) {
     left += removed.get(step) ?? 0

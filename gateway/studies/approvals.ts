@@ -140,5 +140,6 @@ export async function assessRisk(context: GatewayContext, offered: Offered): Pro
   const { consenting, cohort, tallies } = await buildCohort(context, offered, periodNow(study))
   const rows = cohort.map(({ row }) => row)
   const risk = riskOf(study, consenting, rows)
+  if (tallies === undefined) return risk
   return { ...risk, warnings: [...risk.warnings, ...dataWarnings(study, tallies.flags)] }
 }

@@ -1,6 +1,10 @@
 /** Has the custodian build a study's rows for all patients who have not opted out. */
 import type { Study } from '../../client/studies/study-types.ts'
-import { ACCOUNTS_AT_ONCE, type RowsAnswer } from '../../custodian/studies/messages.ts'
+import {
+  ACCOUNTS_AT_ONCE,
+  type BareRowsAnswer,
+  type RowsAnswer,
+} from '../../custodian/studies/messages.ts'
 import { groupsOf, oncePerPatient } from '../../datasets/federated/merged-people.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
@@ -26,7 +30,8 @@ const REQUESTS_AT_ONCE = 2
 export const secretUniform = uniformFromBytes(systemRandom.bytes)
 
 export interface Cohort extends Pick<RowsAnswer, 'consenting' | 'cohort'> {
-  readonly tallies: Tallies
+  /** Undefined if the custodian runs an earlier release. */
+  readonly tallies: Tallies | undefined
 }
 
 interface CohortOptions {
@@ -57,7 +62,7 @@ export async function buildCohort(
     { length: Math.ceil(patients.length / ACCOUNTS_AT_ONCE) },
     (_, at) => at,
   )
-  const parts: RowsAnswer[] = []
+  const parts: (BareRowsAnswer & Partial<RowsAnswer>)[] = []
   let rows = 0
   await forEachBounded(batches, REQUESTS_AT_ONCE, async (at) => {
     context.signal.throwIfAborted()
@@ -76,10 +81,12 @@ export async function buildCohort(
       state,
       parts.flatMap(({ cohort }) => cohort),
     ),
-    tallies: tally(
-      parts.flatMap(({ outcomes }) => outcomes),
-      floor,
-    ),
+    tallies: parts.every(({ outcomes }) => outcomes !== undefined)
+      ? tally(
+          parts.flatMap(({ outcomes }) => outcomes!),
+          floor,
+        )
+      : undefined,
   }
 }
 

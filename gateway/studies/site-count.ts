@@ -82,6 +82,8 @@ export async function count(
     const offered = { offer: { owner: member, text: JSON.stringify(counted) } }
     // No limit on the size, because the refusal would tell a count without noise.
     const { cohort, tallies } = await buildCohort(context, offered, period, { rowsMax: Infinity })
+    if (tallies === undefined)
+      throw studyError('STUDY_TERMS_DIFFER', 'the custodian must be upgraded before it can count')
     return [...stepsOf(study).map((step) => tallies.removed.get(step) ?? 0), cohort.length]
   })
 }

@@ -89,7 +89,7 @@ async function buildSelection(
   offered: Offered,
   request: string,
   { until }: ReleaseRequest,
-): Promise<{ file: string; original: string; joint?: string; flags: readonly string[] }> {
+): Promise<{ file: string; original: string; joint?: string; flags?: readonly string[] }> {
   const study = studyOf(offered)
   const { columns } = study
   const needed = floorOf(study)
@@ -105,7 +105,7 @@ async function buildSelection(
       smallCohortText(study, tallies, { cohort: cohort.length, needed }),
     )
   const matches = await studyFiles(context, 'matches')
-  if ((await matches.get(offered.id)) === undefined) {
+  if (tallies !== undefined && (await matches.get(offered.id)) === undefined) {
     const counts = noisyMatches(study, tallies.matches, secretUniform)
     await matches.put(offered.id, { day: period.until, counts, flags: tallies.flags })
   }
@@ -115,7 +115,7 @@ async function buildSelection(
   const selection = {
     file: pack(selectionFile, { ...about, persons }),
     original: toHex(original),
-    flags: tallies.flags,
+    ...(tallies && { flags: tallies.flags }),
   }
   await (await studyFiles(context, 'selection')).put(request, selection)
   return selection

@@ -1,0 +1,31 @@
+// A gateway and a custodian of different releases still exchange the rows of a study.
+import t from 'tap'
+import { CustodianDoorClient } from '../../custodian/socket-client.ts'
+import { CustodianDoor, doorAnswer, doorRequest } from '../../custodian/socket-server.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+import { silentLogger } from '../../primitives/ports.ts'
+
+const SOCKET = { socket: 'unused.sock' }
+const ASKED = { study: '{}', request: null, since: null, until: '2026-01-01', accounts: [] }
+const ROWS = { consenting: 1, unreadable: 0, cohort: [] }
+const outcomes = [{ patient: 'ana', removedBy: 'cohort.age', matched: [], flags: [] }]
+
+const door = new CustodianDoor(SOCKET, {
+  studyRows: async () => ({ ...ROWS, outcomes }),
+  logger: silentLogger,
+})
+
+t.test('a gateway gets the outcomes, and one of release 0.2.0 only the rows', async (t) => {
+  const client = new CustodianDoorClient(SOCKET, (request) => door.respond(request))
+  t.strictSame(await client.studyRows(ASKED), { ...ROWS, outcomes })
+  const answer = await door.respond(encode(doorRequest, { kind: 'studyRows', value: ASKED }))
+  t.strictSame(decode(doorAnswer, answer), { kind: 'studyRows', value: ROWS })
+})
+
+t.test('a custodian that knows no outcomes is asked for the rows', async (t) => {
+  const client = new CustodianDoorClient(SOCKET, (request) => {
+    const isKnown = decode(doorRequest, request).kind === 'studyRows'
+    return door.respond(isKnown ? request : Uint8Array.of(0xff))
+  })
+  t.strictSame(await client.studyRows(ASKED), ROWS)
+})
