@@ -67,6 +67,9 @@ export class Announcer {
       this.#record,
       this.#stop,
     ]
+    const { committed } = await client.call('chain_head', {}, { signal })
+    // Nothing can be proven before the first block, and an idle network makes none.
+    if (committed.height === 0) return record === null ? undefined : this.#announce(record)
     const state = remoteState(client, 'final', { signal })
     const held = await state.read((reader) => reader.get(addresses, member))
     const [before, found] = [this.#seen, bytesOf(held?.record)]
@@ -77,7 +80,6 @@ export class Announcer {
       this.#logger.error({ node, portal }, 'the address record was changed by someone else')
     }
     // A call that cannot succeed yet would add a block with every attempt.
-    const { committed } = await client.call('chain_head', {}, { signal })
     const obstacle = await state.read((reader) => {
       if (protocolAt(reader, BigInt(committed.height + 1)) < 3)
         return 'the network does not run protocol 3'
@@ -85,8 +87,12 @@ export class Announcer {
     })
     if (obstacle !== undefined)
       throw new SteleError({ code: 'CUSTODIAN_NOT_ANNOUNCED', message: obstacle, retryable: true })
+    await this.#announce(record)
+  }
+
+  async #announce(record: AddressRecord | null): Promise<void> {
     const call = { contract: 'membership', call: 'announce', args: { record } } as const
-    await sendAndWait(client, call, { signal })
+    await sendAndWait(this.#client, call, { signal: this.#stop.signal })
     this.#seen = bytesOf(record)
     this.#logger.info({ node: record?.node, portal: record?.portal }, 'addresses announced')
   }
