@@ -47,7 +47,7 @@ export function remainingSteps(
   ]
   const run = step(
     'run',
-    `${noShares} \`${commandText(shares)}\` exits with 0. Take the offline folder away again. Then start everything; add --systemd to install it as services:`,
+    `Take the offline folder away again. ${noShares} \`${commandText(shares)}\` exits with 0, which it can once everything runs. Start everything; add --systemd to install it as services:`,
     ...['run', '--dir', folder],
   )
   const delay = isDevelopment ? '' : ' This run announces it, and exits with 3.'
