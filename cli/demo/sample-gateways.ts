@@ -79,6 +79,7 @@ export async function configureGateways(
       fhir: { port: fhir, url: `http://127.0.0.1:${fhir}` },
       admin: { port: admin },
       studyRewardMax: 10_000,
+      cohortCounts: { totalBudget: 20 },
       clients: [
         {
           ...client,

@@ -14,7 +14,7 @@ export const cohortCountsSchema = Type.Object(
       description: "The ε that each new count of a study's cohort costs. Less means more noise.",
     }),
     memberBudget: budget(10, "The ε that one institution's researchers may ever spend."),
-    totalBudget: budget(20, 'The ε that all institutions may ever spend. 0 turns counts off.'),
+    totalBudget: budget(0, 'The ε that all institutions may ever spend. Counts are off at 0.'),
   },
   { ...CLOSED, default: {} },
 )

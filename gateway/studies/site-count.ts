@@ -99,6 +99,10 @@ export async function releaseCount(
 ): Promise<SiteCount> {
   const { member, study, period } = asked
   const { epsilon, memberBudget, totalBudget } = context.config.cohortCounts
+  if (totalBudget === 0) {
+    const message = 'counts are off; the site can turn them on with cohortCounts.totalBudget'
+    throw studyError('STUDY_BUDGET_SPENT', message)
+  }
   const counted = cohortOnly(study)
   const { purpose, cohort, codeSets, columns } = counted
   const identity = [member, epsilon, period, purpose, cohort, codeSets, columns]

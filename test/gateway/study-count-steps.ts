@@ -30,7 +30,9 @@ export async function countSteps(t, { net, scene, at, researcher, step, table })
     LONG,
     async (t) => {
       // At this epsilon, the noise adds up to more than 1 once in ten million runs.
-      await net.restartGateway(1, { cohortCounts: { epsilon: 10, memberBudget: 15 } })
+      await net.restartGateway(1, {
+        cohortCounts: { epsilon: 10, memberBudget: 15, totalBudget: 20 },
+      })
       const cohort = { ...table.cohort, sex: 'female' }
       const text = JSON.stringify({ ...table, sites: [1], cohort })
       const requester = toHex(researcher.signer().id)

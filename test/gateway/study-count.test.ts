@@ -31,6 +31,7 @@ const studyOf = (ageMin, name = 'adults') =>
   parseStudy(`{ name: ${name}, title: A title, description: Some words about it., sites: [1],
     cohort: { ageMin: ${ageMin} }, columns: [{ name: sex, kind: sex }] }`)
 
+const ON = { totalBudget: 20 }
 const EXACT = Array(40).fill(100)
 const ask = (context, { member = 4, ageMin = 18, name, until = '2026-01-01', cells } = {}) =>
   releaseCount(
@@ -55,29 +56,29 @@ t.test('parallel counts cannot overspend, and a restart refills nothing', async 
   await t.rejects(ask(restarted), { code: 'STUDY_BUDGET_SPENT', message: /memberBudget/ })
   t.match(await ask(restarted, { member: 3 }), { countsLeft: 0 })
   await t.rejects(ask(restarted, { member: 2 }), { message: /totalBudget/ })
-  await t.rejects(ask(contextIn(testDirectory(t), { totalBudget: 0 })), { message: /totalBudget/ })
+  await t.rejects(ask(contextIn(testDirectory(t), {})), { message: /counts are off.*totalBudget/ })
 })
 
 t.test('a repeat gives the same answer for free, whatever has changed', async (t) => {
   const folder = testDirectory(t)
-  const context = contextIn(folder, {})
+  const context = contextIn(folder, ON)
   const [first, ...others] = await Promise.all([1, 2, 3].map(() => ask(context)))
   t.notSame(first.cells, EXACT)
   t.equal(first.countsLeft, 19)
   t.strictSame(others, [first, first])
   const changed = { name: 'renamed', cells: async () => EXACT.map((cell) => cell + 1) }
-  t.strictSame(await ask(contextIn(folder, {}), changed), first)
+  t.strictSame(await ask(contextIn(folder, ON), changed), first)
   t.match(await ask(context, { until: '2026-01-02' }), { countsLeft: 18 }, 'a new day costs')
 })
 
 t.test('a count that failed is paid once', async (t) => {
-  const context = contextIn(testDirectory(t), {})
+  const context = contextIn(testDirectory(t), ON)
   await t.rejects(ask(context, { cells: () => Promise.reject(new Error('no custodian')) }))
   t.match(await ask(context), { countsLeft: 19 })
 })
 
 t.test("a count has the study's cohort, and computes none of its columns", async (t) => {
-  const context = contextIn(testDirectory(t), {})
+  const context = contextIn(testDirectory(t), ON)
   const period = { until: '2026-01-01' }
   const countedOf = async (...columns) => {
     const written = {
