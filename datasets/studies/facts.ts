@@ -148,7 +148,12 @@ const namesAllergy = ({ json }: Reading): boolean =>
 
 function eventsOf(event: StudyEvent, entry: Stored, reading: Reading, nowMs: number): Fact[] {
   const json = reading.json!
-  const start = spanOf((event === 'medicine' && startOf(json)) || reading.date || entry.recorded)
+  // The summary's date prefers the day of recording or issue to these.
+  const began =
+    event === 'medicine'
+      ? startOf(json)
+      : textAt(json, 'onsetPeriod.start', 'effectiveTiming.event')
+  const start = spanOf(began || reading.date || entry.recorded)
   const lasts = event === 'diagnosis' || event === 'medicine' || event === 'allergy'
   const isStopped = event === 'medicine' && hasFlag(reading, 'stopped', 'discontinued', 'on-hold')
   const own = event === 'visit' ? visitCodings(json) : []

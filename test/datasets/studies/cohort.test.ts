@@ -311,3 +311,12 @@ t.test('days to an event end at death, the last contact or the end of follow-up'
   t.equal(survival(index, died('2020-03-15')), '90')
   t.equal(survival(index, record('Patient', { deceasedBoolean: true })), 'undated')
 })
+
+t.test('an event is dated by when it began, not by when it was written down', async (t) => {
+  const cell = await presence({ event: 'diagnosis', codes: [DIABETES], since: '2020-01-01' })
+  const recorded = (start) =>
+    diagnosis(undefined, DIABETES, { onsetPeriod: { start }, recordedDate: '2020-05-05' })
+  t.strictSame([cell(recorded('2015-03-01')), cell(recorded('2020-03-01'))], ['no', 'yes'])
+  const late = { effectiveTiming: { event: ['2019-01-01'] }, issued: '2021-01-01T00:00:00Z' }
+  t.equal((await cells(VALUE))(result('2020-01-01', 7), result(undefined, 9, '%', late)), '7.0')
+})
