@@ -195,12 +195,20 @@ function resultsOf(fact: Fact, reading: Reading): Fact[] {
     const answers = isOwn ? termsOf(codingsAt(part, 'valueCodeableConcept.coding')) : []
     const hasValue = Object.keys(part).some((key) => /^(?:value[A-Z]|dataAbsentReason)/.test(key))
     const isMissing = part === json ? !holds(reading) : 'dataAbsentReason' in part
+    // A code alone may be a finding, but it is no result, and no older value may take its place.
+    const isBare = !hasValue && !('component' in part || 'hasMember' in part)
     return {
       ...fact,
       terms,
-      namedTerms: [...terms, ...answers],
+      namedTerms: isBare ? [] : [...terms, ...answers],
       looseTerms: [...terms, ...answers.filter(isLoose)],
-      ...(hasValue && { value: { quantity: quantityOf(part), rank: rankOf(reading), isMissing } }),
+      ...((hasValue || isBare) && {
+        value: {
+          quantity: quantityOf(part),
+          rank: rankOf(reading),
+          isMissing: hasValue && isMissing,
+        },
+      }),
     }
   })
 }

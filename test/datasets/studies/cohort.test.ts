@@ -320,3 +320,12 @@ t.test('an event is dated by when it began, not by when it was written down', as
   const late = { effectiveTiming: { event: ['2019-01-01'] }, issued: '2021-01-01T00:00:00Z' }
   t.equal((await cells(VALUE))(result('2020-01-01', 7), result(undefined, 9, '%', late)), '7.0')
 })
+
+t.test('a result without a value is not passed over for an older one', async (t) => {
+  const bare = result('2026-01-01', 0, '%', { valueQuantity: undefined })
+  const [cell, old] = [await cells(VALUE), result('2019-01-07', 12.4)]
+  t.equal(cell(old, bare), 'not-a-number')
+  t.equal(cell(old, { ...bare, hasMember: [{ reference: 'Observation/r0' }] }), '12.4', 'a panel')
+  t.equal((await presence({ event: 'result', codes: [HBA1C] }))(bare), 'no')
+  t.equal((await presence({ codes: [HBA1C] }))(bare), 'yes', 'it is still a record')
+})
