@@ -34,6 +34,11 @@ export const isRead = (type: string): boolean =>
 
 const NOT_YET = ['draft', 'planned', 'proposal', 'plan', 'intended', 'preparation', 'registered']
 const UNCERTAIN = ['differential', 'provisional', 'unconfirmed']
+/** In SNOMED CT: suspected, possible, probably present, probably not, absent and definitely not. */
+const DOUBTS = new Set([
+  ...UNCERTAIN,
+  ...['415684004', '410590009', '410592001', '410593006', '410516002', '410594000'],
+])
 const FAMILY_CODES = new Set([
   ...['family-history', 'FAMMEMB', '10157-6', '8670-2', '54114-4', '54116-9', '54117-7', '65947-4'],
   ...['57177007', '416471007', '281666001', '422432008'],
@@ -112,12 +117,23 @@ const isFamilyHistory = (concept: unknown): boolean =>
   textsAt(concept, 'coding.code').some((code) => FAMILY_CODES.has(code)) ||
   FAMILY_WORDS.test(conceptWords(concept))
 
+/** German diagnoses carry their certainty in an extension of the code, where V means suspected. */
+const isSuspected = (json: Json): boolean =>
+  textsAt(json, 'verificationStatus.coding.code').some((code) => DOUBTS.has(code)) ||
+  valuesAt(json, 'code.coding.extension').some(
+    (each) =>
+      textAt(each, 'url').endsWith('diagnosesicherheit') &&
+      textAt(each, 'valueCoding.code') === 'V',
+  )
+
 function hasHappened(event: StudyEvent, reading: Reading): boolean {
   const json = reading.json!
   if (reading.flags.some(({ negates }) => negates)) return false
   if (hasFlag(reading, ...NOT_YET, 'other-subject') || json['intent'] === 'option') return false
   if (event === 'diagnosis')
-    return !hasFlag(reading, ...UNCERTAIN) && !isFamilyHistory(json['category'])
+    return (
+      !hasFlag(reading, ...UNCERTAIN) && !isSuspected(json) && !isFamilyHistory(json['category'])
+    )
   const isDispense = json['resourceType'] === 'MedicationDispense'
   return !isDispense || !hasFlag(reading, 'in-progress', 'on-hold', 'stopped')
 }

@@ -329,3 +329,18 @@ t.test('a result without a value is not passed over for an older one', async (t)
   t.equal((await presence({ event: 'result', codes: [HBA1C] }))(bare), 'no')
   t.equal((await presence({ codes: [HBA1C] }))(bare), 'yes', 'it is still a record')
 })
+
+t.test('a suspicion is no diagnosis, however it is coded', async (t) => {
+  const cell = await presence({ event: 'diagnosis', codes: [DIABETES] })
+  const verified = (...codes) =>
+    cell(diagnosis('2020', DIABETES, { verificationStatus: { coding: codes.map(coding) } }))
+  t.equal(verified('http://snomed.info/sct|415684004'), 'no')
+  t.equal(verified('urn:local|2', 'x|provisional'), 'no')
+  t.equal(verified('http://snomed.info/sct|410605003', 'x|confirmed'), 'yes')
+  const url = 'http://fhir.de/StructureDefinition/icd-10-gm-diagnosesicherheit'
+  const german = (code) => {
+    const marked = { ...coding(DIABETES), extension: [{ url, valueCoding: { code } }] }
+    return cell(diagnosis('2020', DIABETES, { code: { coding: [marked] } }))
+  }
+  t.strictSame([german('V'), german('G')], ['no', 'yes'])
+})
