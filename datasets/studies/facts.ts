@@ -47,6 +47,9 @@ const FAMILY_WORDS = /\bfamil(?:y|ial) (?:\w+ )?(?:history|member)|^FH\b|\bin (?
 /** As the answer to a question or as an allergen, such a code is no diagnosis and no medicine taken. */
 const NEEDS_OWN_RECORD = /icd-|rxnorm|\/(?:atc|ndc|cvx)\|/
 
+/** "No" and "absent" in HL7, LOINC and SNOMED CT. */
+const DENIAL = /v2-0(?:136|532)\|N$|\|(?:LA32-8|LA9634-2|373067005|2667000|410516002)$/
+
 export interface StoredResource {
   readonly json: Json
   /** From the record's descriptor: its main codes, with the drug of a prescription, and its date. */
@@ -213,11 +216,14 @@ function resultsOf(fact: Fact, reading: Reading): Fact[] {
     const isMissing = part === json ? !holds(reading) : 'dataAbsentReason' in part
     // A code alone may be a finding, but it is no result, and no older value may take its place.
     const isBare = !hasValue && !('component' in part || 'hasMember' in part)
+    // A finding that is denied is not the patient's. A LOINC code names only the question.
+    const isDenied = part['valueBoolean'] === false || answers.some((each) => DENIAL.test(each))
+    const stated = terms.filter((term) => !isDenied || term.startsWith(SYSTEM.loinc))
     return {
       ...fact,
       terms,
       namedTerms: isBare ? [] : [...terms, ...answers],
-      looseTerms: [...terms, ...answers.filter(isLoose)],
+      looseTerms: [...stated, ...answers.filter(isLoose)],
       ...((hasValue || isBare) && {
         value: {
           quantity: quantityOf(part),

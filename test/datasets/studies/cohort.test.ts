@@ -344,3 +344,13 @@ t.test('a suspicion is no diagnosis, however it is coded', async (t) => {
   }
   t.strictSame([german('V'), german('G')], ['no', 'yes'])
 })
+
+t.test('without a kind of event, a finding that is denied does not count', async (t) => {
+  const cell = await presence({ codes: [DIABETES, HBA1C] })
+  const asked = (answer, code = DIABETES) =>
+    cell(record('Observation', { status: 'final', code: concept(code) }, answer))
+  t.equal(asked({ valueBoolean: true }), 'yes')
+  t.equal(asked({ valueBoolean: false }), 'no')
+  t.equal(asked({ valueCodeableConcept: concept('http://snomed.info/sct|2667000') }), 'no')
+  t.equal(asked({ valueBoolean: false }, HBA1C), 'yes', 'the test was done')
+})
