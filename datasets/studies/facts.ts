@@ -74,6 +74,8 @@ export interface Fact {
   readonly isCurrent: boolean
   /** A medicine that was stopped or paused. */
   readonly isStopped?: boolean
+  /** The hospital stay of which a visit says that it is a part, such as the time on one ward. */
+  readonly stay?: Fact | undefined
   /** Of a result, unless it only groups others. `isMissing`: it says that there is no value. */
   readonly value?: { readonly quantity: Json; readonly rank: number; readonly isMissing: boolean }
 }
@@ -94,8 +96,8 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
       return { ...entry, codes: isOwn ? codes : [], recorded: isOwn ? date : undefined }
     }),
   )
-  const links = new Links<Entry>(entries, isCited)
-  const facts = entries.flatMap((entry) => {
+  const links = new Links<Stored>(entries, (entry) => isCited(entry) || isStay(entry))
+  const factsIn = (entry: Stored): Fact[] => {
     const event = EVENTS.get(entry.json!['resourceType'])
     if (event === undefined) return []
     const reading = read(entry, links, { nowMs })
@@ -103,6 +105,12 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
     const drug = links.target(entry, entry.json!['medicationReference'])
     const codes = [...entry.codes, ...codingsAt(drug, 'ingredient.itemCodeableConcept.coding')]
     return eventsOf(event, { ...entry, codes }, reading, nowMs)
+  }
+  const facts = entries.flatMap((entry) => {
+    const whole = entry.json!['partOf'] ? links.find(entry, entry.json!['partOf']) : undefined
+    if (whole === undefined || whole === entry || !isStay(whole)) return factsIn(entry)
+    const [stay] = factsIn(whole)
+    return factsIn(entry).map((fact): Fact => ({ ...fact, stay }))
   })
   const people = resources
     .map(({ json }) => json)
@@ -115,6 +123,9 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
   }
   return { patient: Object.assign({}, ...people), facts }
 }
+
+const isStay = ({ json }: Entry): boolean =>
+  json?.['resourceType'] === 'Encounter' && /^(?:IMP|ACUTE|NONAC)$/.test(textAt(json, 'class.code'))
 
 const isFamilyHistory = (concept: unknown): boolean =>
   textsAt(concept, 'coding.code').some((code) => FAMILY_CODES.has(code)) ||

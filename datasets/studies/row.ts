@@ -119,12 +119,14 @@ function matching(
   matched: Set<string>,
 ): Fact[] {
   const field = isValue ? 'terms' : events.event === undefined ? 'looseTerms' : 'namedTerms'
-  return facts.filter((fact) => {
+  const isMatch = (fact: Fact): boolean => {
     if ((events.event ?? fact.event) !== fact.event || (isValue && !fact.value)) return false
     const codes = fact[field].flatMap((term) => terms.get(term) ?? [])
     for (const code of codes) matched.add(code)
     return codes.length > 0 || terms.size === 0
-  })
+  }
+  // A move to another ward is no further admission.
+  return facts.filter((fact) => isMatch(fact) && !(fact.stay && isMatch(fact.stay)))
 }
 
 const dayText = (day: number): string =>

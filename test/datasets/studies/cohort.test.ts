@@ -354,3 +354,22 @@ t.test('without a kind of event, a finding that is denied does not count', async
   t.equal(asked({ valueCodeableConcept: concept('http://snomed.info/sct|2667000') }), 'no')
   t.equal(asked({ valueBoolean: false }, HBA1C), 'yes', 'the test was done')
 })
+
+t.test("a ward's record is part of its stay, and no admission", async (t) => {
+  const visit = { event: 'visit', codes: [STAY] }
+  const whole = { ...stay('2024-01-01T10:00:00Z', '2024-03-05'), id: 'whole' }
+  const ward = (start, end) => ({ ...stay(start, end), partOf: { reference: 'Encounter/whole' } })
+  const again = await presence(
+    { ...visit, window: { anchor: 'end', from: 0, to: 30 } },
+    { index: visit },
+  )
+  t.equal(again(whole, ward('2024-03-05', '2024-03-05')), 'no', 'on the day of discharge')
+  const early = ward('2024-01-01T09:55:00Z', '2024-01-02')
+  t.equal(again(whole, early, stay('2024-03-20')), 'yes', 'the stay is the index event')
+  const twice = await presence({ ...visit, atLeast: 2 })
+  t.equal(twice(whole, ward('2024-02-01')), 'no')
+  t.equal(twice(ward('2024-01-01'), ward('2024-02-01')), 'yes', 'the stay is not in the chart')
+  const icu = 'http://snomed.info/sct|305351004'
+  const intensive = await presence({ event: 'visit', codes: [icu] })
+  t.equal(intensive(whole, { ...ward('2024-02-01'), type: [concept(icu)] }), 'yes')
+})
