@@ -11,6 +11,7 @@ import { standingOf } from '../../client/summary/standing.ts'
 import { withContained } from '../../client/summary/summarize.ts'
 import { conceptWords } from '../../client/summary/values.ts'
 import { readCoding, SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
+import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { codingTerms } from '../../privacy/search/terms.ts'
 import { spanOf, type Span } from './days.ts'
 
@@ -163,9 +164,18 @@ const visitCodings = (json: Json): Coding[] =>
     'type.coding',
   )
 
+const ICD_10_PCS = codeSystemUri('ICD-10-PCS')
+
+/** The search index knows the categories of ICD's diagnoses, but not those of its procedures. */
+const withProcedureGroups = ({ system, code }: Coding): Coding[] =>
+  codeSystemUri(system) === ICD_10_PCS
+    ? [3, 4, 5, 6, code.length].map((length) => ({ system, code: code.slice(0, length) }))
+    : [{ system, code }]
+
 /** A criterion always has a system, so the terms without one are left out. */
 const termsOf = (codings: readonly Coding[]): string[] =>
   codings
+    .flatMap(withProcedureGroups)
     .flatMap(({ system, code }) => codingTerms('code', system, code))
     .flatMap(({ value }) => (value.startsWith('|') ? [] : [value]))
 

@@ -373,3 +373,13 @@ t.test("a ward's record is part of its stay, and no admission", async (t) => {
   const intensive = await presence({ event: 'visit', codes: [icu] })
   t.equal(intensive(whole, { ...ward('2024-02-01'), type: [concept(icu)] }), 'yes')
 })
+
+t.test('a code of ICD-10-PCS matches the codes below it', async (t) => {
+  const cell = await presence({
+    event: 'procedure',
+    codes: ['ICD-10-PCS|0DTJ', 'ICD-10-PCS|0FT44ZZ'],
+  })
+  const done = (code) =>
+    cell(record('Procedure', { code: concept(`http://www.cms.gov/Medicare/Coding/ICD10|${code}`) }))
+  t.strictSame(['0DTJ4ZZ', '0FT44ZZ', '0DTK4ZZ'].map(done), ['yes', 'yes', 'no'])
+})
