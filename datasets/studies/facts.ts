@@ -104,7 +104,9 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
     const reading = read(entry, links, { nowMs })
     if (!hasHappened(event, reading)) return []
     const drug = links.target(entry, entry.json!['medicationReference'])
-    const codes = [...entry.codes, ...codingsAt(drug, 'ingredient.itemCodeableConcept.coding')]
+    const cited = valuesAt(drug, 'ingredient.itemReference').map((to) => links.target(entry, to))
+    const paths = ['code.coding', 'ingredient.itemCodeableConcept.coding']
+    const codes = [...entry.codes, ...codingsAt([drug, ...cited], ...paths)]
     return eventsOf(event, { ...entry, codes }, reading, nowMs)
   }
   const facts = entries.flatMap((entry) => {

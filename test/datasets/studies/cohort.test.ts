@@ -383,3 +383,18 @@ t.test('a code of ICD-10-PCS matches the codes below it', async (t) => {
     cell(record('Procedure', { code: concept(`http://www.cms.gov/Medicare/Coding/ICD10|${code}`) }))
   t.strictSame(['0DTJ4ZZ', '0FT44ZZ', '0DTK4ZZ'].map(done), ['yes', 'yes', 'no'])
 })
+
+t.test('an ingredient may be a Medication of its own', async (t) => {
+  const cell = await presence({ event: 'medicine', codes: [METFORMIN] })
+  const cited = {
+    medicationCodeableConcept: undefined,
+    medicationReference: { reference: 'Medication/m' },
+  }
+  const product = record('Medication', {
+    id: 'm',
+    ingredient: [{ itemReference: { reference: 'Medication/i' } }],
+  })
+  const ingredient = record('Medication', { id: 'i', code: concept(METFORMIN) })
+  t.equal(cell(order('2020-01-01', cited), product, ingredient), 'yes')
+  t.equal(cell(order('2020-01-01', cited), product), 'no')
+})
