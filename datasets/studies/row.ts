@@ -7,7 +7,7 @@ import { parseTerm } from '../../privacy/search/terms.ts'
 import { daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
 import { codesOf, leavesOf, needsAge, type VALUE_WARNINGS } from './criteria.ts'
-import { dayNumber, isExact } from './days.ts'
+import { dayNumber, isExact, spanOf, type Span } from './days.ts'
 import type { Fact, PatientFacts } from './facts.ts'
 import { indexOf, meets, periodOf, type Timeline } from './timeline.ts'
 
@@ -87,7 +87,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
         case 'sex':
           return ['female', 'male'].find((sex) => sex === patient['gender']) ?? OTHER
         case 'region':
-          return regionOf(patient, column.values)
+          return regionOf(patient, column.values, today)
         case 'presence':
           return meets(ever, column) ? 'yes' : 'no'
         case 'variant':
@@ -148,11 +148,19 @@ const fold = (text: unknown): string =>
   (asText(text) ?? '').normalize('NFKC').replaceAll(/\s/g, '').toLowerCase()
 
 /** The first of `values` that fits the current address. */
-function regionOf(patient: JsonObject, values: readonly string[]): string {
+function regionOf(patient: JsonObject, values: readonly string[], today: number): string {
+  const dayOf = ({ period }: JsonObject, side: string): Span =>
+    spanOf(asText(asObject(period)?.[side]))
   const current = valuesAt(patient, 'address')
     .map((each): JsonObject => asObject(each) ?? {})
-    .filter(({ use, period }) => use !== 'old' && asObject(period)?.['end'] === undefined)
-  const address = current.find(({ use }) => use === 'home') ?? current[0] ?? {}
+    .filter((each) => each['use'] !== 'old' && dayOf(each, 'end').last >= today)
+    .filter((each) => dayOf(each, 'start').first <= today)
+    .sort((a, b) => Math.max(0, dayOf(b, 'start').first) - Math.max(0, dayOf(a, 'start').first))
+  const address =
+    current.find(({ use }) => use === 'home') ??
+    current.find(({ use }) => use === undefined) ??
+    current[0] ??
+    {}
   const places = ['city', 'district', 'state', 'country'].map((field) => fold(address[field]))
   const postalCode = fold(address['postalCode'])
   const fits = (value: string): boolean => places.includes(value) || postalCode.startsWith(value)

@@ -70,6 +70,18 @@ t.test('age, sex and region', async (t) => {
   const old = { use: 'old', postalCode: '02139' }
   t.equal(row({ address: [old, { state: 'new york' }] })[2], 'New York')
   t.equal(row({ address: [{ postalCode: '02139' }] })[2], '021')
+  const [here, there] = [{ postalCode: '02139' }, { state: 'New York' }]
+  for (const address of [
+    [{ ...here, period: { end: '9999-12-31' } }],
+    [{ ...there, period: { end: '2020' } }, here],
+    [{ ...there, period: { start: '2099' } }, here],
+    [{ ...there, use: 'work' }, here],
+    [
+      { ...there, period: { start: '2001' } },
+      { ...here, period: { start: '2020' } },
+    ],
+  ])
+    t.equal(row({ address })[2], '021', JSON.stringify(address))
 })
 
 t.test('the cohort', async (t) => {
