@@ -40,7 +40,8 @@ const NGSP = { slope: 0.09148, intercept: 2.152 }
 /** An annotation, as in `{beats}/min`, has no meaning in UCUM. That of a body surface does. */
 const plainUnit = (quantity: Json): string =>
   unitKey(quantity)
-    .replace(/\{?1\.73_?m[2²]\}?/, '1.73m2')
+    .replace(/m(?:²|[*^]2)/, 'm2')
+    .replace(/\{?1\.73_?m2\}?/, '1.73m2')
     .replaceAll(/\{[^{}]*\}/g, '')
 
 /** `terms` say what was measured. Undefined if the units cannot be converted. */

@@ -276,6 +276,8 @@ t.test('units are converted, by what was measured where they must be', async (t)
     ['17861-6', 5, 'meq/L', 'mmol/L', 0.1, '2.5'],
     ['2823-3', 4.1, 'mEq/L', 'mmol/L', 0.1, '4.1'],
     ['29463-7', 154, '[lb_av]', 'kg', 1, '70'],
+    ['39156-5', 25, 'kg/m²', 'kg/m2', 1, '25'],
+    ['39156-5', 25, 'kg/m^2', 'kg/m2', 1, '25'],
     ['8310-5', 98.6, '[degF]', 'Cel', 0.1, '37.0'],
     ['33914-3', 60, 'mL/min/{1.73_m2}', 'mL/min', 1, 'unit'],
     ['1751-7', 600, 'umol/L', 'g/L', 1, 'unit'],
