@@ -60,7 +60,19 @@ function valueSetCodes(text: string): string[] {
   const listed = (part: string): string[] =>
     valuesAt(compose, part).flatMap((each, at) => composedCodes(objectOf(each), `${part}.${at}`))
   const excluded = new Set(listed('exclude'))
-  return listed('include').filter((code) => !excluded.has(code))
+  return without(listed('include'), excluded)
+}
+
+/** An ICD code also matches the codes below it, so those cannot be taken out. */
+function without(included: readonly string[], excluded: ReadonlySet<string>): string[] {
+  const kept = included.filter((code) => !excluded.has(code))
+  const plain = (code: string): string => code.replace(/\.(?=\w*$)/, '')
+  const members = new Set(kept.map(plain))
+  for (const code of excluded)
+    for (const cut of /icd-?(?:9|10)/i.test(code) ? [1, 2, 3, 4] : [])
+      if (members.has(plain(code).slice(0, -cut)))
+        refuse(`${code} is excluded, but a code above it matches it; list only the codes wanted`)
+  return kept
 }
 
 function member(system: string, code: string, place: string): string {
@@ -159,5 +171,5 @@ function csvCodes(written: string, system: string | undefined): string[] {
     if (excluding.some(isSet)) excluded.add(code)
     else included.push(code)
   }
-  return included.filter((code) => !excluded.has(code))
+  return without(included, excluded)
 }

@@ -60,6 +60,7 @@ t.test('a file that does not list all its members is refused with the cause', as
     [valueSet({ compose: { include: [{ valueSet: ['urn:other'] }] } }), /has a valueSet/],
     [valueSet({ expansion: { total: 900, contains } }), /incomplete/],
     [valueSet({}), /lists no code/],
+    ['code,system,exclude\nO24,ICD10CM,\nO24.41,ICD10CM,yes', /O24.41 is excluded, but/],
     ['{"items":[]}', /not a FHIR ValueSet/],
     ['<ValueSet/>', /XML/],
     ['code,term\n44054006,a', /give `system`/],
