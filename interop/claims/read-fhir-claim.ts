@@ -3,6 +3,7 @@ import { isTimeZone } from '../time-zone.ts'
 import { invalid, type Warn } from './errors.ts'
 import { partyOf, type Field, type Resolve } from './fhir.ts'
 import type { Cents, Claim, ClaimLine, Days, Patient } from './model.ts'
+import { ANAESTHESIA } from './services.ts'
 import { PAID_BY_OTHERS, SYSTEMS, TIME_ZONE } from './systems.ts'
 import {
   balance,
@@ -54,7 +55,7 @@ export function readFhirClaim(claim: Field, resolve: Resolve, warn: Warn): Claim
         .map((each) => codingOf(each).code)
         .filter(Boolean),
       ...daysOf(item, claim),
-      ...quantityOf(item),
+      ...quantityOf(item, coding.code),
       charge: charges[index]!,
       diagnoses: pointers.filter((at) => at >= 0),
       records: ofItem(item),
@@ -154,9 +155,13 @@ const sequencesOf = (item: Field, name: string): string[] =>
 
 const unitsOf = (item: Field): number => item.at('quantity').amount(parseUnits) ?? 1
 
-function quantityOf(item: Field): Pick<ClaimLine, 'units' | 'inMinutes'> {
-  const isMinutes = /^(?:min(?:ute)?s?|MJ)$/i.test(item.text('quantity.code', 'quantity.unit'))
-  return { units: unitsOf(item), ...(isMinutes && { inMinutes: true }) }
+function quantityOf(item: Field, code: string): Pick<ClaimLine, 'units' | 'inMinutes'> {
+  const unit = item.text('quantity.code', 'quantity.unit')
+  const units = unitsOf(item)
+  // Other services that are billed in hours have a fee for each hour.
+  if (/^h(?:(?:ou)?rs?)?$/i.test(unit) && ANAESTHESIA.test(code))
+    return { units: Number(thousandthsOf(units) * 60n) / 1000, inMinutes: true }
+  return { units, ...(/^(?:min(?:ute)?s?|MJ)$/i.test(unit) && { inMinutes: true }) }
 }
 
 function daysOf(item: Field, claim: Field): Days {

@@ -10,7 +10,7 @@ const DISTINCT = /^(?:LT|RT|E[1-4]|[FT][1-9A]|L[CDM]|R[CI]|26|TC|59|X[EPSU]|76|7
 const AMBULANCE = /^A0\d{3}$/
 /** The origin and the destination of an ambulance. */
 const ROUTE = /^[DEGHIJNPRS][DEGHIJNPRSX]$/
-const ANAESTHESIA = /^0[01]\d{3}$/
+export const ANAESTHESIA = /^0[01]\d{3}$/
 const ANAESTHESIA_MINUTES_PER_UNIT = 15
 /** The revenue codes for room and board, and for intensive and coronary care. */
 const ROOM = /^0(?:1\d|2[01])\d$/

@@ -4,7 +4,8 @@ import t from 'tap'
 import { readPlan } from '../../../institution/claims/plan.ts'
 import { adjudicate, claimFingerprint, lineKeys } from '../../../interop/claims/adjudicate.ts'
 import type { Claim, LineKey } from '../../../interop/claims/model.ts'
-import { PLAN, read, uncited837 } from '../../helpers/claim-files.ts'
+import { toFhirClaim } from '../../../interop/claims/write-fhir.ts'
+import { PAYMENT, PLAN, read, uncited837 } from '../../helpers/claim-files.ts'
 
 const fees = [
   { code: '00840', allowed: 20 },
@@ -68,6 +69,16 @@ t.test('minutes become units', async (t) => {
     t.equal(decide(bill(line(service))), decision, service)
   const night = bill(line('00840*2000*MJ*90', 2, 3))
   t.equal(decide(night, bill(line('00840*2000*MJ*30', 3))), '120, 40', 'past midnight')
+})
+
+t.test('hours of anaesthesia in FHIR are minutes too', async (t) => {
+  const inHours = (code: string): Claim => {
+    const claim = toFhirClaim(bill(line(`${code}*2000*UN*1`)), { created: PAYMENT.time })
+    claim.item[0].quantity = { value: 1.5, code: 'h' }
+    return read(claim).claims[0]!
+  }
+  t.equal(decide(inHours('00840')), '120')
+  t.equal(decide(inHours('99231')), '60', 'another fee is for each hour')
 })
 
 t.test('a range of days is priced day by day', async (t) => {
