@@ -14,6 +14,7 @@ import { readCoding, SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { codingTerms } from '../../privacy/search/terms.ts'
 import { spanOf, type Span } from './days.ts'
+import { padded } from './terms.ts'
 
 const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
   ['AllergyIntolerance', 'allergy'],
@@ -179,7 +180,7 @@ const termsOf = (codings: readonly Coding[]): string[] =>
   codings
     .flatMap(withProcedureGroups)
     .flatMap(({ system, code }) => codingTerms('code', system, code))
-    .flatMap(({ value }) => (value.startsWith('|') ? [] : [value]))
+    .flatMap(({ value }) => (value.startsWith('|') ? [] : [padded(value)]))
 
 const isLoose = (term: string): boolean => !NEEDS_OWN_RECORD.test(term)
 

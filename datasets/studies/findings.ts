@@ -1,13 +1,13 @@
 /** What a researcher must know beside a table: which codes matched, and what could mislead. */
 import type { Study } from '../../client/studies/study-types.ts'
 import type { Uniform } from '../../privacy/dp/uniform.ts'
-import { parseTerm } from '../../privacy/search/terms.ts'
 import { codeWarnings } from './code-checks.ts'
 import { withNoise } from './count.ts'
 import { leavesOf, listedCodes, stepsOf, VALUE_WARNINGS } from './criteria.ts'
 import { marginOf } from './series.ts'
 import { isMetFlag, metFlag, valueFlag, type Tallies } from './tallies.ts'
 import { criterionText, stepText } from './words.ts'
+import { termOf } from './terms.ts'
 
 /** For each code. */
 const MATCH_EPSILON = 1
@@ -53,7 +53,7 @@ export function noisyMatches(
   // Sorted, because the order of the tallies follows the order of the patients.
   const codes = [...matches.keys()].filter((code) => matches.get(code)! >= floor).toSorted()
   // Spellings of one code, such as E11.9 and E119, share a count, or its noise would average out.
-  const spellings = [...Map.groupBy(codes, (code) => parseTerm('code', code).value).values()]
+  const spellings = [...Map.groupBy(codes, termOf).values()]
   const exact = spellings.map((same) => Math.max(...same.map((code) => matches.get(code)!)))
   const noisy = withNoise(exact, MATCH_EPSILON, uniform)
   return spellings.flatMap((same, at) =>

@@ -3,12 +3,12 @@ import type { Study, StudyColumn, StudyEvents } from '../../client/studies/study
 import { loadUnits } from '../../client/summary/units.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { parseTerm } from '../../privacy/search/terms.ts'
 import { daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
 import { codesOf, leavesOf, needsAge, type VALUE_WARNINGS } from './criteria.ts'
 import { dayNumber, isExact, spanOf, type Span } from './days.ts'
 import type { Fact, PatientFacts } from './facts.ts'
+import { termOf } from './terms.ts'
 import { indexOf, meets, periodOf, type Timeline } from './timeline.ts'
 
 /** Days as `YYYY-MM-DD`, both included. Without an index event, ages are those on `until`. */
@@ -48,7 +48,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
   const { cohort, columns } = study
   const convert = columns.some(({ kind }) => kind === 'measurement') ? await loadUnits() : undefined
   const selectors = leavesOf(study).map(({ path, criterion, role }) => {
-    const terms = Map.groupBy(codesOf(study, criterion), (code) => parseTerm('code', code).value)
+    const terms = Map.groupBy(codesOf(study, criterion), termOf)
     return { path, events: criterion, terms, isValue: role === 'measurement' }
   })
   const needsEnd = selectors.some(({ events }) => events.window?.anchor === 'end')

@@ -400,3 +400,20 @@ t.test('an ingredient may be a Medication of its own', async (t) => {
   t.equal(cell(order('2020-01-01', cited), product, ingredient), 'yes')
   t.equal(cell(order('2020-01-01', cited), product), 'no')
 })
+
+t.test('the spellings of an NDC or a CVX code match each other', async (t) => {
+  const ndc = (code) => `http://hl7.org/fhir/sid/ndc|${code}`
+  const taking = (code) => order('2020-01-01', { medicationCodeableConcept: concept(ndc(code)) })
+  for (const listed of ['0093-1048-01', '00093104801']) {
+    const cellOf = await presence({ event: 'medicine', codes: [ndc(listed)] })
+    const written = ['0093-1048-01', '00093-1048-01', '00093104801', '0093-1048-10']
+    t.same(
+      written.map((code) => cellOf(taking(code))),
+      ['yes', 'yes', 'yes', 'no'],
+    )
+  }
+  const cellOf = await presence({ event: 'vaccination', codes: ['http://hl7.org/fhir/sid/cvx|08'] })
+  const vaccineCode = concept('http://hl7.org/fhir/sid/cvx|8')
+  const given = { status: 'completed', occurrenceDateTime: '2020-01-01', vaccineCode }
+  t.equal(cellOf(record('Immunization', given, { patient: { reference: 'Patient/p' } })), 'yes')
+})
