@@ -6,8 +6,8 @@ type Target = Pick<Writer, 'put'>
 
 type ListTable<V> = Table<[Uint8Array], readonly V[]>
 
-/** So many entries of a list cost less than one row. */
-const ENTRIES_PER_ROW = 4
+/** Four entries of a list cost less than one row. */
+const rowsOf = (entries: number): number => entries >>> 2
 
 export class Draft implements Reader {
   readonly #base: Reader
@@ -58,7 +58,7 @@ export class Draft implements Reader {
   #weigh<V>(table: ListTable<V>, id: Uint8Array, { length }: readonly V[]): void {
     const name = toHex(table.keyOf(id))
     const before = this.#lists.get(name) ?? 0
-    const rows = Math.max(before, (length - (length % ENTRIES_PER_ROW)) / ENTRIES_PER_ROW)
+    const rows = Math.max(before, rowsOf(length))
     this.#lists.set(name, rows)
     this.#listRows += rows - before
   }
