@@ -1,4 +1,5 @@
-/** Computes the cells that hold a number: a measurement, and the days to an event. */
+/** Computes the cells that depend on events: a category, a measurement, and the days to an event. */
+import type { StudyCriterion } from '../../client/studies/study-types.ts'
 import { textAt } from '../../client/summary/json.ts'
 import { numberIn, type Convert } from '../../client/summary/quantities.ts'
 import {
@@ -11,11 +12,23 @@ import {
 import type { VALUE_WARNINGS } from './criteria.ts'
 import { isExact, isWithin, mayBeWithin } from './days.ts'
 import type { Fact } from './facts.ts'
-import { isPartOf, originOf, outermost, periodOf, type Timeline } from './timeline.ts'
+import { isPartOf, meets, originOf, outermost, periodOf, type Timeline } from './timeline.ts'
 import { valueIn } from './units.ts'
 
-/** Its text, or why it must stay empty. */
-export type Cell = string | { readonly reason: keyof typeof VALUE_WARNINGS }
+/** Its text, or why a record could not be used. Then it is empty, unless `text` is set. */
+export type Cell = string | { readonly reason: keyof typeof VALUE_WARNINGS; readonly text?: string }
+
+/** The first name whose criterion is certainly met. */
+export function categoryCell(
+  categories: readonly { readonly name: string; readonly criterion: StudyCriterion }[],
+  otherwise: string,
+  timeline: Timeline,
+): Cell {
+  const answers = categories.map(({ criterion }) => meets(timeline, criterion))
+  const text = categories[answers.indexOf(true)]?.name ?? otherwise
+  const first = answers.findIndex((answer) => answer !== false)
+  return first === -1 || answers[first] ? text : { reason: 'undated', text }
+}
 
 /** The result is chosen before its value is read, so that no older value takes its place. */
 export function measurementCell(column: Measurement, timeline: Timeline, convert: Convert): Cell {

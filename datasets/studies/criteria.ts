@@ -3,7 +3,7 @@ import type { Study, StudyCriterion, StudyEvents } from '../../client/studies/st
 
 export const GROUPS = ['any', 'all', 'none'] as const
 
-/** Why a cell is empty although the patient has a record for it. */
+/** Why a record could not be used for a cell. */
 export const VALUE_WARNINGS = {
   unit: 'the result is in a unit that cannot be converted',
   comparator: 'the result is a limit, such as ">14"',

@@ -1,4 +1,5 @@
 /** Turns a record's date into day numbers. The day is the one written, in the record's own zone. */
+import { compare } from '../../client/summary/json.ts'
 import { instantOf } from '../../client/summary/values.ts'
 import { maybeDayNumber } from '../../primitives/calendar.ts'
 
@@ -35,3 +36,15 @@ export const mayBeWithin = (span: Span, period: Span): boolean =>
 /** False if the dates leave the order open. */
 export const isBefore = (a: Span, b: Span): boolean =>
   a.ms !== undefined && b.ms !== undefined ? a.ms < b.ms : a.last < b.first
+
+/** The fewest different days that these dates can mean. */
+export function fewestDays(spans: readonly Span[]): number {
+  const days: number[] = []
+  for (const { first, last } of spans.toSorted((a, b) => compare(a.last, b.last)))
+    if (days.length === 0 || first > days.at(-1)!) days.push(last)
+  return days.length
+}
+
+/** The most different days that these dates can mean. */
+export const mostDays = (spans: readonly Span[]): number =>
+  fewestDays(spans.filter(isExact)) + spans.filter((span) => !isExact(span)).length

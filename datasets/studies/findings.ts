@@ -5,7 +5,7 @@ import { codeWarnings } from './code-checks.ts'
 import { withNoise } from './count.ts'
 import { leavesOf, listedCodes, stepsOf, VALUE_WARNINGS } from './criteria.ts'
 import { marginOf } from './series.ts'
-import { isMetFlag, metFlag, valueFlag, type Tallies } from './tallies.ts'
+import { isValueFlag, metFlag, undecidedFlag, valueFlag, type Tallies } from './tallies.ts'
 import { criterionText, stepText } from './words.ts'
 import { termOf } from './terms.ts'
 
@@ -26,7 +26,7 @@ export interface SiteMatches {
  */
 export const siteFindings = (first: SiteMatches, flags: readonly string[]): SiteMatches => ({
   ...first,
-  flags: [...first.flags.filter(isMetFlag), ...flags.filter((flag) => !isMetFlag(flag))],
+  flags: [...first.flags.filter((flag) => !isValueFlag(flag)), ...flags.filter(isValueFlag)],
 })
 
 /** The fewest patients of a site about whom the researcher's gateway may learn anything. */
@@ -98,12 +98,16 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
       const place = column === undefined ? path : `the column ${column.name}`
       return `Few or no consenting patients had a record for ${place} (${criterionText(criterion)}). Check its codes and its kind of event: a missing record does not mean "no".`
     })
-  const unusable = study.columns.flatMap(({ name }) =>
-    Object.entries(VALUE_WARNINGS)
+  const undecided = stepsOf(study)
+    .filter((step) => present.has(undecidedFlag(step)))
+    .map((step) => `Patients were left out at ${step} where ${VALUE_WARNINGS.undated}.`)
+  const unusable = study.columns.flatMap(({ name, kind }) => {
+    const effect = kind === 'presence' || kind === 'category' ? 'may miss a match' : 'is empty'
+    return Object.entries(VALUE_WARNINGS)
       .filter(([reason]) => present.has(valueFlag(name, reason)))
-      .map(([, words]) => `The column ${name} is empty where ${words}.`),
-  )
-  return [...unmatched, ...unusable, ...codeWarnings(study)]
+      .map(([, words]) => `The column ${name} ${effect} where ${words}.`)
+  })
+  return [...unmatched, ...undecided, ...unusable, ...codeWarnings(study)]
 }
 
 /** Names the step after which fewer than `needed` patients are left, and gives no count. */
@@ -123,7 +127,8 @@ export function smallCohortText(
     const isUnmatched =
       leaves.length > 0 && leaves.every(({ path }) => !flags.includes(metFlag(path)))
     const cause = isUnmatched ? 'few or none have a record for' : 'too few are left after'
-    return `${text}; ${cause} ${step} (${stepText(study, step)})`
+    const hint = flags.includes(undecidedFlag(step)) ? ', for which records lack exact days' : ''
+    return `${text}; ${cause} ${step} (${stepText(study, step)})${hint}`
   }
   return text
 }

@@ -3,7 +3,7 @@ import type { Study, StudyColumn, StudyEvents } from '../../client/studies/study
 import { loadUnits } from '../../client/summary/units.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { daysCell, measurementCell, type Cell } from './cells.ts'
+import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
 import { codesOf, leavesOf, needsAge, type VALUE_WARNINGS } from './criteria.ts'
 import { dayNumber, isExact, spanOf, type Span } from './days.ts'
@@ -27,11 +27,13 @@ export interface Outcome {
   readonly row?: string[]
   /** Otherwise the first of `stepsOf(study)` that the patient fails. */
   readonly removedBy?: string
+  /** That step could not be decided, because a record lacks an exact day. */
+  readonly isUndecided?: boolean
   /** The study's codes that an event of the right kind has, whatever its date. */
   readonly matched: string[]
   /** The paths of those of `leavesOf(study)` that match an event, whatever its date. */
   readonly met: string[]
-  /** The cells of the row that are empty although there is a record. */
+  /** The cells of the row for which a record could not be used. */
   readonly warnings: ValueWarning[]
 }
 
@@ -61,11 +63,14 @@ export async function loadEngine(study: Study): Promise<Engine> {
     const eventsOf = (events: StudyEvents): Fact[] => found.get(events)!
     const matched = [...codes]
     const met = selectors.flatMap(({ path, events }) => (eventsOf(events)[0] ? [path] : []))
-    const removed = (removedBy: string): Outcome => ({ removedBy, matched, met, warnings: [] })
+    const removed = (removedBy: string, isUndecided = false): Outcome => {
+      return { removedBy, isUndecided, matched, met, warnings: [] }
+    }
 
     const index = cohort.index && indexOf({ eventsOf }, cohort.index)
+    if (index === null) return removed('cohort.index')
     const hasEnd = index?.end !== undefined && isExact(index.end)
-    if (cohort.index && (!index || (needsEnd && !hasEnd))) return removed('cohort.index')
+    if (cohort.index && (!index || (needsEnd && !hasEnd))) return removed('cohort.index', true)
     const years = ageOf(patient, index ? dayText(index.start.first) : period.until)
     const { ageMin = 0, ageMax = Infinity } = cohort
     if (needsAge(study) && (years === undefined || years < ageMin || years > ageMax))
@@ -75,10 +80,12 @@ export async function loadEngine(study: Study): Promise<Engine> {
     const { since, until } = period
     const week = since === undefined ? undefined : periodOf({ codes: [], since, until }, undefined)
     const recent = { ...ever, week }
-    const missing = cohort.has.findIndex((each) => !meets(recent, each))
-    if (missing !== -1) return removed(`cohort.has.${missing}`)
-    const excluding = cohort.lacks.findIndex((each) => meets(ever, each))
-    if (excluding !== -1) return removed(`cohort.lacks.${excluding}`)
+    for (const list of ['has', 'lacks'] as const)
+      for (const [at, criterion] of cohort[list].entries()) {
+        const answer = meets(list === 'has' ? recent : ever, criterion)
+        if (answer !== (list === 'has'))
+          return removed(`cohort.${list}.${at}`, answer === undefined)
+      }
 
     const cellOf = (column: StudyColumn): Cell => {
       switch (column.kind) {
@@ -89,11 +96,13 @@ export async function loadEngine(study: Study): Promise<Engine> {
         case 'region':
           return regionOf(patient, column.values, today)
         case 'presence':
-          return meets(ever, column) ? 'yes' : 'no'
+          return categoryCell([{ name: 'yes', criterion: column }], 'no', ever)
         case 'variant':
           return carried.includes(column.variant) ? 'yes' : 'no'
-        case 'category':
-          return column.categories.find((each) => meets(recent, each))?.name ?? NO_CATEGORY
+        case 'category': {
+          const named = column.categories.map((criterion) => ({ name: criterion.name, criterion }))
+          return categoryCell(named, NO_CATEGORY, recent)
+        }
         case 'measurement':
           return measurementCell(column, ever, convert!)
         case 'days':
@@ -102,7 +111,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
     }
     const cells = columns.map(cellOf)
     return {
-      row: cells.map((cell) => (typeof cell === 'string' ? cell : NO_MEASUREMENT)),
+      row: cells.map((cell) => (typeof cell === 'string' ? cell : (cell.text ?? NO_MEASUREMENT))),
       matched,
       met,
       warnings: cells.flatMap((cell, at) =>

@@ -16,16 +16,19 @@ export interface Tallies {
   readonly removed: ReadonlyMap<string, number>
   /** By code: the patients who have it. */
   readonly matches: ReadonlyMap<string, number>
-  /** Those that at least one patient has, sorted. A criterion must be met by `floor` patients. */
+  /** Sorted. One patient is enough for a flag about a value, and any other needs `floor`. */
   readonly flags: readonly string[]
 }
 
 export const metFlag = (path: string): string => `met ${path}`
-export const isMetFlag = (flag: string): boolean => flag.startsWith(metFlag(''))
+export const undecidedFlag = (step: string): string => `undecided ${step}`
 export const valueFlag = (column: string, reason: string): string => `value ${reason} ${column}`
+/** The other flags also tell of patients outside the cohort. */
+export const isValueFlag = (flag: string): boolean => flag.startsWith('value ')
 
-export const flagsOfOutcome = ({ met, warnings }: Outcome): string[] => [
+export const flagsOfOutcome = ({ met, warnings, removedBy, isUndecided }: Outcome): string[] => [
   ...met.map(metFlag),
+  ...(isUndecided ? [undecidedFlag(removedBy!)] : []),
   ...warnings.map(({ column, reason }) => valueFlag(column, reason)),
 ]
 
@@ -42,7 +45,7 @@ export function tally(outcomes: readonly PatientOutcome[], floor = 1): Tallies {
     for (const flag of new Set(accounts.flatMap(({ flags }) => flags))) add(flagged, flag)
   }
   const flags = [...flagged.keys()].filter(
-    (flag) => !isMetFlag(flag) || flagged.get(flag)! >= floor,
+    (flag) => isValueFlag(flag) || flagged.get(flag)! >= floor,
   )
   return { removed, matches, flags: flags.toSorted() }
 }

@@ -1,7 +1,8 @@
 /** Finds the events of one patient that a criterion selects. docs/researchers/cohorts.md has the rules. */
 import type { StudyCohort, StudyCriterion, StudyEvents } from '../../client/studies/study-types.ts'
 import { countsStopped, timingOf } from './criteria.ts'
-import { dayNumber, isBefore, isExact, isWithin, mayBeWithin, type Span } from './days.ts'
+import { dayNumber, fewestDays, isBefore, isExact, isWithin, mayBeWithin } from './days.ts'
+import { mostDays, type Span } from './days.ts'
 import type { Fact } from './facts.ts'
 
 /** A patient's events as one study sees them. */
@@ -31,7 +32,7 @@ export function periodOf(events: StudyEvents, index: Fact | undefined): Span {
 /** The index event, or another record of the same stay, such as that of a ward. */
 export function isPartOf(index: Fact, fact: Fact): boolean {
   if (fact === index) return true
-  if (fact.event !== 'visit' || index.event !== 'visit') return false
+  if (fact.event !== 'visit' || index.event !== 'visit' || !isExact(fact.start)) return false
   return !isBefore(index.start, fact.start) || isBefore(fact.start, index.end ?? index.start)
 }
 
@@ -39,36 +40,55 @@ export function isPartOf(index: Fact, fact: Fact): boolean {
 export const startOf = (fact: Fact, events: StudyEvents, { index }: Timeline): Span =>
   events.event === undefined && index === undefined ? fact.recorded : fact.start
 
-function select(timeline: Timeline, events: StudyEvents): Fact[] {
+/** Undefined if the answer depends on a day that a record does not give. */
+export type Answer = boolean | undefined
+
+const not = (answer: Answer): Answer => (answer === undefined ? undefined : !answer)
+const some = (answers: readonly Answer[]): Answer =>
+  answers.includes(true) || (answers.includes(undefined) ? undefined : false)
+
+function isInPeriod(fact: Fact, start: Span, period: Span, overlaps: boolean): Answer {
+  if (isWithin(start, period)) return true
+  if (start.first > period.last || (fact.end && fact.end.last < period.first)) return false
+  if (!overlaps) return start.last < period.first ? false : undefined
+  const end = fact.end ?? (fact.isCurrent ? { first: Infinity, last: Infinity } : start)
+  if (start.last <= period.last && end.first >= period.first) return true
+  return end.last < period.first ? false : undefined
+}
+
+/** The starts of the events that a criterion selects for certain, and of all that it may select. */
+function select(timeline: Timeline, events: StudyEvents): { certain: Span[]; possible: Span[] } {
   const { index, week } = timeline
   const period = periodOf(events, index)
-  if (period.first > period.last) return []
   const timing = timingOf(events)
   const takesStopped = week !== undefined || countsStopped(events)
   const isAfterIndex = events.window?.anchor === 'end' && (events.window.from ?? -1) >= 0
-  return timeline.eventsOf(events).filter((fact) => {
+  const isSelected = (fact: Fact): Answer => {
     if (fact.value?.isMissing || (fact.isStopped && !takesStopped)) return false
     if (week !== undefined && !isWithin(fact.recorded, week)) return false
     if (isAfterIndex && isPartOf(index!, fact)) return false
     if (timing === 'current') return fact.isCurrent
-    const start = startOf(fact, events, timeline)
-    if (isWithin(start, period)) return true
-    const lastKnown = fact.isCurrent && !fact.end ? Infinity : (fact.end ?? start).first
-    return timing === 'overlaps' && start.last <= period.last && lastKnown >= period.first
-  })
+    return isInPeriod(fact, startOf(fact, events, timeline), period, timing === 'overlaps')
+  }
+  const facts = period.first > period.last ? [] : timeline.eventsOf(events)
+  const possible = facts.filter((fact) => isSelected(fact) !== false)
+  return {
+    certain: possible.filter(isSelected).map(({ start }) => start),
+    possible: possible.map(({ start }) => start),
+  }
 }
 
-export function meets(timeline: Timeline, criterion: StudyCriterion): boolean {
-  const { any, all, none, atMost = Infinity } = criterion
-  const isMet = (each: StudyCriterion): boolean => meets(timeline, each)
-  if (any) return any.some(isMet)
-  if (all) return all.every(isMet)
-  if (none) return !none.some(isMet)
-  const found = select(timeline, criterion)
+export function meets(timeline: Timeline, criterion: StudyCriterion): Answer {
+  const { any, all, none, atMost = Infinity, atLeast = atMost === Infinity ? 1 : 0 } = criterion
+  const isMet = (each: StudyCriterion): Answer => meets(timeline, each)
+  if (any) return some(any.map(isMet))
+  if (all) return not(some(all.map(isMet).map(not)))
+  if (none) return not(some(none.map(isMet)))
+  const { certain, possible } = select(timeline, criterion)
   // Days are counted, because one event often has several records.
-  const days = new Set(found.flatMap(({ start }) => (isExact(start) ? [start.first] : [])))
-  const count = Math.max(days.size, Math.min(found.length, 1))
-  return count >= (criterion.atLeast ?? (atMost === Infinity ? 1 : 0)) && count <= atMost
+  const [fewest, most] = [fewestDays(certain), mostDays(possible)]
+  if (fewest >= atLeast && most <= atMost) return true
+  return most < atLeast || fewest > atMost ? false : undefined
 }
 
 /** Those of `facts` that no other one certainly precedes, or follows if `pick` is `last`. */
@@ -82,15 +102,16 @@ export function outermost(facts: readonly Fact[], pick: 'first' | 'last'): Fact[
   return near.filter((each) => !near.some((other) => isAhead(other, each)))
 }
 
-/** Undefined if there is none, or if a record without an exact day may be the one. */
+/** Null if there is none, and undefined if a record without an exact day may be the one. */
 export function indexOf(
   timeline: Timeline,
   events: NonNullable<StudyCohort['index']>,
-): Fact | undefined {
+): Fact | null | undefined {
   const period = periodOf(events, undefined)
   const possible = timeline
     .eventsOf(events)
     .filter(({ start, value }) => mayBeWithin(start, period) && !value?.isMissing)
+  if (possible.length === 0) return null
   const tied = outermost(possible, events.pick ?? 'first')
   if (!tied.every(({ start }) => isExact(start))) return undefined
   // Of several records of one stay, the longest is the stay.

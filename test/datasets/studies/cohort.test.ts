@@ -2,87 +2,31 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { valuesOf } from '../../../datasets/studies/columns.ts'
 import { stepsOf } from '../../../datasets/studies/criteria.ts'
 import { loadEngine } from '../../../datasets/studies/row.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
+import {
+  cells,
+  coding,
+  concept,
+  DIABETES,
+  diagnosis,
+  died,
+  HBA1C,
+  METFORMIN,
+  ONSET,
+  order,
+  outcomes,
+  presence,
+  record,
+  result,
+  STAY,
+  stay,
+  STROKE,
+  studyOf,
+  VALUE,
+} from './one-patient.ts'
 import { factsOfBundle, TODAY } from './sources.ts'
-
-const DIABETES = 'http://snomed.info/sct|44054006'
-const STROKE = 'http://snomed.info/sct|230690007'
-const METFORMIN = 'http://www.nlm.nih.gov/research/umls/rxnorm|6809'
-const HBA1C = 'http://loinc.org|4548-4'
-const STAY = 'http://terminology.hl7.org/CodeSystem/v3-ActCode|IMP'
-const VALUE = { kind: 'measurement', codes: [HBA1C], unit: '%', min: 4, max: 15, step: 0.1 }
-const ONSET = { index: { event: 'diagnosis', codes: [DIABETES] } }
-
-const coding = (code) => ({ system: code.split('|')[0], code: code.split('|')[1] })
-const concept = (code) => ({ coding: [coding(code)] })
-const record = (resourceType, ...fields) => Object.assign({ resourceType }, ...fields)
-const diagnosis = (onsetDateTime, code = DIABETES, more = {}) =>
-  record('Condition', { code: concept(code), onsetDateTime }, more)
-const order = (authoredOn, more) =>
-  record(
-    'MedicationRequest',
-    {
-      status: 'active',
-      intent: 'order',
-      authoredOn,
-      medicationCodeableConcept: concept(METFORMIN),
-    },
-    more,
-  )
-const result = (effectiveDateTime, value, code = '%', more = {}) =>
-  record(
-    'Observation',
-    { status: 'final', code: concept(HBA1C), effectiveDateTime, valueQuantity: { value, code } },
-    more,
-  )
-const stay = (start, end) =>
-  record('Encounter', { status: 'finished', class: coding(STAY), period: { start, end } })
-const died = (deceasedDateTime) => record('Patient', { deceasedDateTime })
-
-const studyOf = (column, cohort = {}) => {
-  const columns = [
-    { name: 'age', kind: 'age' },
-    { name: 'cell', ...column },
-  ]
-  return parseStudy(
-    JSON.stringify({ name: 's', title: 's', description: 's', sites: [1], cohort, columns }),
-  )
-}
-
-function bundleOf(resources) {
-  const { Patient = [], other = [] } = Object.groupBy(resources, ({ resourceType }) =>
-    resourceType === 'Patient' ? 'Patient' : 'other',
-  )
-  const patient = record('Patient', { id: 'p', birthDate: '1970-03-01' }, ...Patient)
-  const own = other.map((each, at) => ({
-    id: `r${at}`,
-    subject: { reference: 'Patient/p' },
-    ...each,
-  }))
-  const entry = [patient, ...own].map((resource) => ({ resource }))
-  return JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry })
-}
-
-async function outcomes(column, cohort) {
-  const evaluate = await loadEngine(studyOf(column, cohort))
-  return (...resources) => evaluate(factsOfBundle(bundleOf(resources)), { until: TODAY })
-}
-
-/** Gives the cell, or the reason why it is empty, or the step that removes the patient. */
-async function cells(column, cohort) {
-  const outcomeOf = await outcomes(column, cohort)
-  const possible = valuesOf(studyOf(column, cohort).columns[1])
-  return (...resources) => {
-    const { row, removedBy, warnings } = outcomeOf(...resources)
-    if (row && !possible.includes(row[1])) throw new Error(`${row[1]} is no value of the column`)
-    return removedBy ?? (row[1] || (warnings[0]?.reason ?? ''))
-  }
-}
-const presence = (criterion, cohort) => cells({ kind: 'presence', ...criterion }, cohort)
 
 const cases = corpusPath('../cases/add-ons')
 t.test('the known wrong answers are right', { skip: !cases && CORPUS_ABSENT }, async (t) => {
