@@ -23,3 +23,14 @@ export function failureOf(error: unknown): Record<string, string | undefined> {
   const fields = known.map((key) => [key, String(error.details[key]).slice(0, 100)])
   return { code, ...Object.fromEntries(fields) }
 }
+
+/** Under protocol 1 the contract only says that it does not know the call. */
+export function explainMissingVote(cause: unknown): never {
+  if (resultOf(cause) !== 'CALL_UNKNOWN') throw cause
+  throw new SteleError({
+    code: 'UPGRADE_VOTE_MISSING',
+    message:
+      'this network has not switched to charts yet; its members must vote with `stele member upgrade`',
+    cause,
+  })
+}

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
-import { explainMissingVote } from '../client/packs/decide-chart.ts'
+import { explainMissingVote } from '../client/failed-call.ts'
 import { identitySchema, splitNotes, type PatientIdentity } from '../custodian/patient-identity.ts'
 import { concatBytes, toHex, utf8Bytes } from '../primitives/bytes.ts'
 import { encode } from '../primitives/codec.ts'

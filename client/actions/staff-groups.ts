@@ -2,7 +2,7 @@
 import { groupId } from '../../primitives/calls/directives.ts'
 import type { Client } from '../create-client.ts'
 import { groupReference } from '../directives/choices.ts'
-import { explainMissingVote } from '../packs/decide-chart.ts'
+import { explainMissingVote } from '../failed-call.ts'
 import type { SendOptions } from './send-transaction.ts'
 import { sendAndWait } from './wait-for-receipt.ts'
 import type { ConfirmedReceipt, WaitOptions } from './wait-for-receipt.ts'

@@ -3,7 +3,7 @@ import type { CallArgs, CallName } from '../../primitives/calls/index.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { ConfirmedReceipt } from '../actions/wait-for-receipt.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { explainMissingVote } from '../packs/decide-chart.ts'
+import { explainMissingVote } from '../failed-call.ts'
 
 export interface FamilyOptions extends SignedOptions {
   /** The longest wait for the transaction, in ms. */

@@ -14,7 +14,7 @@ import type { WaitOptions } from '../actions/wait-for-receipt.ts'
 import { signedOf } from '../charts/sources.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import { resultOf } from '../failed-call.ts'
+import { explainMissingVote, resultOf } from '../failed-call.ts'
 import { nextVolume, type OnAccounts } from './next-volume.ts'
 
 const START = { pack: new Uint8Array(0), slot: 0 }
@@ -125,15 +125,4 @@ export async function decideChart(
     })
   }
   return { decided: { request: receipt.id, decision, receipt, readerKeys, opened, next }, deposit }
-}
-
-/** Under protocol 1 the contract only says that it does not know the call. */
-export function explainMissingVote(cause: unknown): never {
-  if (resultOf(cause) !== 'CALL_UNKNOWN') throw cause
-  throw new SteleError({
-    code: 'UPGRADE_VOTE_MISSING',
-    message:
-      'this network has not switched to charts yet; its members must vote with `stele member upgrade`',
-    cause,
-  })
 }
