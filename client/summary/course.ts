@@ -43,16 +43,23 @@ export function lastDayOf(json: Json): string {
   return end || (ends[0] ? ends.at(-1)! : '')
 }
 
+/** NaN if it is no duration in days, weeks or months. */
+export const daysIn = (duration: unknown): number =>
+  numberIn(duration) * (lookUp(DAYS, textAt(duration, 'code', 'unit')) ?? NaN)
+
+/** Positive only if each dosage says how long it lasts. */
+export const courseDays = (json: Json): number =>
+  dosagesOf(json).reduce((sum, dosage) => {
+    // A course that is taken when needed, such as a rescue pack, may begin at any time.
+    if (dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']) return NaN
+    return sum + daysIn(valuesAt(dosage, 'timing.repeat.boundsDuration')[0])
+  }, 0)
+
 function medicineEnd(json: Json, nowMs: number): string | undefined {
   const last = lastDayOf(json)
   if (last) return hasPassed(last, nowMs) ? last : undefined
   if (hasPassed(expiryOf(json), nowMs - SUPPLY_MS)) return expiryOf(json)
-  const days = dosagesOf(json).reduce((sum, dosage) => {
-    const span = valuesAt(dosage, 'timing.repeat.boundsDuration')[0]
-    // A course that is taken when needed, such as a rescue pack, may begin at any time.
-    if (dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']) return NaN
-    return sum + numberIn(span) * (lookUp(DAYS, textAt(span, 'code', 'unit')) ?? NaN)
-  }, 0)
+  const days = courseDays(json)
   const end = instantOf(startOf(json) || textOf(json['authoredOn'])) + days * DAY_MS
   const isOver = days > 0 && end > 0 && end + SUPPLY_MS < nowMs
   return isOver ? new Date(end).toISOString().slice(0, 10) : undefined

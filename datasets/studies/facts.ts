@@ -1,20 +1,20 @@
 /** Reduces FHIR resources to the events that a study can ask about, as the chart summary reads them. */
 import type { StudyEvent } from '../../client/studies/study-types.ts'
-import { endOf, lastDayOf, startOf, statusOf } from '../../client/summary/course.ts'
 import { hasFlag, read, type Reading } from '../../client/summary/items.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../client/summary/json.ts'
 import { isCited, Links, type Entry } from '../../client/summary/links.ts'
 import { patientOf } from '../../client/summary/patient.ts'
 import { quantityOf } from '../../client/summary/quantities.ts'
 import { holds, rankOf } from '../../client/summary/results.ts'
-import { standingOf } from '../../client/summary/standing.ts'
 import { withContained } from '../../client/summary/summarize.ts'
 import { conceptWords } from '../../client/summary/values.ts'
 import { readCoding, SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { codingTerms } from '../../privacy/search/terms.ts'
-import { spanOf, type Span } from './days.ts'
+import { dayNumber, spanOf } from './days.ts'
+import { daysOf, type EventDays } from './event-days.ts'
 import { padded } from './terms.ts'
+import { containedDiagnoses, Visits } from './visits.ts'
 
 const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
   ['AllergyIntolerance', 'allergy'],
@@ -60,22 +60,14 @@ export interface StoredResource {
   readonly fullUrl?: string | undefined
 }
 
-export interface Fact {
+export interface Fact extends EventDays {
   readonly event: StudyEvent
   /** What the record is about, as the search index spells it: an ICD code also by its category. */
   readonly terms: readonly string[]
-  /** What a criterion that names the kind of event matches: also a coded result or a visit's reason. */
+  /** What a criterion that names the kind of event matches: also a coded result or a visit's diagnosis. */
   readonly namedTerms: readonly string[]
   /** What a criterion without a kind of event matches. */
   readonly looseTerms: readonly string[]
-  readonly start: Span
-  /** The record's own date. For a diagnosis it may be long after the onset. */
-  readonly recorded: Span
-  /** Undefined if it goes on, or if its end is not stated. */
-  readonly end: Span | undefined
-  readonly isCurrent: boolean
-  /** A medicine that was stopped or paused. */
-  readonly isStopped?: boolean
   /** The hospital stay of which a visit says that it is a part, such as the time on one ward. */
   readonly stay?: Fact | undefined
   /** Of a result, unless it only groups others. `isMissing`: it says that there is no value. */
@@ -92,13 +84,16 @@ type Stored = Entry & Pick<StoredResource, 'codes'> & { readonly recorded: strin
 /** `resources` are oldest first. Of several Patient resources, later fields win. */
 export function factsOf(resources: readonly StoredResource[], today: string): PatientFacts {
   const nowMs = Date.parse(`${today}T23:59:59Z`)
-  const entries = resources.flatMap(({ json, codes, date, fullUrl }, at) =>
-    withContained({ json, fullUrl, source: '', record: String(at) }).map((entry): Stored => {
+  const day = dayNumber(today)
+  const entries = resources.flatMap(({ json, codes, date, fullUrl }, at) => {
+    const whole = { json, fullUrl, source: '', record: String(at) }
+    return [...withContained(whole), ...containedDiagnoses(whole)].map((entry): Stored => {
       const isOwn = entry.json === json
       return { ...entry, codes: isOwn ? codes : [], recorded: isOwn ? date : undefined }
-    }),
-  )
-  const links = new Links<Stored>(entries, (entry) => isCited(entry) || isStay(entry))
+    })
+  })
+  const links = new Links<Stored>(entries, isCited)
+  const visits = new Visits(entries)
   const factsIn = (entry: Stored): Fact[] => {
     const event = EVENTS.get(entry.json!['resourceType'])
     if (event === undefined) return []
@@ -108,11 +103,19 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
     const cited = valuesAt(drug, 'ingredient.itemReference').map((to) => links.target(entry, to))
     const paths = ['code.coding', 'ingredient.itemCodeableConcept.coding']
     const codes = [...entry.codes, ...codingsAt([drug, ...cited], ...paths)]
-    return eventsOf(event, { ...entry, codes }, reading, nowMs)
+    const context = { recorded: entry.recorded, visit: visits.visitOf(entry), today: day, nowMs }
+    const found = eventsOf(event, codes, reading, daysOf(event, reading, context))
+    if (event !== 'visit') return found
+    const diagnoses = visits.diagnosesOf(entry).flatMap(factsIn)
+    return found.map((fact) => ({
+      ...fact,
+      namedTerms: [...fact.namedTerms, ...diagnoses.flatMap(({ terms }) => terms)],
+      isCurrent: fact.isCurrent && visits.mayGoOn(entry, day),
+    }))
   }
   const facts = entries.flatMap((entry) => {
-    const whole = entry.json!['partOf'] ? links.find(entry, entry.json!['partOf']) : undefined
-    if (whole === undefined || whole === entry || !isStay(whole)) return factsIn(entry)
+    const whole = visits.stayOf(entry)
+    if (whole === undefined) return factsIn(entry)
     const [stay] = factsIn(whole)
     return factsIn(entry).map((fact): Fact => ({ ...fact, stay }))
   })
@@ -127,9 +130,6 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
   }
   return { patient: Object.assign({}, ...people), facts }
 }
-
-const isStay = ({ json }: Entry): boolean =>
-  json?.['resourceType'] === 'Encounter' && /^(?:IMP|ACUTE|NONAC)$/.test(textAt(json, 'class.code'))
 
 const isFamilyHistory = (concept: unknown): boolean =>
   textsAt(concept, 'coding.code').some((code) => FAMILY_CODES.has(code)) ||
@@ -189,43 +189,21 @@ const namesAllergy = ({ json }: Reading): boolean =>
   /allerg|intoleran/i.test(conceptWords(json!['code'])) ||
   textsAt(json, 'category').some((each) => each === 'food' || each === 'environment')
 
-function eventsOf(event: StudyEvent, entry: Stored, reading: Reading, nowMs: number): Fact[] {
+function eventsOf(event: StudyEvent, codes: Coding[], reading: Reading, days: EventDays): Fact[] {
   const json = reading.json!
-  // The summary's date prefers the day of recording or issue to these.
-  const began =
-    event === 'medicine'
-      ? startOf(json)
-      : textAt(json, 'onsetPeriod.start', 'effectiveTiming.event')
-  const start = spanOf(began || reading.date || entry.recorded)
-  const lasts = event === 'diagnosis' || event === 'medicine' || event === 'allergy'
-  const isStopped = event === 'medicine' && hasFlag(reading, 'stopped', 'discontinued', 'on-hold')
   const own = event === 'visit' ? visitCodings(json) : []
-  const terms = termsOf([...entry.codes, ...own, ...codingsAt(reading.concept, 'coding')])
+  const terms = termsOf([...codes, ...own, ...codingsAt(reading.concept, 'coding')])
   const reasons = termsOf(codingsAt(json, 'reasonCode.coding'))
-  const end = lastDateOf(event, reading, nowMs)
   const fact: Fact = {
     event,
     terms,
     namedTerms: event === 'visit' ? [...terms, ...reasons] : terms,
     looseTerms: event === 'visit' || event === 'medicine' ? [...terms, ...reasons] : terms,
-    start,
-    recorded: entry.recorded === undefined ? start : spanOf(entry.recorded),
-    end: end === '' ? undefined : spanOf(end),
-    isCurrent: lasts
-      ? !isStopped && standingOf(reading, nowMs) === 'current'
-      : /^(?:in-progress|arrived|triaged|onleave)$/.test(statusOf(json['status'])),
-    isStopped,
+    ...days,
   }
   if (event === 'allergy')
     return [{ ...fact, looseTerms: namesAllergy(reading) ? terms.filter(isLoose) : [] }]
   return json['resourceType'] === 'Observation' ? resultsOf(fact, reading) : [fact]
-}
-
-function lastDateOf(event: StudyEvent, { json = {}, date }: Reading, nowMs: number): string {
-  if (event === 'visit') return textAt(json, 'period.end')
-  if (event === 'medicine') return lastDayOf(json) || (endOf(json, nowMs) ?? '')
-  if (event === 'diagnosis' || event === 'allergy') return endOf(json, nowMs) ?? ''
-  return 'performedPeriod' in json ? textAt(json, 'performedPeriod.end') : date
 }
 
 /** An observation and each of its components. */

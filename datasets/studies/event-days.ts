@@ -1,0 +1,81 @@
+/** When an event begins and ends, and whether it goes on today. */
+import type { StudyEvent } from '../../client/studies/study-types.ts'
+import { courseDays, daysIn, endOf, lastDayOf, startOf } from '../../client/summary/course.ts'
+import { statusOf } from '../../client/summary/course.ts'
+import { hasFlag, type Reading } from '../../client/summary/items.ts'
+import { textAt, valuesAt, type Json } from '../../client/summary/json.ts'
+import { standingOf } from '../../client/summary/standing.ts'
+import { spanOf, type Span } from './days.ts'
+
+export interface EventDays {
+  readonly start: Span
+  /** The record's own date. For a diagnosis it may be long after the onset. */
+  readonly recorded: Span
+  /** Undefined if it goes on, or if its end is not stated. */
+  readonly end: Span | undefined
+  readonly isCurrent: boolean
+  /** A medicine that was stopped or paused. */
+  readonly isStopped?: boolean
+}
+
+interface Context {
+  /** The date in the record's descriptor. */
+  readonly recorded: string | undefined
+  /** The Encounter to which the record belongs. */
+  readonly visit: Json | undefined
+  readonly today: number
+  readonly nowMs: number
+}
+
+export function daysOf(event: StudyEvent, reading: Reading, context: Context): EventDays {
+  const { recorded, visit, today, nowMs } = context
+  const json = reading.json!
+  // The summary's date prefers the day of recording or issue to these.
+  const began =
+    event === 'medicine'
+      ? startOf(json)
+      : textAt(json, 'onsetPeriod.start', 'effectiveTiming.event')
+  const written = began || reading.date || recorded
+  const start = written ? spanOf(written) : startAt(visit, event)
+  const isStopped = event === 'medicine' && hasFlag(reading, 'stopped', 'discontinued', 'on-hold')
+  const implied = event === 'medicine' ? impliedEnd(json, start) : undefined
+  const stated = lastDateOf(event, reading, nowMs)
+  const isOver = isStopped || (implied !== undefined && implied.last < today)
+  const lasts = event === 'diagnosis' || event === 'medicine' || event === 'allergy'
+  return {
+    start,
+    recorded: recorded === undefined ? start : spanOf(recorded),
+    end: implied ?? (stated === '' ? undefined : spanOf(stated)),
+    isCurrent: lasts
+      ? !isOver && standingOf(reading, nowMs) === 'current'
+      : /^(?:in-progress|arrived|triaged|onleave)$/.test(statusOf(json['status'])),
+    isStopped,
+  }
+}
+
+/** For a record without a date. A medicine or a vaccination that a visit lists may be much older. */
+function startAt(visit: Json | undefined, event: StudyEvent): Span {
+  const { first, last } = spanOf(textAt(visit, 'period.start'))
+  if (event === 'diagnosis') return { first, last }
+  if (event !== 'procedure' && event !== 'result') return spanOf()
+  return { first, last: Math.max(last, spanOf(textAt(visit, 'period.end')).last) }
+}
+
+/** The last day by the length of a course or a supply, if the record states no last day. */
+function impliedEnd(json: Json, start: Span): Span | undefined {
+  if (lastDayOf(json) !== '') return undefined
+  const field = (path: string): unknown => valuesAt(json, path)[0]
+  const fills = 1 + (Number(field('dispenseRequest.numberOfRepeatsAllowed')) || 0)
+  // An active prescription outlasts its supply, because many systems renew it in place.
+  const isCompleted = statusOf(json['status']) === 'completed'
+  const supply = isCompleted ? fills * daysIn(field('dispenseRequest.expectedSupplyDuration')) : 0
+  const days = Math.ceil(daysIn(field('daysSupply')) || courseDays(json) || supply)
+  return days > 0 ? { first: start.first + days - 1, last: start.last + days - 1 } : undefined
+}
+
+function lastDateOf(event: StudyEvent, { json = {}, date }: Reading, nowMs: number): string {
+  if (event === 'visit') return textAt(json, 'period.end')
+  if (event === 'medicine') return lastDayOf(json) || (endOf(json, nowMs) ?? '')
+  if (event === 'diagnosis' || event === 'allergy') return endOf(json, nowMs) ?? ''
+  return 'performedPeriod' in json ? textAt(json, 'performedPeriod.end') : date
+}
