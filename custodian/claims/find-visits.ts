@@ -27,7 +27,9 @@ export async function findVisits(
     if (json === undefined) continue
     const record = recordIdOf(chart, entry)
     const level = CONFIDENTIALITIES.indexOf(decodeFlags(flagsOf(entry)).confidentiality)
-    visits.push({ json, record, level, isCited: cited.some((each) => equalBytes(each, record)) })
+    const isCited = cited.some((each) => equalBytes(each, record))
+    const isRestricted = level > CONFIDENTIALITIES.indexOf('N')
+    visits.push({ json, record, level, isCited, isRestricted })
   }
   // Of two visits that fit equally, the payer gets to read the less confidential one.
   visits.sort((a, b) => a.level - b.level)

@@ -42,7 +42,7 @@ export async function withServices(
     // Without a visit on the day, the payer judges the line by the claim's other services.
     const records = visit ? [references.get(visit) ?? `Encounter/${visit}`] : [...cited.keys()]
     if (records.length === 0) {
-      const fault = `line ${line.number} cites no service, and the patient's chart has no visit on its date`
+      const fault = `line ${line.number} cites no service, and no visit was found on its date; a restricted visit must be cited`
       return { fault }
     }
     added.set(line, records)

@@ -6,7 +6,7 @@ export const CLAIM_ERRORS = {
   CLAIM_PATIENT_UNKNOWN:
     "The claim's name and date of birth match no single patient of this institution. Correct them, or give the record number with `--patient`.",
   CLAIM_NO_SERVICE_RECORD:
-    "A line cites an Encounter or Procedure that is not in the patient's chart, or cites none and the chart has no visit on its date. Import the record of the service. If the chart's times are in UTC, set `claimTimeZone` in the gateway's configuration.",
+    "A line cites an Encounter or Procedure that is not in the patient's chart, or cites none and no visit was found on its date. Import the record of the service, and cite it if it is restricted. If the chart's times are in UTC, set `claimTimeZone` in the gateway's configuration.",
   CLAIM_NOT_STORED:
     'The patient has erased this claim, or forbids the collection of such records, so it was not submitted.',
   CLAIM_PLAN_MISSING: "The payer's gateway has no plan. Load one with `stele claim plan FILE`.",

@@ -53,6 +53,8 @@ export interface Visit {
   readonly json: JsonObject
   /** Whether the claim cites it for another line. */
   readonly isCited: boolean
+  /** Whether its confidentiality is above normal. */
+  readonly isRestricted: boolean
 }
 
 export type Sought = Pick<ClaimLine, 'date' | 'endDate' | 'code'>
@@ -61,6 +63,10 @@ export type Sought = Pick<ClaimLine, 'date' | 'endDate' | 'code'>
  * For each line, one of the visits that include its first day, so that the payer reads no other.
  * Prefers a cited visit, then one with all of the line's days, then one with its code, and then the
  * first in the list.
+ *
+ * A refused claim leaves no audit entry, so a day with only restricted visits that the claim does
+ * not cite counts as a day without a visit. Beside a normal visit, a restricted one can still be the
+ * best, because the claim must then get its confidentiality.
  */
 export function pickVisits<V extends Visit>(
   visits: readonly V[],
@@ -78,8 +84,8 @@ export function pickVisits<V extends Visit>(
       (visit.isCited ? 4 : 0) +
       (endDate >= line.endDate ? 2 : 0) +
       (codes.includes(line.code) ? 1 : 0)
-    return dated
-      .filter(({ date, endDate }) => date <= line.date && line.date <= endDate)
-      .sort((a, b) => rank(b) - rank(a))[0]?.visit
+    const ofDay = dated.filter(({ date, endDate }) => date <= line.date && line.date <= endDate)
+    if (ofDay.every(({ visit }) => visit.isRestricted && !visit.isCited)) return undefined
+    return ofDay.sort((a, b) => rank(b) - rank(a))[0]?.visit
   })
 }

@@ -15,7 +15,7 @@ const nowMs = Date.parse('2026-03-20T06:00:00Z')
 const plan = { ...PLAN, members: new Map([['M', [{ start: '1900-01-01', dependents: [] }]]]) }
 
 /** Both gateways' steps on a chart whose record ids are its resources' ids. */
-async function submit(claim: Claim, chart) {
+async function submit(claim: Claim, chart, restricted: readonly string[] = []) {
   const cited = new Map<string, string>()
   for (const reference of claim.records) {
     const { id, types } = citationOf(reference)
@@ -24,7 +24,11 @@ async function submit(claim: Claim, chart) {
   }
   const visits = chart
     .filter(({ resourceType }) => resourceType === 'Encounter')
-    .map((json) => ({ json, isCited: [...cited.values()].includes(json.id) }))
+    .map((json) => ({
+      json,
+      isCited: [...cited.values()].includes(json.id),
+      isRestricted: restricted.includes(json.id),
+    }))
   const calendar = { nowMs, timeZone: claim.timeZone }
   const visitsOn = async (lines) => pickVisits(visits, lines, calendar).map((each) => each?.json.id)
   const found = await withServices(claim, { cited, visitsOn })
@@ -102,6 +106,22 @@ t.test(
   },
 )
 
+t.test('a refusal does not tell a restricted visit from no visit', async (t) => {
+  const [open, secret] = [{ date: '2026-03-02' }, { date: '2026-03-09' }]
+  const without = CHART.filter(({ id }) => id !== 'stay')
+  for (const lines of [[secret], [open, secret], [secret, { date: '2026-03-10' }]]) {
+    const claim = claimOf(...lines)
+    t.strictSame(await submit(claim, CHART, ['stay']), await submit(claim, without))
+  }
+  for (const [why, ...lines] of [
+    ['a citation bills it', { ...secret, records: ['Encounter/stay'] }, { date: '2026-03-07' }],
+    ['a normal visit does not take its place', { date: '2026-03-07', endDate: '2026-03-09' }],
+  ]) {
+    const { stored, unproven } = await submit(claimOf(...lines), CHART, ['stay'])
+    t.strictSame([stored.records, unproven], [['Encounter/stay'], 0], why)
+  }
+})
+
 const corpus = corpusPath('fhir/synthea')
 t.test("Synthea's claims", { skip: corpus === undefined && CORPUS_ABSENT }, async (t) => {
   let count = 0
@@ -112,8 +132,10 @@ t.test("Synthea's claims", { skip: corpus === undefined && CORPUS_ABSENT }, asyn
     const faults: string[] = []
     for (const claim of read(text).claims) {
       count++
-      const { fault, unproven } = await submit(claim, chart)
-      if (fault || unproven) faults.push(`${claim.number}: ${fault ?? 'unproven'}`)
+      for (const restricted of [[], chart.map(({ id }) => id)]) {
+        const { fault, unproven } = await submit(claim, chart, restricted)
+        if (fault || unproven) faults.push(`${claim.number}: ${fault ?? 'unproven'}`)
+      }
       const fingerprint = claimFingerprint(claim).join()
       const first = billed.get(fingerprint) ?? claim
       billed.set(fingerprint, first)

@@ -54,6 +54,7 @@ export async function visitRules(t, network) {
         encounter('private', '2025-03-02T09:00:00-05:00', undefined, { meta: restricted }),
         encounter('evening', '2025-03-02T22:30:00-05:00'),
         encounter('off', '2025-03-09', undefined, { status: 'cancelled' }),
+        encounter('secret', '2025-03-23', undefined, { meta: restricted }),
         encounter('stay', '2025-04-01', '2025-04-04'),
       ]),
     ),
@@ -71,6 +72,10 @@ export async function visitRules(t, network) {
     ['20250316', "her twin's visit"],
   ])
     t.equal((await submit(visitOn(day))).error?.code, 'CLAIM_NO_SERVICE_RECORD', why)
+  const [secret, none] = [await submit(visitOn('20250323')), await submit(visitOn('20250324'))]
+  t.strictSame(secret.error, none.error, 'a restricted visit is refused as no visit is')
+  const citing = 'SV1*HC:99213*125*UN*1~PWK*OZ*EL***AC*Encounter/secret~DTP*472*D8*20250323'
+  t.equal((await submit(uncited837('P', [citing]))).isNew, true, 'a citation bills it')
   const unborn = visitOn('20250402').replace('19710412', '')
   t.equal((await submit(unborn)).error?.code, 'CLAIM_PATIENT_UNKNOWN', 'a name is not enough')
 
