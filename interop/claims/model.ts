@@ -94,6 +94,8 @@ export interface LineKey extends Days {
   readonly code: string
   /** Only those that make it another service, sorted. */
   readonly modifiers: readonly string[]
+  /** Each component on each side that the line bills, with its other modifiers. */
+  readonly parts: readonly string[]
   /** The drug or the prescription, if the claim names one. */
   readonly item: string
 }

@@ -7,6 +7,12 @@ import { share, thousandthsOf, unique } from './values.ts'
 
 /** Modifiers for a side, a body part, a component, a repeat or the discarded rest of a drug. */
 const DISTINCT = /^(?:LT|RT|E[1-4]|[FT][1-9A]|L[CDM]|R[CI]|26|TC|59|X[EPSU]|76|77|91|JW)$/
+/** The professional and the technical component. */
+const COMPONENTS = ['26', 'TC']
+const SIDES = ['LT', 'RT']
+const BILATERAL = '50'
+/** The revenue codes under which a hospital bills for its physicians. */
+const PROFESSIONAL_FEE = /^09[6-8]\d$/
 const AMBULANCE = /^A0\d{3}$/
 /** The origin and the destination of an ambulance. */
 const ROUTE = /^[DEGHIJNPRS][DEGHIJNPRSX]$/
@@ -46,30 +52,54 @@ function itemOf({ prescription = '' }: Claim, { drug }: ClaimLine): string {
   )
 }
 
+/** A line that names no component bills both, but a hospital bills its own without a modifier. */
+function componentsOf(claim: Claim, line: ClaimLine, modifiers: readonly string[]): string[] {
+  const named = COMPONENTS.filter((each) => modifiers.includes(each))
+  if (named.length > 0) return named
+  if (claim.institutional === undefined) return COMPONENTS
+  return [PROFESSIONAL_FEE.test(line.revenueCode ?? '') ? '26' : 'TC']
+}
+
+/** A line for both sides also covers one that names no side. */
+function sidesOf(line: ClaimLine): string[] {
+  const modifiers = line.modifiers.map(comparable)
+  const named = SIDES.filter((each) => modifiers.includes(each))
+  if (named.length === 1) return named
+  return named.length > 1 || modifiers.includes(BILATERAL) ? ['', ...SIDES] : ['']
+}
+
+function partsOf(claim: Claim, line: ClaimLine, modifiers: readonly string[]): string[] {
+  const others = modifiers.filter((each) => !COMPONENTS.includes(each) && !SIDES.includes(each))
+  return componentsOf(claim, line, modifiers).flatMap((component) =>
+    sidesOf(line).map((side) => [component, side, ...others].join()),
+  )
+}
+
 /** It leaves out the provider, whose id is spelled differently in each format. */
 export function keyOf(claim: Claim, line: ClaimLine): LineKey {
   const { memberId, patient } = claim
   const code = comparable(line.code)
-  const modifiers = unique(line.modifiers.map(comparable)).filter(
-    (each) => DISTINCT.test(each) || (AMBULANCE.test(code) && ROUTE.test(each)),
-  )
+  const modifiers = unique(line.modifiers.map(comparable))
+    .filter((each) => DISTINCT.test(each) || (AMBULANCE.test(code) && ROUTE.test(each)))
+    .sort()
   const dependent = patient.dependent ? comparable(patient.given) : ''
   return {
     person: `${comparable(memberId || patient.reference)}|${dependent}`,
     code,
-    modifiers: modifiers.sort(),
+    modifiers,
+    parts: partsOf(claim, line, modifiers),
     item: itemOf(claim, line),
     date: line.date,
     endDate: lastDayOf(line),
   }
 }
 
-/** Apart from the days. A line that names no drug may be for any drug. */
+/** In whole or in part, and apart from the days. A line that names no drug may be for any drug. */
 export const isSameService = (a: LineKey, b: LineKey): boolean =>
   a.code === b.code &&
   a.person === b.person &&
   (a.item === b.item || a.item === '' || b.item === '') &&
-  a.modifiers.join() === b.modifiers.join()
+  a.parts.some((part) => b.parts.includes(part))
 
 /**
  * A revenue code alone names a department, which can bill several items in one claim. Two such

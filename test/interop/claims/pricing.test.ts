@@ -15,6 +15,7 @@ const fees = [
   { code: '99231', allowed: 40 },
   { code: '99232', allowed: 70, maxUnits: 1, copay: 10 },
   { code: '36415', allowed: 3, bundledInto: ['99231'] },
+  { code: '73560', allowed: 30 },
   { code: 'J3490', allowed: 5 },
   { code: 'A0428', allowed: 100 },
   { code: '0120', allowed: 400, maxUnits: 1 },
@@ -105,6 +106,33 @@ t.test('another charge or quantity does not make another service', async (t) => 
   twice(drug('00338004938'), drug('08290033010'), '5, 5')
   twice(drug('00338004938'), drug('0338-0049-38'), '5, 0 OA-18:9')
   twice(drug('00338004938'), line('J3490*9*UN*1'), '5, 0 OA-18:9')
+})
+
+t.test('a whole service and its parts are not both paid', async (t) => {
+  const xray = (modifiers: string): string => line(`73560${modifiers}*10*UN*1`)
+  const denied = '0 OA-18:10'
+  for (const [modifiers, decision] of [
+    [[':26', ':TC', ''], `10, 10, ${denied}`],
+    [['', ':26', ':TC'], `10, ${denied}, ${denied}`],
+    [[':26', '', ':TC'], `10, ${denied}, 10`],
+    [[':26:TC', '', ':TC'], `10, ${denied}, ${denied}`],
+    [[':LT', ':RT', ':50'], `10, 10, ${denied}`],
+    [[':50', ':RT:26', ''], `10, ${denied}, ${denied}`],
+    [[':LT:RT', ':LT'], `10, ${denied}`],
+    [[':26:LT', ':RT', ':LT'], `10, 10, ${denied}`],
+    [['', ':26:77', ':76'], '10, 10, 10'],
+  ]) {
+    const lines = modifiers.map(xray)
+    t.equal(decide(bill(...lines)), decision, modifiers.join())
+    t.equal(decide(...lines.map((each) => bill(each))), decision, 'in separate claims')
+  }
+  const hospital = (revenueCode: string): Claim => {
+    const claim = claimOf('I', [`SV2*${revenueCode}*HC:73560*10*UN*1`], '20260302-20260302')
+    return read(toFhirClaim(claim, { created: PAYMENT.time })).claims[0]!
+  }
+  const others = ['', ':TC', ':26'].map((each) => bill(xray(each)))
+  t.equal(decide(hospital('0320'), ...others), `10, ${denied}, ${denied}, 10`, 'a facility')
+  t.equal(decide(hospital('0972'), ...others), `10, ${denied}, 10, ${denied}`, 'its radiologist')
 })
 
 t.test("a hospital's lines are priced by their revenue codes", async (t) => {
