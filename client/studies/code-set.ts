@@ -9,12 +9,22 @@ const CODE_HEADINGS = [
   'code',
   'snomedcode',
   'snomedctcode',
+  'snomedid',
+  'snomedctid',
+  'ctv3id',
+  'ctv3code',
   'icd10code',
+  'icd10',
   'icdcode',
   'icd',
   'dmdid',
+  'dmd',
 ]
 const SYSTEM_HEADINGS = ['system', 'codesystem', 'vocabularyid', 'vocabulary', 'codesystemoid']
+/** ATLAS exports all sets of a cohort in one file, and VSAC all sets of a measure. */
+const SET_HEADINGS = ['conceptsetid', 'valuesetoid']
+/** ATLAS lists these among a concept's descendants, but only OMOP databases have their codes. */
+const OMOP_ONLY = ['RxNormExtension', 'OMOPExtension']
 const NESTING_MAX = 32
 
 function refuse(message: string): never {
@@ -158,16 +168,25 @@ function csvCodes(written: string, system: string | undefined): string[] {
     names.map((name) => columnOf(headings, [name]))
   const widening = columnsOf(['descendants', 'includedescendants', 'mapped', 'includemapped'])
   const excluding = columnsOf(['exclude', 'excluded', 'isexcluded'])
+  const setAt = columnOf(headings, SET_HEADINGS)
+  const sets = new Set<string>()
   const included: string[] = []
   const excluded = new Set<string>()
   for (const [at, row] of rows.entries()) {
     if (at <= top || !row.some(Boolean) || row.join() === headings.join()) continue
     const place = `row ${at + 1}`
     if (row.slice(headings.length).some(Boolean)) refuse(`${place} has more cells than headings`)
+    if (row[setAt] && sets.add(row[setAt]).size > 1)
+      refuse(
+        `${place} begins a second set; keep one set, or delete "${headings[setAt]}" to join them`,
+      )
     const isSet = (column: number): boolean => /^(?:true|yes|y|1)$/i.test(row[column] ?? '')
     if (widening.some(isSet))
       refuse(`${place} stands for codes that it does not list; export the included concepts`)
-    const code = member(row[systemAt] || (system ?? ''), row[codeAt] ?? '', place)
+    // Many of ATLAS's vocabularies have a blank in their name, such as "Nebraska Lexicon".
+    const named = row[systemAt]?.replaceAll(' ', '') ?? ''
+    if (OMOP_ONLY.includes(named)) continue
+    const code = member(named || (system ?? ''), row[codeAt] ?? '', place)
     if (excluding.some(isSet)) excluded.add(code)
     else included.push(code)
   }

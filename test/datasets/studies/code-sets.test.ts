@@ -46,6 +46,26 @@ t.test('each form of file gives its members', async (t) => {
   t.strictSame(readCodeSet('code\tterm\n44054006\ta\n313436004\tb\n44054006\ta', 'SNOMED CT'), BOTH)
 })
 
+t.test('the headings of older OpenCodelists files are known', async (t) => {
+  for (const heading of ['CTV3ID', 'CTV3Code', 'snomed_id', 'snomedct_id', 'dmd', 'icd10'])
+    t.strictSame(readCodeSet(`id,${heading},term\n1,X1,a`, 'urn:x'), ['urn:x|X1'], heading)
+})
+
+t.test("ATLAS's own vocabularies do not spoil a file", async (t) => {
+  const rows =
+    '7,44054006,SNOMED\n7,OMOP1,RxNorm Extension\n7,313436004,SNOMED\n7,OMOP2,OMOP Extension'
+  t.strictSame(readCodeSet(`Concept Set ID,Concept Code,Vocabulary\n${rows}`), BOTH)
+  t.strictSame(readCodeSet('Concept Code,Vocabulary\nX1,VA Class'), ['VAClass|X1'])
+})
+
+t.test('a file of several sets is not read as one', async (t) => {
+  for (const heading of ['Concept Set ID', 'Value Set OID'])
+    t.throws(() => readCodeSet(`${heading},Code\n0,44054006\n1,46635009`, 'SNOMED CT'), {
+      code: 'STUDY_INVALID',
+      message: /row 3 begins a second set/,
+    })
+})
+
 t.test('a file that does not list all its members is refused with the cause', async (t) => {
   for (const [text, message] of [
     [
