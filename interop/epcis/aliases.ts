@@ -1,48 +1,131 @@
 /** The other hashes that an event has, when another system writes the same content. */
-import { equalBytes } from '../../primitives/bytes.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { asList, asObject, type JsonObject } from '../fhir/json.ts'
-import { parseDocument, type RawEvent } from './document.ts'
-import { hashEvent, TYPED_LISTS } from './hash.ts'
+import { parseDocument, resolve, type RawEvent } from './document.ts'
+import { hashEvent, preHash } from './hash.ts'
 import type { TraceEvent } from './model.ts'
+import { bareWord, VOCABULARIES } from './vocabulary.ts'
+import { VALUE_PREFIXES } from './xml.ts'
 
 /** XML, and the standard's JSON-LD context. A document may also rely on that context unexpanded. */
 const MASTER_DATA = ['urn:epcglobal:cbv:mda', 'urn:epcglobal:cbv:mda:']
+/** The choices multiply, and each spelling costs a hash of the whole event. */
+const SPELLINGS_MAX = { usual: 48, ofLongEvent: 12 }
+const LONG_EVENT_CHARACTERS = 100_000
+
+/** The ways to write one thing that the hash's reference implementation tells apart. */
+type Choice = (event: RawEvent) => RawEvent[]
 
 /**
- * The hash depends on whether `type` is the first key of a source, destination or transaction, and
- * on how the namespace of the lot and expiry date is declared. This returns the event's own hash
- * and then those of the other spellings. The spelling with `type` first has the hash under which
- * release 0.2.0 recorded every event.
+ * The event's own hash, and then those of its other spellings. The spelling with `type` first has
+ * the hash under which release 0.2.0 recorded every event, so the key order is tried first.
  */
 export function hashesOf({ hash, source }: Pick<TraceEvent, 'hash' | 'source'>): Uint8Array[] {
   const event = parseDocument(source).events[0]!
-  const hasTypes = TYPED_LISTS.some((name) => name in event.fields)
-  const hasMasterData = /cbvmda:|urn:epcglobal:cbv:mda/.test(source)
-  if (!hasTypes && !hasMasterData) return [hash]
-  const hashes = [hash]
-  for (const declared of hasMasterData ? declarationsOf(event) : [event]) {
-    for (const isFirst of hasTypes ? [true, false] : [true]) {
-      const other = hashEvent({ ...declared, fields: withTypes(event.fields, isFirst) })
-      if (!hashes.some((each) => equalBytes(each, other))) hashes.push(other)
+  const choices = [
+    /"(?:bizTransaction|source|destination)List"/.test(source) && keyOrders,
+    'ilmd' in event.fields && lotNamespaces,
+    /"(?:gs1:|cbv:|sensorReport")/.test(source) && standardPrefixes,
+    /true|false/.test(source) && booleans,
+    ...extensionPrefixes(event).map(namespaceEnds),
+  ].filter((each) => each !== false)
+  if (choices.length === 0) return [hash]
+  const max = SPELLINGS_MAX[preHash(event).length > LONG_EVENT_CHARACTERS ? 'ofLongEvent' : 'usual']
+  const hashes = [hash, ...spellingsOf(event, choices, max).slice(1).map(hashEvent)]
+  return [...new Map(hashes.map((each) => [toHex(each), each])).values()]
+}
+
+/** Every combination of the choices, up to `max`. The event itself is the first. */
+function spellingsOf(event: RawEvent, choices: readonly Choice[], max: number): RawEvent[] {
+  const textOf = ({ fields, namespaces }: RawEvent): string =>
+    JSON.stringify([fields, [...namespaces].sort()])
+  const spellings = new Map([[textOf(event), event]])
+  for (const choice of choices) {
+    for (const other of [...spellings.values()].flatMap(choice)) {
+      if (spellings.size === max) return [...spellings.values()]
+      spellings.set(textOf(other), other)
     }
   }
-  return hashes
+  return [...spellings.values()]
 }
 
-function declarationsOf(event: RawEvent): RawEvent[] {
-  const declared = [...event.namespaces].find(([, uri]) => MASTER_DATA.includes(uri))
-  const prefix = declared?.[0] ?? 'cbvmda'
-  const others = [...event.namespaces].filter(([each]) => each !== prefix)
-  const spellings = [others, ...MASTER_DATA.map((uri) => [...others, [prefix, uri] as const])]
-  return [...spellings.map((each) => ({ ...event, namespaces: new Map(each) })), event]
+/** Without `uri`, the prefix is not declared. */
+function withPrefix(event: RawEvent, prefix: string, uri?: string): RawEvent {
+  const namespaces = new Map(event.namespaces)
+  if (uri === undefined) namespaces.delete(prefix)
+  else namespaces.set(prefix, uri)
+  return { ...event, namespaces }
 }
 
-function withTypes(fields: JsonObject, isFirst: boolean): JsonObject {
-  const moved = (entry: unknown): unknown => {
-    const { type, ...rest } = asObject(entry) ?? {}
-    if (type === undefined) return entry
-    return isFirst ? { type, ...rest } : { ...rest, type }
+function withValues(event: RawEvent, change: (key: string, value: unknown) => unknown): RawEvent {
+  return { ...event, fields: JSON.parse(JSON.stringify(event.fields, change)) as JsonObject }
+}
+
+function keyOrders(event: RawEvent): RawEvent[] {
+  const ordered = (fields: JsonObject, lists: readonly string[]): JsonObject[] =>
+    [true, false].map((isTypeFirst) => {
+      const moved = (entry: unknown): unknown => {
+        const { type, ...rest } = asObject(entry) ?? {}
+        if (type === undefined) return entry
+        return isTypeFirst ? { type, ...rest } : { ...rest, type }
+      }
+      const given = lists.filter((name) => name in fields)
+      const entries = given.map((name) => [name, asList(fields[name]).map(moved)])
+      return { ...fields, ...Object.fromEntries(entries) }
+    })
+  return ordered(event.fields, ['bizTransactionList'])
+    .flatMap((fields) => ordered(fields, ['sourceList', 'destinationList']))
+    .map((fields) => ({ ...event, fields }))
+}
+
+function lotNamespaces(event: RawEvent): RawEvent[] {
+  const entries = Object.entries(asObject(event.fields['ilmd']) ?? {}).map(([key, value]) => {
+    const [uri = '', local] = resolve(event, key) ?? []
+    return [MASTER_DATA.includes(uri) ? `cbvmda:${local}` : key, value]
+  })
+  const renamed = { ...event, fields: { ...event.fields, ilmd: Object.fromEntries(entries) } }
+  return [undefined, ...MASTER_DATA].map((uri) => withPrefix(renamed, 'cbvmda', uri))
+}
+
+/** XML expands `gs1:` and `cbv:`, but JSON-LD does so only if the document declares them. */
+function standardPrefixes(event: RawEvent): RawEvent[] {
+  const { measurement } = VOCABULARIES
+  let expanded = event
+  let compact = withValues(event, (key, value) => {
+    const word = key === 'type' && typeof value === 'string' ? bareWord(measurement, value) : ''
+    return measurement.words.has(word) ? `gs1:${word}` : value
+  })
+  for (const [prefix, uri] of Object.entries(VALUE_PREFIXES)) {
+    if ((event.namespaces.get(prefix) ?? uri) !== uri) return []
+    if (JSON.stringify(event.fields).includes(`"${prefix}:`))
+      expanded = withPrefix(expanded, prefix, uri)
+    compact = withPrefix(compact, prefix)
   }
-  const lists = TYPED_LISTS.map((name) => [name, asList(fields[name]).map(moved)])
-  return { ...fields, ...Object.fromEntries(lists) }
+  return [expanded, compact]
 }
+
+const booleans: Choice = (event) => [
+  withValues(event, (_, value) => (typeof value === 'boolean' ? String(value) : value)),
+  withValues(event, (_, value) =>
+    value === 'true' || value === 'false' ? value === 'true' : value,
+  ),
+]
+
+/** Those that only names use. In a value, another namespace would make another identifier. */
+function extensionPrefixes({ fields, namespaces }: RawEvent): string[] {
+  const prefixes = new Map([...namespaces].filter(([, uri]) => /^https?:/.test(uri)))
+  const visit = (value: unknown): void => {
+    if (typeof value === 'string') prefixes.delete(value.split(':', 1)[0]!)
+    else if (typeof value === 'object' && value !== null) Object.values(value).forEach(visit)
+  }
+  visit(fields)
+  return [...prefixes.keys()]
+}
+
+/** A prefix of JSON-LD ends in a delimiter, which a namespace of XML often lacks. */
+const namespaceEnds =
+  (prefix: string): Choice =>
+  (event) => {
+    const stem = event.namespaces.get(prefix)?.replace(/[/#]$/, '')
+    return stem ? ['', '/', '#'].map((end) => withPrefix(event, prefix, stem + end)) : []
+  }

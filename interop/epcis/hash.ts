@@ -36,7 +36,7 @@ const CHILD_ORDER = new Map(
 )
 const UNHASHED = names('type eventID recordTime errorDeclaration')
 const COMMENTS = names('#text comment rdfs:comment')
-export const TYPED_LISTS = names('bizTransactionList sourceList destinationList')
+const TYPED_LISTS = names('bizTransactionList sourceList destinationList')
 const WORD_FIELDS = Object.entries({
   bizStep: VOCABULARIES.bizStep,
   disposition: VOCABULARIES.disposition,

@@ -27,7 +27,7 @@ const REPEATED = names('sensorReport set unset')
 const NUMBERS = names('quantity value minValue maxValue meanValue sDev percRank percValue')
 const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?$/i
 /** The only prefixes that the hash's reference implementation expands in the values of XML. */
-const VALUE_PREFIXES = { gs1: 'https://gs1.org/voc/', cbv: 'https://ref.gs1.org/cbv/' }
+export const VALUE_PREFIXES = { gs1: 'https://gs1.org/voc/', cbv: 'https://ref.gs1.org/cbv/' }
 /** The elements that may lie between the root and an `EventList`. */
 const CONTAINERS = names(`StandardBusinessDocument EPCISDocument EPCISQueryDocument EPCISBody
   QueryResults resultsBody`)

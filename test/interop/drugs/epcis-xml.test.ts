@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
+import { hashesOf } from '../../../interop/epcis/aliases.ts'
 import { decodeDocument } from '../../../interop/epcis/document.ts'
 import { readEpcis } from '../../../interop/epcis/read.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
@@ -67,6 +68,51 @@ t.test('each step has the hash and the facts of its twin', async (t) => {
     },
   )
   t.equal(unpack.step, 'unpack')
+})
+
+const finds = (event, other) => hashesOf(event).some((hash) => hash.join() === other.hash.join())
+const readJson = (fields, prefixes?) => readEpcis(epcisDocument([objectEvent(fields)], prefixes))[0]
+
+t.test('twins that the reference hashes differently find each other', async (t) => {
+  const sensor = (attributes) =>
+    `<sensorElementList><sensorElement><sensorReport ${attributes}/></sensorElement></sensorElementList>`
+  const report = (fields) => ({ sensorElementList: [{ sensorReport: [fields] }] })
+  const lists = `<bizTransactionList><bizTransaction type="cbv:BTT-po">urn:x:1</bizTransaction>
+    </bizTransactionList><sourceList><source type="cbv:SDT-location">${SITE}</source></sourceList>`
+  const mixed = {
+    bizTransactionList: [{ bizTransaction: 'urn:x:1', type: 'po' }],
+    sourceList: [{ type: 'location', source: SITE }],
+  }
+  const direct = '<us:direct xmlns:us="http://us.example/ns">true</us:direct>'
+  for (const [why, xml, json, prefixes] of [
+    ['two key orders', lists, mixed],
+    ['a boolean', '<a:sealed>false</a:sealed>', { 'a:sealed': false }, PREFIXES],
+    ['the end of a namespace', direct, { 'b:direct': 'true' }, { b: 'http://us.example/ns#' }],
+    ['all three', lists + direct, { ...mixed, 'b:direct': true }, { b: 'http://us.example/ns/' }],
+    [
+      "the lot's prefix",
+      '<ilmd><m:lotNumber xmlns:m="urn:epcglobal:cbv:mda">L</m:lotNumber></ilmd>',
+      { action: 'ADD', ilmd: { 'cbvmda:lotNumber': 'L' } },
+    ],
+    ...['gs1:', 'https://gs1.org/voc/'].map((start) => [
+      `a sensor type with ${start}`,
+      sensor(`type="${start}Temperature" value="4" uom="CEL"`),
+      report({ type: 'gs1:Temperature', value: 4, uom: 'CEL' }),
+    ]),
+    [
+      'an undeclared cbv:',
+      '<bizStep>cbv:BizStep-receiving</bizStep>',
+      { bizStep: 'cbv:BizStep-receiving' },
+    ],
+  ]) {
+    const [one] = read(`${GOODS}<action>${json.action ?? 'OBSERVE'}</action>${xml}`)
+    const twin = readJson(json, prefixes)
+    t.strictSame([one.id === twin.id, finds(one, twin), finds(twin, one)], [false, true, true], why)
+  }
+  const sealed = (value) => readJson({ 'a:sealed': value }, PREFIXES)
+  t.notOk(finds(sealed('false'), sealed(true)), 'another value')
+  const order = (o) => readJson({ bizTransactionList: [{ bizTransaction: 'o:2' }] }, { o })
+  t.notOk(finds(order('http://a.example/1'), order('http://a.example/1/')), 'another order')
 })
 
 t.test('any lot survives the XML', async (t) => {
