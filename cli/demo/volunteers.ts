@@ -8,6 +8,7 @@ import { loadCustodianConfig } from '../../custodian/config.ts'
 import { enrol } from '../../institution/enrolment.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
+import { flushIndex } from '../../institution/flush-index.ts'
 import { openInstitution, type Institution } from '../../institution/institution.ts'
 import { SYSTEM } from '../../interop/fhir/codings.ts'
 import { concatBytes, utf8Bytes } from '../../primitives/bytes.ts'
@@ -21,7 +22,8 @@ import { INSTITUTIONS } from './people.ts'
 
 export const VOLUNTEER_SITES = [1, 2, 3]
 const SOURCE = { system: 'urn:stele:importer', value: 'stele up' }
-const AT_ONCE = 4
+/** Enough for many transactions to share a block. */
+const AT_ONCE = 32
 
 export interface Volunteer {
   readonly id: string
@@ -117,7 +119,7 @@ async function add(institution: Institution, volunteer: Volunteer, folder: strin
   const { account, client, tags } = await enrolled(institution, volunteer)
   if (!existsSync(file)) writeFileSync(file, bundleOf(volunteer))
   await withImportPlan([file], { labeller: await labellerOf({}) }, (plan) =>
-    importFhir(institution, plan, { subject: account, source: SOURCE }),
+    importFhir(institution, plan, { subject: account, source: SOURCE, flush: false }),
   )
   const grantee = { member: volunteer.member }
   const choices = {
@@ -147,6 +149,7 @@ export async function addVolunteers(directory: string, count: number): Promise<v
     try {
       while (waiting.length > 0)
         await Promise.all(waiting.splice(0, AT_ONCE).map((each) => add(institution, each, folder)))
+      await flushIndex(institution.door)
     } finally {
       await institution.close()
     }
