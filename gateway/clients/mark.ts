@@ -9,15 +9,13 @@ import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
-import { openRows, type Rows } from '../database/rows.ts'
+import { openRows, RESTORING, type Rows } from '../database/rows.ts'
 import { Clients } from './clients.ts'
 
 /** This store exists once the data is known to be the institution's. A backup sees it without a key. */
 export const IN_USE = 'mark-in-use'
-/** Says that the clients were compared with the custodian's. Backups leave it out. */
+/** Says which stores were checked since the last restore. Backups leave it out. */
 export const COMPARED = 'mark-compared'
-/** A file or row that is there while a restore moves the stores into place. */
-export const RESTORING = 'restoring'
 /** Only requests fill these, so a row shows that a release without marks has worked here. */
 const WORKED_IN = ['callers', 'invitations', 'wallet-copies', 'aliases']
 

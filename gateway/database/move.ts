@@ -12,7 +12,7 @@ import { query } from './connection.ts'
 import type { DatabaseRows } from './database-rows.ts'
 import { addFirstRow, databaseKey, deriveSecret, folderKey, KEY, misplaced } from './key.ts'
 import { MOVED, MOVING_KEY, unlock } from './key.ts'
-import { folderRows, withDatabase, type Row } from './rows.ts'
+import { folderRows, RESTORING, withDatabase, type Row } from './rows.ts'
 import { databaseStorage } from './storage.ts'
 
 /** An operator's own files in `dataDir`, and the table that holds each as its name, `/`, its bytes. */
@@ -36,6 +36,7 @@ export async function moveIntoDatabase(
     throw errorCode(error) === 'LEDGER_LOCKED' ? misplaced('stop the gateway first') : error
   })
   return withDatabase(config, async (database) => {
+    if (existsSync(join(folder, RESTORING))) throw misplaced('a restore was interrupted; repeat it')
     const key = await folderKey(config)
     let rows = 0
     if (key?.startsWith(MOVED) === false) {

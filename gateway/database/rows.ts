@@ -6,6 +6,9 @@ import type { GatewayConfig } from '../config/config.ts'
 import { openPool, settingsOf } from './connection.ts'
 import { DatabaseRows } from './database-rows.ts'
 
+/** A file or row that is there while a restore moves the stores into place. */
+export const RESTORING = 'restoring'
+
 export interface Row {
   /** As in the folder: `key.json`, `STORE/check` or `STORE/files/XX/NAME`. */
   readonly path: string

@@ -12,6 +12,7 @@ import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { DAY_MS } from '../../primitives/time.ts'
+import { COMPARED } from '../clients/mark.ts'
 import { mayStillAct, type Actor } from '../core/acting.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
@@ -148,6 +149,19 @@ export class Invitations {
       this.#watched.delete(id)
       return account
     })
+  }
+
+  /**
+   * Ends the open staff invitations of restored data, because one may have been used or cancelled
+   * since the backup. Those of release 0.2.0 stay, because its folder looks like a restored one.
+   */
+  async endRestored(): Promise<void> {
+    const sinceRestore = await this.#context.store(COMPARED)
+    if ((await sinceRestore.get('invitations')) !== undefined) return
+    for (const [id, { invitee, author, keys }] of await this.#all())
+      if (invitee.kind === 'staff' && author !== undefined && keys === undefined)
+        await this.#delete(id)
+    await sinceRestore.put('invitations', true)
   }
 
   async deleteExpired(): Promise<void> {

@@ -58,6 +58,7 @@ const redemption = Type.Object(
 
 export async function serveInvitations(api: PortalApi, context: GatewayContext): Promise<void> {
   const invitations = await Invitations.open(context)
+  await invitations.endRestored()
   context.every('deleting expired invitations', SWEEP_PAUSE_MS, () => invitations.deleteExpired())
   context.every('deleting the invitations of erased patients', ERASED_PAUSE_MS, () =>
     invitations.deleteErased(),

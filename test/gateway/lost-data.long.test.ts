@@ -5,6 +5,7 @@ import t from 'tap'
 import { checkBackup } from '../../cli/commands/doctor/backup.ts'
 import { startChild } from '../../cli/devnet/children.ts'
 import { listFhirClients } from '../../client/portal/clients.ts'
+import { createInvitation, listInvitations } from '../../client/portal/invitations.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
@@ -37,6 +38,10 @@ const reportsLoss = () =>
   )
 const accounts = async () =>
   (await listFhirClients(net.institution().client, net.gateway())).map(({ account }) => account)
+const invite = (name) =>
+  createInvitation(net.institution().client, net.gateway(), { kind: 'staff', name, role: 'nurse' })
+const invited = async () =>
+  (await listInvitations(net.institution().client, net.gateway())).map(({ name }) => name)
 const statusOf = async (path, headers) =>
   (await net.fhir(1, 'GET', path, undefined, headers)).status
 const put = async (body) =>
@@ -62,6 +67,7 @@ const LATE = [
 t.test('a lost folder', LONG, async (t) => {
   t.equal(await put(patient('early', '1980-01-02')), 201)
   const removed = await registerClient(net, 1)
+  await invite('Before')
   t.match(await doctor(), { status: 'warn', text: 'no backup' })
   const args = ['backup', 'run', '--config', at('config.yaml'), '--json']
   const service = await startChild('backup', args, at('.'), { tied: true })
@@ -87,6 +93,8 @@ t.test('a lost folder', LONG, async (t) => {
   t.match(await stele(RESTORE), { location: /-full$/ })
   await start()
   t.equal(await statusOf('Patient/early'), 200)
+  await invite('After')
+  t.same(await invited(), ['After'], 'a staff link may have been used since the backup')
   await t.rejects(removed.signIn(), /invalid_client/)
   t.equal(await statusOf('Organization', await added.signIn()), 200)
   t.same(await accounts(), before, 'nobody has a second account')
@@ -102,6 +110,7 @@ t.test('an emptied database', LONG, async (t) => {
   t.match(await stele('gateway move --config gateway.yaml'), { rows: Number })
   rmSync(at('gateway'), { recursive: true })
   await start()
+  t.same(await invited(), ['After'], 'a move and a restart end no invitation')
   t.equal(await put(patient('third', '1990-05-06')), 201)
   t.match(await stele(ONCE), { location: /-incr$/ })
   await sql('TRUNCATE stele_rows')
@@ -113,6 +122,7 @@ t.test('an emptied database', LONG, async (t) => {
   t.match(await stele(RESTORE), { location: /-incr$/ })
   await start()
   t.equal(await statusOf('Patient/third'), 200)
+  t.same(await invited(), [])
 
   await net.kill(1, 'gateway')
   await sql('TRUNCATE stele_rows')

@@ -1,7 +1,7 @@
 /** The gateway's part of a backup, from its folder or its database. */
-import { COMPARED, IN_USE, RESTORING } from '../../../gateway/clients/mark.ts'
+import { COMPARED, IN_USE } from '../../../gateway/clients/mark.ts'
 import type { GatewayConfig } from '../../../gateway/config/config.ts'
-import { openRows } from '../../../gateway/database/rows.ts'
+import { openRows, RESTORING } from '../../../gateway/database/rows.ts'
 import { fileItems } from '../../../node/backup/file-source.ts'
 import type { Item } from '../../../node/backup/format.ts'
 import { SteleError } from '../../../primitives/error.ts'
