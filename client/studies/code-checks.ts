@@ -65,7 +65,13 @@ const KNOWN: readonly System[] = [
   { name: 'CPT', form: /^\d{4}[\dA-Z]$/, example: '99213', events: SERVICE },
   { name: 'ICD-10-PCS', form: /^[\dA-HJ-NP-Z]{3,7}$/i, example: '0DTJ4ZZ', events: SERVICE },
   { name: 'ICD-10', ...ICD_10, form: /^[A-Z]\d\d(?:\.?[\dX]\d?)?$/i },
-  { name: 'ICD-10-CM', ...ICD_10 },
+  // Papers write E10.x for the codes below E10. Only the later chapters have an X in that place.
+  {
+    name: 'ICD-10-CM',
+    ...ICD_10,
+    form: /^(?![A-R]\d\d\.?X+$)[A-Z]\d[\dA-Z](?:\.?[\dA-Z]{1,4})?$/i,
+  },
+  { name: 'ICD-9-CM', form: /^(?:\d{2,3}|V\d\d|E\d{3})(?:\.?\d\d?)?$/i, example: '008.45' },
   { name: 'ICD-10-GM', ...ICD_10 },
 ]
 const SYSTEMS = new Map(KNOWN.map((each) => [codeSystemUri(each.name)!, each]))

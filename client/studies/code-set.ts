@@ -168,6 +168,7 @@ function csvCodes(written: string, system: string | undefined): string[] {
     names.map((name) => columnOf(headings, [name]))
   const widening = columnsOf(['descendants', 'includedescendants', 'mapped', 'includemapped'])
   const excluding = columnsOf(['exclude', 'excluded', 'isexcluded'])
+  const includeAt = columnOf(headings, ['include', 'included', 'isincluded'])
   const setAt = columnOf(headings, SET_HEADINGS)
   const sets = new Set<string>()
   const included: string[] = []
@@ -187,7 +188,8 @@ function csvCodes(written: string, system: string | undefined): string[] {
     const named = row[systemAt]?.replaceAll(' ', '') ?? ''
     if (OMOP_ONLY.includes(named)) continue
     const code = member(named || (system ?? ''), row[codeAt] ?? '', place)
-    if (excluding.some(isSet)) excluded.add(code)
+    const isLeftOut = /^(?:false|no|n|0)$/i.test(row[includeAt] ?? '')
+    if (isLeftOut || excluding.some(isSet)) excluded.add(code)
     else included.push(code)
   }
   return without(included, excluded)

@@ -43,9 +43,9 @@ export function measurementCell(column: Measurement, timeline: Timeline, convert
   const cells = tied
     .filter(({ value }) => !isDated || value!.rank === rank)
     .map((fact) => valueCell(column, fact, convert))
-  const problem = cells.find((cell) => typeof cell !== 'string')
-  if (problem !== undefined) return problem
-  return new Set(cells).size === 1 ? cells[0]! : { reason: isDated ? 'conflict' : 'undated' }
+  const texts = cells.map((cell) => (typeof cell === 'string' ? cell : cell.text))
+  if (texts.includes(undefined)) return cells[texts.indexOf(undefined)]!
+  return new Set(texts).size === 1 ? cells[0]! : { reason: isDated ? 'conflict' : 'undated' }
 }
 
 function valueCell(column: Measurement, { value, terms }: Fact, convert: Convert): Cell {
@@ -53,7 +53,9 @@ function valueCell(column: Measurement, { value, terms }: Fact, convert: Convert
   if (!Number.isFinite(numberIn(quantity))) return { reason: 'not-a-number' }
   if (textAt(quantity, 'comparator') !== '') return { reason: 'comparator' }
   const converted = valueIn(column.unit, quantity, terms, convert)
-  return converted === undefined ? { reason: 'unit' } : measurementText(column, converted)
+  if (converted === undefined) return { reason: 'unit' }
+  const text = measurementText(column, converted)
+  return Math.abs(converted - Number(text)) > column.step ? { reason: 'outside', text } : text
 }
 
 /** `known` are all the patient's facts up to `today`. */

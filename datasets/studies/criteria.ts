@@ -10,6 +10,7 @@ export const VALUE_WARNINGS = {
   'not-a-number': 'the result is not a number',
   undated: 'a record lacks the exact day that is needed',
   conflict: 'results of the same time differ',
+  outside: 'the result lies outside that range',
 } as const
 
 export interface Placed {

@@ -4,8 +4,11 @@ import { courseDays, daysIn, endOf, lastDayOf, startOf } from '../../client/summ
 import { statusOf } from '../../client/summary/course.ts'
 import { hasFlag, type Reading } from '../../client/summary/items.ts'
 import { textAt, valuesAt, type Json } from '../../client/summary/json.ts'
+import { numberIn } from '../../client/summary/quantities.ts'
 import { standingOf } from '../../client/summary/standing.ts'
 import { spanOf, type Span } from './days.ts'
+
+const YEAR_DAYS = 365.25
 
 export interface EventDays {
   readonly start: Span
@@ -23,12 +26,15 @@ interface Context {
   readonly recorded: string | undefined
   /** The Encounter to which the record belongs. */
   readonly visit: Json | undefined
+  readonly birth: Span
+  /** The day of the prescription that replaces this one. */
+  readonly replaced: Span | undefined
   readonly today: number
   readonly nowMs: number
 }
 
 export function daysOf(event: StudyEvent, reading: Reading, context: Context): EventDays {
-  const { recorded, visit, today, nowMs } = context
+  const { recorded, visit, birth, replaced, today, nowMs } = context
   const json = reading.json!
   // The summary's date prefers the day of recording or issue to these.
   const began =
@@ -36,21 +42,42 @@ export function daysOf(event: StudyEvent, reading: Reading, context: Context): E
       ? startOf(json)
       : textAt(json, 'onsetPeriod.start', 'effectiveTiming.event')
   const written = began || reading.date || recorded
-  const start = written ? spanOf(written) : startAt(visit, event)
+  const noted = written ? spanOf(written) : startAt(visit, event)
+  const start = vagueStart(json, birth, noted) ?? noted
   const isStopped = event === 'medicine' && hasFlag(reading, 'stopped', 'discontinued', 'on-hold')
   const implied = event === 'medicine' ? impliedEnd(json, start) : undefined
   const stated = lastDateOf(event, reading, nowMs)
-  const isOver = isStopped || (implied !== undefined && implied.last < today)
+  const end = implied ?? (stated === '' ? undefined : spanOf(stated))
+  const isReplaced = replaced !== undefined && replaced.last <= today
+  const isOver = isStopped || isReplaced || (implied !== undefined && implied.last < today)
   const lasts = event === 'diagnosis' || event === 'medicine' || event === 'allergy'
   return {
     start,
     recorded: recorded === undefined ? start : spanOf(recorded),
-    end: implied ?? (stated === '' ? undefined : spanOf(stated)),
+    end: isReplaced && !isStopped && !(end && end.last < replaced.last) ? replaced : end,
     isCurrent: lasts
       ? !isOver && standingOf(reading, nowMs) === 'current'
       : /^(?:in-progress|arrived|triaged|onleave)$/.test(statusOf(json['status'])),
     isStopped,
   }
+}
+
+/** A start that is given as an age or in words. It lies no later than the day on which it was noted. */
+function vagueStart(json: Json, birth: Span, noted: Span): Span | undefined {
+  const key = Object.keys(json).find((each) =>
+    /^(?:onset|performed|occurrence)(?:Age|Range|String)$/.test(each),
+  )
+  if (key === undefined) return undefined
+  const dayAt = (side: 'low' | 'high', moreYears: number): number => {
+    const age = valuesAt(json[key], side)[0] ?? json[key]
+    return /^(?:a$|y)/i.test(textAt(age, 'code', 'unit'))
+      ? (numberIn(age) + moreYears) * YEAR_DAYS
+      : NaN
+  }
+  const written = spanOf(textAt(json, key))
+  const first = Math.floor(birth.first + dayAt('low', 0)) || written.first
+  const last = Math.ceil(birth.last + dayAt('high', 1)) || written.last
+  return { first, last: Math.max(first, Math.min(last, noted.last)) }
 }
 
 /** For a record without a date. A medicine or a vaccination that a visit lists may be much older. */

@@ -4,7 +4,6 @@ import { hasFlag, read, type Reading } from '../../client/summary/items.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../client/summary/json.ts'
 import { isCited, Links, type Entry } from '../../client/summary/links.ts'
 import { patientOf } from '../../client/summary/patient.ts'
-import { quantityOf } from '../../client/summary/quantities.ts'
 import { holds, rankOf } from '../../client/summary/results.ts'
 import { withContained } from '../../client/summary/summarize.ts'
 import { conceptWords } from '../../client/summary/values.ts'
@@ -13,7 +12,9 @@ import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { codingTerms } from '../../privacy/search/terms.ts'
 import { dayNumber, spanOf } from './days.ts'
 import { daysOf, type EventDays } from './event-days.ts'
+import { denialDay, replacements } from './later-records.ts'
 import { padded } from './terms.ts'
+import { resultQuantity } from './units.ts'
 import { containedDiagnoses, Visits } from './visits.ts'
 
 const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
@@ -34,7 +35,7 @@ const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
 export const isRead = (type: string): boolean =>
   EVENTS.has(type) || type === 'Patient' || type === 'Medication'
 
-const NOT_YET = ['draft', 'planned', 'proposal', 'plan', 'intended', 'preparation', 'registered']
+const NOT_YET = ['draft', 'planned', 'proposal', 'intended', 'preparation', 'registered']
 const UNCERTAIN = ['differential', 'provisional', 'unconfirmed']
 /** In SNOMED CT: suspected, possible, probably present, probably not, absent and definitely not. */
 const DOUBTS = new Set([
@@ -51,6 +52,9 @@ const NEEDS_OWN_RECORD = /icd-|rxnorm|\/(?:atc|ndc|cvx)\|/
 
 /** "No" and "absent" in HL7, LOINC and SNOMED CT. */
 const DENIAL = /v2-0(?:136|532)\|N$|\|(?:LA32-8|LA9634-2|373067005|2667000|410516002)$/
+
+/** In FHIR's own codes, and in those of HL7 v2 and US billing. */
+const EXPIRED = /\|exp$|(?:v2-0112|\.12\.112|\.6\.301\.5|nubc\.org.*)\|(?:20|4[0-2])$/
 
 export interface StoredResource {
   readonly json: Json
@@ -74,9 +78,13 @@ export interface Fact extends EventDays {
   readonly value?: { readonly quantity: Json; readonly rank: number; readonly isMissing: boolean }
 }
 
+/** A record that refutes a diagnosis or an allergy, or says that a medicine is not taken. */
+export type Denial = Pick<Fact, 'event' | 'terms' | 'recorded'>
+
 export interface PatientFacts {
   readonly patient: Json
   readonly facts: readonly Fact[]
+  readonly denials: readonly Denial[]
 }
 
 type Stored = Entry & Pick<StoredResource, 'codes'> & { readonly recorded: string | undefined }
@@ -94,17 +102,32 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
   })
   const links = new Links<Stored>(entries, isCited)
   const visits = new Visits(entries)
+  const people = peopleIn(resources.map(({ json }) => json))
+  const patient: Json = Object.assign({}, ...people)
+  const shared = { birth: spanOf(textAt(patient, 'birthDate')), today: day, nowMs }
+  const replaced = replacements(entries)
+  const codesOf = (entry: Stored): Coding[] => {
+    const drug = links.target(entry, entry.json!['medicationReference'])
+    const cited = valuesAt(drug, 'ingredient.itemReference').map((to) => links.target(entry, to))
+    const paths = ['code.coding', 'ingredient.itemCodeableConcept.coding']
+    return [...entry.codes, ...codingsAt([drug, ...cited], ...paths)]
+  }
   const factsIn = (entry: Stored): Fact[] => {
     const event = EVENTS.get(entry.json!['resourceType'])
     if (event === undefined) return []
     const reading = read(entry, links, { nowMs })
     if (!hasHappened(event, reading)) return []
-    const drug = links.target(entry, entry.json!['medicationReference'])
-    const cited = valuesAt(drug, 'ingredient.itemReference').map((to) => links.target(entry, to))
-    const paths = ['code.coding', 'ingredient.itemCodeableConcept.coding']
-    const codes = [...entry.codes, ...codingsAt([drug, ...cited], ...paths)]
-    const context = { recorded: entry.recorded, visit: visits.visitOf(entry), today: day, nowMs }
-    const found = eventsOf(event, codes, reading, daysOf(event, reading, context))
+    const own = {
+      recorded: entry.recorded,
+      visit: visits.visitOf(entry),
+      replaced: replaced.get(entry),
+    }
+    const found = eventsOf(
+      event,
+      codesOf(entry),
+      reading,
+      daysOf(event, reading, { ...shared, ...own }),
+    )
     if (event !== 'visit') return found
     const diagnoses = visits.diagnosesOf(entry).flatMap(factsIn)
     return found.map((fact) => ({
@@ -119,16 +142,33 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
     const [stay] = factsIn(whole)
     return factsIn(entry).map((fact): Fact => ({ ...fact, stay }))
   })
-  const people = resources
-    .map(({ json }) => json)
-    .filter((each) => each['resourceType'] === 'Patient')
+  const denials = entries.flatMap((entry): Denial[] => {
+    const [event, recorded] = [EVENTS.get(entry.json!['resourceType']), denialDay(entry.json!)]
+    return event && recorded ? [{ event, terms: termsOf(codesOf(entry)), recorded }] : []
+  })
   const { deathDate } = patientOf(people, nowMs)
   if (deathDate !== null) {
     const start = spanOf(deathDate)
     const noCodes = { terms: [], namedTerms: [], looseTerms: [] }
     facts.push({ event: 'death', ...noCodes, start, recorded: start, end: start, isCurrent: false })
   }
-  return { patient: Object.assign({}, ...people), facts }
+  return { patient, facts, denials }
+}
+
+/** The Patient resources. If none has a day of death, a discharge as expired gives it. */
+function peopleIn(resources: readonly Json[]): Json[] {
+  const people = resources.filter((each) => each['resourceType'] === 'Patient')
+  const fatal = resources.find(
+    (each) =>
+      each['status'] === 'finished' &&
+      codingsAt(each, 'hospitalization.dischargeDisposition.coding').some(({ system, code }) =>
+        EXPIRED.test(`${system}|${code}`),
+      ),
+  )
+  const deceasedDateTime = textAt(fatal, 'period.end')
+  return deceasedDateTime && !textAt(people, 'deceasedDateTime')
+    ? [...people, { deceasedDateTime }]
+    : people
 }
 
 const isFamilyHistory = (concept: unknown): boolean =>
@@ -148,6 +188,9 @@ function hasHappened(event: StudyEvent, reading: Reading): boolean {
   const json = reading.json!
   if (reading.flags.some(({ negates }) => negates)) return false
   if (hasFlag(reading, ...NOT_YET, 'other-subject') || json['intent'] === 'option') return false
+  // US Core gives this intent to a medicine that the patient reports taking.
+  const isReported = json['reportedBoolean'] === true || 'reportedReference' in json
+  if (hasFlag(reading, 'plan') && !isReported) return false
   if (event === 'diagnosis')
     return (
       !hasFlag(reading, ...UNCERTAIN) && !isSuspected(json) && !isFamilyHistory(json['category'])
@@ -228,7 +271,7 @@ function resultsOf(fact: Fact, reading: Reading): Fact[] {
       looseTerms: [...stated, ...answers.filter(isLoose)],
       ...((hasValue || isBare) && {
         value: {
-          quantity: quantityOf(part),
+          quantity: resultQuantity(part),
           rank: rankOf(reading),
           isMissing: hasValue && isMissing,
         },

@@ -4,8 +4,16 @@ import type { Uniform } from '../../privacy/dp/uniform.ts'
 import { codeWarnings } from './code-checks.ts'
 import { withNoise } from './count.ts'
 import { leavesOf, listedCodes, stepsOf, VALUE_WARNINGS } from './criteria.ts'
+import { DOUBTS } from './doubts.ts'
 import { marginOf } from './series.ts'
-import { isValueFlag, metFlag, undecidedFlag, valueFlag, type Tallies } from './tallies.ts'
+import {
+  doubtFlag,
+  isValueFlag,
+  metFlag,
+  undecidedFlag,
+  valueFlag,
+  type Tallies,
+} from './tallies.ts'
 import { criterionText, stepText } from './words.ts'
 import { termOf } from './terms.ts'
 
@@ -91,11 +99,19 @@ export function findingsOf(
 /** Criteria that hardly anybody matches, values that could not be used, and codes that cannot exist. */
 export function dataWarnings(study: Study, flags: readonly string[]): string[] {
   const present = new Set(flags)
+  const placeOf = (path: string): string => {
+    const column = study.columns[Number(/^columns\.(\d+)/.exec(path)?.[1])]
+    return column === undefined ? path : `the column ${column.name}`
+  }
+  const doubtful = Object.entries(DOUBTS).flatMap(([reason, words]) => {
+    const leaves = leavesOf(study).filter(({ path }) => present.has(doubtFlag(path, reason)))
+    const places = new Set(leaves.map(({ path }) => placeOf(path)))
+    return [...places].map((place) => `For ${place}, ${words}.`)
+  })
   const unmatched = leavesOf(study)
     .filter(({ path }) => !present.has(metFlag(path)))
     .map(({ path, criterion }) => {
-      const column = study.columns[Number(/^columns\.(\d+)/.exec(path)?.[1])]
-      const place = column === undefined ? path : `the column ${column.name}`
+      const place = placeOf(path)
       return `Few or no consenting patients had a record for ${place} (${criterionText(criterion)}). Check its codes and its kind of event: a missing record does not mean "no".`
     })
   const undecided = stepsOf(study)
@@ -105,9 +121,12 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
     const effect = kind === 'presence' || kind === 'category' ? 'may miss a match' : 'is empty'
     return Object.entries(VALUE_WARNINGS)
       .filter(([reason]) => present.has(valueFlag(name, reason)))
-      .map(([, words]) => `The column ${name} ${effect} where ${words}.`)
+      .map(([reason, words]) => {
+        const shown = reason === 'outside' ? 'shows its min or max' : effect
+        return `The column ${name} ${shown} where ${words}.`
+      })
   })
-  return [...unmatched, ...undecided, ...unusable, ...codeWarnings(study)]
+  return [...unmatched, ...undecided, ...unusable, ...doubtful, ...codeWarnings(study)]
 }
 
 /** Names the step after which fewer than `needed` patients are left, and gives no count. */

@@ -11,8 +11,12 @@ export function studySections(study: Study, findings: Findings | undefined): Htm
       ${severalHospitalsTexts(study).map((text) => html`<li>${text}</li>`)}
     </ul>
   </section>`
-  if (findings === undefined) return hospitals
-  return html`${warningSection(findings)}${matchSection(findings)}${hospitals}`
+  const unread = html`<section>
+    <h2>Records that were not read</h2>
+    <p>${unreadText(study)}</p>
+  </section>`
+  if (findings === undefined) return html`${unread}${hospitals}`
+  return html`${warningSection(findings)}${matchSection(findings)}${unread}${hospitals}`
 }
 
 function warningSection({ warnings }: Findings): Html {
@@ -36,6 +40,13 @@ function matchSection({ day, matches, margin, hiddenBelow }: Findings): Html {
     ${dataTable('Consenting patients with each code, in or outside the cohort', ['code', 'patients'], rows)}
     <p class="quiet">${note}</p>
   </section>`
+}
+
+/** The same for every table, because it must not show whether such records exist. */
+function unreadText({ privacy: { confidentiality } }: Study): string {
+  const above =
+    confidentiality === 'V' ? '' : `, and no record above confidentiality ${confidentiality}`
+  return `This study read no device data${above}. An event that only such a record shows is missed, and a first or last value is that of the other records.`
 }
 
 export function severalHospitalsTexts({ sites, privacy: { k } }: Study): string[] {

@@ -7,6 +7,7 @@ import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
 import { codesOf, leavesOf, needsAge, type VALUE_WARNINGS } from './criteria.ts'
 import { dayNumber, isExact, spanOf, type Span } from './days.ts'
+import { doubtOf, systemOf, type DOUBTS } from './doubts.ts'
 import type { Fact, PatientFacts } from './facts.ts'
 import { termOf } from './terms.ts'
 import { indexOf, meets, periodOf, type Timeline } from './timeline.ts'
@@ -33,6 +34,8 @@ export interface Outcome {
   readonly matched: string[]
   /** The paths of those of `leavesOf(study)` that match an event, whatever its date. */
   readonly met: string[]
+  /** Why the answer to one of those criteria may be wrong. Absent if there is no reason. */
+  readonly doubts?: readonly { readonly path: string; readonly reason: keyof typeof DOUBTS }[]
   /** The cells of the row for which a record could not be used. */
   readonly warnings: ValueWarning[]
 }
@@ -51,11 +54,13 @@ export async function loadEngine(study: Study): Promise<Engine> {
   const convert = columns.some(({ kind }) => kind === 'measurement') ? await loadUnits() : undefined
   const selectors = leavesOf(study).map(({ path, criterion, role }) => {
     const terms = Map.groupBy(codesOf(study, criterion), termOf)
-    return { path, events: criterion, terms, isValue: role === 'measurement' }
+    const systems = new Set([...terms.keys()].map(systemOf))
+    return { path, events: criterion, terms, systems, isValue: role === 'measurement' }
   })
   const needsEnd = selectors.some(({ events }) => events.window?.anchor === 'end')
 
-  return ({ patient, facts }, period, carried = []) => {
+  return (chart, period, carried = []) => {
+    const { patient, facts } = chart
     const today = dayNumber(period.until)
     const known = facts.filter(({ start }) => start.first <= today)
     const codes = new Set<string>()
@@ -63,8 +68,13 @@ export async function loadEngine(study: Study): Promise<Engine> {
     const eventsOf = (events: StudyEvents): Fact[] => found.get(events)!
     const matched = [...codes]
     const met = selectors.flatMap(({ path, events }) => (eventsOf(events)[0] ? [path] : []))
+    const doubts = selectors.flatMap(({ path, events, systems, isValue }) => {
+      const reason = doubtOf(chart, eventsOf(events), isValue ? 'result' : events.event, systems)
+      return reason ? [{ path, reason }] : []
+    })
+    const findings = { matched, met, ...(doubts.length > 0 && { doubts }) }
     const removed = (removedBy: string, isUndecided = false): Outcome => {
-      return { removedBy, isUndecided, matched, met, warnings: [] }
+      return { removedBy, isUndecided, ...findings, warnings: [] }
     }
 
     const index = cohort.index && indexOf({ eventsOf }, cohort.index)
@@ -112,8 +122,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
     const cells = columns.map(cellOf)
     return {
       row: cells.map((cell) => (typeof cell === 'string' ? cell : (cell.text ?? NO_MEASUREMENT))),
-      matched,
-      met,
+      ...findings,
       warnings: cells.flatMap((cell, at) =>
         typeof cell === 'string' ? [] : [{ column: columns[at]!.name, reason: cell.reason }],
       ),

@@ -21,13 +21,21 @@ export interface Tallies {
 }
 
 export const metFlag = (path: string): string => `met ${path}`
+export const doubtFlag = (path: string, reason: string): string => `${reason} ${path}`
 export const undecidedFlag = (step: string): string => `undecided ${step}`
 export const valueFlag = (column: string, reason: string): string => `value ${reason} ${column}`
 /** The other flags also tell of patients outside the cohort. */
 export const isValueFlag = (flag: string): boolean => flag.startsWith('value ')
 
-export const flagsOfOutcome = ({ met, warnings, removedBy, isUndecided }: Outcome): string[] => [
+export const flagsOfOutcome = ({
+  met,
+  doubts = [],
+  warnings,
+  removedBy,
+  isUndecided,
+}: Outcome): string[] => [
   ...met.map(metFlag),
+  ...doubts.map(({ path, reason }) => doubtFlag(path, reason)),
   ...(isUndecided ? [undecidedFlag(removedBy!)] : []),
   ...warnings.map(({ column, reason }) => valueFlag(column, reason)),
 ]

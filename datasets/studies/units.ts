@@ -1,6 +1,6 @@
 /** Converts a result to a column's unit, also where that depends on what was measured. */
 import { textAt, type Json } from '../../client/summary/json.ts'
-import { numberIn, unitKey, type Convert } from '../../client/summary/quantities.ts'
+import { numberIn, quantityOf, unitKey, type Convert } from '../../client/summary/quantities.ts'
 import { SYSTEM } from '../../interop/fhir/codings.ts'
 
 interface Analyte {
@@ -37,11 +37,21 @@ const HBA1C = new Set([
 /** The master equation between the NGSP's per cent and the IFCC's mmol/mol. */
 const NGSP = { slope: 0.09148, intercept: 2.152 }
 
+/** Also of a text that ends in a unit, such as "7.0 %". */
+export function resultQuantity(result: Json): Json {
+  const [, valueString, unit] =
+    /^([<>=]* ?-?[\d.,]+) ?([%\p{L}].*)$/u.exec(textAt(result, 'valueString')) ?? []
+  return unit === undefined ? quantityOf(result) : { ...quantityOf({ valueString }), unit }
+}
+
 /** An annotation, as in `{beats}/min`, has no meaning in UCUM. That of a body surface does. */
 const plainUnit = (quantity: Json): string =>
   unitKey(quantity)
     .replace(/m(?:²|[*^]2)/, 'm2')
-    .replace(/\{?1\.73_?m2\}?/, '1.73m2')
+    .replace(/\{?1\.73_?(?:m2)?\}?/, '1.73m2')
+    .replace(/^%oftotal.*/i, '%')
+    .replace(/^thous(?:and)?(?=\/)/i, '10*3')
+    .replace(/^mill(?:ion)?(?=\/)/i, '10*6')
     .replaceAll(/\{[^{}]*\}/g, '')
 
 /** `terms` say what was measured. Undefined if the units cannot be converted. */

@@ -67,3 +67,45 @@ t.test('a medicine lasts as long as its course or its supply', async (t) => {
   t.equal(current(order('2026-05-26', { dosageInstruction: [step] })), 'yes')
   t.equal(current(order('2026-03-01', { dispenseRequest })), 'yes', 'it may have been renewed')
 })
+
+t.test('an onset given as an age or in words is not the day of recording', async (t) => {
+  const strokes = { event: 'diagnosis', codes: [STROKE] }
+  const recent = await presence({ ...strokes, since: '2024-01-01' })
+  const earlier = await presence({ ...strokes, since: '2010-01-01', until: '2012-12-31' })
+  const years = (value) => ({ value, code: 'a' })
+  for (const [onset, isKnown] of [
+    [{ onsetAge: years(40) }, 'yes'],
+    [{ onsetRange: { low: years(40), high: years(41) } }, 'yes'],
+    [{ onsetString: '2011' }, 'yes'],
+    [{ onsetString: 'years ago' }, 'no'],
+  ]) {
+    const noted = stroke({ recordedDate: '2024-04-10', ...onset })
+    t.strictSame([recent(noted), earlier(noted)], ['no', isKnown])
+  }
+})
+
+t.test('a prescription ends when another replaces it', async (t) => {
+  const drug = { event: 'medicine', codes: [METFORMIN] }
+  const current = await presence({ ...drug, when: 'current' })
+  const first = order('2024-01-01', { id: 'first' })
+  const priorPrescription = { reference: 'MedicationRequest/first' }
+  const next = (status) => order('2025-01-01', { status, priorPrescription })
+  t.equal(current(first, next('stopped')), 'no')
+  t.equal(current(first, next('cancelled')), 'yes')
+  t.equal((await on('2024-12-01', drug))(first, next('stopped')), 'yes')
+  t.equal((await on('2025-02-01', drug))(first, next('stopped')), 'no')
+  t.equal(current(order('2024-01-01', { intent: 'plan', reportedBoolean: true })), 'yes')
+})
+
+t.test('a discharge as expired is a death', async (t) => {
+  const cell = await on('2024-03-09', { event: 'death' })
+  const discharged = (code) => ({
+    ...VISIT,
+    hospitalization: { dischargeDisposition: concept(code) },
+  })
+  const codes = ['x|exp', 'http://terminology.hl7.org/CodeSystem/v2-0112|20', 'x|20', 'x|home']
+  t.strictSame(
+    codes.map((code) => cell(discharged(code))),
+    ['yes', 'yes', 'no', 'no'],
+  )
+})

@@ -118,6 +118,7 @@ t.test('the report names what matched nobody and what could not be used', async 
   ])
   const { text } = studySections(STUDY, findings)
   t.match(text, '&#34;&#62;14&#34;', 'text is escaped')
+  t.match(text, /no record above confidentiality N/)
   t.match(text, /as few as 2 of them. To guarantee 5 people, set k to 13/)
   t.notMatch(studySections(studyOf({ sites: [1] }), undefined).text, /two rows/)
 })

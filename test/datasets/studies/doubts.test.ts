@@ -1,0 +1,72 @@
+// What the report says where a cell or a code set may mislead.
+import t from 'tap'
+import { codeFaults } from '../../../client/studies/code-checks.ts'
+import { readCodeSet } from '../../../client/studies/code-set.ts'
+import { dataWarnings } from '../../../datasets/studies/findings.ts'
+import { flagsOfOutcome } from '../../../datasets/studies/tallies.ts'
+import { cells, concept, DIABETES, diagnosis, METFORMIN, order, outcomes } from './one-patient.ts'
+import { record, result, STROKE, studyOf, VALUE } from './one-patient.ts'
+
+async function warnings(column) {
+  const outcomeOf = await outcomes(column)
+  return (...chart) =>
+    dataWarnings(studyOf(column), ['met columns.1', ...flagsOfOutcome(outcomeOf(...chart))]).join()
+}
+const ofDiabetes = await warnings({ kind: 'presence', event: 'diagnosis', codes: [DIABETES] })
+const ofMetformin = await warnings({ kind: 'presence', event: 'medicine', codes: [METFORMIN] })
+
+t.test('records that no code of a criterion could match are reported', async (t) => {
+  const passedOver = /^For the column cell, records of that kind were passed over/
+  t.match(ofDiabetes(diagnosis('2020', 'http://hl7.org/fhir/sid/icd-10|E11.9')), passedOver)
+  t.match(ofDiabetes(diagnosis('2020', DIABETES, { code: { text: 'Diabetes' } })), passedOver)
+  t.equal(ofDiabetes(diagnosis('2020', STROKE), order('2020')), '')
+  const medicationReference = { reference: 'Medication/absent' }
+  t.match(
+    ofMetformin(order('2020', { medicationCodeableConcept: undefined, medicationReference })),
+    passedOver,
+  )
+})
+
+t.test('a record that a later one contradicts is reported', async (t) => {
+  const refuted = (recordedDate, code) =>
+    diagnosis(undefined, code, { recordedDate, verificationStatus: concept('x|refuted') })
+  t.match(ofDiabetes(diagnosis('2020'), refuted('2021')), /a later one refutes it/)
+  t.equal(ofDiabetes(diagnosis('2020'), refuted('2019'), refuted('2021', STROKE)), '')
+  const stopped = record('MedicationStatement', {
+    status: 'stopped',
+    medicationCodeableConcept: concept(METFORMIN),
+    effectivePeriod: { end: '2025-01-01' },
+  })
+  t.match(ofMetformin(order('2024-01-01'), stopped), /the medicine is not taken/)
+  t.equal(ofMetformin(order('2025-06-01'), stopped), '')
+})
+
+t.test("a result outside the column's range is reported", async (t) => {
+  const [warning, cell] = [await warnings(VALUE), await cells(VALUE)]
+  t.match(warning(result('2024-01-01', 53)), /cell shows its min or max/)
+  t.equal(warning(result('2024-01-01', 15)), '')
+  t.equal(cell(result('2024-01-01', 53)), '15.0')
+  t.equal(cell(result('2024-01-01', 53), result('2024-01-01', 7)), 'conflict')
+})
+
+t.test("laboratories' spellings of a unit need no warning", async (t) => {
+  for (const [unit, written] of [
+    ['%', '% of total Hgb'],
+    ['10*9/L', 'Thousand/uL'],
+    ['mL/min/{1.73_m2}', 'mL/min/1.73'],
+  ])
+    t.equal((await cells({ ...VALUE, unit }))(result('2024-01-01', 7, written)), '7.0', written)
+  const cell = await cells(VALUE)
+  const text = (valueString) =>
+    result('2024-01-01', 0, '', { valueQuantity: undefined, valueString })
+  t.strictSame(
+    ['7,2 %', '53 mmol/mol', '>14%', '7 to 8 %'].map((each) => cell(text(each))),
+    ['7.2', '7.0', 'comparator', 'unit'],
+  )
+})
+
+t.test('wildcards, lost zeros and rows that are not included are noticed', async (t) => {
+  t.equal(codeFaults(['ICD-10-CM|E10.x', 'ICD-9-CM|8.45', 'ICD-9-CM|250.x0']).length, 3)
+  t.strictSame(codeFaults(['ICD-10-CM|W19.XXXA', 'ICD-9-CM|V58.67', 'ICD-9-CM|36.10']), [])
+  t.strictSame(readCodeSet('code,include\n44054006,1\n46635009,0', 'SNOMED'), [DIABETES])
+})
