@@ -18,6 +18,7 @@ import {
   dayCount,
   dayNumbers,
   daysWithin,
+  isRoomRange,
   isSameService,
   keyOf,
 } from './services.ts'
@@ -180,8 +181,9 @@ function unitsOf({ line, key, fee, repeated, bundled }: Payable, used: Used): Un
       continue
     }
     const before = usedByDay.get(day) ?? 0n
+    const possible = isRoomRange(line) ? least(ofDay, 1000n) : ofDay
     const payable =
-      fee.maxUnits === undefined ? ofDay : least(ofDay, thousandthsOf(fee.maxUnits) - before)
+      fee.maxUnits === undefined ? possible : least(possible, thousandthsOf(fee.maxUnits) - before)
     usedByDay.set(day, before + payable)
     units.payable += payable
     if (payable > 0n) units.days.push(day)
@@ -249,10 +251,12 @@ function deny({ number, charge }: ClaimLine, verdict: Verdict): LineDecision {
   return { number, charge, allowed: 0, paid: 0, patientShare, adjustments, denial, reason }
 }
 
+export const asksForPayment = ({ use }: Claim): boolean => use !== 'void' && use !== 'information'
+
 /** Throws `CLAIM_NOT_PAYABLE`. A replacement is paid only for services that were not paid before. */
 export function adjudicate(claim: Claim, plan: Plan, facts: Facts): Adjudication {
   const refuse = (rule: string): Error => refusal('CLAIM_NOT_PAYABLE', { field: 'the claim' }, rule)
-  if (claim.use === 'void' || claim.use === 'information') throw refuse('asks for no payment')
+  if (!asksForPayment(claim)) throw refuse('asks for no payment')
   if (claim.currency !== plan.currency)
     throw refuse(`is not in ${plan.currency}, the plan's currency`)
   if (claim.lines.reduce((all, line) => all + dayCount(line), 0) > DAYS_MAX)

@@ -32,12 +32,14 @@ export function dayNumbers(days: Days): number[] {
   return Array.from({ length: dayCount(days) }, (_, at) => first + at)
 }
 
+/** A room with a single date may bill a whole stay. One with a range says which days it bills. */
+export const isRoomRange = (line: ClaimLine): boolean =>
+  ROOM.test(line.revenueCode ?? '') && dayCount(line) > 1
+
 /** An operation past midnight is one service. A room is not billed for the day of discharge. */
 function lastDayOf(line: ClaimLine): string {
   if (line.inMinutes) return line.date
-  const days = dayCount(line)
-  const isByNight = ROOM.test(line.revenueCode ?? '') && days > 1 && line.units < days
-  if (!isByNight) return line.endDate
+  if (!isRoomRange(line) || line.units === dayCount(line)) return line.endDate
   return new Date(Date.parse(line.endDate) - DAY_MS).toISOString().slice(0, 10)
 }
 

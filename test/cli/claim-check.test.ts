@@ -19,6 +19,13 @@ t.test('a claim that is in the file twice is paid once', { timeout: 120_000 }, a
   t.match(JSON.parse(stdout).adjudications, [{ paid: 7515 }, { paid: 0, outcome: 'denied' }])
 })
 
+t.test('a cancellation does not stop the preview of a batch', { timeout: 120_000 }, async (t) => {
+  const input = example('visit.837').replace(':B:1', ':B:8') + example('visit.837')
+  const { stdout, stderr } = await spawnStele(['claim', 'check', '-', '--json', ...plan], { input })
+  t.match(JSON.parse(stdout).adjudications, [null, { paid: 7515 }])
+  t.match(stderr, 'claim 1 of the file asks for no payment')
+})
+
 t.test('a bad total', { timeout: 120_000 }, async (t) => {
   const input = example('visit.837').replace('172.5', '170')
   const { code, stdout } = await spawnStele(['claim', 'check', '-', '--json'], { input })

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { readInput } from '../../../host/input-file.ts'
 import { markedEncoding } from '../../../host/text.ts'
-import { adjudicate, lineKeys } from '../../../interop/claims/adjudicate.ts'
+import { adjudicate, asksForPayment, lineKeys } from '../../../interop/claims/adjudicate.ts'
 import type {
   Adjudication,
   Adjustment,
@@ -75,9 +75,15 @@ async function planAt(path: string): Promise<Plan> {
   return readPlan(new TextDecoder(markedEncoding(bytes) ?? 'utf-8').decode(bytes))
 }
 
-function preview(claims: readonly Claim[], plan: Plan): Adjudication[] {
+/** Among other claims, one that asks for no payment has no adjudication. */
+function preview(claims: readonly Claim[], plan: Plan): (Adjudication | undefined)[] {
+  const isBatch = claims.some(asksForPayment)
   const paidByMember = new Map<string, LineKey[]>()
-  return claims.map((claim) => {
+  return claims.map((claim, at) => {
+    if (isBatch && !asksForPayment(claim)) {
+      say(`warning: claim ${at + 1} of the file asks for no payment, and was not priced`)
+      return undefined
+    }
     const member = comparable(claim.memberId)
     const paidLines = paidByMember.get(member) ?? []
     const lines = claim.lines.map((line) => ({ ...line, records: [ASSUMED_VISIT.reference] }))

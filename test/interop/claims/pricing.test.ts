@@ -19,6 +19,7 @@ const fees = [
   { code: 'J3490', allowed: 5 },
   { code: 'A0428', allowed: 100 },
   { code: '0120', allowed: 400, maxUnits: 1 },
+  { code: '0200', allowed: 800 },
   { code: '0250', allowed: 10 },
 ]
 const members = [{ id: 'EX1000001', start: '2025-01-01' }]
@@ -171,4 +172,12 @@ t.test('each day is paid once, however the ranges overlap and are split into cla
     )
   })
   t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 200 }))
+})
+
+t.test('a room is paid for no more nights than its dates have', async (t) => {
+  const stay = (units) => claimOf('I', [`SV2*0200**9000*DA*${units}`], '20260302-20260307')
+  t.strictSame(
+    [5, 9].map((units) => decisionsOf([stay(units)])[0].paid),
+    [400_000, 400_000],
+  )
 })
