@@ -34,5 +34,5 @@ export async function findVisits(
   // Of two visits that fit equally, the payer gets to read the less confidential one.
   visits.sort((a, b) => a.level - b.level)
   const calendar = { nowMs: parts.client.nowMs(), timeZone: timeZone ?? undefined }
-  return pickVisits(visits, lines, calendar).map((visit) => visit?.record ?? null)
+  return pickVisits(visits, lines, calendar, cited.length > 0).map((visit) => visit?.record ?? null)
 }

@@ -64,14 +64,15 @@ export type Sought = Pick<ClaimLine, 'date' | 'endDate' | 'code'>
  * Prefers a cited visit, then one with all of the line's days, then one with its code, and then the
  * first in the list.
  *
- * A refused claim leaves no audit entry, so a day with only restricted visits that the claim does
- * not cite counts as a day without a visit. Beside a normal visit, a restricted one can still be the
- * best, because the claim must then get its confidentiality.
+ * A claim that cites nothing is refused for a day without a visit, and that leaves no audit entry.
+ * For such a claim, a day with only restricted visits has none. In every other case a restricted
+ * visit can be the best, because the claim must then get its confidentiality.
  */
 export function pickVisits<V extends Visit>(
   visits: readonly V[],
   lines: readonly Sought[],
   calendar: Calendar,
+  citesAny = false,
 ): (V | undefined)[] {
   const dated = visits.flatMap((visit) => {
     const days = daysOfRecord(visit.json, calendar)
@@ -85,7 +86,7 @@ export function pickVisits<V extends Visit>(
       (endDate >= line.endDate ? 2 : 0) +
       (codes.includes(line.code) ? 1 : 0)
     const ofDay = dated.filter(({ date, endDate }) => date <= line.date && line.date <= endDate)
-    if (ofDay.every(({ visit }) => visit.isRestricted && !visit.isCited)) return undefined
+    if (!citesAny && ofDay.every(({ visit }) => visit.isRestricted)) return undefined
     return ofDay.sort((a, b) => rank(b) - rank(a))[0]?.visit
   })
 }

@@ -30,7 +30,8 @@ async function submit(claim: Claim, chart, restricted: readonly string[] = []) {
       isRestricted: restricted.includes(json.id),
     }))
   const calendar = { nowMs, timeZone: claim.timeZone }
-  const visitsOn = async (lines) => pickVisits(visits, lines, calendar).map((each) => each?.json.id)
+  const visitsOn = async (lines) =>
+    pickVisits(visits, lines, calendar, cited.size > 0).map((each) => each?.json.id)
   const found = await withServices(claim, { cited, visitsOn })
   if ('fault' in found) return found
   const [stored] = read(
@@ -120,6 +121,9 @@ t.test('a refusal does not tell a restricted visit from no visit', async (t) => 
     const { stored, unproven } = await submit(claimOf(...lines), CHART, ['stay'])
     t.strictSame([stored.records, unproven], [['Encounter/stay'], 0], why)
   }
+  const { records } = (await submit(claimOf(open), CHART)).stored
+  const { stored } = await submit(claimOf({ ...open, records }, secret), CHART, ['stay'])
+  t.strictSame(stored.records, [...records, 'Encounter/stay'], 'an accepted claim takes its level')
 })
 
 const corpus = corpusPath('fhir/synthea')
