@@ -20,7 +20,10 @@ type Choice = (event: RawEvent) => RawEvent[]
  * The event's own hash, and then those of its other spellings. The spelling with `type` first has
  * the hash under which release 0.2.0 recorded every event, so the key order is tried first.
  */
-export function hashesOf({ hash, source }: Pick<TraceEvent, 'hash' | 'source'>): Uint8Array[] {
+export function hashesOf(
+  { hash, source }: Pick<TraceEvent, 'hash' | 'source'>,
+  limit = Infinity,
+): Uint8Array[] {
   const event = parseDocument(source).events[0]!
   const choices = [
     /"(?:bizTransaction|source|destination)List"/.test(source) && keyOrders,
@@ -31,7 +34,10 @@ export function hashesOf({ hash, source }: Pick<TraceEvent, 'hash' | 'source'>):
   ].filter((each) => each !== false)
   if (choices.length === 0) return [hash]
   const max = SPELLINGS_MAX[preHash(event).length > LONG_EVENT_CHARACTERS ? 'ofLongEvent' : 'usual']
-  const hashes = [hash, ...spellingsOf(event, choices, max).slice(1).map(hashEvent)]
+  const hashes = [
+    hash,
+    ...spellingsOf(event, choices, Math.min(max, limit)).slice(1).map(hashEvent),
+  ]
   return [...new Map(hashes.map((each) => [toHex(each), each])).values()]
 }
 
@@ -83,6 +89,9 @@ function lotNamespaces(event: RawEvent): RawEvent[] {
     const [uri = '', local] = resolve(event, key) ?? []
     return [MASTER_DATA.includes(uri) ? `cbvmda:${local}` : key, value]
   })
+  // Two keys with one name would let a changed lot hide behind the recorded one.
+  const isForeign = !MASTER_DATA.includes(event.namespaces.get('cbvmda') ?? MASTER_DATA[0]!)
+  if (isForeign || new Set(entries.map(([key]) => key)).size < entries.length) return []
   const renamed = { ...event, fields: { ...event.fields, ilmd: Object.fromEntries(entries) } }
   return [undefined, ...MASTER_DATA].map((uri) => withPrefix(renamed, 'cbvmda', uri))
 }

@@ -193,3 +193,10 @@ t.test("GS1 US's DSCSA example is traced", { skip: !sample && CORPUS_ABSENT }, a
   t.match(events[0], { lot: 'A123', expiry: '2025-03-27', items: { length: 12 } })
   t.match(events[7], { to: { owner: '0399999999991' }, transactions: [{ type: 'po' }] })
 })
+
+t.test('a changed lot cannot hide behind the recorded one', async (t) => {
+  const ilmd = { 'cbvmda:lotNumber': 'REAL' }
+  const prefixes = { x: 'urn:epcglobal:cbv:mda', cbvmda: 'urn:other:' }
+  const changed = readJson({ action: 'ADD', ilmd: { 'x:lotNumber': 'OTHER', ...ilmd } }, prefixes)
+  t.notOk(finds(changed, readJson({ action: 'ADD', ilmd })))
+})
