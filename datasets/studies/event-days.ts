@@ -9,6 +9,7 @@ import { standingOf } from '../../client/summary/standing.ts'
 import { spanOf, type Span } from './days.ts'
 
 const YEAR_DAYS = 365.25
+const AGE_MAX = 150
 
 export interface EventDays {
   readonly start: Span
@@ -43,41 +44,43 @@ export function daysOf(event: StudyEvent, reading: Reading, context: Context): E
       : textAt(json, 'onsetPeriod.start', 'effectiveTiming.event')
   const written = began || reading.date || recorded
   const noted = written ? spanOf(written) : startAt(visit, event)
-  const start = vagueStart(json, birth, noted) ?? noted
+  const start = vagueStart(json, birth, Math.min(noted.last, today)) ?? noted
   const isStopped = event === 'medicine' && hasFlag(reading, 'stopped', 'discontinued', 'on-hold')
   const implied = event === 'medicine' ? impliedEnd(json, start) : undefined
   const stated = lastDateOf(event, reading, nowMs)
   const end = implied ?? (stated === '' ? undefined : spanOf(stated))
   const isReplaced = replaced !== undefined && replaced.last <= today
-  const isOver = isStopped || isReplaced || (implied !== undefined && implied.last < today)
+  const isOver = isReplaced || (implied !== undefined && implied.last < today)
   const lasts = event === 'diagnosis' || event === 'medicine' || event === 'allergy'
+  const isStanding = lasts && !isStopped && standingOf(reading, nowMs) === 'current'
+  const isCutShort = isReplaced && (end ? replaced.last < end.last : isStanding)
   return {
     start,
     recorded: recorded === undefined ? start : spanOf(recorded),
-    end: isReplaced && !isStopped && !(end && end.last < replaced.last) ? replaced : end,
+    end: isCutShort ? replaced : end,
     isCurrent: lasts
-      ? !isOver && standingOf(reading, nowMs) === 'current'
+      ? isStanding && !isOver
       : /^(?:in-progress|arrived|triaged|onleave)$/.test(statusOf(json['status'])),
     isStopped,
   }
 }
 
 /** A start that is given as an age or in words. It lies no later than the day on which it was noted. */
-function vagueStart(json: Json, birth: Span, noted: Span): Span | undefined {
+function vagueStart(json: Json, birth: Span, notedOn: number): Span | undefined {
   const key = Object.keys(json).find((each) =>
     /^(?:onset|performed|occurrence)(?:Age|Range|String)$/.test(each),
   )
   if (key === undefined) return undefined
   const dayAt = (side: 'low' | 'high', moreYears: number): number => {
     const age = valuesAt(json[key], side)[0] ?? json[key]
-    return /^(?:a$|y)/i.test(textAt(age, 'code', 'unit'))
-      ? (numberIn(age) + moreYears) * YEAR_DAYS
-      : NaN
+    const years = /^(?:a$|y)/i.test(textAt(age, 'code', 'unit')) ? numberIn(age) : NaN
+    return years >= 0 && years <= AGE_MAX ? (years + moreYears) * YEAR_DAYS : NaN
   }
   const written = spanOf(textAt(json, key))
   const first = Math.floor(birth.first + dayAt('low', 0)) || written.first
   const last = Math.ceil(birth.last + dayAt('high', 1)) || written.last
-  return { first, last: Math.max(first, Math.min(last, noted.last)) }
+  const latest = Math.min(last, notedOn)
+  return first <= latest ? { first, last: latest } : { first: -Infinity, last: notedOn }
 }
 
 /** For a record without a date. A medicine or a vaccination that a visit lists may be much older. */
@@ -96,7 +99,7 @@ function impliedEnd(json: Json, start: Span): Span | undefined {
   // An active prescription outlasts its supply, because many systems renew it in place.
   const isCompleted = statusOf(json['status']) === 'completed'
   const supply = isCompleted ? fills * daysIn(field('dispenseRequest.expectedSupplyDuration')) : 0
-  const days = Math.ceil(daysIn(field('daysSupply')) || courseDays(json) || supply)
+  const days = Math.ceil(daysIn(field('daysSupply')) || fills * courseDays(json) || supply)
   return days > 0 ? { first: start.first + days - 1, last: start.last + days - 1 } : undefined
 }
 

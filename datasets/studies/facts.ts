@@ -15,7 +15,7 @@ import { daysOf, type EventDays } from './event-days.ts'
 import { denialDay, replacements } from './later-records.ts'
 import { padded } from './terms.ts'
 import { resultQuantity } from './units.ts'
-import { containedDiagnoses, Visits } from './visits.ts'
+import { containedDiagnoses, deathAtDischarge, Visits } from './visits.ts'
 
 const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
   ['AllergyIntolerance', 'allergy'],
@@ -52,9 +52,6 @@ const NEEDS_OWN_RECORD = /icd-|rxnorm|\/(?:atc|ndc|cvx)\|/
 
 /** "No" and "absent" in HL7, LOINC and SNOMED CT. */
 const DENIAL = /v2-0(?:136|532)\|N$|\|(?:LA32-8|LA9634-2|373067005|2667000|410516002)$/
-
-/** In FHIR's own codes, and in those of HL7 v2 and US billing. */
-const EXPIRED = /\|exp$|(?:v2-0112|\.12\.112|\.6\.301\.5|nubc\.org.*)\|(?:20|4[0-2])$/
 
 export interface StoredResource {
   readonly json: Json
@@ -102,7 +99,7 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
   })
   const links = new Links<Stored>(entries, isCited)
   const visits = new Visits(entries)
-  const people = peopleIn(resources.map(({ json }) => json))
+  const people = peopleIn(entries)
   const patient: Json = Object.assign({}, ...people)
   const shared = { birth: spanOf(textAt(patient, 'birthDate')), today: day, nowMs }
   const replaced = replacements(entries)
@@ -112,7 +109,13 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
     const paths = ['code.coding', 'ingredient.itemCodeableConcept.coding']
     return [...entry.codes, ...codingsAt([drug, ...cited], ...paths)]
   }
+  // Many visits may cite one diagnosis, and many wards one stay.
+  const known = new Map<Stored, Fact[]>()
   const factsIn = (entry: Stored): Fact[] => {
+    if (!known.has(entry)) known.set(entry, readFacts(entry))
+    return known.get(entry)!
+  }
+  const readFacts = (entry: Stored): Fact[] => {
     const event = EVENTS.get(entry.json!['resourceType'])
     if (event === undefined) return []
     const reading = read(entry, links, { nowMs })
@@ -155,20 +158,13 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
   return { patient, facts, denials }
 }
 
-/** The Patient resources. If none has a day of death, a discharge as expired gives it. */
-function peopleIn(resources: readonly Json[]): Json[] {
-  const people = resources.filter((each) => each['resourceType'] === 'Patient')
-  const fatal = resources.find(
-    (each) =>
-      each['status'] === 'finished' &&
-      codingsAt(each, 'hospitalization.dischargeDisposition.coding').some(({ system, code }) =>
-        EXPIRED.test(`${system}|${code}`),
-      ),
-  )
-  const deceasedDateTime = textAt(fatal, 'period.end')
-  return deceasedDateTime && !textAt(people, 'deceasedDateTime')
-    ? [...people, { deceasedDateTime }]
-    : people
+/** The Patient resources. If none has a day of death, a discharge may give it. */
+function peopleIn(entries: readonly Entry[]): Json[] {
+  const people = entries
+    .map(({ json }) => json!)
+    .filter((each) => each['resourceType'] === 'Patient')
+  const deceasedDateTime = textAt(people, 'deceasedDateTime') ? '' : deathAtDischarge(entries)
+  return deceasedDateTime ? [...people, { deceasedDateTime }] : people
 }
 
 const isFamilyHistory = (concept: unknown): boolean =>

@@ -8,6 +8,7 @@ import { DOUBTS } from './doubts.ts'
 import { marginOf } from './series.ts'
 import {
   doubtFlag,
+  hiddenFlag,
   isValueFlag,
   metFlag,
   undecidedFlag,
@@ -120,7 +121,7 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
   const unusable = study.columns.flatMap(({ name, kind }) => {
     const effect = kind === 'presence' || kind === 'category' ? 'may miss a match' : 'is empty'
     return Object.entries(VALUE_WARNINGS)
-      .filter(([reason]) => present.has(valueFlag(name, reason)))
+      .filter(([reason]) => [valueFlag, hiddenFlag].some((flag) => present.has(flag(name, reason))))
       .map(([reason, words]) => {
         const shown = reason === 'outside' ? 'shows its min or max' : effect
         return `The column ${name} ${shown} where ${words}.`

@@ -16,8 +16,9 @@ export function replacements<T extends Entry>(entries: readonly T[]): Map<T, Spa
     const prior = links.find(order, json['priorPrescription'])
     const isIssued =
       ISSUED.test(statusOf(json['status'])) && textAt(json, 'intent').endsWith('order')
-    if (prior && prior !== order && isIssued)
-      days.set(prior, spanOf(startOf(json) || textAt(json, 'authoredOn')))
+    const day = spanOf(startOf(json) || textAt(json, 'authoredOn'))
+    if (prior === undefined || prior === order || !isIssued) continue
+    if (day.last < (days.get(prior)?.last ?? Infinity)) days.set(prior, day)
   }
   return days
 }

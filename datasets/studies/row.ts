@@ -21,6 +21,7 @@ export interface Period {
 export interface ValueWarning {
   readonly column: string
   readonly reason: keyof typeof VALUE_WARNINGS
+  readonly isEmpty: boolean
 }
 
 export interface Outcome {
@@ -124,7 +125,9 @@ export async function loadEngine(study: Study): Promise<Engine> {
       row: cells.map((cell) => (typeof cell === 'string' ? cell : (cell.text ?? NO_MEASUREMENT))),
       ...findings,
       warnings: cells.flatMap((cell, at) =>
-        typeof cell === 'string' ? [] : [{ column: columns[at]!.name, reason: cell.reason }],
+        typeof cell === 'string'
+          ? []
+          : [{ column: columns[at]!.name, reason: cell.reason, isEmpty: cell.text === undefined }],
       ),
     }
   }

@@ -16,7 +16,7 @@ export interface Tallies {
   readonly removed: ReadonlyMap<string, number>
   /** By code: the patients who have it. */
   readonly matches: ReadonlyMap<string, number>
-  /** Sorted. One patient is enough for a flag about a value, and any other needs `floor`. */
+  /** Sorted. One patient is enough for a flag about an empty cell, and any other needs `floor`. */
   readonly flags: readonly string[]
 }
 
@@ -24,7 +24,9 @@ export const metFlag = (path: string): string => `met ${path}`
 export const doubtFlag = (path: string, reason: string): string => `${reason} ${path}`
 export const undecidedFlag = (step: string): string => `undecided ${step}`
 export const valueFlag = (column: string, reason: string): string => `value ${reason} ${column}`
-/** The other flags also tell of patients outside the cohort. */
+/** For a cell that looks like any other. */
+export const hiddenFlag = (column: string, reason: string): string => `hidden ${reason} ${column}`
+/** It explains an empty cell. The other flags tell what the table does not show. */
 export const isValueFlag = (flag: string): boolean => flag.startsWith('value ')
 
 export const flagsOfOutcome = ({
@@ -37,7 +39,9 @@ export const flagsOfOutcome = ({
   ...met.map(metFlag),
   ...doubts.map(({ path, reason }) => doubtFlag(path, reason)),
   ...(isUndecided ? [undecidedFlag(removedBy!)] : []),
-  ...warnings.map(({ column, reason }) => valueFlag(column, reason)),
+  ...warnings.map(({ column, reason, isEmpty }) =>
+    (isEmpty ? valueFlag : hiddenFlag)(column, reason),
+  ),
 ]
 
 /** A merged patient counts once, and is removed only if all of the accounts are. */

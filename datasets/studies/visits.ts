@@ -5,24 +5,41 @@ import { spanOf } from './days.ts'
 
 /** After this long, a stay without a discharge is more likely one that nobody closed. */
 const OPEN_STAY_DAYS_MAX = 90
+/** In FHIR's own codes, and in those of HL7 v2 and US billing. */
+const EXPIRED = /\|exp$|(?:v2-0112|\.12\.112|\.6\.301\.5|nubc\.org.*)\|(?:20|4[0-2])$/
 
 const isVisit = ({ json }: Entry): boolean => json?.['resourceType'] === 'Encounter'
 const isCondition = ({ json }: Entry): boolean => json?.['resourceType'] === 'Condition'
+const tookPlace = (entry: Entry): boolean =>
+  isVisit(entry) && !/^(?:planned|cancelled|entered-in-error)$/.test(textAt(entry.json, 'status'))
 const isStay = (entry: Entry): boolean =>
   isVisit(entry) && /^(?:IMP|ACUTE|NONAC)$/.test(textAt(entry.json, 'class.code'))
 const firstDayOf = ({ json }: Entry): number => spanOf(textAt(json, 'period.start')).first
 const citedBy = ({ json }: Entry): unknown[] =>
   ['diagnosis.condition', 'reasonReference'].flatMap((path) => valuesAt(json, path))
 
-/** The Conditions that a visit contains, as records of their own. */
+/** The Conditions that a visit contains, as records of their own. A contained subject is another person. */
 export const containedDiagnoses = (entry: Entry): Entry[] =>
-  (isVisit(entry) ? valuesAt(entry.json, 'contained') : [])
+  (tookPlace(entry) ? valuesAt(entry.json, 'contained') : [])
+    .filter((each) => !textAt(each, 'subject.reference').startsWith('#'))
     .map((each) => ({ ...entry, json: { ...objectOf(each), id: undefined }, fullUrl: undefined }))
     .filter(isCondition)
 
+/** The day of a discharge as expired that no later visit contradicts, or ''. */
+export function deathAtDischarge(entries: readonly Entry[]): string {
+  const visits = entries.filter(tookPlace)
+  const fatal = visits.find(({ json }) =>
+    valuesAt(json, 'hospitalization.dischargeDisposition.coding').some((each) =>
+      EXPIRED.test(`${textAt(each, 'system')}|${textAt(each, 'code')}`),
+    ),
+  )
+  const day = textAt(fatal?.json, 'period.end')
+  return visits.some((each) => firstDayOf(each) > spanOf(day).last) ? '' : day
+}
+
 export class Visits<T extends Entry> {
   readonly #links: Links<T>
-  readonly #diagnoses = new Map<T, T[]>()
+  readonly #diagnoses = new Map<T, Set<T>>()
   /** For each Condition, the first visit that has it as a diagnosis. */
   readonly #firstVisits = new Map<T, T>()
   readonly #lastAdmission: number
@@ -39,9 +56,8 @@ export class Visits<T extends Entry> {
       const cited = isOfVisit ? this.#cited(condition, 'encounter') : undefined
       this.#add(visits.get(condition.record) ?? cited, condition)
     }
-    const hasHappened = ({ json }: T): boolean => /finished|progress/.test(textAt(json, 'status'))
     this.#lastAdmission = [...visits.values()]
-      .filter((each) => isStay(each) && hasHappened(each) && !this.stayOf(each))
+      .filter((each) => isStay(each) && tookPlace(each) && !this.stayOf(each))
       .reduce((last, each) => Math.max(last, firstDayOf(each)), -Infinity)
   }
 
@@ -52,13 +68,13 @@ export class Visits<T extends Entry> {
 
   #add(visit: T | undefined, condition: T | undefined): void {
     if (visit === undefined || condition === undefined || !isCondition(condition)) return
-    if (!this.#diagnoses.get(visit)?.push(condition)) this.#diagnoses.set(visit, [condition])
+    this.#diagnoses.set(visit, (this.#diagnoses.get(visit) ?? new Set<T>()).add(condition))
     const first = this.#firstVisits.get(condition)
     if (!first || firstDayOf(visit) < firstDayOf(first)) this.#firstVisits.set(condition, visit)
   }
 
   diagnosesOf(visit: T): readonly T[] {
-    return this.#diagnoses.get(visit) ?? []
+    return [...(this.#diagnoses.get(visit) ?? [])]
   }
 
   /** The Encounter to which a record belongs. */
@@ -66,10 +82,11 @@ export class Visits<T extends Entry> {
     return (this.#firstVisits.get(entry) ?? this.#cited(entry, 'encounter'))?.json
   }
 
-  /** The inpatient stay of which a visit says that it is a part. */
+  /** The dated inpatient stay of which a visit says that it is a part. */
   stayOf(visit: T): T | undefined {
     const whole = this.#cited(visit, 'partOf')
-    return whole && isStay(whole) ? whole : undefined
+    if (whole === undefined || this.#cited(whole, 'partOf') === visit) return undefined
+    return isStay(whole) && firstDayOf(whole) > -Infinity ? whole : undefined
   }
 
   /** Feeds seldom close an outpatient visit, and sometimes lose a discharge. */

@@ -3,7 +3,7 @@ import t from 'tap'
 import { codeFaults } from '../../../client/studies/code-checks.ts'
 import { readCodeSet } from '../../../client/studies/code-set.ts'
 import { dataWarnings } from '../../../datasets/studies/findings.ts'
-import { flagsOfOutcome } from '../../../datasets/studies/tallies.ts'
+import { flagsOfOutcome, tally } from '../../../datasets/studies/tallies.ts'
 import { cells, concept, DIABETES, diagnosis, METFORMIN, order, outcomes } from './one-patient.ts'
 import { record, result, STROKE, studyOf, VALUE } from './one-patient.ts'
 
@@ -47,6 +47,9 @@ t.test("a result outside the column's range is reported", async (t) => {
   t.equal(warning(result('2024-01-01', 15)), '')
   t.equal(cell(result('2024-01-01', 53)), '15.0')
   t.equal(cell(result('2024-01-01', 53), result('2024-01-01', 7)), 'conflict')
+  const flags = flagsOfOutcome((await outcomes(VALUE))(result('2024-01-01', 53)))
+  const alone = tally([{ patient: 'ana', removedBy: null, matched: [], flags }], 2)
+  t.strictSame(alone.flags, [], 'a single outlier stays hidden')
 })
 
 t.test("laboratories' spellings of a unit need no warning", async (t) => {

@@ -17,6 +17,7 @@ t.test('a visit has the codes of its diagnoses, and gives them its day', async (
     t.equal(cell({ ...VISIT, reasonReference: [{ reference: 'Condition/c' }] }, stroke()), 'yes')
     t.equal(cell(VISIT, stroke({ encounter, category: [concept('x|encounter-diagnosis')] })), 'yes')
     t.equal(cell(VISIT, stroke()), 'no')
+    t.equal(cell({ ...citing('#c'), contained: [stroke()], status: 'entered-in-error' }), 'no')
     t.equal(cell(citing('Condition/c'), stroke({ verificationStatus: concept('x|refuted') })), 'no')
     const problem = stroke({ encounter, category: [concept('x|problem-list-item')] })
     t.equal(cell(VISIT, problem), event === 'visit' ? 'no' : 'yes')
@@ -66,6 +67,7 @@ t.test('a medicine lasts as long as its course or its supply', async (t) => {
     t.strictSame([last(each), next(each), current(each)], ['yes', 'no', 'no'])
   t.equal(current(order('2026-05-26', { dosageInstruction: [step] })), 'yes')
   t.equal(current(order('2026-03-01', { dispenseRequest })), 'yes', 'it may have been renewed')
+  t.equal(current(order('2026-05-20', { dosageInstruction: [step], dispenseRequest })), 'yes')
 })
 
 t.test('an onset given as an age or in words is not the day of recording', async (t) => {
@@ -92,6 +94,9 @@ t.test('a prescription ends when another replaces it', async (t) => {
   const next = (status) => order('2025-01-01', { status, priorPrescription })
   t.equal(current(first, next('stopped')), 'no')
   t.equal(current(first, next('cancelled')), 'yes')
+  const inJune = await on('2024-06-01', drug)
+  t.equal(inJune({ ...first, status: 'completed' }, next('stopped')), 'no', 'it is not lengthened')
+  t.equal(inJune(first, { ...next('stopped'), authoredOn: '2024-02-01' }, next('stopped')), 'no')
   t.equal((await on('2024-12-01', drug))(first, next('stopped')), 'yes')
   t.equal((await on('2025-02-01', drug))(first, next('stopped')), 'no')
   t.equal(current(order('2024-01-01', { intent: 'plan', reportedBoolean: true })), 'yes')
@@ -103,9 +108,26 @@ t.test('a discharge as expired is a death', async (t) => {
     ...VISIT,
     hospitalization: { dischargeDisposition: concept(code) },
   })
+  t.equal(cell(discharged('x|exp'), stay('2025-01-01', '2025-01-02')), 'no', 'she came back')
   const codes = ['x|exp', 'http://terminology.hl7.org/CodeSystem/v2-0112|20', 'x|20', 'x|home']
   t.strictSame(
     codes.map((code) => cell(discharged(code))),
     ['yes', 'yes', 'no', 'no'],
   )
+})
+
+t.test('an impossible age leaves the diagnosis without a day', async (t) => {
+  const strokes = { event: 'diagnosis', codes: [STROKE] }
+  const [ever, indexed] = [await presence(strokes), await presence(strokes, { index: strokes })]
+  for (const value of [-1e20, 50, 57, 2015]) {
+    const noted = stroke({ recordedDate: '2019-12-01', onsetAge: { value, code: 'a' } })
+    t.strictSame([ever(noted), indexed(noted)], ['yes', 'cohort.index'])
+  }
+})
+
+t.test('a ward counts by itself if its stay cannot', async (t) => {
+  const cell = await on('2024-03-01', { event: 'visit' })
+  const ward = { ...VISIT, id: 'w', partOf: encounter }
+  t.equal(cell({ ...VISIT, period: undefined }, ward), 'yes')
+  t.equal(cell({ ...VISIT, partOf: { reference: 'Encounter/w' } }, ward), 'yes')
 })

@@ -99,7 +99,7 @@ t.test("a site does not tell that one patient's record meets a criterion", async
 t.test('the report names what matched nobody and what could not be used', async (t) => {
   const flags = flagsOfOutcome({
     met: ['cohort.has.0', 'columns.2'],
-    warnings: [{ column: 'hba1c', reason: 'comparator' }],
+    warnings: [{ column: 'hba1c', reason: 'comparator', isEmpty: true }],
   })
   const sites = [
     { day: '2026-01-02', flags, counts: [[DIABETES, 30]] },
