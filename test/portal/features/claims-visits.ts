@@ -7,7 +7,6 @@ import { enrol } from '../../../institution/enrolment.ts'
 import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { example, encounter, uncited837 } from '../../helpers/claim-files.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
-import { bySize } from '../../helpers/size.ts'
 
 const portalOf = (network, member) => ({ member, portal: network.gateway(member).portal })
 const officeOf = (network, member) =>
@@ -38,7 +37,7 @@ function chartOf(given, visits) {
   return utf8Bytes(JSON.stringify({ resourceType: 'Bundle', type: 'collection', entry }))
 }
 
-export async function visitRules(t, network) {
+export async function visitRules(t, network, { withSynthea }) {
   const provider = officeOf(network, 2)
   const payer = officeOf(network, 4)
   const restricted = {
@@ -84,7 +83,7 @@ export async function visitRules(t, network) {
   t.equal(await payableOf(room(3, '20250401-20250404')), 144_00, 'only the other two nights')
 
   const corpus = corpusPath('fhir/synthea')
-  const skip = bySize({ usual: 'only at full size', full: corpus === undefined && CORPUS_ABSENT })
+  const skip = withSynthea ? corpus === undefined && CORPUS_ABSENT : 'only at full size'
   await t.test("Synthea's claims", { skip, timeout: 0 }, async (t) => {
     for (const name of globSync('[A-Z]*.json', { cwd: corpus }).sort()) {
       const bytes = readFileSync(join(corpus, name))
