@@ -5,6 +5,8 @@ import { spanOf } from './days.ts'
 
 /** After this long, a stay without a discharge is more likely one that nobody closed. */
 const OPEN_STAY_DAYS_MAX = 90
+/** A longer chain of `partOf` is taken for a cycle, in which every visit counts by itself. */
+const NESTING_MAX = 16
 /** In FHIR's own codes, and in those of HL7 v2 and US billing. */
 const EXPIRED = /\|exp$|(?:v2-0112|\.12\.112|\.6\.301\.5|nubc\.org.*)\|(?:20|4[0-2])$/
 
@@ -85,7 +87,9 @@ export class Visits<T extends Entry> {
   /** The dated inpatient stay of which a visit says that it is a part. */
   stayOf(visit: T): T | undefined {
     const whole = this.#cited(visit, 'partOf')
-    if (whole === undefined || this.#cited(whole, 'partOf') === visit) return undefined
+    let above = whole
+    for (let depth = 0; above && depth < NESTING_MAX; depth++) above = this.#cited(above, 'partOf')
+    if (whole === undefined || above !== undefined) return undefined
     return isStay(whole) && firstDayOf(whole) > -Infinity ? whole : undefined
   }
 

@@ -130,4 +130,6 @@ t.test('a ward counts by itself if its stay cannot', async (t) => {
   const ward = { ...VISIT, id: 'w', partOf: encounter }
   t.equal(cell({ ...VISIT, period: undefined }, ward), 'yes')
   t.equal(cell({ ...VISIT, partOf: { reference: 'Encounter/w' } }, ward), 'yes')
+  const third = { ...VISIT, id: 'x', partOf: { reference: 'Encounter/w' } }
+  t.equal(cell({ ...VISIT, partOf: { reference: 'Encounter/x' } }, ward, third), 'yes')
 })
