@@ -4,7 +4,7 @@ import { Type } from 'typebox'
 import { getFeature } from '../../client/features/index.ts'
 import type { Bill, Submission } from '../../client/claims/types.ts'
 import { catchUp } from '../../client/proven-rows.ts'
-import { claimFingerprint } from '../../interop/claims/adjudicate.ts'
+import { asksForPayment, claimFingerprint } from '../../interop/claims/adjudicate.ts'
 import type { Claim } from '../../interop/claims/model.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'
 import { unique } from '../../interop/claims/values.ts'
@@ -77,8 +77,7 @@ async function submit(
   payer: number,
   patient: string | undefined,
 ): Promise<{ claim: Bill; isNew: boolean }> {
-  if (claim.use === 'void' || claim.use === 'information')
-    throw ruleBroken('CLAIM_NOT_PAYABLE', 'the claim asks for no payment')
+  if (!asksForPayment(claim)) throw ruleBroken('CLAIM_NOT_PAYABLE', 'the claim asks for no payment')
   const timeZone = claim.timeZone ?? context.config.claimTimeZone
   const zoned = { ...claim, ...(timeZone !== undefined && { timeZone }) }
   const chart = await chartOf(context, zoned, patient)
