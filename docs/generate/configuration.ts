@@ -53,8 +53,8 @@ const PARAMETERS: Readonly<Record<keyof typeof DEFAULT_PARAMETERS, string>> = {
   permitMsMax: 'Maximum lifetime of a permit, in ms.',
   replication: 'Number of members that must store a record before it can be registered. In a smaller network, all must.',
   proofInterval: 'Blocks between heights whose state proofs are kept. This version proves only the newest height.',
-  snapshotBlocks: 'Nodes take a snapshot at every multiple of this height. A low value costs disk I/O; a high one makes new nodes replay more.',
-  snapshotBytes: 'Nodes also take a snapshot after this many bytes of blocks since the last one.',
+  snapshotBlocks: 'Nodes take a snapshot at every multiple of this height, and more rarely as the state grows. A low value costs disk I/O; a high one makes new nodes replay more.',
+  snapshotBytes: 'Nodes also take a snapshot after this many bytes of blocks since the last one. Once a snapshot is four times this size, both intervals double whenever it does.',
   policy: 'For each purpose, the certified roles that may request access and whether they need a licence. Unlisted purposes are denied. It has no effect once a [Cedar policy](../staff/policy.md) is in force.',
 }
 

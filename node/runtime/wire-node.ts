@@ -102,7 +102,7 @@ export async function wireNode(ground: WiringGround, events: NodeEvents): Promis
   })
   await maker.start()
   const schedule = SnapshotSchedule.at(rules.limits, ledger, world.height, maker.newestHeight, rules.periods)
-  const applier = new Applier(world, { height: tip.height, hash: tip.hash }, failed, { ends: ({ height, index, header: { epoch }, rules: { limits } }) => schedule.ends(height, ledger.entryBytes(index), limits, epoch), written: ({ layer }) => maker.written.note(layer), reached: (block) => maker.reached(block) })
+  const applier = new Applier(world, { height: tip.height, hash: tip.hash }, failed, { ends: ({ height, index, header: { epoch }, rules: { limits } }) => schedule.ends(height, ledger.entryBytes(index), limits, epoch, maker.lastBytes), written: ({ layer }) => maker.written.note(layer), reached: (block) => maker.reached(block) })
   const execution = new BlockExecution({ patienceMs: config.consensus.tickMs * config.consensus.electionTicks }, {
     executor, applier, mempool, book, cancellations, wasted, clock, logger,
     onCommitted: (block) => {

@@ -63,6 +63,7 @@ export class SnapshotMaker {
   #certifying: Promise<void> | undefined
   #retry: NodeJS.Timeout | undefined
   #newest = 0
+  #lastBytes = 0
   /** Heights that are finished and wait for their certificate, ascending. */
   #waiting: number[] = []
   /** The steps between member sets that others proved, until a snapshot here proves them. */
@@ -80,6 +81,9 @@ export class SnapshotMaker {
   /** Height of the newest snapshot that is proved final; 0 when there is none. */
   get newestHeight(): number { return this.#newest }
 
+  /** The size of the parts of the last snapshot here; 0 if it is unknown. */
+  get lastBytes(): number { return this.#lastBytes }
+
   /** Takes up what an earlier run left. */
   async start(): Promise<void> {
     const { folder, ledger, store } = this.#ports
@@ -90,7 +94,18 @@ export class SnapshotMaker {
       else if (await folder.proof(height) === undefined) this.#waiting.push(height)
       else this.#newest = height
     }
+    await this.#measure(Math.max(this.#newest, ...this.#waiting))
     this.certify()
+  }
+
+  async #measure(height: number): Promise<void> {
+    if (height === 0) return
+    try {
+      this.#lastBytes = (await this.#ports.folder.manifest(height)).manifest.chunks.reduce((sum, { bytes }) => sum + bytes, 0)
+    } catch (error) {
+      if (!isUnprovable(error)) throw error
+      this.#ports.logger.warn({ height, code: errorCode(error) }, 'the last snapshot is damaged: the next scheduled height gets a new one')
+    }
   }
 
   /** A node fetches this snapshot: it stays meanwhile. Under load the next ones come sooner than a large state has travelled. */
@@ -121,18 +136,20 @@ export class SnapshotMaker {
       const heights = await folder.heights()
       const renews = renewal !== undefined && heights.includes(renewal.height) ? renewal : undefined
       // Read anew, the state lies there twice while it is sorted. Without a snapshot to go by: the database, which holds more.
-      const bytes = heights.length === 0 ? source.databaseBytes : (renews === undefined ? 2 : 1) * await folderBytes(folder.of(heights.at(-1)!))
+      const bytes = heights.length === 0 ? source.databaseBytes : (renews === undefined ? 2 : 1) * (this.#lastBytes || await folderBytes(folder.of(heights.at(-1)!)))
       if (!(await hasRoom(bytes))) {
         logger.warn({ height, bytes }, 'a snapshot is left out: the disk has no room for it')
         // Those that are here have aged: blocks may go upon one that was too young, or there would never be room again.
         return this.#alone(() => this.#clear())
       }
       await this.#write({ ...source, renews })
-      logger.info({ height, ms: Math.round(performance.now() - startedMs), ...(renews === undefined ? {} : { renews: renews.height }) }, 'snapshot made')
+      await this.#measure(height)
+      logger.info({ height, bytes: this.#lastBytes, ms: Math.round(performance.now() - startedMs), ...(renews === undefined ? {} : { renews: renews.height }) }, 'snapshot made')
       this.#waiting.push(height)
       this.certify()
     } catch (error) {
-      if (!this.#abort.signal.aborted) onFailure(error)
+      if (errorCode(error) === 'SNAPSHOT_ABANDONED') logger.warn({ height, code: 'SNAPSHOT_ABANDONED' }, (error as Error).message)
+      else if (!this.#abort.signal.aborted) onFailure(error)
     } finally {
       held.release()
     }
@@ -144,7 +161,7 @@ export class SnapshotMaker {
     try {
       await writeSnapshot(folder, source, options)
     } catch (error) {
-      if (source.renews === undefined || this.#abort.signal.aborted) throw error
+      if (source.renews === undefined || this.#abort.signal.aborted || errorCode(error) === 'SNAPSHOT_ABANDONED') throw error
       logger.warn({ height: Number(source.head.height), renews: source.renews.height, code: errorCode(error) }, 'the earlier snapshot cannot be built upon: the whole state is read')
       await writeSnapshot(folder, { ...source, renews: undefined }, options)
     }

@@ -1,6 +1,7 @@
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import type { MemberPeriod } from '../../primitives/member-history.ts'
 import type { Ledger } from '../../state/ledger/ledger.ts'
+import { usesHeight } from './spacing.ts'
 
 type Rhythm = Pick<ChainParameters, 'snapshotBlocks' | 'snapshotBytes'>
 
@@ -25,13 +26,14 @@ export class SnapshotSchedule {
     return schedule
   }
 
-  /** True when a snapshot is made after this block of `epoch` with `bytes` bytes. The parameters are those its state holds: members change them by vote. */
-  ends(height: number, bytes: number, { snapshotBlocks, snapshotBytes }: Rhythm, epoch: number): boolean {
+  /** True when a snapshot is made after this block of `epoch` with `bytes` bytes. The parameters are those its state holds: members change them by vote. `lastBytes` is the size of this node's last snapshot. */
+  ends(height: number, bytes: number, { snapshotBlocks, snapshotBytes }: Rhythm, epoch: number, lastBytes = 0): boolean {
     this.#bytes += bytes
     if (height % snapshotBlocks !== 0 && this.#bytes < snapshotBytes && epoch === this.#epoch) return false
+    const opensEpoch = epoch !== this.#epoch
     this.#epoch = epoch
     this.#bytes = 0
-    return true
+    return opensEpoch || usesHeight(height, lastBytes, { snapshotBlocks, snapshotBytes })
   }
 }
 

@@ -1,4 +1,4 @@
-import { mkdir, open, readFile, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, open, readFile, readdir, rename, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { syncDirectory, writeWhole } from '../../host/durable-file.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
@@ -43,6 +43,19 @@ export async function namesIn(folder: string): Promise<string[]> {
   }
 }
 
+function exists(path: string): Promise<boolean> {
+  return stat(path).then(() => true, (error: unknown) => {
+    if (errorCode(error) === 'ENOENT') return false
+    throw error
+  })
+}
+
+/** Deletes one file at a time. A recursive `rm` queues them all, ahead of the ledger's next write. */
+export async function removeGently(folder: string): Promise<void> {
+  for (const name of await namesIn(folder)) await rm(join(folder, name), { recursive: true, force: true })
+  await rm(folder, { recursive: true, force: true })
+}
+
 export const chunkName = (n: number): string => `${String(n).padStart(6, '0')}.part`
 
 /** A folder with one snapshot per subfolder, named by its height. A subfolder without a manifest is unfinished; one without a proof of finality is not served yet. */
@@ -61,7 +74,7 @@ export class SnapshotFolder {
   async heights(): Promise<number[]> {
     const heights: number[] = []
     for (const name of await namesIn(this.path)) {
-      if (/^\d{16}$/.test(name) && (await namesIn(join(this.path, name))).includes(MANIFEST)) heights.push(Number(name))
+      if (/^\d{16}$/.test(name) && await exists(join(this.path, name, MANIFEST))) heights.push(Number(name))
     }
     return heights
   }
@@ -75,7 +88,7 @@ export class SnapshotFolder {
 
   /** Bytes of the proof that the snapshot's block is final; undefined until there is one, and when the disk has lost it: then it can be made again. */
   async proof(height: number): Promise<Uint8Array | undefined> {
-    const proof = (await namesIn(this.of(height))).includes(PROOF) ? await this.#file(height, PROOF) : undefined
+    const proof = await exists(join(this.of(height), PROOF)) ? await this.#file(height, PROOF) : undefined
     return proof?.length === 0 ? undefined : proof
   }
 
@@ -111,7 +124,7 @@ export class SnapshotFolder {
   async remove(height: number): Promise<void> {
     // Without its manifest it does not count any more, whatever a crash leaves of the rest.
     await rm(join(this.of(height), MANIFEST), { force: true })
-    await rm(this.of(height), { recursive: true, force: true })
+    await removeGently(this.of(height))
   }
 
   /** Deletes what an earlier run left unfinished. */

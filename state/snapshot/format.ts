@@ -13,7 +13,7 @@ export const SNAPSHOT_LIMITS = {
   chunkBytes: 512 * 1024,
   /** Rows (64 KiB at most) and framing beyond `chunkBytes`, and the block with its receipts. */
   chunkBytesMax: 8 * 1024 * 1024,
-  chunksMax: 1 << 18,
+  chunksMax: 1 << 19,
   manifestBytesMax: 32 * 1024 * 1024,
 } as const
 

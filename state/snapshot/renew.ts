@@ -28,7 +28,9 @@ export class WrittenKeys {
   note(layer: Layer): void {
     if (this.#since === undefined) return
     for (const key of layer.changes().writes.keys()) this.#keys.add(key)
-    if (this.#keys.size > KEYS_MAX) this.#since = undefined
+    if (this.#keys.size <= KEYS_MAX) return
+    this.#since = undefined
+    this.#keys = new Set()
   }
 
   /** Begins anew with a snapshot at `height`. Returns what it may build upon; undefined when that is not known. */

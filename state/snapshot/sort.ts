@@ -19,7 +19,11 @@ export interface SortOptions {
   readonly bucketBits: number
   /** Bytes of rows held in memory before they are written out. */
   readonly spillBytes: number
+  /** Awaited between short pieces of work. */
+  readonly pace: () => Promise<void>
 }
+
+const PACE_ROWS = 1_000
 
 /** Sorts state rows by key hash in bounded memory, and cuts them into parts by a rule that depends on the rows alone. */
 export class LeafSorter {
@@ -88,9 +92,22 @@ export class LeafSorter {
     const bucket = this.#buckets[i]!
     const stored = bucket.spilled ? unpackRows(await readFile(this.#path(i))) : []
     if (bucket.spilled) await rm(this.#path(i))
-    const rows = stored.map(({ key, value }): SortedRow => ({ key, value, keyHash: digestOf(key) })).concat(bucket.rows)
+    const { bucketBits, pace } = this.#options
+    // Sorted in 256 runs, by the next bits of the hash: one sort of a large bucket would delay blocks.
+    const runs = Array.from({ length: 256 }, (): SortedRow[] => [])
+    const runOf = (hash: Digest): SortedRow[] => runs[(((hash.charCodeAt(0) << 16) | (hash.charCodeAt(1) << 8) | hash.charCodeAt(2)) >> (16 - bucketBits)) & 255]!
+    for (const [n, { key, value }] of stored.entries()) {
+      const keyHash = digestOf(key)
+      runOf(keyHash).push({ key, value, keyHash })
+      if (n % PACE_ROWS === 0) await pace()
+    }
+    for (const row of bucket.rows) runOf(row.keyHash).push(row)
     bucket.rows = []
-    return rows.sort((a, b) => (a.keyHash < b.keyHash ? -1 : 1))
+    for (const run of runs) {
+      run.sort((a, b) => (a.keyHash < b.keyHash ? -1 : 1))
+      if (bucket.count > PACE_ROWS) await pace()
+    }
+    return runs.flat()
   }
 
   #path(i: number): string {

@@ -1,6 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { encode } from '../../primitives/codec.ts'
+import { SteleError, errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { RowReader } from '../db/database.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
@@ -9,7 +10,7 @@ import { nodeKey } from '../world/durable-base.ts'
 import { SNAPSHOT_INDEXES, rowKey, spaceEnd } from '../db/keyspace.ts'
 import { SNAPSHOT_LIMITS, blockChunkSchema, encodeManifest, packRows, rowBytes, stateChunkSchema, unpackRows } from './format.ts'
 import type { ChunkEntry, Manifest, PackedRow } from './format.ts'
-import { chunkName, syncFile } from './folder.ts'
+import { chunkName, removeGently, syncFile } from './folder.ts'
 import type { SnapshotFolder } from './folder.ts'
 import { LeafSorter } from './sort.ts'
 import type { Part } from './sort.ts'
@@ -43,6 +44,7 @@ export interface WriteOptions {
   readonly checkEvery?: number
 }
 
+/** Parts are synced as they go: gigabytes of dirty pages would hold up the ledger's syncs. */
 const SYNCS_AT_ONCE = 16
 const BUCKET_BYTES = 8 * 1024 * 1024
 const READ_AHEAD_BYTES = 512 * 1024
@@ -57,6 +59,16 @@ const SPILL_BYTES = 32 * 1024 * 1024
 export async function writeSnapshot(folder: SnapshotFolder, source: SnapshotSource, options: WriteOptions): Promise<Uint8Array> {
   const height = Number(source.head.height)
   const directory = await folder.begin(height)
+  const chunks = await writeParts(folder, directory, source, options).catch(async (error: unknown) => {
+    if (errorCode(error) === 'SNAPSHOT_ABANDONED') await removeGently(directory)
+    throw error
+  })
+  const manifest = encodeManifest({ ...source.head, chunks })
+  await folder.finish(height, manifest)
+  return manifest
+}
+
+async function writeParts(folder: SnapshotFolder, directory: string, source: SnapshotSource, options: WriteOptions): Promise<ChunkEntry[]> {
   const writer = new PartWriter(directory, options.pace)
   const limits = { chunkBytes: options.chunkBytes ?? SNAPSHOT_LIMITS.chunkBytes, pace: options.pace }
   if (source.renews === undefined) await writeState(writer, source, sortedParts(directory, source, options), 1)
@@ -65,9 +77,7 @@ export async function writeSnapshot(folder: SnapshotFolder, source: SnapshotSour
   for (const { rows, bytes } of source.window) await writer.write('window', rows, bytes)
   await writer.write('block', 1, encode(blockChunkSchema, { data: source.block.data, receipts: [...source.block.receipts] }))
   await writer.settle()
-  const manifest = encodeManifest({ ...source.head, chunks: writer.chunks })
-  await folder.finish(height, manifest)
-  return manifest
+  return writer.chunks
 }
 
 const NOWHERE = { bits: 0, path: new Uint8Array(0) }
@@ -75,6 +85,7 @@ const NOWHERE = { bits: 0, path: new Uint8Array(0) }
 class PartWriter {
   readonly chunks: ChunkEntry[] = []
   readonly #directory: string
+  #synced = 0
   readonly pace: () => Promise<void>
 
   constructor(directory: string, pace: () => Promise<void>) {
@@ -84,22 +95,23 @@ class PartWriter {
 
   /** All parts are durable when this resolves. */
   async settle(): Promise<void> {
-    for (let from = 0; from < this.chunks.length; from += SYNCS_AT_ONCE) {
-      await Promise.all(this.chunks.slice(from, from + SYNCS_AT_ONCE).map((_, i) => syncFile(join(this.#directory, chunkName(from + i)))))
-    }
+    await Promise.all(this.chunks.slice(this.#synced).map((_, i) => syncFile(join(this.#directory, chunkName(this.#synced + i)))))
+    this.#synced = this.chunks.length
   }
 
   async write(kind: ChunkEntry['kind'], rows: number, bytes: Uint8Array, place: Pick<ChunkEntry, 'bits' | 'path'> = NOWHERE): Promise<void> {
+    if (this.chunks.length === SNAPSHOT_LIMITS.chunksMax) throw new SteleError({ code: 'SNAPSHOT_ABANDONED', message: 'the state is too large for a snapshot' })
     // Into the page cache at once: on a busy event loop each await costs a turn of it. Nothing of it counts before `settle`.
     writeFileSync(join(this.#directory, chunkName(this.chunks.length)), bytes, { mode: 0o600, flag: 'wx' })
     this.chunks.push({ kind, ...place, rows, bytes: bytes.length, hash: sha256(bytes) })
+    if (this.chunks.length - this.#synced >= SYNCS_AT_ONCE) await this.settle()
     await this.pace()
   }
 }
 
 async function* sortedParts(directory: string, { view, databaseBytes }: SnapshotSource, options: WriteOptions): AsyncGenerator<Part> {
   const bucketBits = options.bucketBits ?? Math.min(12, Math.max(0, Math.ceil(Math.log2(Math.max(1, databaseBytes) / BUCKET_BYTES))))
-  const sorter = new LeafSorter({ directory, bucketBits, spillBytes: options.spillBytes ?? SPILL_BYTES })
+  const sorter = new LeafSorter({ directory, bucketBits, spillBytes: options.spillBytes ?? SPILL_BYTES, pace: options.pace })
   for await (const page of view.pages({ from: rowKey('value'), to: spaceEnd('value'), readAheadBytes: READ_AHEAD_BYTES })) {
     for (const { key, value } of page) sorter.add({ key: key.subarray(1), value })
     if (sorter.isFull) await sorter.spill()

@@ -1,5 +1,6 @@
 import { invariant } from '../../primitives/assert.ts'
 import { bytesToText, compareBytes, concatBytes } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
 import type { DatabaseView, RangeOptions, Row, RowReader, WriteOperation } from '../db/database.ts'
 import { digestOf, nibbleAt, textToBytes } from '../tree/digest.ts'
 import type { Digest } from '../tree/digest.ts'
@@ -17,6 +18,8 @@ const PAGE_ROWS = 4_000
  * then the nodes below are worked out when asked for.
  */
 const NODE_KEY_BYTES_MAX = 4
+/** About 400 MB of memory. A view under which more rows change fails its reader, and not the node. */
+const KEPT_ROWS_MAX = 2_000_000
 const SPACES: ReadonlySet<number> = new Set([KEYSPACE.value, ...SNAPSHOT_INDEXES.map((space) => KEYSPACE[space])])
 
 /**
@@ -29,27 +32,32 @@ export class FrozenView implements RowReader {
   readonly #current: () => DatabaseView
   /** By key as text; null: there was no such row. */
   readonly #before = new Map<string, Uint8Array | null>()
-  /** Keys that were removed, be they there again or not. */
-  readonly #removed = new Map<string, Uint8Array>()
+  /** Keys that were removed, be they there again or not; as text, ascending. */
+  readonly #removed: string[] = []
+  readonly #keptRowsMax: number
+  #isOvertaken = false
   /** State rows among those of `#before`, as text, by the first two bytes of their key hash: the place of one lower node and all below it. */
   readonly #replaced = new Map<string, string[]>()
   /** Their leaves, of those that were needed. */
   readonly #leaves = new Map<string, LeafChange>()
 
   /** `current`: the database as it stands before the write under way, if there is one. */
-  constructor(current: () => DatabaseView) {
+  constructor(current: () => DatabaseView, keptRowsMax = KEPT_ROWS_MAX) {
+    this.#keptRowsMax = keptRowsMax
     this.#current = current
   }
 
   /** To be awaited before these operations are written. */
   async keep(operations: readonly WriteOperation[]): Promise<void> {
+    this.#isOvertaken ||= this.#before.size > this.#keptRowsMax
+    if (this.#isOvertaken) return
     const found = new Map<string, Uint8Array>()
     for (const { space, key: rest, value } of operations) {
       if (!isKept(space ?? rest[0]!, rest.length + (space === undefined ? 0 : 1))) continue
       const key = space === undefined ? rest : concatBytes(Uint8Array.of(space), rest)
       const text = bytesToText(key)
       if (!this.#before.has(text)) found.set(text, key)
-      if (value === undefined) this.#removed.set(text, key)
+      if (value === undefined) this.#noteRemoved(text)
     }
     const values = await this.#current().getMany([...found.values()])
     for (const [i, [text, key]] of [...found].entries()) {
@@ -78,6 +86,15 @@ export class FrozenView implements RowReader {
       yield this.#rowsBefore(rows, at, end)
       at = end
     }
+  }
+
+  #noteRemoved(text: string): void {
+    const at = firstFrom(this.#removed, text)
+    if (this.#removed[at] !== text) this.#removed.splice(at, 0, text)
+  }
+
+  #mustBeWhole(): void {
+    if (this.#isOvertaken) throw new SteleError({ code: 'SNAPSHOT_ABANDONED', message: 'the state changed too much while a snapshot was written' })
   }
 
   #noteReplaced(text: string, key: Uint8Array): void {
@@ -112,13 +129,15 @@ export class FrozenView implements RowReader {
   }
 
   #asBefore(key: Uint8Array, now: () => Uint8Array | undefined): Uint8Array | undefined {
+    this.#mustBeWhole()
     const before = this.#before.get(bytesToText(key))
     return before === undefined ? now() : before ?? undefined
   }
 
   /** `rows` are all that stand in [from, to) now. */
   #rowsBefore(rows: readonly Row[], from: Uint8Array, to: Uint8Array): Row[] {
-    const removed = [...this.#removed.values()].filter((key) => compareBytes(key, from) >= 0 && compareBytes(key, to) < 0)
+    this.#mustBeWhole()
+    const removed = this.#removed.slice(firstFrom(this.#removed, bytesToText(from)), firstFrom(this.#removed, bytesToText(to))).map(textToBytes)
     // One that was removed may stand there again.
     const here = removed.length === 0 ? rows : [...new Map([...removed.map((key) => ({ key, value: undefined })), ...rows].map((row) => [bytesToText(row.key), row])).values()].sort((a, b) => compareBytes(a.key, b.key))
     return here.flatMap(({ key, value: now }) => {
@@ -126,6 +145,17 @@ export class FrozenView implements RowReader {
       return value === undefined ? [] : [{ key, value }]
     })
   }
+}
+
+/** The position of the first text in `sorted` that is not below `text`. */
+function firstFrom(sorted: readonly string[], text: string): number {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (sorted[middle]! < text) low = middle + 1
+    else high = middle
+  }
+  return low
 }
 
 const isLowerNode = (key: Uint8Array): boolean => key[0] === KEYSPACE.node && key.length > NODE_KEY_BYTES_MAX

@@ -110,7 +110,7 @@ t.test('a node that lost the snapshots which prove the members of the past goes 
   await until(() => warnings.length > 0)
   maker.certify()
   await maker.stop()
-  t.match(warnings, [{ height: 200, code: 'BLOCK_PRUNED' }])
+  t.match(warnings, [{ height: 200, code: 'SNAPSHOT_INVALID' }, { height: 200, code: 'BLOCK_PRUNED' }])
   t.equal(asked, 1, 'others are not asked with every certificate')
   t.same(await folder.heights(), [200])
   t.equal(maker.newestHeight, 0)
