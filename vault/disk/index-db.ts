@@ -5,7 +5,7 @@ import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { SteleError } from '../../primitives/error.ts'
 import { diskError, fileExists } from './disk.ts'
 
-const SQLITE = { corrupt: 11, full: 13, notADatabase: 26 } as const
+const SQLITE = { corrupt: 11, full: 13, notADatabase: 26, noSharedMemory: 4874 } as const
 /** How long to wait for another process that has the file locked; ms. */
 const BUSY_MS = 5_000
 
@@ -26,15 +26,15 @@ export class IndexDb {
   readonly #database: DatabaseSync
   readonly #statements = new Map<string, StatementSync>()
 
-  private constructor(path: string) {
+  private constructor(path: string, readOnly = false) {
     this.#path = path
-    if (path !== ':memory:' && !fileExists(path)) {
+    if (!readOnly && path !== ':memory:' && !fileExists(path)) {
       mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
       closeSync(openSync(path, 'a', 0o600))
     }
     // Loaded here, because Node 20 has no SQLite and must still import this module.
     const sqlite = process.getBuiltinModule('node:sqlite')
-    this.#database = new sqlite.DatabaseSync(path, { timeout: BUSY_MS })
+    this.#database = new sqlite.DatabaseSync(path, { timeout: BUSY_MS, readOnly })
   }
 
   /** `path` may be `:memory:`. */
@@ -53,6 +53,22 @@ export class IndexDb {
       }
       index?.close()
     }
+  }
+
+  /** Opens the index of another process. Undefined if it is damaged, or has another version. */
+  static read(path: string, { version }: IndexLayout): IndexDb | undefined {
+    if (fileExists(damageMark(path))) return undefined
+    let index: IndexDb | undefined
+    try {
+      index = new IndexDb(path, true)
+      if (index.get<{ user_version: number }>('PRAGMA user_version')!.user_version === version)
+        return index
+    } catch (error) {
+      index?.close()
+      throw failure(error)
+    }
+    index.close()
+    return undefined
   }
 
   /** Deletes an index that is not open. */
@@ -104,6 +120,16 @@ export class IndexDb {
       throw failure({ code: 'EBUSY' })
   }
 
+  get isDamaged(): boolean {
+    return fileExists(damageMark(this.#path))
+  }
+
+  /** For damage that the caller has found. Marks the file, and returns the error to throw. */
+  damaged(cause?: unknown): SteleError {
+    closeSync(openSync(damageMark(this.#path), 'w', 0o600))
+    return damageError(cause)
+  }
+
   close(): void {
     if (this.#database.isOpen) this.#database.close()
   }
@@ -113,8 +139,7 @@ export class IndexDb {
       if (!this.#statements.has(sql)) this.#statements.set(sql, this.#database.prepare(sql))
       return use(this.#statements.get(sql)!)
     } catch (error) {
-      if (isDamage(error)) closeSync(openSync(damageMark(this.#path), 'w', 0o600))
-      throw failure(error)
+      throw isDamage(error) ? this.damaged(error) : failure(error)
     }
   }
 }
@@ -131,12 +156,15 @@ function isDamage(error: unknown): boolean {
   return resultCode(error) === SQLITE.corrupt || resultCode(error) === SQLITE.notADatabase
 }
 
+function damageError(cause: unknown): SteleError {
+  const message = 'an index is damaged; restart the process to build it again'
+  return new SteleError({ code: 'VAULT_IO', message, cause })
+}
+
 function failure(cause: unknown): SteleError {
-  if (isDamage(cause))
-    return new SteleError({
-      code: 'VAULT_IO',
-      message: 'an index is damaged; restart the process to build it again',
-      cause,
-    })
-  return diskError(resultCode(cause) === SQLITE.full ? { code: 'ENOSPC', cause } : cause, 'index')
+  if (isDamage(cause)) return damageError(cause)
+  const isFull =
+    resultCode(cause) === SQLITE.full ||
+    (cause as { errcode?: number }).errcode === SQLITE.noSharedMemory
+  return diskError(isFull ? { code: 'ENOSPC', cause } : cause, 'index')
 }

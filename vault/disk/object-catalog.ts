@@ -1,8 +1,10 @@
-/** Knows where the objects of a log are. Memory holds only hints; the files' headers decide. */
+/** Knows where the objects of a log are. It holds only hints; the files' headers decide. */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { equalBytes } from '../../primitives/bytes.ts'
+import { ObjectIndex } from './object-index.ts'
 import { PrefixIndex, prefixOf } from './prefix-index.ts'
+import type { Hint } from './prefix-index.ts'
 import { after, FIRST, readHeader, scanSegment, SLOTS } from './segment-format.ts'
 import type { Header } from './segment-format.ts'
 
@@ -14,14 +16,42 @@ export interface Located {
   readonly header: Header
 }
 
+export const hintOf = ({ segment, header }: Located): Hint => ({
+  prefix: prefixOf(header.key),
+  place: segment * SLOTS + header.slot,
+})
+
+export const segmentOf = (place: number): number => Math.floor(place / SLOTS)
+
 export class ObjectCatalog {
   readonly #directory: string
+  /** The hints of the segments that `#stored` does not cover. */
   readonly #index = new PrefixIndex()
+  #stored: ObjectIndex | undefined
   #followed = { segment: 0, from: FIRST }
   #listing: { readonly mtimeMs: number; readonly segments: number[] } | undefined
 
-  constructor(directory: string) {
+  constructor(directory: string, isOwner: boolean) {
     this.#directory = directory
+    this.#stored = ObjectIndex.open(directory, this.segments().at(-1) ?? 0, isOwner)
+    this.#followed.segment = this.through + 1
+  }
+
+  /** The index on disk. A short log has none. */
+  get stored(): ObjectIndex | undefined {
+    return this.#stored
+  }
+
+  get through(): number {
+    return this.#stored?.through ?? 0
+  }
+
+  /** Moves the hints of the segments up to this one from memory to disk. */
+  async store(through: number): Promise<void> {
+    this.#stored ??= await ObjectIndex.create(this.#directory)
+    const hints = this.#index.below((through + 1) * SLOTS)
+    this.#stored.extend(hints, through)
+    for (const { prefix, place } of hints) this.#index.remove(prefix, place)
   }
 
   pathOf(segment: number): string {
@@ -49,14 +79,20 @@ export class ObjectCatalog {
   }
 
   nextPrefix(from: number): number | undefined {
-    return this.#index.next(from)
+    const recent = this.#index.next(from) ?? Infinity
+    const next = this.#stored?.next(from, recent) ?? recent
+    return next === Infinity ? undefined : next
+  }
+
+  headerAt(place: number): Header | undefined {
+    return readHeader(this.pathOf(segmentOf(place)), place % SLOTS)
   }
 
   /** The live objects with this prefix, oldest first. */
   withPrefix(prefix: number): Located[] {
-    return this.#index.get(prefix).flatMap((place) => {
-      const segment = Math.floor(place / SLOTS)
-      const header = readHeader(this.pathOf(segment), place % SLOTS)
+    const places = [...(this.#stored?.get(prefix) ?? []), ...this.#index.get(prefix)]
+    return places.flatMap((place) => {
+      const [segment, header] = [segmentOf(place), this.headerAt(place)]
       const isLive = header?.state === 'live' && prefixOf(header.key) === prefix
       return isLive ? [{ segment, header }] : []
     })

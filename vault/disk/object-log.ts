@@ -31,21 +31,20 @@ export type ObjectStat = Pick<Header, 'offset' | 'length' | 'timeMs'> & { readon
 /**
  * Concurrent puts share one sync. Keys must start with six bytes of a hash.
  *
- * One process owns the folder and calls `start`. Any other can read without it, takes no lock and
- * writes nothing. No file stays open between calls. A change that rejects may still take effect.
+ * One process owns the folder and calls `start`. Any other can read without it, and changes no
+ * object. An idle log needs no stopping. A change that rejects may still take effect.
  */
 export class ObjectLog {
   readonly #options: ObjectLogOptions
   readonly #disk: SegmentDisk
   readonly #locks = new KeyedLock()
-  #catalog: ObjectCatalog
+  #opened: ObjectCatalog | undefined
   #writer: ObjectWriter | undefined
   #starting: Promise<void> | undefined
 
   constructor(options: ObjectLogOptions, disk = systemDisk) {
     this.#options = options
     this.#disk = disk
-    this.#catalog = new ObjectCatalog(options.directory)
   }
 
   start(): Promise<void> {
@@ -104,7 +103,7 @@ export class ObjectLog {
   async *keys(from: Uint8Array = new Uint8Array(0)): AsyncGenerator<Uint8Array> {
     if (this.#writer === undefined) {
       // Starting over drops the hints to objects that the owner has erased or moved.
-      this.#catalog = new ObjectCatalog(this.#options.directory)
+      this.#use(undefined)
       this.#catalog.follow()
     }
     let prefix = this.#catalog.nextPrefix(prefixOf(from))
@@ -120,11 +119,29 @@ export class ObjectLog {
     await mkdir(directory, { recursive: true, mode: 0o700 })
     // An earlier owner may have died between creating a name and syncing it.
     await Promise.all([directory, dirname(directory)].map(syncDirectory))
-    const catalog = new ObjectCatalog(directory)
-    const writer = new ObjectWriter(segmentBytes, catalog, this.#disk)
-    await writer.recover()
-    this.#catalog = catalog
-    this.#writer = writer
+    for (;;) {
+      const catalog = new ObjectCatalog(directory, true)
+      const writer = new ObjectWriter(segmentBytes, catalog, this.#disk)
+      const found = catalog.stored
+      try {
+        await writer.recover()
+        this.#writer = writer
+        return this.#use(catalog)
+      } catch (error) {
+        catalog.stored?.close()
+        // The next attempt builds a new index.
+        if (!found?.isDamaged) throw error
+      }
+    }
+  }
+
+  #use(catalog: ObjectCatalog | undefined): void {
+    this.#opened?.stored?.close()
+    this.#opened = catalog
+  }
+
+  get #catalog(): ObjectCatalog {
+    return (this.#opened ??= new ObjectCatalog(this.#options.directory, false))
   }
 
   get #owner(): ObjectWriter {

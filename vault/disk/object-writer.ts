@@ -3,7 +3,8 @@ import { rm } from 'node:fs/promises'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { crc32 } from 'node:zlib'
 import { SteleError } from '../../primitives/error.ts'
-import { diskError } from './disk.ts'
+import { diskError, fileExists } from './disk.ts'
+import { hintOf, segmentOf } from './object-catalog.ts'
 import type { Located, ObjectCatalog } from './object-catalog.ts'
 import { prefixOf } from './prefix-index.ts'
 import { readValue, scanSegment } from './segment-format.ts'
@@ -12,6 +13,14 @@ import { Segment } from './segment.ts'
 import type { NewObject, SegmentDisk } from './segment.ts'
 
 const WAITING_MAX = 65_536
+/** A log gets an index on disk when it has more segments than this. */
+const SHORT_LOG = 16
+/** From then on, this many segments stay out of the index, and a start reads them. */
+const TAIL = 2
+/** A rebuild indexes this many segments in one transaction. */
+const REBUILT_AT_ONCE = 256
+/** Replaced objects leave the index in batches of this size. Deleted ones leave it at once. */
+const NOTED_MAX = 64
 
 interface Change {
   readonly key: Uint8Array
@@ -25,7 +34,9 @@ export class ObjectWriter {
   readonly #segmentBytes: number
   readonly #catalog: ObjectCatalog
   readonly #disk: SegmentDisk
+  /** Those that were recovered since the start. */
   readonly #segments = new Map<number, Segment>()
+  readonly #unindexed = new Set<number>()
   /** Replaced and deleted objects, by segment. No change resolves while one is left. */
   readonly #toErase = new Map<number, Header[]>()
   readonly #sparse = new Set<number>()
@@ -42,14 +53,17 @@ export class ObjectWriter {
 
   /** Fills the catalog, and finishes the replacements and deletions that a crash interrupted. */
   async recover(): Promise<void> {
-    for (const number of this.#catalog.segments()) {
+    const { through, stored } = this.#catalog
+    for (const number of stored?.noted.map(segmentOf) ?? [])
+      if (number <= through) await this.#load(number)
+    for (const number of this.#catalog.segments().filter((each) => each > through)) {
       const segment = this.#segmentAt(number)
-      await rm(`${segment.path}.new`, { force: true })
       const live = await segment.recover()
       this.#continueIn(number, segment)
       for (const header of live) this.#enter(header)
+      if (this.#unindexed.size % REBUILT_AT_ONCE === 0) await this.#updateIndex(true)
     }
-    await this.#eraseRetired()
+    await this.#updateIndex(true)
   }
 
   /** The caller submits one change of a key at a time. */
@@ -65,7 +79,7 @@ export class ObjectWriter {
   }
 
   touch({ segment, header }: Located, timeMs: number): void {
-    this.#segments.get(segment)!.touch(header, timeMs)
+    this.#segmentAt(segment).touch(header, timeMs)
   }
 
   /** A caller who looks before retrying a failed erasure must not conclude that it is done. */
@@ -98,11 +112,18 @@ export class ObjectWriter {
         object ? undefined : this.#catalog.find(key),
       )
       for (const found of deleted) if (found !== undefined) this.#retire(found)
+      // A record that has lost both headers is not found, but the recovery of its segment erases it.
+      for (const { key } of changes)
+        for (const place of this.#catalog.stored?.get(prefixOf(key)) ?? [])
+          await this.#load(segmentOf(place))
+      await this.#prepareErasure()
       for (const [number, headers] of this.#toErase)
         await this.#segments.get(number)!.announceErasure(headers)
       await this.#append(changes.flatMap(({ object }) => object ?? []))
       await this.#eraseRetired()
-      await this.#reclaimOne()
+      // Each change can make one segment sparse, and a start does not look for those.
+      for (let i = 0; i < changes.length && this.#sparse.size > 0; i++) await this.#reclaimOne()
+      await this.#updateIndex(changes[0]!.object === undefined)
       this.#failure = undefined
       for (const [i, { resolve }] of changes.entries()) resolve(deleted[i] !== undefined)
     } catch (error) {
@@ -138,7 +159,42 @@ export class ObjectWriter {
     this.#toErase.get(old.segment)!.push(old.header)
   }
 
+  /** Recovers an indexed segment before its first change. */
+  async #load(number: number): Promise<void> {
+    if (this.#segments.has(number) || !fileExists(this.#catalog.pathOf(number))) return
+    const segment = this.#segmentAt(number)
+    await segment.recover()
+    this.#segments.set(number, segment)
+    if (segment.isSparse) this.#sparse.add(number)
+  }
+
+  async #prepareErasure(): Promise<void> {
+    const indexed = [...this.#toErase].filter(([segment]) => segment <= this.#catalog.through)
+    for (const [segment] of indexed) await this.#load(segment)
+    const hints = indexed.flatMap(([segment, headers]) =>
+      headers.map((header) => hintOf({ segment, header })),
+    )
+    await this.#catalog.stored?.note(hints, this.#disk)
+  }
+
+  async #updateIndex(mustSettle: boolean): Promise<void> {
+    await this.#eraseRetired()
+    const { stored } = this.#catalog
+    try {
+      if (stored !== undefined && (mustSettle || stored.noted.length >= NOTED_MAX))
+        await stored.settle((place) => this.#catalog.headerAt(place)?.state === 'live', this.#disk)
+      if (this.#unindexed.size <= (stored === undefined ? SHORT_LOG : TAIL)) return
+      const closed = [...this.#unindexed].slice(0, -TAIL)
+      await this.#catalog.store(closed.at(-1)!)
+      for (const number of closed) this.#unindexed.delete(number)
+    } catch (error) {
+      // The hints stay in memory and the notes on disk, until a later change finds room.
+      if (diskError(error, 'index').code !== 'VAULT_DISK_FULL') throw error
+    }
+  }
+
   async #eraseRetired(): Promise<void> {
+    await this.#prepareErasure()
     for (const [number, headers] of this.#toErase) {
       const segment = this.#segments.get(number)!
       await segment.erase(headers)
@@ -152,7 +208,7 @@ export class ObjectWriter {
   async #reclaimOne(): Promise<void> {
     const [number] = this.#sparse
     if (number === undefined) return
-    // If this attempt ends early, the segment's next erasure or the next start brings another.
+    // If this attempt ends early, the segment's next erasure brings another.
     this.#sparse.delete(number)
     const { path } = this.#segments.get(number)!
     const objects = scanSegment(path)
@@ -169,6 +225,7 @@ export class ObjectWriter {
     await this.#eraseRetired()
     await rm(path, { force: true })
     this.#segments.delete(number)
+    this.#unindexed.delete(number)
     this.#sparse.delete(number)
   }
 
@@ -180,6 +237,7 @@ export class ObjectWriter {
   #continueIn(number: number, segment: Segment): void {
     if (this.#segments.get(this.#last)?.isSparse) this.#sparse.add(this.#last)
     this.#segments.set(number, segment)
+    this.#unindexed.add(number)
     this.#last = number
   }
 }

@@ -3,6 +3,12 @@
 const BUCKETS = 2 ** 14
 const PREFIXES_PER_BUCKET = 2 ** 48 / BUCKETS
 
+/** An object whose key has this prefix may be at this place. */
+export interface Hint {
+  readonly prefix: number
+  readonly place: number
+}
+
 export function prefixOf(key: Uint8Array): number {
   let prefix = 0
   for (let i = 0; i < 6; i++) prefix = prefix * 256 + (key[i] ?? 0)
@@ -34,6 +40,15 @@ export class PrefixIndex {
     const pairs = this.#buckets[bucketOf(prefix)] ?? []
     for (let at = seek(pairs, prefix); pairs[at] === prefix; at += 2)
       if (pairs[at + 1] === value) pairs.splice(at, 2)
+  }
+
+  /** The entries whose value is below `bound`. */
+  below(bound: number): Hint[] {
+    const hints: Hint[] = []
+    for (const pairs of this.#buckets)
+      for (let at = 0; pairs !== undefined && at < pairs.length; at += 2)
+        if (pairs[at + 1]! < bound) hints.push({ prefix: pairs[at]!, place: pairs[at + 1]! })
+    return hints
   }
 
   /** The smallest prefix that is not below `from`. */

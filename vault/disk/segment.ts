@@ -74,6 +74,7 @@ export class Segment {
 
   /** Finishes what a crash interrupted, repairs the table, and returns the live objects. */
   async recover(): Promise<Header[]> {
+    await rm(`${this.path}.new`, { force: true })
     const { headers, unlisted } = scanSegment(this.path)
     for (const header of headers) {
       const { offset } = this.#next
