@@ -29,8 +29,11 @@ if (!existsSync(tsc)) {
 // The portal's build replaces its own folder, and only after a change: a gateway may be reading it.
 for (const name of existsSync(dist) ? readdirSync(dist) : [])
   if (!name.startsWith('portal')) rmSync(join(dist, name), { recursive: true })
+// Each further thread would infer the same types again.
+const args = [tsc, '-p', join(root, 'tsconfig.build.json'), '--singleThreaded']
 // Standard output belongs to npm: `npm pack` prints the name of the tarball there.
-const compiled = spawnSync(process.execPath, [tsc, '-p', join(root, 'tsconfig.build.json')], {
+const compiled = spawnSync(process.execPath, args, {
+  env: { GOGC: '200', ...process.env },
   stdio: ['ignore', 2, 2],
 })
 if (compiled.status !== 0) process.exit(1)
