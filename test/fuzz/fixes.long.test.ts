@@ -14,6 +14,9 @@ const UNSEARCHED = bySize({
   full: [],
 })
 
+// Shrinking repeats the bug hundreds of times, and this bug is that a block does too much work.
+const UNSHRUNK = bySize({ usual: ['cost-limit'], full: [] })
+
 for (const name of UNSEARCHED)
   t.test(`the edits of ${name} fit the source`, async (t) => {
     for (const edit of FIXES[name].edits) {
@@ -33,11 +36,13 @@ for (const [name, { bug, check, seed }] of Object.entries(FIXES)) {
       '--runs',
       '1000',
       '--json',
+      ...(UNSHRUNK.includes(name) ? ['--no-shrink'] : []),
     )
     t.equal(status, 1, 'a finding', { stderr })
     const { finding } = JSON.parse(stdout)
     t.equal(finding.check, check, finding.message)
-    t.ok(finding.keep.length <= 12, `shrunk to ${finding.keep.length} steps`, { finding })
+    if (!UNSHRUNK.includes(name))
+      t.ok(finding.keep.length <= 12, `shrunk to ${finding.keep.length} steps`, { finding })
     if (finding.seed !== seed) t.comment(`put seed ${finding.seed} into fixes.ts for ${name}`)
 
     const replay = await fuzz('--seed', `${finding.seed}`, '--keep', finding.keep.join(','))
