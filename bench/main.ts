@@ -5,7 +5,7 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { measureCapacity } from './capacity.ts'
+import { measureCapacity } from './capacity/capacity.ts'
 import { VERIFIED, verificationsPerSecond } from './ceiling.ts'
 import { measureChart } from './chart.ts'
 import { Cleanup } from './cleanup.ts'

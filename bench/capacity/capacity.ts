@@ -2,12 +2,12 @@
 import { cpSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
-import { openSite } from './capacity-site.ts'
-import type { Site } from './capacity-site.ts'
-import type { Cleanup } from './cleanup.ts'
-import { contentBytes, cpuSeconds, residentMiB, timeMs } from './measure.ts'
-import type { Sizes } from './options.ts'
-import type { Row, Unit } from './report.ts'
+import { openSite } from './site.ts'
+import type { Site } from './site.ts'
+import type { Cleanup } from '../cleanup.ts'
+import { contentBytes, cpuSeconds, residentMiB, timeMs } from '../measure.ts'
+import type { Sizes } from '../options.ts'
+import type { Row, Unit } from '../report.ts'
 
 /** Resources in a chart. */
 const [SMALL, FULL] = [3, 155]
