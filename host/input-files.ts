@@ -8,6 +8,8 @@ export interface ListedFile {
   readonly name: string
   /** Found in a folder, and not named by the user. */
   readonly inFolder: boolean
+  /** Unknown for a pipe. */
+  readonly size?: number | undefined
   readonly open: () => AsyncIterable<Uint8Array>
 }
 
@@ -40,7 +42,13 @@ export async function listInputFiles(paths: readonly string[]): Promise<ListedFi
     if (files.length === FILES_MAX) throw unreadable(path, `more than ${FILES_MAX} files`)
     const source = (): AsyncIterable<Uint8Array> =>
       createReadStream(path, { highWaterMark: 256 * 1024 })
-    files.push({ name: path, inFolder, open: () => read(source(), path, paths.length, inFolder) })
+    const size = found.isFile() ? Number(found.size) : undefined
+    files.push({
+      name: path,
+      inFolder,
+      size,
+      open: () => read(source(), path, paths.length, inFolder),
+    })
   }
   for (const path of new Set(paths)) {
     if (path !== '-') await add(path, false)

@@ -8,6 +8,14 @@ import { errorCode, SteleError } from '../primitives/error.ts'
 const AES_BLOCK = 16
 const READ_AHEAD = 16 * 1024
 
+export const noScratchSpace = (cause: unknown): SteleError =>
+  new SteleError({
+    code: 'OUTPUT_UNWRITABLE',
+    message: 'a large input needs temporary space; set TMPDIR to a folder with enough room',
+    details: { folder: tmpdir(), reason: errorCode(cause) ?? 'unknown' },
+    cause,
+  })
+
 /**
  * Keeps the newest bytes in memory and the rest in a file in the temporary folder. The file is
  * unlinked at once and encrypted (AES-256-CTR) under a key that only this object has.
@@ -16,12 +24,14 @@ export class ScratchStore {
   readonly #key = randomBytes(32)
   readonly #cipher = this.#cipherAt(0)
   readonly #tail: Buffer
+  readonly #readAhead: number
   #tailLength = 0
   #written = 0
   #descriptor: number | undefined
   #window = { start: 0, bytes: Buffer.alloc(0) }
 
-  constructor(memoryBytes: number = 16 * 1024 * 1024) {
+  constructor(memoryBytes: number = 16 * 1024 * 1024, readAhead: number = READ_AHEAD) {
+    this.#readAhead = readAhead
     this.#tail = Buffer.allocUnsafeSlow(memoryBytes)
   }
 
@@ -57,7 +67,7 @@ export class ScratchStore {
 
   #load(position: number, length: number): void {
     const start = position - (position % AES_BLOCK)
-    const end = Math.min(this.#written, position + Math.max(length, READ_AHEAD))
+    const end = Math.min(this.#written, position + Math.max(length, this.#readAhead))
     const sealed = Buffer.allocUnsafe(end - start)
     for (let done = 0; done < sealed.length;) {
       const count = readSync(this.#descriptor!, sealed, done, sealed.length - done, start + done)
@@ -76,12 +86,7 @@ export class ScratchStore {
       }
       writeFileSync(this.#descriptor, this.#cipher.update(bytes))
     } catch (cause) {
-      throw new SteleError({
-        code: 'OUTPUT_UNWRITABLE',
-        message: 'a large input needs temporary space; set TMPDIR to a folder with enough room',
-        details: { folder: tmpdir(), reason: errorCode(cause) ?? 'unknown' },
-        cause,
-      })
+      throw noScratchSpace(cause)
     }
     this.#written += bytes.length
   }

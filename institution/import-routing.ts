@@ -107,7 +107,7 @@ export function resourceSelector(
   plan: ImportPlan,
   hasDirectory: boolean,
 ): (route: Route) => PlannedResource[] {
-  if (plan.patients.length <= 1) return () => plan.allResources()
+  if (!plan.isOfSeveral) return () => plan.allResources()
   const namesFor = (resource: PlannedResource): readonly string[] => {
     const { resourceType, reference, id, bytes, citedAs } = resource
     if (!hasDirectory || !DIRECTORY_TYPES.has(resourceType) || isForDirectory(resource))

@@ -47,11 +47,17 @@ export function labelListOption(): Option {
 
 /** The labeller that these options describe. Throws `LABEL_LIST_INVALID`. */
 export async function labellerOf(options: ImportOptions): Promise<Labeller> {
+  return createLabeller(await labellingOf(options))
+}
+
+export async function labellingOf(
+  options: ImportOptions,
+): Promise<Parameters<typeof createLabeller>[0]> {
   const { confidentiality: minimum, unreadable, labelList = [] } = options
   const lists = await Promise.all(
     labelList.map(async (file) => labelListOf(file, await readWhole(file))),
   )
-  return createLabeller({ minimum, unreadable, lists })
+  return { minimum, unreadable, lists }
 }
 
 /** Reads the FHIR files with these options, shows progress, and calls `use` with their plan. */

@@ -133,7 +133,7 @@ function judgeHeading({ resourceType, resource }: Item, labeller: Labeller): Ver
   return joinVerdicts(labels, labeller.judge(resourceType, { code: resource['code'] }))
 }
 
-function toItem(raw: RawResource): Item {
+export function toItem(raw: RawResource): Item {
   const { resourceType, json: resource, fullUrl, entry } = raw
   const id = asText(resource['id'])
   const reference = fullUrl ?? (id === undefined ? `#entry-${entry}` : `${resourceType}/${id}`)
@@ -147,7 +147,7 @@ function keyOf(item: Item, { digest }: Naming): string {
   return requestedName({ ...item, request: raw.request }) ?? lasting ?? `${resourceType}#${digest}`
 }
 
-function createScope(
+export function createScope(
   items: readonly Item[],
   find: (reference: string) => number | undefined,
   mentions: MentionList,

@@ -76,8 +76,13 @@ interface Group {
   linked: readonly string[]
 }
 
-export function resolvePatients(mentions: readonly Mention[], warn: Warn): ResolvedPatients {
-  return new Resolver(mentions, warn).run()
+/** With `isPart`, the export has more patients than these mentions show. */
+export function resolvePatients(
+  mentions: readonly Mention[],
+  warn: Warn,
+  isPart = false,
+): ResolvedPatients {
+  return new Resolver(mentions, warn).run(isPart)
 }
 
 class Resolver {
@@ -95,7 +100,7 @@ class Resolver {
     this.#warn = warn
   }
 
-  run(): ResolvedPatients {
+  run(isPart: boolean): ResolvedPatients {
     const mentions = this.#mentions
     const isVague = ({ addresses, person }: Mention): boolean =>
       addresses.length === 0 && person.identifiers.length === 0
@@ -118,7 +123,7 @@ class Resolver {
     mentions.forEach((_, at) => find(at))
     const known = this.#groups.filter(({ into }) => into === undefined)
     mentions.forEach((mention, at) => {
-      if (mention.kind !== 'resource' && isVague(mention)) {
+      if (!isPart && mention.kind !== 'resource' && isVague(mention)) {
         this.#groupOf[at] = this.#findByName(mention, known)
       }
     })

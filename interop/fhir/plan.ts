@@ -139,7 +139,7 @@ export class ImportPlan {
   constructor(
     decisions: Decisions,
     labeller: Labeller,
-    warnings: WarningList,
+    warnings: Pick<WarningList, 'add' | 'list' | 'groups'>,
     conversions: readonly PlannedConversion[] = [],
   ) {
     const { count, owners, repeats, patients, store, graph } = decisions
@@ -168,7 +168,7 @@ export class ImportPlan {
       [OWNER.several, 'holds data of several patients'],
       [OWNER.unknown, 'does not tell clearly which patient it is about'],
     ] as const
-    for (const [owner, reason] of patients.length > 1 ? leftOut : []) {
+    for (const [owner, reason] of this.isOfSeveral ? leftOut : []) {
       for (const row of this.#rowsOf(owner)) {
         const head = store.head(row)
         const message = `${nameOf(head)} ${reason}, so it goes into no chart`
@@ -177,6 +177,10 @@ export class ImportPlan {
     }
     this.warnings = warnings.list()
     this.warningGroups = warnings.groups()
+  }
+
+  get isOfSeveral(): boolean {
+    return this.#decisions.isOfSeveral
   }
 
   /** The number of all resources. */

@@ -39,6 +39,8 @@ export interface PlannerOptions {
   readonly isPreview?: boolean | undefined
   /** See `PlanOptions`. */
   readonly isCohort?: boolean | undefined
+  /** These are single resources of a larger export, so its only patient does not own them all. */
+  readonly isPart?: boolean
   readonly limits?: ImportLimits | undefined
 }
 
@@ -61,6 +63,8 @@ export interface Decisions {
   readonly store: ResourceStore
   readonly graph: CitationGraph
   readonly patients: readonly PlannedPatient[]
+  /** The input, or the export that it is part of, has several patients. */
+  readonly isOfSeveral: boolean
   readonly owners: Int32Array
   /** The patients of a row that names several; -1 for one that cannot be told. */
   readonly patientsOf: (row: number) => number[]
@@ -121,7 +125,8 @@ export class Planner {
       if (count <= limits[name]) return
       throw new SteleError({
         code: 'FHIR_TOO_LARGE',
-        message: 'the import is larger than the limit; export fewer patients at a time',
+        message:
+          'the import is larger than the limit; export fewer patients at a time, or use --first-load',
         details: { ...placeOf(resources[0] ?? {}), [name]: limits[name] },
       })
     }
@@ -131,7 +136,8 @@ export class Planner {
   }
 
   finish(): Decisions {
-    const resolved = resolvePatients(this.#mentions.all, this.#options.warn)
+    const { warn, isPart = false } = this.#options
+    const resolved = resolvePatients(this.#mentions.all, warn, isPart)
     // A message may correct a name, and the patient index judges each message by itself.
     if (this.#options.isCohort !== true && !this.#isAllConverted) this.#refusal = resolved.conflict
     const patientsOf = (row: number): number[] => {
@@ -146,6 +152,7 @@ export class Planner {
       store: this.#store,
       graph: this.#graph,
       patients: resolved.patients,
+      isOfSeveral: isPart || resolved.patients.length > 1,
       owners,
       patientsOf,
       rowsWithKey: (key) => this.#byKey.values(hashText(key)),
@@ -154,7 +161,7 @@ export class Planner {
       ),
       lacksBinary,
       versions: [...this.#versions.values()].map((rows) => this.#newestFirst(rows)),
-      refusal: this.#refusal ?? this.#nothingToRoute(owners),
+      refusal: this.#refusal ?? (isPart ? undefined : this.#nothingToRoute(owners)),
     }
   }
 
@@ -249,7 +256,8 @@ export class Planner {
     const isOpen = (row: number): boolean => owners[row] === OWNER.unknown && namesNobody(row)
     for (let row = 0; row < this.count; row++) {
       if (isOpen(row))
-        owners[row] = patients.length === 1 ? 0 : this.#ownerOfNeighbours(row, owners)
+        owners[row] =
+          patients.length === 1 && !this.#options.isPart ? 0 : this.#ownerOfNeighbours(row, owners)
     }
     return owners
   }

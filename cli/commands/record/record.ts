@@ -58,6 +58,8 @@ interface PutOptions extends ImportOptions {
   readonly rpc: readonly string[]
   readonly subject?: Uint8Array
   readonly samePerson?: boolean
+  readonly firstLoad?: boolean
+  readonly threads?: number
   readonly file?: string
   readonly fhir?: readonly string[]
   readonly source?: string
@@ -79,6 +81,8 @@ Examples:
     .option('--subject <patient>', 'the patient\'s name, identifier or account id (default for --fhir: find each patient\'s account by identifier)', accountId)
     .option('--fhir <path...>', 'FHIR R4 JSON or NDJSON files (also gzipped), HL7 v2 messages, C-CDA documents, folders, or - for standard input; each resource becomes a record and is labelled automatically')
     .option('--source <name>', 'name of the system that exported the files; needed if several systems use the same resource ids, and must be the same on every import')
+    .addOption(new Option('--first-load', 'load a bulk export (NDJSON) of any size: enrol unknown patients, skip those with faults, and resume after an interruption').conflicts(['subject', 'samePerson', 'file', 'format']))
+    .option('--threads <n>', 'with --first-load: threads that label and encrypt (default: one for each core)', integer(1, 256))
     .option('--same-person', 'confirm that the patient in --fhir owns the account of --subject, although their details differ')
     .option('--format <n>', 'record format: 2 stores packs, whose keys the members share; 1 stores single records (default: 2, or 1 until the network is upgraded)', integer(1, 2))
     .option('--file <file>', 'store any file as one record (instead of --fhir)', once)
@@ -90,6 +94,7 @@ Examples:
 Examples:
   stele record put --config city-hospital/custodian.yaml --subject HEX --fhir bundle.json
   stele record put --config city-hospital/custodian.yaml --source main-ehr --fhir bulk-export/
+  stele record put --config city-hospital/custodian.yaml --source main-ehr --fhir all-years/ --first-load
   stele record put --config city-hospital/custodian.yaml --subject HEX --file scan.dcm --class imaging
 
 Preview an import with \`stele record check\`. Data that contradicts the account's identifiers, name
@@ -142,6 +147,7 @@ async function put(options: PutOptions, command: Command): Promise<void> {
   if (subject === undefined && (fhir === undefined || samePerson === true)) {
     throw new SteleError({ code: 'USAGE_CHOICE', message: `${fhir === undefined ? '--file' : '--same-person'} needs --subject` })
   }
+  if (options.threads !== undefined && options.firstLoad !== true) throw new SteleError({ code: 'USAGE_CHOICE', message: '--threads needs --first-load' })
   warnOfIgnored(command, fhir === undefined ? 'fhir' : 'file')
   const desk = await openDesk(options)
   try {
@@ -149,6 +155,7 @@ async function put(options: PutOptions, command: Command): Promise<void> {
     if (subject !== undefined) requirePatient(desk.client, subject)
     const tagKey = subject === undefined ? undefined : await requireTagKey(desk.door, subject)
     if (fhir === undefined) await putFile(desk, { ...options, subject: subject! }, createTagDictionary(tagKey!))
+    else if (options.firstLoad === true) await (await import('./first-load.ts')).putFirstLoad(desk, fhir, options)
     else await withPlan(fhir, { ...options, senders: desk.senders }, (plan) => putFhir(desk, plan, { subject, samePerson, format, json, source: { ...SOURCE, value } }))
   } finally {
     await desk.close()

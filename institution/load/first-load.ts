@@ -1,0 +1,104 @@
+/** Loads a bulk export of any size from files, on all cores (docs/staff/first-load.md). */
+import { mkdir, readFile, rm } from 'node:fs/promises'
+import { availableParallelism } from 'node:os'
+import { extname, join } from 'node:path'
+import { writeWhole } from '../../host/durable-file.ts'
+import { listInputFiles } from '../../host/input-files.ts'
+import { Thread } from '../../host/thread.ts'
+import { WarningList, type WarningGroup } from '../../interop/fhir/warnings.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import { flushIndex } from '../flush-index.ts'
+import type { Institution } from '../institution.ts'
+import { canPack } from '../stored-chart.ts'
+import { readPart, sortFiles, type Origin } from './plan-part.ts'
+import { SortedExport } from './sorted-export.ts'
+import { storeParts, type Checkpoint, type Counts, type Progress } from './store-parts.ts'
+import type { Skipped, Storer, StoreSettings } from './store-thread.ts'
+
+const LANES_PER_THREAD = 16
+/** A thread takes about as long to start as this many resources take to store. */
+const LINES_PER_THREAD = 1000
+
+export interface LoadOptions extends StoreSettings {
+  /** The folder for the checkpoint. */
+  readonly stateDirectory: string
+  readonly threads?: number | undefined
+  /** Called with the bytes of the files that have been read. */
+  readonly onRead: (bytes: number, total: number) => void
+  readonly onProgress: (progress: Progress) => void
+  readonly onSkipped: (skipped: Skipped) => void
+}
+
+/** The counts include earlier, interrupted runs. The warnings are of this run. */
+export async function firstLoad(
+  institution: Institution,
+  paths: readonly string[],
+  {
+    stateDirectory,
+    threads: most = availableParallelism(),
+    onRead,
+    onProgress,
+    onSkipped,
+    ...settings
+  }: LoadOptions,
+): Promise<{ readonly counts: Counts; readonly warningGroups: WarningGroup[] }> {
+  const { client, door, member } = institution
+  // Before the files are read, which may take an hour.
+  await canPack(client, { isRequired: true })
+  await door.tagKey(client.signer().id)
+  await mkdir(stateDirectory, { recursive: true, mode: 0o700 })
+  const files = await listInputFiles(paths)
+  const total = files.reduce((sum, { size = Infinity }) => sum + size, 0)
+  let read = 0
+  const watched = files.map((file) => ({
+    ...file,
+    async *open() {
+      for await (const chunk of file.open()) {
+        yield chunk
+        onRead((read += chunk.length), total)
+      }
+    },
+  }))
+  const [sorted, warnings] = [new SortedExport<Origin>(), new WarningList()]
+  const threads: Thread<Storer>[] = []
+  try {
+    await sortFiles(watched, sorted, warnings.add)
+    const size = await sorted.finish()
+    const job = [toHex(client.chain.id), member, settings.source, settings.labelling, size]
+    const path = join(stateDirectory, `${sha256Hex(Buffer.from(JSON.stringify(job)))}.json`)
+    const module = new URL(`./store-thread${extname(import.meta.filename)}`, import.meta.url)
+    while (threads.length < Math.min(most, size.lines / LINES_PER_THREAD))
+      threads.push(new Thread(module, settings))
+    const counts = await storeParts(institution, {
+      sorted,
+      size,
+      onProgress,
+      lanesMax: LANES_PER_THREAD * threads.length,
+      saved: await readCheckpoint(path),
+      save: (checkpoint) => writeWhole(path, Buffer.from(JSON.stringify(checkpoint))),
+      async store(part) {
+        const idlest = threads.reduce((best, each) => (each.load < best.load ? each : best))
+        const outcome = await idlest.call('store', readPart(sorted, part))
+        for (const each of outcome.warnings) warnings.add(each)
+        for (const each of outcome.skipped) onSkipped(each)
+        return outcome.counts
+      },
+    })
+    for (const message of await flushIndex(door)) warnings.add({ kind: 'write', message })
+    await rm(path, { force: true })
+    return { counts, warningGroups: warnings.groups() }
+  } finally {
+    await Promise.all([sorted, ...threads].map((each) => each.close()))
+  }
+}
+
+async function readCheckpoint(path: string): Promise<Checkpoint | undefined> {
+  try {
+    return JSON.parse(await readFile(path, 'utf8')) as Checkpoint
+  } catch (error) {
+    if (errorCode(error) === 'ENOENT') return undefined
+    throw error
+  }
+}

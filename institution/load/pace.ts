@@ -1,0 +1,39 @@
+/** Keeps a long load from crowding out live traffic, and carries it through an outage. */
+import { isRetryable } from '../../client/errors.ts'
+import { isDiskFull } from '../../host/disk-full.ts'
+import { retry } from '../../primitives/retry.ts'
+import { awaitsRecovery } from '../retry.ts'
+
+/** How much longer than at its best a small request may take before the load backs off. */
+const DELAY_MS_MAX = 100
+const OUTAGE_MS_MAX = 15 * 60_000
+
+/** The number of parts in flight: one more after a quick probe, and half after a slow one. */
+export class Pace {
+  readonly #most: number
+  #bestMs = Infinity
+  lanes: number
+
+  constructor(most: number) {
+    this.#most = most
+    this.lanes = Math.min(4, most)
+  }
+
+  /** Infinity for a probe that failed. */
+  observe(ms: number): void {
+    this.#bestMs = Math.min(this.#bestMs, ms)
+    const isQuick = ms < this.#bestMs + DELAY_MS_MAX
+    this.lanes = isQuick ? Math.min(this.#most, this.lanes + 1) : Math.ceil(this.lanes / 2)
+  }
+}
+
+/** Repeats a step while the node or the custodian is away. */
+export function throughOutage<T>(step: () => Promise<T>, signal?: AbortSignal): Promise<T> {
+  let untilMs: number | undefined
+  const when = (error: unknown): boolean =>
+    isRetryable(error) &&
+    !isDiskFull(error) &&
+    !awaitsRecovery(error) &&
+    performance.now() < (untilMs ??= performance.now() + OUTAGE_MS_MAX)
+  return retry(step, { when, pauseMs: 1000, signal })
+}

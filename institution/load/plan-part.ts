@@ -1,0 +1,71 @@
+/** Sorts the files of a bulk export, and plans each part of it as an import of its own. */
+import { tiesOf } from '../../interop/fhir/export-ties.ts'
+import { screen } from '../../interop/fhir/imperfect.ts'
+import { readBatches, type InputFile } from '../../interop/fhir/input.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
+import { ImportPlan } from '../../interop/fhir/plan.ts'
+import { Planner } from '../../interop/fhir/planner.ts'
+import { memorySpool } from '../../interop/fhir/resource-store.ts'
+import { placeOf, type RawResource } from '../../interop/fhir/source.ts'
+import type { Warn } from '../../interop/fhir/warnings.ts'
+import { DIRECTORY_TYPES } from '../../interop/labels/elements.ts'
+import type { Labeller } from '../../interop/labels/labeller.ts'
+import type { Validator } from '../../interop/validation/validate.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { IndexedPart, Role } from './sort-thread.ts'
+import type { SortedExport } from './sorted-export.ts'
+
+export type Origin = Pick<RawResource, 'resourceType' | 'entry' | 'file' | 'line'>
+
+export interface Part extends Omit<IndexedPart, 'lines'> {
+  readonly lines: readonly { note: Origin; bytes: Uint8Array; role: Role }[]
+}
+
+/** Throws what `readBatches` throws, and `USAGE_INPUT` for a bundle or a message. */
+export async function sortFiles(
+  files: readonly InputFile[],
+  sorted: SortedExport<Origin>,
+  warn: Warn,
+): Promise<void> {
+  for await (const batch of readBatches(files, { warn, keepsInvalid: true })) {
+    for (const raw of batch) {
+      const { resourceType, entry, bytes, bundle } = raw
+      if (bundle !== undefined) {
+        const message =
+          'a first load takes single resources, as in NDJSON; import this file without --first-load'
+        throw new SteleError({ code: 'USAGE_INPUT', message, details: { ...placeOf(raw) } })
+      }
+      await sorted.add(bytes, { resourceType, entry, ...placeOf(raw) }, tiesOf(raw))
+    }
+  }
+}
+
+export const readPart = (sorted: SortedExport<Origin>, part: IndexedPart): Part => ({
+  ...part,
+  lines: part.lines.map((line) => ({ ...sorted.read(line), role: line.role })),
+})
+
+/** The plan also lists the patients whom the part only cites; they have no resources in it. */
+export function planPart(
+  { lines, isCutShort }: Part,
+  { labeller, validator, warn }: { labeller: Labeller; validator: Validator; warn: Warn },
+): ImportPlan {
+  if (isCutShort) {
+    const message = "the patient's resources cite too many of other patients; are the ids unique?"
+    throw new SteleError({ code: 'FHIR_TOO_LARGE', message })
+  }
+  const planner = new Planner({ labeller, spool: memorySpool(), warn, isPart: true })
+  const decoder = new TextDecoder()
+  for (const { note, bytes, role } of lines) {
+    const raw = { ...note, bytes, json: JSON.parse(decoder.decode(bytes)) as JsonObject }
+    const isElsewhere =
+      role === 'foreign' || (role === 'shared' && DIRECTORY_TYPES.has(note.resourceType))
+    const screened = screen([raw], validator, isElsewhere ? () => {} : warn)
+    planner.add(
+      role === 'foreign' ? screened.map((each) => ({ ...each, isLeftOut: true })) : screened,
+    )
+  }
+  const decisions = planner.finish()
+  if (decisions.refusal !== undefined) throw decisions.refusal
+  return new ImportPlan(decisions, labeller, { add: warn, list: () => [], groups: () => [] })
+}

@@ -1,0 +1,189 @@
+/**
+ * The index that divides an export into parts. It is a temporary database, which SQLite unlinks at
+ * once, and holds names only as keyed hashes. Building it blocks for minutes, hence the thread.
+ */
+import { hash, randomBytes } from 'node:crypto'
+import { DatabaseSync, type StatementSync } from 'node:sqlite'
+import { noScratchSpace } from '../../host/scratch-store.ts'
+import { serveThread } from '../../host/thread.ts'
+import type { Ties } from '../../interop/fhir/export-ties.ts'
+
+export interface Location {
+  readonly position: number
+  readonly length: number
+}
+
+/** `shared` is about nobody. `foreign` belongs to another part, and only passes on its labels. */
+export type Role = 'own' | 'shared' | 'foreign'
+
+export interface IndexedPart {
+  readonly stage: (typeof STAGES)[number]
+  readonly lines: readonly (Location & { readonly role: Role })[]
+  /** It cites more of other patients' resources than `lines` lists. */
+  readonly isCutShort: boolean
+}
+
+/** In the order of storing. `referred` is for patients without a Patient resource. */
+const STAGES = ['directory', 'patient', 'referred', 'rest'] as const
+const KIND = { patient: 0, clinical: 1, shared: 2, directory: 3 } as const
+/** A number that joins more patients than this is a placeholder. */
+const HOLDERS_MAX = 32
+const DIRECTORY_LINES = 5000
+const FOREIGN_MAX = 10_000
+const SQLITE_DISK_ERRORS = [10, 13, 14]
+
+type Row = Record<'id' | 'kind' | 'chart' | 'name' | 'holders' | 'position' | 'length', bigint>
+
+const key = randomBytes(16).toString('base64')
+const hashOf = (name: string): bigint => hash('sha256', key + name, 'buffer').readBigInt64LE()
+
+const database = new DatabaseSync('', { readBigInts: true })
+database.exec(`
+  PRAGMA journal_mode = OFF; PRAGMA temp_store = FILE; PRAGMA cache_size = -65536;
+  CREATE TABLE line (id INTEGER PRIMARY KEY, kind, chart INTEGER, position, length);
+  CREATE TABLE offer (line INTEGER, name INTEGER, PRIMARY KEY (line, name)) WITHOUT ROWID;
+  CREATE TABLE need (line INTEGER, name INTEGER, PRIMARY KEY (line, name)) WITHOUT ROWID;
+  CREATE TABLE person (name INTEGER PRIMARY KEY, chart INTEGER, holders);
+  CREATE INDEX person_chart ON person (chart);
+  CREATE TABLE nickname (name INTEGER, chart INTEGER);
+  CREATE TABLE content (name INTEGER PRIMARY KEY);
+  CREATE TABLE witness (line INTEGER, other INTEGER, PRIMARY KEY (line, other)) WITHOUT ROWID;
+  CREATE TABLE part (id INTEGER PRIMARY KEY, kind, chart INTEGER, position, length);
+  BEGIN`)
+
+const statements = new Map<string, StatementSync>()
+function sql(text: string): StatementSync {
+  if (!statements.has(text)) statements.set(text, database.prepare(text))
+  return statements.get(text)!
+}
+const rows = (text: string, ...values: (bigint | number)[]): IteratorObject<Row> =>
+  sql(text).iterate(...values) as IteratorObject<Row>
+const first = (text: string, ...values: (bigint | number)[]): Row | undefined =>
+  sql(text).get(...values) as Row | undefined
+
+/** Puts two names of a patient into one part. Whether they are one person is decided there. */
+function join(own: bigint, other: bigint): void {
+  const find = (name: bigint, chart: bigint): Row => {
+    sql('INSERT OR IGNORE INTO person VALUES (?, ?, 0)').run(name, chart)
+    return first('SELECT chart, holders FROM person WHERE name = ?', name)!
+  }
+  const { chart } = find(own, own)
+  const found = find(other, chart)
+  if (found.chart === chart || found.holders >= HOLDERS_MAX) return
+  sql('UPDATE person SET chart = ? WHERE chart = ?').run(found.chart, chart)
+  sql('UPDATE person SET holders = holders + 1 WHERE name = ?').run(other)
+}
+
+const CITED = `need CROSS JOIN offer USING (name) CROSS JOIN line ON id = offer.line`
+const CITING = `offer CROSS JOIN need USING (name) CROSS JOIN line ON id = need.line`
+
+/** A Binary goes with its document. If other patients cite it too, its part must see that. */
+function adoptOrphans(): void {
+  const next = `SELECT id FROM line WHERE chart IS NULL AND kind = ${KIND.clinical} AND id > ?`
+  const neighbours = `SELECT min(id) AS id, chart FROM (
+    SELECT id, chart FROM ${CITING} WHERE offer.line = ? UNION ALL
+    SELECT id, chart FROM ${CITED} WHERE need.line = ?
+  ) WHERE chart IS NOT NULL GROUP BY chart ORDER BY 1 LIMIT 8`
+  for (let orphan = first(next, 0); orphan !== undefined; orphan = first(next, orphan.id)) {
+    const [owner, ...others] = rows(neighbours, orphan.id, orphan.id)
+    if (owner) sql('UPDATE line SET chart = ? WHERE id = ?').run(owner.chart, orphan.id)
+    for (const { id } of others) sql('INSERT INTO witness VALUES (?, ?)').run(orphan.id, id)
+  }
+}
+
+/** The order follows the input and not the hashes, so that a resumed load finds the same parts. */
+const LIST_PARTS = `
+  INSERT INTO part SELECT NULL, 0, NULL, min(id), count(*) FROM (
+    SELECT id, (row_number() OVER (ORDER BY id) - 1) / ${DIRECTORY_LINES} AS page
+    FROM line WHERE chart IS NULL AND kind = ${KIND.directory}) GROUP BY page ORDER BY page;
+  INSERT INTO part SELECT NULL, 1 + min(kind), chart, min(id), count(*)
+    FROM line WHERE chart IS NOT NULL GROUP BY chart ORDER BY 2, 4;
+  WITH RECURSIVE placed (line) AS (
+    SELECT id FROM line AS shared WHERE chart IS NULL AND kind = ${KIND.shared}
+      AND EXISTS (SELECT 1 FROM ${CITING} WHERE offer.line = shared.id AND line.chart IS NOT NULL)
+    UNION SELECT id FROM placed CROSS JOIN ${CITED}
+      WHERE need.line = placed.line AND kind = ${KIND.shared})
+  INSERT INTO part SELECT NULL, 3, NULL, id, 1 FROM line
+    WHERE chart IS NULL AND kind != ${KIND.directory} AND id NOT IN placed ORDER BY id`
+
+function ownLines({ kind, chart, position, length }: Row): Iterable<Row> {
+  if (chart !== null) return rows('SELECT * FROM line WHERE chart = ?', chart)
+  if (kind !== 0n) return rows('SELECT * FROM line WHERE id = ?', position)
+  const page = `chart IS NULL AND kind = ${KIND.directory} AND id >= ? ORDER BY id LIMIT ?`
+  return rows(`SELECT * FROM line WHERE ${page}`, position, length)
+}
+
+const index = {
+  add(lines: readonly (Ties & Location)[]): void {
+    for (const { kind, people, nicknames = [], content, offers, needs, ...at } of lines) {
+      const seen = sql('INSERT OR IGNORE INTO content VALUES (?)')
+      if (content !== undefined && Number(seen.run(hashOf(content)).changes) === 0) continue
+      const [chart = null, ...others] = people.map(hashOf)
+      const insert = sql('INSERT INTO line VALUES (NULL, ?, ?, ?, ?)')
+      const id = insert.run(BigInt(KIND[kind]), chart, at.position, at.length).lastInsertRowid
+      for (const other of others) join(chart!, other)
+      for (const name of nicknames)
+        sql('INSERT INTO nickname VALUES (?, ?)').run(hashOf(name), chart)
+      for (const name of offers)
+        sql('INSERT OR IGNORE INTO offer VALUES (?, ?)').run(id, hashOf(name))
+      for (const name of needs)
+        sql('INSERT OR IGNORE INTO need VALUES (?, ?)').run(id, hashOf(name))
+    }
+  },
+
+  /** Returns the number of parts, and of their own lines. */
+  finish(): { parts: number; lines: number } {
+    const used = 'SELECT * FROM nickname WHERE name IN (SELECT chart FROM line)'
+    for (const { chart, name } of rows(used)) join(chart, name)
+    database.exec(`
+      UPDATE line SET chart = (SELECT chart FROM person WHERE name = line.chart)
+        WHERE chart IN (SELECT name FROM person WHERE name != chart);
+      CREATE INDEX line_chart ON line (chart, kind);
+      CREATE INDEX offer_name ON offer (name);
+      CREATE INDEX need_name ON need (name)`)
+    adoptOrphans()
+    database.exec(LIST_PARTS)
+    const { id, length } = first('SELECT count(*) AS id, total(length) AS length FROM part')!
+    return { parts: Number(id), lines: Number(length) }
+  },
+
+  /** Its own lines and all that they cite, through any chain, in the order of the input. */
+  part(number: number): IndexedPart {
+    const part = first('SELECT * FROM part WHERE id = ?', number + 1)!
+    const found = new Map<bigint, Row & { role: Role }>()
+    for (const row of ownLines(part)) found.set(row.id, { ...row, role: 'own' })
+    let foreign = 0
+    const take = (cited: Iterable<Row>): void => {
+      for (const row of cited) {
+        if (found.has(row.id)) continue
+        const role = row.kind >= KIND.shared ? 'shared' : 'foreign'
+        if (role === 'foreign' && ++foreign > FOREIGN_MAX) return
+        found.set(row.id, { ...row, role })
+      }
+    }
+    // The iteration also visits what it adds.
+    for (const { id, chart, role } of found.values()) {
+      take(rows(`SELECT line.* FROM ${CITED} WHERE need.line = ?`, id))
+      take(rows('SELECT line.* FROM witness JOIN line ON id = other WHERE witness.line = ?', id))
+      // The label of a Patient holds for all her resources.
+      if (role === 'foreign')
+        take(rows(`SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`, chart))
+      if (foreign > FOREIGN_MAX) break
+    }
+    const lines = [...found.values()]
+      .sort((a, b) => Number(a.id - b.id))
+      .map(({ position, length, role }) => ({
+        position: Number(position),
+        length: Number(length),
+        role,
+      }))
+    return { stage: STAGES[Number(part.kind)]!, lines, isCutShort: foreign > FOREIGN_MAX }
+  },
+}
+
+export type SortIndex = typeof index
+
+serveThread(index, (error) => {
+  const code = Number((error as { errcode?: number }).errcode) & 0xff
+  return SQLITE_DISK_ERRORS.includes(code) ? noScratchSpace(error) : error
+})
