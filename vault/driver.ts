@@ -30,7 +30,9 @@ export interface BlobDriver {
   /** Whether complete blobs take space on the node's own disk. */
   readonly isLocal: boolean
   start(): Promise<void>
-  stop(): void
+  stop(): void | Promise<void>
+  /** Does a slice of the driver's background work. True if more may be waiting. */
+  tidy?(signal?: AbortSignal): Promise<boolean>
   /** A path or URL, for messages. */
   locationOf(blob: Uint8Array): string
   /** Undefined if there is no such blob. */

@@ -9,6 +9,8 @@ export function createVaultMetrics(register: MetricsRegister) {
     damage,
     storeFailures: register.counter('stele_vault_store_failures_total', 'Requests to the object store that failed after their retries'),
     usedBytes: register.gauge('stele_vault_used_bytes', 'Bytes of blobs and uploads on this node'),
+    quotaBytes: register.gauge('stele_vault_quota_bytes', 'The configured vault.bytesMax'),
+    passProgress: register.gauge('stele_vault_pass_progress_ratio', 'How far the scrub, the removal of unregistered blobs and the completion of copies have come, from 0 to 1', ['pass']),
     copies: register.counter('stele_vault_copies_total', 'Copies of record versions to other members', ['outcome']),
     mailboxEntries: register.gauge('stele_mailbox_entries', 'Expiring mailbox entries and tombstones, such as sealed keys'),
     mailboxWaiting: register.gauge('stele_mailbox_deliveries_waiting', 'Pending mailbox deliveries to members that did not respond'),

@@ -13,6 +13,9 @@ export interface BlobStat {
   readonly damaged: readonly number[]
 }
 
+/** Awaited after each read of background work, with its length. */
+export type Pace = (bytes: number) => Promise<void>
+
 /** A blob in the making whose id is not known yet: chunks in order, then its id. */
 export interface BlobStage {
   /** Next chunk; only the last may be shorter than 1 MiB + 16 bytes. `VAULT_INPUT_INVALID` otherwise. */
@@ -61,7 +64,7 @@ export interface BlobStore {
   /** A blob whose id comes out at the end, from a custodian that encrypts as it goes. */
   stage(): Promise<BlobStage>
   /** Reads and re-hashes everything: indexes of damaged chunks, -1 for the list of hashes itself; empty when sound. `VAULT_NOT_FOUND`. */
-  verify(blob: Uint8Array, signal?: AbortSignal): Promise<number[]>
+  verify(blob: Uint8Array, signal?: AbortSignal, pace?: Pace): Promise<number[]>
   /** Puts back a damaged chunk (index ≥ 0). `VAULT_CHUNK_REFUSED` unless it is the right one. */
   repairChunk(blob: Uint8Array, index: number, chunk: Uint8Array): Promise<void>
   /** Puts back a damaged list of hashes; checked against the id. */

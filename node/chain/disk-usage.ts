@@ -1,9 +1,8 @@
 import { existsSync } from 'node:fs'
-import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { freeBytesOf } from '../../vault/disk/disk-space.ts'
+import { FolderSize } from './folder-size.ts'
 
 /** How often the sizes are read again, in ms. */
 const READ_MS = 10_000
@@ -20,6 +19,8 @@ export class DiskReadings {
   readonly #dataDir: string
   readonly #logger: Logger
   readonly #everyMs: number
+  readonly #state: FolderSize
+  readonly #ledger: FolderSize
   #timer: NodeJS.Timeout | undefined
   #freeBytes = 0
   #databaseBytes = 0
@@ -29,6 +30,8 @@ export class DiskReadings {
     this.#dataDir = dataDir
     this.#logger = logger
     this.#everyMs = everyMs
+    this.#state = new FolderSize(join(dataDir, 'state'))
+    this.#ledger = new FolderSize(join(dataDir, 'ledger'))
   }
 
   get freeBytes(): number { return this.#freeBytes }
@@ -39,8 +42,8 @@ export class DiskReadings {
     // The vault may have a disk of its own.
     const folders = [this.#dataDir, ...[join(this.#dataDir, 'vault')].filter((folder) => existsSync(folder))]
     this.#freeBytes = Math.min(...(await Promise.all(folders.map(freeBytesOf))).map(Number))
-    this.#databaseBytes = await folderBytes(join(this.#dataDir, 'state'))
-    this.#ledgerBytes = await folderBytes(join(this.#dataDir, 'ledger'))
+    this.#databaseBytes = await this.#state.read()
+    this.#ledgerBytes = await this.#ledger.read()
   }
 
   /** Resolves once they have been read for the first time. The data folder must be there; what is in it may come later. */
@@ -60,12 +63,7 @@ export class DiskReadings {
   }
 }
 
-/** Bytes of all files below a folder; files that go meanwhile (LevelDB compacts) do not count, and a folder that is not there has none. */
-export async function folderBytes(folder: string): Promise<number> {
-  const names = await readdir(folder, { recursive: true }).catch((error: unknown) => {
-    if (errorCode(error) !== 'ENOENT') throw error
-    return []
-  })
-  const sizes = await Promise.allSettled(names.map((name) => stat(join(folder, name))))
-  return sizes.reduce((sum, size) => sum + (size.status === 'fulfilled' ? size.value.size : 0), 0)
+/** Bytes of all files below a folder. */
+export function folderBytes(folder: string): Promise<number> {
+  return new FolderSize(folder, Infinity).read()
 }

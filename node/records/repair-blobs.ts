@@ -1,10 +1,12 @@
-import { randomBytes } from 'node:crypto'
-import { toHex } from '../../primitives/bytes.ts'
+import { repeat } from '../../host/repeat.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError, errorCode } from '../../primitives/error.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import type { BlobReader } from '../../vault/replication/blob-reader.ts'
-import type { BlobStore } from '../../vault/ports.ts'
+import { readProgress, writeProgress } from '../../vault/disk/progress-file.ts'
+import type { VaultMetrics } from '../../vault/metrics.ts'
+import type { BlobStore, Pace } from '../../vault/ports.ts'
 import type { VaultRepair } from '../../vault/replication/repair.ts'
 import type { RecordCopies } from './record-copies.ts'
 
@@ -12,18 +14,24 @@ export interface BlobRepairOptions {
   /** Wait before the first pass after a start, and between passes, in ms; of the scrub, and of the search for missing copies. Too short wears the disk, too long finds rot when the other copies rot too. */
   readonly scrubFirstMs: number
   readonly scrubIntervalMs: number
-  /** After each blob the scrub rests this many times as long as the blob took, and at least `scrubRestMsMin`: reading back takes one part in so many of a disk. */
-  readonly scrubRestFactor: number
-  readonly scrubRestMsMin: number
+  /** The scrub stays below both rates. A read is a small blob, or one chunk of a large one. */
+  readonly scrubReadsPerSecond: number
+  readonly scrubBytesPerSecond: number
+  /** After this many reads, the scrub saves its position in the file `scrubPath`. */
+  readonly scrubSliceReads: number
+  readonly scrubPath?: string
 }
 
 /** As long as a copy is missing the others must not fail: a fifth of the time goes into finding and fetching it. */
 const COMPLETING_REST_FACTOR = 4
+/** A pass that failed goes on after this long. */
+const RETRY_MS = 10 * 60_000
+const TIDY = { firstMs: 30_000, intervalMs: 30_000, retryMs: 30_000 }
 
-export const BLOB_REPAIR_DEFAULTS: BlobRepairOptions = { scrubFirstMs: 5 * 60_000, scrubIntervalMs: 24 * 3_600_000, scrubRestFactor: 20, scrubRestMsMin: 50 }
+export const BLOB_REPAIR_DEFAULTS: BlobRepairOptions = { scrubFirstMs: 5 * 60_000, scrubIntervalMs: 24 * 3_600_000, scrubReadsPerSecond: 100, scrubBytesPerSecond: 16 * 1024 * 1024, scrubSliceReads: 1_000 }
 
 /** `copies`: removes what no record names, then brings in what this node is to keep and lacks. */
-export interface BlobRepairPorts { readonly store: BlobStore; readonly reader: BlobReader; readonly repair: VaultRepair; readonly copies?: Pick<RecordCopies, 'complete' | 'removeUnnamed'>; readonly clock: Pick<Clock, 'monotonicMs'>; readonly logger: Logger }
+export interface BlobRepairPorts { readonly store: BlobStore; readonly reader: BlobReader; readonly repair: VaultRepair; readonly copies?: Pick<RecordCopies, 'complete' | 'removeUnnamed'>; readonly clock: Pick<Clock, 'monotonicMs'>; readonly logger: Logger; readonly metrics?: VaultMetrics; readonly tidy?: (signal: AbortSignal) => Promise<void> }
 
 /** Reads blobs wherever they are: what this node lacks, or has damaged, is read from another member and proved by the blob's id; damage is mended here. */
 export class BlobRepair {
@@ -37,11 +45,11 @@ export class BlobRepair {
   readonly #stop = new AbortController()
   /** Blobs being mended, by id. */
   readonly #mending = new Map<string, Promise<void>>()
-  /** Where each scrub begins. Another place after each start: a scrub may take days, and a node that starts more often would never read back the last ids. */
-  readonly #from = new Uint8Array(randomBytes(32))
+  readonly #metrics: VaultMetrics | undefined
+  readonly #tidy: BlobRepairPorts['tidy']
   #running: Promise<unknown> | undefined
 
-  constructor(options: BlobRepairOptions, { store, reader, repair, copies, clock, logger }: BlobRepairPorts) {
+  constructor(options: BlobRepairOptions, { store, reader, repair, copies, clock, logger, metrics, tidy }: BlobRepairPorts) {
     this.#options = options
     this.#store = store
     this.#reader = reader
@@ -49,16 +57,17 @@ export class BlobRepair {
     this.#copies = copies
     this.#clock = clock
     this.#logger = logger
+    this.#metrics = metrics
+    this.#tidy = tidy
   }
 
   /** Begins scrubbing and completing copies in the background; side by side, since a scrub may take days and a lost copy is not to wait for it. */
   start(): void {
     this.#running ??= Promise.all([
       this.#forEver(() => this.#scrub()),
-      this.#forEver(async () => {
-        await this.#removeUnnamed()
-        await this.#complete()
-      }),
+      this.#forEver(() => this.#removeUnnamed()),
+      this.#forEver(() => this.#complete()),
+      repeat(TIDY, { signal: this.#stop.signal, logger: this.#logger, failure: 'small blobs could not be grouped' }, async () => this.#tidy?.(this.#stop.signal)),
     ])
   }
 
@@ -118,50 +127,80 @@ export class BlobRepair {
     this.#mending.set(name, mending)
   }
 
-  /** `pass` never fails. */
-  async #forEver(pass: () => Promise<void>): Promise<void> {
+  /** `pass` never throws, and returns false if it did not reach its end. */
+  async #forEver(pass: () => Promise<boolean>): Promise<void> {
     await this.#rest(this.#options.scrubFirstMs)
     while (!this.#stop.signal.aborted) {
-      await pass()
-      await this.#rest(this.#options.scrubIntervalMs)
+      await this.#rest(Math.min(this.#options.scrubIntervalMs, (await pass()) ? Infinity : RETRY_MS))
     }
   }
 
-  async #scrub(): Promise<void> {
-    const { scrubRestFactor, scrubRestMsMin } = this.#options
+  async #scrub(): Promise<boolean> {
+    const { scrubPath, scrubSliceReads } = this.#options
+    const [count, pace] = [{ blobs: 0, repaired: 0, unrepaired: 0 }, this.#scrubPace()]
     try {
-      const { blobs, repaired, unrepaired } = await this.#repair.scrub(this.#stop.signal, this.#pace(scrubRestMsMin, scrubRestFactor), this.#from)
-      this.#logger.info({ blobs, repaired: repaired.length, unrepaired: unrepaired.length }, 'all blobs were read back')
+      let at = (scrubPath && await readProgress<string>(scrubPath)) ?? ''
+      do {
+        const { blobs, repaired, unrepaired, next } = await this.#repair.scrub(this.#stop.signal, pace, at === '' ? undefined : fromHex(at), scrubSliceReads)
+        count.blobs += blobs
+        count.repaired += repaired.length
+        count.unrepaired += unrepaired.length
+        at = next === undefined ? '' : toHex(next)
+        // Ids are hashes, so they are spread evenly.
+        this.#metrics?.passProgress.set(at === '' ? 1 : Number.parseInt(at.slice(0, 8), 16) / 2 ** 32, { pass: 'scrub' })
+        if (scrubPath) await writeProgress(scrubPath, at).catch((error: unknown) => this.#told(error, 'the position of the scrub could not be saved'))
+      } while (at !== '')
+      this.#logger.info(count, 'all blobs were read back')
+      return true
     } catch (error) {
       this.#told(error, 'the blobs could not be read back')
+      return false
     }
   }
 
-  /** Before copies are completed: a vault full of what nobody registered could not take what it lacks. */
-  async #removeUnnamed(): Promise<void> {
+  #scrubPace(): Pace {
+    const { scrubReadsPerSecond, scrubBytesPerSecond } = this.#options
+    let dueMs = -Infinity
+    return async (bytes) => {
+      const nowMs = this.#clock.monotonicMs()
+      // The time that reading took counts, up to a second.
+      dueMs = Math.max(dueMs, nowMs - 1000) + 1000 * Math.max(1 / scrubReadsPerSecond, bytes / scrubBytesPerSecond)
+      if (dueMs > nowMs) await this.#rest(dueMs - nowMs)
+    }
+  }
+
+  async #removeUnnamed(): Promise<boolean> {
     try {
-      const removed = await this.#copies?.removeUnnamed(this.#stop.signal, this.#pace(0, COMPLETING_REST_FACTOR))
+      const removed = await this.#copies?.removeUnnamed(this.#stop.signal, this.#pace('unregistered'))
       if (removed !== undefined && removed > 0) this.#logger.info({ count: removed }, 'blobs that were never registered were removed')
+      this.#metrics?.passProgress.set(1, { pass: 'unregistered' })
+      return true
     } catch (error) {
       this.#told(error, 'blobs that were never registered could not be removed')
+      return false
     }
   }
 
-  async #complete(): Promise<void> {
+  async #complete(): Promise<boolean> {
     try {
-      const completed = await this.#copies?.complete(this.#stop.signal, this.#pace(0, COMPLETING_REST_FACTOR))
+      const completed = await this.#copies?.complete(this.#stop.signal, this.#pace('copies'))
       if (completed !== undefined && completed.fetched > 0) this.#logger.info({ ...completed }, 'copies of records were completed')
       if (completed !== undefined && completed.missing > 0) this.#logger.warn({ ...completed }, 'blobs that this node is to keep cannot be had now; it looks again tomorrow')
+      this.#metrics?.passProgress.set(1, { pass: 'copies' })
+      return true
     } catch (error) {
       this.#told(error, 'copies of records could not be completed')
+      return false
     }
   }
 
-  /** Rests after each piece of work, `factor` times as long as it took. */
-  #pace(atLeastMs: number, factor: number): () => Promise<void> {
+  /** Rests after each piece of work, in proportion to how long it took. */
+  #pace(pass: string): (progress?: number) => Promise<void> {
     let startedMs = this.#clock.monotonicMs()
-    return async () => {
-      await this.#rest(Math.max(atLeastMs, factor * (this.#clock.monotonicMs() - startedMs)))
+    this.#metrics?.passProgress.set(0, { pass })
+    return async (progress) => {
+      if (progress !== undefined) this.#metrics?.passProgress.set(progress, { pass })
+      await this.#rest(COMPLETING_REST_FACTOR * (this.#clock.monotonicMs() - startedMs))
       startedMs = this.#clock.monotonicMs()
     }
   }

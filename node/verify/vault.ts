@@ -5,6 +5,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { noMetrics, silentLogger } from '../../primitives/ports.ts'
 import { DiskDriver } from '../../vault/blobs/disk-driver.ts'
+import { IndexDb } from '../../vault/disk/index-db.ts'
 import type { BlobDriver } from '../../vault/driver.ts'
 import { bucketOf, readPlacement } from '../../vault/s3/placement.ts'
 import type { VaultPlace } from '../../vault/s3/placement.ts'
@@ -37,9 +38,18 @@ export async function openVault(dataDir: string, place: VaultPlace | undefined, 
   const bucket = bucketOf(place, parts)
   await bucket.requireOwned()
   const driver = new S3Driver(bucket, directory)
-  const names = new Set<string>()
-  for await (const { blob } of driver.list()) names.add(toHex(blob))
-  return { driver, has: (blob) => names.has(toHex(blob)), count: names.size }
+  // The names of blobs and groups, in a temporary file.
+  const names = IndexDb.open('', { version: 1, schema: 'CREATE TABLE names (name PRIMARY KEY) WITHOUT ROWID' })
+  const add = (name: Uint8Array | string): number => names.run('INSERT OR IGNORE INTO names VALUES (?)', name)
+  const has = (name: Uint8Array | string): boolean => names.get('SELECT 1 FROM names WHERE name = ?', name) !== undefined
+  for await (const group of driver.groups.names('')) add(group)
+  let count = 0
+  for await (const { blob } of driver.list()) {
+    // The local index may name a group that the bucket has lost.
+    const group = driver.groups.index.get(blob)?.group
+    if (group === undefined || has(group) || (await driver.fileBytes(blob)) !== undefined) count += add(blob)
+  }
+  return { driver, has, count }
 }
 
 /** Re-hashes every chunk of every complete blob; reads only. Uploads in progress are no one's promise yet and are left out. */

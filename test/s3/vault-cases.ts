@@ -16,6 +16,7 @@ import type { Seaweed } from '../outside/seaweed.ts'
 import { createCluster } from '../vault/cluster.ts'
 import { listed, openVault, PARTS, storedFile } from '../vault/driver-cases.ts'
 import { createStore, filesBelow, makeBlob, putAll, random } from '../vault/fixtures.ts'
+import { groupCase } from './group-case.ts'
 
 const slow = { timeout: 600_000 }
 const ELSEWHERE = { code: 'VAULT_ELSEWHERE' }
@@ -67,6 +68,8 @@ export async function vaultCases(t: Test, seaweed: Seaweed): Promise<void> {
     t.strictSame(await Array.fromAsync(new S3Client(s3.s3).list('blobs/')), [])
     t.strictSame(await listed(await openVault(t, disk)), names.slice(1), 'the erased one is gone')
   })
+
+  await t.test('small blobs are grouped', slow, (t) => groupCase(t, newPlace(t, seaweed.config)))
 
   await t.test('a damaged blob stops a move before anything is deleted', slow, async (t) => {
     const { disk } = await filledDisk(t)

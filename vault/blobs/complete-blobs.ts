@@ -10,6 +10,7 @@ import { isUnreadable } from '../disk/disk.ts'
 import type { BlobDriver, BlobFile, SparePath } from '../driver.ts'
 import type { VaultErrorCode } from '../errors.ts'
 import type { VaultMetrics } from '../metrics.ts'
+import type { Pace } from '../ports.ts'
 
 /** Hashes of complete blobs held in memory at most, over all blobs (about 64 bytes each). */
 const CACHED_HASHES_MAX = 65_536
@@ -61,15 +62,22 @@ export class CompleteBlobs {
   }
 
   /** Reads everything anew: indexes of damaged chunks, -1 for the hashes themselves. */
-  async verify(blob: Uint8Array, signal: AbortSignal | undefined): Promise<number[]> {
+  async verify(blob: Uint8Array, signal: AbortSignal | undefined, pace?: Pace): Promise<number[]> {
     this.#indexes.delete(toHex(blob))
-    const index = await unlessDamaged(this.index(blob))
-    if (index === undefined) return [-1]
-    const damaged: number[] = []
-    for (let i = 0; i < index.hashes.length; i++) {
-      signal?.throwIfAborted()
-      if ((await unlessDamaged(this.chunk(blob, i))) === undefined) damaged.push(i)
-    }
+    // The file is opened once, which for a small blob in a bucket is one request.
+    const damaged = (await unlessDamaged(this.#read(blob, async (file) => {
+      const index = await readIndex(file)
+      if (index === undefined || !indexFits(index, blob)) return [-1]
+      const found: number[] = []
+      for (const [i, hash] of index.hashes.entries()) {
+        signal?.throwIfAborted()
+        const chunk = await file.read(i * BLOB_LIMITS.chunkBytes, chunkLength(index.size, i))
+        if (chunk === undefined || !equalBytes(chunkHash(chunk), hash)) found.push(i)
+        await pace?.(chunkLength(index.size, i))
+      }
+      return found
+    }))) ?? [-1]
+    for (const index of damaged) this.#damage(blob, index)
     if (damaged.length === 0) this.#damaged.delete(toHex(blob))
     return damaged
   }

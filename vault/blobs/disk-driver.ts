@@ -19,6 +19,7 @@ import { ObjectLog } from '../disk/object-log.ts'
 import type { BlobDriver, BlobFile, ListedBlob, Patch, SparePath } from '../driver.ts'
 import { asBlobFile } from './blob-file.ts'
 import { blobError } from './complete-blobs.ts'
+import { inMemory, withPatch } from './memory-file.ts'
 
 export class DiskDriver implements BlobDriver {
   readonly isLocal = true
@@ -89,9 +90,7 @@ export class DiskDriver implements BlobDriver {
   async patch(blob: Uint8Array, { at, bytes, isEnd }: Patch, spare: SparePath): Promise<void> {
     const small = this.#log.get(blob)
     if (small !== undefined) {
-      const content = new Uint8Array(Math.max(at + bytes.length, isEnd ? 0 : small.length))
-      content.set(small.subarray(0, content.length))
-      content.set(bytes, at)
+      const content = withPatch(small, { at, bytes, isEnd })
       return this.#log.put(blob, content, this.#log.stat(blob)?.timeMs)
     }
     const path = this.#pathOf(blob)
@@ -153,14 +152,6 @@ export class DiskDriver implements BlobDriver {
 
   #stat(blob: Uint8Array): BigIntStats | undefined {
     return statSync(this.#pathOf(blob), { bigint: true, throwIfNoEntry: false })
-  }
-}
-
-function inMemory(content: Uint8Array): BlobFile {
-  return {
-    length: async () => BigInt(content.length),
-    read: async (at, length) =>
-      at + length > content.length ? undefined : content.slice(at, at + length),
   }
 }
 

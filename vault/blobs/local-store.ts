@@ -13,13 +13,13 @@ import { DiskDriver } from './disk-driver.ts'
 import type { BlobDriver, SparePath } from '../driver.ts'
 import { diskError, withFile } from '../disk/disk.ts'
 import { DiskSpace, freeBytesOf } from '../disk/disk-space.ts'
-import { FirstCount } from '../disk/usage-scan.ts'
 import { KeyedLock } from '../disk/keyed-lock.ts'
 import { LocalStage } from './local-stage.ts'
 import { createVaultMetrics } from '../metrics.ts'
 import type { VaultMetrics } from '../metrics.ts'
 import type { BlobStoreOptions } from '../options.ts'
-import type { BlobStage, BlobStat, BlobStore } from '../ports.ts'
+import type { BlobStage, BlobStat, BlobStore, Pace } from '../ports.ts'
+import { BlobUsage } from './usage.ts'
 import { missingRanges, Uploads } from './uploads.ts'
 import type { Upload } from './uploads.ts'
 
@@ -33,8 +33,9 @@ export interface LocalBlobStoreCollaborators {
   readonly freeBytes?: () => Promise<bigint>
 }
 
-/** After so many blobs the count rests for a moment: without, it takes most of the event loop. */
-const COUNTED_AT_ONCE = 16
+/** The count of used bytes is saved, and a slice of it checked, this often. */
+const COUNT_MS = 60_000
+const QUOTA_WARNING_MS = 3_600_000
 /** A count that an outage of the object store has interrupted goes on after this long. */
 const COUNT_RETRY_MS = 500
 /** A longer blob gets a file of its own, because appended ones are read synchronously. */
@@ -58,7 +59,11 @@ export class LocalBlobStore implements BlobStore {
     await this.#space.requireFree(bytes)
     return this.#uploads.stagePath()
   }
-  #first = new FirstCount()
+  readonly #usage: BlobUsage
+  #stopping = new AbortController()
+  #counting: Promise<void> | undefined
+  #recounter: NodeJS.Timeout | undefined
+  #warnedMs = -Infinity
   #counted: Promise<void> = Promise.resolve()
   #sweeper: NodeJS.Timeout | undefined
   #running = false
@@ -71,6 +76,8 @@ export class LocalBlobStore implements BlobStore {
     this.#space = new DiskSpace(options, freeBytes ?? (() => freeBytesOf(options.directory)))
     this.#uploads = new Uploads({ ...options, directory: join(options.directory, 'partial') }, { space: this.#space, clock })
     this.#driver = driver
+    this.#usage = new BlobUsage(options.directory, { driver, space: this.#space, logger })
+    metrics.quotaBytes.set(Number(options.quotaBytes))
     this.#complete = new CompleteBlobs(driver, { logger, metrics })
   }
 
@@ -87,6 +94,7 @@ export class LocalBlobStore implements BlobStore {
       await this.#disk('open the store', async () => {
         await mkdir(join(this.#options.directory, 'partial'), { recursive: true, mode: 0o700 })
         this.#space.reset(0n)
+        await this.#usage.load()
         await this.#driver.start()
         await this.#uploads.start()
       })
@@ -95,7 +103,9 @@ export class LocalBlobStore implements BlobStore {
       this.#running = false
       throw error
     }
-    this.#counted = this.#count()
+    this.#stopping = new AbortController()
+    if (!this.#usage.isWhole) this.#counted = this.recount()
+    this.#recounter = setInterval(() => void this.recount(), COUNT_MS).unref()
     this.#sweeper = setInterval(() => {
       this.expireUploads().catch((error: unknown) => this.#logger.error({ error }, 'expired uploads could not be removed'))
     }, this.#options.sweepIntervalMs).unref()
@@ -103,45 +113,43 @@ export class LocalBlobStore implements BlobStore {
 
   async stop(): Promise<void> {
     clearInterval(this.#sweeper)
+    clearInterval(this.#recounter)
+    const wasRunning = this.#running
     this.#running = false
-    this.#driver.stop()
-    await this.#counted
+    this.#stopping.abort()
+    await this.#driver.stop()
+    await this.#counting
+    if (wasRunning) await this.#saveUsage()
   }
 
-  /** One blob whose length the disk cannot tell must not keep the others from being counted. */
-  async #bytesToCount(blob: Uint8Array): Promise<bigint> {
-    try {
-      return (await this.#driver.fileBytes(blob)) ?? 0n
-    } catch (error) {
-      this.#logger.warn({ blob: toHex(blob), error }, 'the length of a blob cannot be read; its room is not counted')
-      return 0n
-    }
+  /** Checks a slice of the count, or finishes the first one. Until then the quota refuses too little, and the end of the disk is kept clear all the same. */
+  recount(): Promise<void> {
+    return (this.#counting ??= this.#count().finally(() => { this.#counting = undefined }))
   }
 
-  /** Beside all else: millions of blobs take minutes. Until then the quota refuses too little, and the end of the disk is kept clear all the same. */
   async #count(): Promise<void> {
-    const first = new FirstCount()
-    this.#first = first
-    let blobs = 0
-    let from: Uint8Array | undefined
-    while (this.#running) {
+    do {
       try {
-        for await (const { blob, bytes } of this.#driver.list(from)) {
-          if (++blobs % COUNTED_AT_ONCE === 0) await rest(1)
-          if (!this.#running) return
-          await this.#locks.run(toHex(blob), async () => {
-            if (!first.has(blob) && !first.wasRemoved(blob)) this.#space.count(bytes ?? await this.#bytesToCount(blob))
-            first.reach(blob)
-          })
-          from = blob
-        }
-        first.end()
-        return this.#metrics.usedBytes.set(Number(this.#space.usedBytes))
+        await this.#disk('count the blobs', () => this.#usage.countSlice(this.#stopping.signal))
+        await this.#saveUsage()
       } catch (error) {
+        if (!this.#running) return
         if (errorCode(error) !== 'VAULT_UNAVAILABLE') return this.#logger.error({ error }, 'the blobs could not be counted; the quota knows only a part of them')
         await rest(COUNT_RETRY_MS)
       }
-    }
+    } while (!this.#usage.isWhole)
+    const [usedBytes, bytesMax] = [Number(this.usedBytes), Number(this.#options.quotaBytes)]
+    if (usedBytes <= 0.8 * bytesMax || this.#clock.nowMs() < this.#warnedMs + QUOTA_WARNING_MS) return
+    this.#warnedMs = this.#clock.nowMs()
+    this.#logger.warn({ usedBytes, bytesMax }, 'the vault is nearly full, and will refuse records; raise vault.bytesMax')
+  }
+
+  #saveUsage(): Promise<void> {
+    return this.#usage.save().catch((error: unknown) => this.#logger.warn({ error }, 'the count of used bytes could not be saved'))
+  }
+
+  async tidy(signal?: AbortSignal): Promise<void> {
+    while (await this.#driver.tidy?.(signal)) signal?.throwIfAborted()
   }
 
   async begin(ref: BlobRef, chunkHashes?: readonly Uint8Array[], owner?: string): Promise<BlobStat> {
@@ -208,8 +216,7 @@ export class LocalBlobStore implements BlobStore {
         await this.#uploads.remove(blob)
         throw error
       }
-      await this.#complete.adopt(this.#uploads.pathOf(blob), blob)
-      this.#first.add(blob)
+      await this.#usage.change(blob, 0n, blobFileBytes(upload.size), () => this.#complete.adopt(this.#uploads.pathOf(blob), blob))
       this.#uploads.forget(blob)
       return { blob, size: upload.size }
     })
@@ -242,11 +249,8 @@ export class LocalBlobStore implements BlobStore {
   async #removeComplete(blob: Uint8Array): Promise<boolean> {
     const bytes = await this.#driver.fileBytes(blob)
     if (bytes === undefined) return false
-    // Counted first: once the file is gone, the count can pass its name without taking its lock.
-    if (!this.#first.has(blob)) this.#space.count(bytes)
-    this.#first.add(blob)
-    await this.#complete.remove(blob)
-    if (this.#first.remove(blob)) this.#space.release(bytes)
+    await this.#usage.change(blob, bytes, 0n, () => this.#complete.remove(blob))
+    this.#space.release(bytes)
     return true
   }
 
@@ -269,13 +273,12 @@ export class LocalBlobStore implements BlobStore {
       await this.#space.reserve(bytes)
       try {
         await this.#uploads.remove(ref.blob)
-        await append(ref.blob, concatBytes(chunk, indexBytes(size, hashes)), this.#clock.nowMs())
+        await this.#usage.change(ref.blob, 0n, bytes, () => append(ref.blob, concatBytes(chunk, indexBytes(size, hashes)), this.#clock.nowMs()))
       } catch (error) {
         this.#space.release(bytes, bytes)
         throw error
       }
       this.#space.written(bytes)
-      this.#first.add(ref.blob)
     })
     return true
   }
@@ -286,15 +289,14 @@ export class LocalBlobStore implements BlobStore {
       adopt: (path, ref, hashes) => this.#exclusive(ref.blob, 'complete a stage', async () => {
         if ((await this.#driver.fileBytes(ref.blob)) !== undefined) return false
         await this.#uploads.remove(ref.blob)
-        await this.#complete.adopt(path, ref.blob, { size: ref.size, hashes })
-        this.#first.add(ref.blob)
+        await this.#usage.change(ref.blob, 0n, blobFileBytes(ref.size), () => this.#complete.adopt(path, ref.blob, { size: ref.size, hashes }))
         return true
       }),
     }))
   }
 
-  async verify(blob: Uint8Array, signal?: AbortSignal): Promise<number[]> {
-    return this.#disk('verify a blob', () => this.#complete.verify(blob, signal))
+  async verify(blob: Uint8Array, signal?: AbortSignal, pace?: Pace): Promise<number[]> {
+    return this.#disk('verify a blob', () => this.#complete.verify(blob, signal, pace))
   }
 
   async repairChunk(blob: Uint8Array, index: number, chunk: Uint8Array): Promise<void> {
@@ -306,8 +308,7 @@ export class LocalBlobStore implements BlobStore {
     await this.#exclusive(ref.blob, 'repair the hashes of a blob', async () => {
       const before = await this.#driver.fileBytes(ref.blob)
       if (before === undefined) throw blobError('VAULT_NOT_FOUND', 'this vault has no such blob', ref.blob)
-      await this.#complete.repairIndex(ref, chunkHashes, this.#spare)
-      if (!this.#first.has(ref.blob)) return
+      await this.#usage.change(ref.blob, before, blobFileBytes(ref.size), () => this.#complete.repairIndex(ref, chunkHashes, this.#spare))
       this.#space.release(before)
       this.#space.count(blobFileBytes(ref.size))
     })

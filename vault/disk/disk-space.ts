@@ -48,7 +48,7 @@ export class DiskSpace {
     try {
       const leftOfQuota = this.#quotaBytes - this.#usedBytes
       if (leftOfQuota < 0n) {
-        throw new SteleError({ code: 'VAULT_QUOTA', message: 'the vault has reached its quota', details: { bytes, quotaBytes: this.#quotaBytes }, retryable: true })
+        throw new SteleError({ code: 'VAULT_QUOTA', message: 'the vault has reached its quota; raise vault.bytesMax', details: { bytes, quotaBytes: this.#quotaBytes }, retryable: true })
       }
       const leftOfDisk = (await this.#free()) - this.#unwrittenBytes - this.#freeBytesMin
       if (leftOfDisk < 0n) throw this.#full(bytes)

@@ -28,7 +28,7 @@ export class IndexDb {
 
   private constructor(path: string, readOnly = false) {
     this.#path = path
-    if (!readOnly && path !== ':memory:' && !fileExists(path)) {
+    if (!readOnly && ![':memory:', ''].includes(path) && !fileExists(path)) {
       mkdirSync(dirname(path), { recursive: true, mode: 0o700 })
       closeSync(openSync(path, 'a', 0o600))
     }
@@ -37,7 +37,7 @@ export class IndexDb {
     this.#database = new sqlite.DatabaseSync(path, { timeout: BUSY_MS, readOnly })
   }
 
-  /** `path` may be `:memory:`. */
+  /** `path` may be `:memory:`, or empty for a temporary file that goes with the process. */
   static open(path: string, layout: IndexLayout): IndexDb {
     for (let isSecondTry = false; ; isSecondTry = true) {
       let index: IndexDb | undefined

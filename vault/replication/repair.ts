@@ -1,9 +1,13 @@
-import { compareBytes, toHex } from '../../primitives/bytes.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { reasonOf } from './peer-client.ts'
 import type { VaultPeerClient } from './peer-client.ts'
-import type { BlobStore } from '../ports.ts'
+import type { BlobStore, Pace } from '../ports.ts'
+
+/** Blobs read side by side, which hides the latency of an object store. */
+const AT_ONCE = 8
 
 /** One place where stored bytes were wrong; index -1 is the blob's list of hashes. */
 export interface Damage { readonly blob: Uint8Array; readonly index: number }
@@ -11,6 +15,8 @@ export interface Damage { readonly blob: Uint8Array; readonly index: number }
 /** What a scrub found. `unrepaired` is what no other member could give. */
 export interface ScrubReport {
   readonly blobs: number
+  /** Where the next slice begins. Absent after the last blob. */
+  readonly next?: Uint8Array
   readonly repaired: readonly Damage[]
   readonly unrepaired: readonly (Damage & { readonly reason: string })[]
 }
@@ -27,37 +33,36 @@ export class VaultRepair {
     this.#logger = logger
   }
 
-  /** Reads and re-hashes every blob once (about 1.5 s per GiB and core), repairing on the way. `pause` is awaited after each blob: for going slowly. Begins at the id `from`. */
-  async scrub(signal?: AbortSignal, pause: () => Promise<void> = async () => {}, from: Uint8Array = new Uint8Array(32)): Promise<ScrubReport> {
-    let blobs = 0
+  /** Reads and re-hashes the blobs from the id `from` on, repairing on the way. It begins no more of them after `readsMax` chunks. An outage of the store is thrown. */
+  async scrub(signal?: AbortSignal, pace?: Pace, from?: Uint8Array, readsMax = Infinity): Promise<ScrubReport> {
+    let [blobs, reads] = [0, 0]
     const repaired: Damage[] = []
     const unrepaired: (Damage & { readonly reason: string })[] = []
-    for await (const blob of this.#listAround(from)) {
+    const examine = async (blob: Uint8Array): Promise<void> => {
       signal?.throwIfAborted()
       blobs++
-      const result = await this.repair(blob, signal).catch((error: unknown) => {
+      const result = await this.repair(blob, signal, async (bytes) => { reads++; await pace?.(bytes) }).catch(async (error: unknown) => {
         signal?.throwIfAborted()
+        // This look tells an outage from one object that the store cannot read.
+        if (errorCode(error) === 'VAULT_UNAVAILABLE') await this.#store.has(new Uint8Array(32))
         // The blobs behind it are to be read back all the same.
         this.#logger.error({ blob: toHex(blob), error }, 'a blob could not be examined')
         return { repaired: [], unrepaired: [{ blob, index: -1, reason: reasonOf(error) }] }
       })
       repaired.push(...result.repaired)
       unrepaired.push(...result.unrepaired)
-      await pause()
     }
+    const batch: Uint8Array[] = []
+    for await (const blob of this.#store.list(from)) {
+      if (Math.max(blobs, reads) >= readsMax) return { blobs, repaired, unrepaired, next: blob }
+      if (batch.push(blob) === AT_ONCE) await forEachBounded(batch.splice(0), AT_ONCE, examine)
+    }
+    await forEachBounded(batch, AT_ONCE, examine)
     return { blobs, repaired, unrepaired }
   }
 
-  async *#listAround(from: Uint8Array): AsyncGenerator<Uint8Array> {
-    yield* this.#store.list(from)
-    for await (const blob of this.#store.list()) {
-      if (compareBytes(blob, from) >= 0) return
-      yield blob
-    }
-  }
-
   /** Verifies one blob and repairs it. A blob deleted meanwhile is no damage. */
-  async repair(blob: Uint8Array, signal?: AbortSignal): Promise<Omit<ScrubReport, 'blobs'>> {
+  async repair(blob: Uint8Array, signal?: AbortSignal, pace?: Pace): Promise<Omit<ScrubReport, 'blobs'>> {
     const repaired: Damage[] = []
     const unrepaired: (Damage & { readonly reason: string })[] = []
     const attempt = async (index: number, mend: () => Promise<void>): Promise<void> => {
@@ -71,7 +76,7 @@ export class VaultRepair {
         this.#logger.error({ blob: toHex(blob), index, reason: reasonOf(error) }, 'a damaged blob could not be repaired')
       }
     }
-    let damaged = await this.#verify(blob, signal)
+    let damaged = await this.#verify(blob, signal, pace)
     if (damaged.includes(-1)) {
       await attempt(-1, () => this.#mendHashes(blob, signal))
       if (unrepaired.length > 0) return { repaired, unrepaired }
@@ -81,9 +86,9 @@ export class VaultRepair {
     return { repaired, unrepaired }
   }
 
-  async #verify(blob: Uint8Array, signal: AbortSignal | undefined): Promise<number[]> {
+  async #verify(blob: Uint8Array, signal: AbortSignal | undefined, pace?: Pace): Promise<number[]> {
     try {
-      return await this.#store.verify(blob, signal)
+      return await this.#store.verify(blob, signal, pace)
     } catch (error) {
       if (error instanceof SteleError && error.code === 'VAULT_NOT_FOUND') return []
       throw error

@@ -1,15 +1,27 @@
 // The bucket of one node's vault: who owns it, and whether its answers can be trusted now.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { S3Client } from '../../host/s3/client.ts'
+import type { S3Object } from '../../host/s3/client.ts'
 import type { S3Config } from '../../host/s3/config.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import type { ListedBlob } from '../driver.ts'
 import type { VaultMetrics } from '../metrics.ts'
 
 /** Names the owner. Two nodes in one folder would sign two receipts for one copy. */
 const OWNER_KEY = 'stele-vault'
 /** After a failure, a request waits this long for the store, so that readers soon go elsewhere. */
 const RECOVERY_WAIT_MS = 2_000
+
+/** With the first blob of the next page, this fills one response. */
+const PAGE = 999
+
+export const BLOBS = 'blobs/'
+export const GROUPS = 'groups/'
+
+export const keyOf = (blob: Uint8Array): string =>
+  `${BLOBS}${toHex(blob).slice(0, 2)}/${toHex(blob)}`
 
 export interface BucketParts {
   readonly logger: Logger
@@ -95,6 +107,50 @@ export class VaultBucket {
       const isOfStore = /^S3_|^VAULT_(NOT_OWNED|VERSIONED)$/.test(errorCode(error) ?? '')
       throw isOfStore ? this.#failed(error) : error
     }
+  }
+
+  /** Versioning may have been switched on since the start, and a deletion would then only hide. */
+  requireErasable(): Promise<void> {
+    return this.use(() => this.#check())
+  }
+
+  /**
+   * Believes that something is absent only if the owner's mark is there. A store that has come up
+   * without its data, or a proxy in front of none, also says 404.
+   */
+  find<T>(look: (client: S3Client) => Promise<T | undefined>): Promise<T | undefined> {
+    return this.use(async (client) => {
+      const found = await look(client)
+      if (found === undefined) await this.requireOwned()
+      return found
+    })
+  }
+
+  range(key: string, start: number, length: number): Promise<Uint8Array | undefined> {
+    return this.find((client) => unlessAbsent(client.range(key, start, length)))
+  }
+
+  async *list(prefix: string, after: string): AsyncGenerator<S3Object> {
+    const objects = this.client.list(prefix, { after: after === prefix ? '' : after })
+    for (;;) {
+      const next = await this.find(async () => (await objects.next()).value as S3Object | undefined)
+      if (next === undefined) return
+      yield next
+    }
+  }
+
+  /** Blobs that have an object of their own, from `from` on. */
+  async page(from: Uint8Array): Promise<{ blobs: Required<ListedBlob>[]; next?: Uint8Array }> {
+    const blobs: Required<ListedBlob>[] = []
+    const first = keyOf(from)
+    // The first key of a listing sorts after the given one, and `from` itself is wanted.
+    for await (const { key, size } of this.list(BLOBS, first.slice(0, -1))) {
+      const name = /^blobs\/([0-9a-f]{2})\/(\1[0-9a-f]{62})$/.exec(key)?.[2]
+      if (name === undefined || key < first) continue
+      if (blobs.length === PAGE) return { blobs, next: fromHex(name) }
+      blobs.push({ blob: fromHex(name), bytes: BigInt(size) })
+    }
+    return { blobs }
   }
 
   async #check(): Promise<void> {

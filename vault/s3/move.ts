@@ -7,9 +7,11 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { BLOB_LIMITS } from '../../privacy/blob.ts'
 import { writeIndex } from '../blobs/blob-file.ts'
 import { CompleteBlobs, unlessDamaged } from '../blobs/complete-blobs.ts'
+import { forgetUsage } from '../blobs/usage.ts'
 import { diskError, withFile, writeFully } from '../disk/disk.ts'
+import { BLOBS, keyOf } from './bucket.ts'
 import type { BucketParts } from './bucket.ts'
-import { BLOBS } from './driver.ts'
+import { S3Driver } from './driver.ts'
 import { bucketOf, driverOf, otherThan, readPlacement, writePlacement } from './placement.ts'
 import type { DriverName, VaultPlace } from './placement.ts'
 
@@ -46,8 +48,10 @@ export async function moveVault(
   if (to === 's3' && recorded?.driver !== 's3') await bucket.claim({ force: false })
   else await bucket.requireOwned()
   await bucket.client.abortUploads(BLOBS)
-  const source = new CompleteBlobs(driverOf({ ...place, driver: from }, parts), parts)
-  const target = new CompleteBlobs(driverOf({ ...place, driver: to }, parts), parts)
+  const remote = new S3Driver(bucket, directory)
+  const local = driverOf({ ...place, driver: 'disk' }, parts)
+  const source = new CompleteBlobs(to === 's3' ? local : remote, parts)
+  const target = new CompleteBlobs(to === 's3' ? remote : local, parts)
   const scratch = join(directory, 'moving')
   const report = { copied: 0, bytes: 0, skipped: 0, deleted: 0 }
   let total = 0
@@ -58,10 +62,10 @@ export async function moveVault(
     task: (blob: Uint8Array) => Promise<boolean>,
   ): Promise<void> {
     const damaged: string[] = []
-    let done = 0
+    let [done, count] = [0, 0]
     const run = (page: Uint8Array[]): Promise<void> =>
       forEachBounded(page, AT_ONCE, async (blob) => {
-        if (!(await task(blob))) damaged.push(toHex(blob))
+        if (!(await task(blob)) && ++count <= DAMAGED_SHOWN) damaged.push(toHex(blob))
         onProgress?.(step, ++done, total)
       })
     const page: Uint8Array[] = []
@@ -71,7 +75,7 @@ export async function moveVault(
     throw new SteleError({
       code: 'VAULT_MOVE_DAMAGED',
       message: `damaged blobs prevent the ${step} step; the vault is on ${step === 'copy' ? from : to}`,
-      details: { count: damaged.length, blobs: damaged.slice(0, DAMAGED_SHOWN) },
+      details: { count, blobs: damaged },
     })
   }
 
@@ -80,6 +84,8 @@ export async function moveVault(
       report.skipped++
       return true
     }
+    // The index may still name a blob whose group is gone.
+    if ((await source.driver.fileBytes(blob)) === undefined) return true
     const size = await unlessDamaged(transfer(blob, source, target, join(scratch, toHex(blob))))
     if (size === undefined || (await conditionOf(target, blob)) !== 'intact') return false
     report.copied++
@@ -92,6 +98,8 @@ export async function moveVault(
     await mkdir(scratch, { recursive: true, mode: 0o700 })
     await source.driver.start()
     await target.driver.start()
+    await remote.groups.catchUp()
+    await forgetUsage(directory)
     for await (const _ of source.list()) total++
     // Once the node has used the target, a blob that only the source has was erased since.
     const wasMoved = recorded?.driver === to && (recorded.hasLeftovers || total === 0)
@@ -105,17 +113,19 @@ export async function moveVault(
       await forEachBlob('delete', async (blob) => {
         if (wasMoved && (await conditionOf(target, blob)) === 'damaged' && !(await copy(blob)))
           return false
-        await source.remove(blob)
+        // Groups go whole, below, and are not rewritten for each blob.
+        await (to === 's3' ? source.remove(blob) : bucket.client.delete(keyOf(blob)))
         report.deleted++
         return true
       })
+      if (to === 'disk') await remote.groups.destroy()
       await writePlacement(directory, { driver: to, hasLeftovers: false })
     }
     return report
   } catch (error) {
     // The operator needs the store's own error, which names the endpoint and the reason.
     const isOfStore = error instanceof SteleError && error.code === 'VAULT_UNAVAILABLE'
-    throw diskError(isOfStore ? error.cause : error, 'move the vault')
+    throw diskError(isOfStore ? (error.cause ?? error) : error, 'move the vault')
   } finally {
     await rm(scratch, { recursive: true, force: true })
   }

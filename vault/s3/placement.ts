@@ -5,11 +5,13 @@ import { replaceFile } from '../../host/durable-file.ts'
 import type { S3Config } from '../../host/s3/config.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { DiskDriver } from '../blobs/disk-driver.ts'
+import { forgetUsage } from '../blobs/usage.ts'
 import { isMissing } from '../disk/disk.ts'
 import type { BlobDriver } from '../driver.ts'
-import { VaultBucket } from './bucket.ts'
+import { BLOBS, GROUPS, VaultBucket } from './bucket.ts'
 import type { BucketParts } from './bucket.ts'
-import { BLOBS, S3Driver } from './driver.ts'
+import { S3Driver } from './driver.ts'
+import { Groups } from './groups.ts'
 
 export type DriverName = 'disk' | 's3'
 
@@ -93,7 +95,15 @@ export async function preparePlace(place: VaultPlace, parts: BucketParts): Promi
 
 /** Accepts the configured driver as it is, and takes the bucket over from any earlier owner. */
 export async function claimPlace(place: VaultPlace, parts: BucketParts): Promise<void> {
-  if (place.driver === 's3') await bucketOf(place, parts).claim({ force: true })
+  await forgetUsage(place.directory)
+  if (place.driver === 's3') {
+    const bucket = bucketOf(place, parts)
+    await bucket.claim({ force: true })
+    const groups = new Groups(bucket, place.directory)
+    await groups.index.destroy()
+    await groups.start()
+    await groups.catchUp()
+  }
   await writePlacement(place.directory, { driver: place.driver, hasLeftovers: false })
 }
 
@@ -101,6 +111,7 @@ export async function claimPlace(place: VaultPlace, parts: BucketParts): Promise
 async function findBlobs(place: VaultPlace, parts: BucketParts): Promise<DriverName | undefined> {
   if (place.s3 === undefined) return undefined
   if (!(await new DiskDriver(join(place.directory, 'blobs')).list().next()).done) return 'disk'
-  const { done } = await bucketOf(place, parts).client.list(BLOBS).next()
-  return done ? undefined : 's3'
+  const { client } = bucketOf(place, parts)
+  for (const prefix of [BLOBS, GROUPS]) if (!(await client.list(prefix).next()).done) return 's3'
+  return undefined
 }

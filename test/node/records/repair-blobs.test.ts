@@ -1,5 +1,5 @@
 import { readFileSync, writeFileSync } from 'node:fs'
-import { basename } from 'node:path'
+import { basename, join } from 'node:path'
 import t from 'tap'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -12,6 +12,7 @@ import type { Vault } from '../../vault/cluster.ts'
 import { filesBelow, makeBlob, putAll, random } from '../../vault/fixtures.ts'
 import { until } from '../../helpers/cluster.ts'
 import { keepingLogger } from '../../helpers/log-lines.ts'
+import { manualTimers } from '../../helpers/manual-timers.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
 const clock = { monotonicMs: () => performance.now() }
@@ -68,23 +69,47 @@ t.test('a vault without room for what it lacks is read back all the same', async
   for (const each of told) t.match(each, { error: { code: 'VAULT_QUOTA' } })
 })
 
-t.test('copies are completed while a scrub goes on, and the scrub begins elsewhere after each start', async (t) => {
-  const places: string[] = []
+t.test('copies are completed while a scrub goes on, and the scrub resumes after a restart', async (t) => {
+  const [places, progress] = [[], []]
+  const scrubPath = join(testDirectory(t), 'scrub')
+  const next = Buffer.alloc(32).fill(0x40, 0, 1)
+  const metrics = { passProgress: { set: (value, { pass }) => pass === 'scrub' && progress.push(value) } }
   for (let start = 0; start < 2; start++) {
     let completed = 0
     const copies = { removeUnnamed: () => Promise.resolve(0), complete: () => Promise.resolve({ fetched: ++completed, missing: 0 }) }
     const repair = {
-      scrub: (signal: AbortSignal, _pause: unknown, from: Uint8Array) => new Promise((_, reject) => {
+      scrub: (signal: AbortSignal, _pause: unknown, from: Uint8Array) => new Promise((resolve, reject) => {
+        if (from === undefined) return resolve({ blobs: 1, repaired: [], unrepaired: [], next })
         places.push(toHex(from))
         signal.addEventListener('abort', () => reject(signal.reason as Error))
       }),
     }
-    const blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubFirstMs: 0, scrubIntervalMs: 1 }, { copies, repair, clock, logger: silentLogger } as unknown as BlobRepairPorts)
+    const blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubFirstMs: 0, scrubIntervalMs: 1, scrubPath }, { copies, repair, metrics, clock, logger: silentLogger } as unknown as BlobRepairPorts)
     blobs.start()
-    await until(() => completed > 1)
+    await until(() => completed > 1 && places.length > start)
     await blobs.stop()
   }
-  t.equal(new Set(places).size, 2)
+  t.same([places, progress], [[toHex(next), toHex(next)], [0.25]])
+})
+
+t.test('the scrub is paced by reads for small blobs, and by bytes for large ones', async (t) => {
+  const advance = manualTimers(t, (ms) => ms >= 1_000)
+  const done = []
+  const started = Promise.withResolvers()
+  const scrub = async (_signal, pace) => {
+    started.resolve()
+    await Promise.all([1, 1, 5_000].map((bytes, i) => pace(bytes).then(() => done.push(i))))
+    return { blobs: 3, repaired: [], unrepaired: [] }
+  }
+  const blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubFirstMs: 0, scrubReadsPerSecond: 1, scrubBytesPerSecond: 1_000 }, { repair: { scrub }, clock: { monotonicMs: () => 0 }, logger: silentLogger })
+  blobs.start()
+  await started.promise
+  for (const [ms, count] of [[999, 1], [1, 2], [4_999, 2], [1, 3]]) {
+    advance(ms)
+    await new Promise(setImmediate)
+    t.equal(done.length, count)
+  }
+  await blobs.stop()
 })
 
 t.test('the scrub finds and mends what nobody has read, again and again, and stops when told', async (t) => {
@@ -97,7 +122,7 @@ t.test('the scrub finds and mends what nobody has read, again and again, and sto
   let passed = (): void => {}
   const log = keepingLogger(({ phrase }) => { if (phrase === 'all blobs were read back') passed() })
   const nextPass = (): Promise<void> => new Promise((resolve) => { passed = resolve })
-  const blobs = repairOf(first!, { scrubFirstMs: 1, scrubIntervalMs: 1, scrubRestFactor: 1, scrubRestMsMin: 1 }, log.logger)
+  const blobs = repairOf(first!, { scrubFirstMs: 1, scrubIntervalMs: 1 }, log.logger)
   const pass = nextPass()
   blobs.start()
   await pass

@@ -44,18 +44,20 @@ t.test('damaged chunks and hash lists are fetched from another member; what nobo
   t.ok(Buffer.from(large.chunks[0]!).equals(await first!.reader.chunk(large.ref.blob, 0)), 'a reader gets the sound copy of another member')
 })
 
-t.test('a scrub that begins in the middle reads every blob once', async (t) => {
+t.test('a scrub in slices reads every blob once', async (t) => {
   const cluster = await createCluster(t.testdir({}), 1)
   t.teardown(() => cluster.stop())
   const [{ store, directory, repair }] = cluster.vaults as [Vault]
-  const blobs = Array.from({ length: 5 }, (_, i) => makeBlob(0, 50 + i))
+  const blobs = Array.from({ length: 12 }, (_, i) => makeBlob(0, 50 + i))
   for (const blob of blobs) {
     await putAll(store, blob)
     damage(directory, blob.ref.blob, 0)
   }
   const ids = blobs.map(({ ref }) => toHex(ref.blob)).sort()
-  const { unrepaired } = await repair.scrub(undefined, undefined, fromHex(ids[2]!))
-  t.same(unrepaired.map(({ blob }) => toHex(blob)), [...ids.slice(2), ...ids.slice(0, 2)])
+  const first = await repair.scrub(undefined, undefined, undefined, 8)
+  const second = await repair.scrub(undefined, undefined, first.next, 8)
+  t.same([first.next, second.next], [fromHex(ids[8]!), undefined])
+  t.same([first, second].map(({ unrepaired }) => unrepaired.map(({ blob }) => toHex(blob)).sort()), [ids.slice(0, 8), ids.slice(8)])
 })
 
 t.test('a copy that was damaged signs no receipt', async (t) => {
