@@ -96,9 +96,9 @@ export class EncryptedFiles {
     })
   }
 
-  /** All values, in no telling order; reads and opens every file. With `onDamaged`, a file that does not open is reported and skipped. */
-  async *entries(onDamaged?: (error: unknown) => void): AsyncGenerator<{ readonly id: Uint8Array; readonly value: Uint8Array }> {
-    for await (const path of this.#paths()) {
+  /** All values, in no telling order; reads and opens every file. With `onDamaged`, a file that does not open is reported and skipped. `bucket`, from 0 to 255, selects one part of them. */
+  async *entries(onDamaged?: (error: unknown) => void, bucket?: number): AsyncGenerator<{ readonly id: Uint8Array; readonly value: Uint8Array }> {
+    for await (const path of this.#paths(bucket)) {
       const found = await this.#exclusive(path, 'read a key', () => this.#readFile(path)).catch((error: unknown) => {
         if (onDamaged === undefined || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
         onDamaged(error)
@@ -109,13 +109,14 @@ export class EncryptedFiles {
   }
 
   /** A value in the log goes by the path that its file would have. */
-  async *#paths(): AsyncGenerator<string> {
+  async *#paths(only?: number): AsyncGenerator<string> {
     const root = join(this.#directory, 'files')
     try {
-      for (const bucket of await namesIn(root)) {
+      for (const bucket of only === undefined ? await namesIn(root) : [toHex(Uint8Array.of(only))]) {
         for (const name of await namesIn(join(root, bucket))) yield join(root, bucket, name)
       }
-      for await (const key of this.#log?.keys() ?? []) {
+      for await (const key of this.#log?.keys(Uint8Array.of(only ?? 0)) ?? []) {
+        if (only !== undefined && key[0] !== only) return
         const path = this.#pathOfName(toHex(key))
         if (!fileExists(path)) yield path
       }
