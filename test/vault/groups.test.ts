@@ -118,13 +118,13 @@ for (const then of ['runs on', 'restarts', 'loses its disk', 'gets an old disk']
 t.test('the owner and another process read on while blobs are grouped and erased', async (t) => {
   const { blobs, open, reader } = scene(testDirectory(t), 12)
   const store = await open()
-  let isDone = false
+  const done = new AbortController()
   const reading = [store, reader()].map(async (each) => {
-    while (!isDone) await requireIntact(each, blobs.slice(10))
+    while (!done.signal.aborted) await requireIntact(each, blobs.slice(10))
   })
   await store.gather()
   await Promise.all(blobs.slice(0, 10).map(({ id }) => store.delete(id)))
-  isDone = true
+  done.abort()
   await t.resolves(Promise.all(reading))
 })
 

@@ -149,7 +149,7 @@ export class LocalBlobStore implements BlobStore {
   }
 
   async tidy(signal?: AbortSignal): Promise<void> {
-    while (await this.#driver.tidy?.(signal)) signal?.throwIfAborted()
+    for (let hasMore = true; hasMore; ) hasMore = (await this.#driver.tidy?.(signal)) ?? false
   }
 
   async begin(ref: BlobRef, chunkHashes?: readonly Uint8Array[], owner?: string): Promise<BlobStat> {

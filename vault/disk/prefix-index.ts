@@ -45,8 +45,8 @@ export class PrefixIndex {
   /** The entries whose value is below `bound`. */
   below(bound: number): Hint[] {
     const hints: Hint[] = []
-    for (const pairs of this.#buckets)
-      for (let at = 0; pairs !== undefined && at < pairs.length; at += 2)
+    for (const pairs of this.#buckets.filter((each) => each !== undefined))
+      for (let at = 0; at < pairs.length; at += 2)
         if (pairs[at + 1]! < bound) hints.push({ prefix: pairs[at]!, place: pairs[at + 1]! })
     return hints
   }
