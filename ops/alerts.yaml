@@ -2,8 +2,8 @@
 # To make `runbook_url` clickable, replace "docs/" with the URL at which you keep the docs.
 #
 # The name of each scrape job must begin with "stele"; see prometheus/prometheus.yaml.
-# SteleVaultFilling and SteleMempoolFilling assume the defaults of vault.bytesMax and
-# mempool.transactionsMax; if you change those settings, change the rules too.
+# SteleMempoolFilling assumes the default of mempool.transactionsMax; if you change it, change the
+# rule too. SteleVaultFilling assumes the default quota for nodes up to 0.2.0, which report none.
 groups:
   - name: stele
     rules:
@@ -51,7 +51,7 @@ groups:
       - { alert: SteleErasureWaiting, expr: 'stele_erasures_waiting > 0', labels: { severity: page }, annotations: { summary: "erasures are waiting to destroy keys of {{ $labels.instance }}; run stele erasure list, and undo any that you did not ask for", runbook_url: "docs/operators/runbooks.md#steleerasurewaiting" } }
       - { alert: SteleManyClaims, expr: 'stele_account_claims_alarm == 1', labels: { severity: page }, annotations: { summary: "unusually many patient accounts were claimed at {{ $labels.instance }}; the operator key may be stolen", runbook_url: "docs/operators/runbooks.md#stelemanyclaims" } }
       - { alert: SteleAccessAlert, expr: 'stele_access_alerts > 0', labels: { severity: warn }, annotations: { summary: "{{ $labels.kind }} at {{ $labels.instance }}; the privacy officer should run stele alerts", runbook_url: "docs/operators/runbooks.md#steleaccessalert" } }
-      - { alert: SteleVaultFilling, expr: 'stele_vault_used_bytes > 0.8 * 107374182400', for: 10m, labels: { severity: warn }, annotations: { summary: "the vault of {{ $labels.instance }} is nearly full; a full vault refuses records", runbook_url: "docs/operators/runbooks.md#stelevaultfilling" } }
+      - { alert: SteleVaultFilling, expr: 'stele_vault_used_bytes > 0.8 * (stele_vault_quota_bytes or 0 * stele_vault_used_bytes + 107374182400)', for: 10m, labels: { severity: warn }, annotations: { summary: "the vault of {{ $labels.instance }} is nearly full; a full vault refuses records", runbook_url: "docs/operators/runbooks.md#stelevaultfilling" } }
       - { alert: SteleVaultDamage, expr: 'increase(stele_vault_damage_total[1h]) > 0', labels: { severity: page }, annotations: { summary: "{{ $labels.instance }} found corrupt blobs; check the disk", runbook_url: "docs/operators/runbooks.md#stelevaultdamage" } }
       - { alert: SteleCopiesFail, expr: 'increase(stele_vault_copies_total{outcome="failed"}[15m]) > 0', for: 15m, labels: { severity: warn }, annotations: { summary: "{{ $labels.instance }} keeps failing to copy records to other members", runbook_url: "docs/operators/runbooks.md#stelecopiesfail" } }
       - { alert: SteleMailWaits, expr: 'stele_mailbox_deliveries_waiting > 0', for: 10m, labels: { severity: warn }, annotations: { summary: "a member is not accepting mailbox deliveries", runbook_url: "docs/operators/runbooks.md#stelemailwaits" } }
