@@ -10,6 +10,8 @@ export interface AuditList {
   readonly height: number
   /** Lowest height of which it shows every entry; 0 when there are no older ones. */
   readonly from: number
+  /** Set if the list ends because older entries were deleted. */
+  readonly completeFromMs: number | undefined
 }
 
 /** Part of a trail: the newest entries at a height. */
@@ -37,14 +39,17 @@ export async function fetchAuditLists(client: Client, part: AuditPart, options: 
 async function fetchList(node: Client, { subject, limit, atHeight }: AuditPart, options: SignedOptions): Promise<AuditList> {
   let height = 0
   let ended = false
+  let completeFromMs: number | undefined
   const ofWholeBlocks = (items: readonly RpcAuditEntry[]): number => items.filter((entry) => entry.height > items.at(-1)!.height).length
   const entries = await collectPages(async (page) => {
     const answer = await node.callSigned('access_audit', { subject, ...(atHeight !== undefined && { atHeight }), ...page }, options)
     height = answer.asOf.height
     ended = answer.nextCursor === null
+    // The check keeps a node from sending what no screen can show as a date.
+    if (ended && new Date(answer.completeFromMs!).getTime() > 0) completeFromMs = answer.completeFromMs
     return answer
   }, (items) => ofWholeBlocks(items) >= 2 * limit)
   const top = atHeight ?? Infinity
   const from = ended ? 0 : Math.min(entries.at(-1)!.height + 1, top)
-  return { node, height, from, entries: new Map(entries.filter((entry) => entry.height >= from && entry.height <= top).map((entry) => [entry.decision.request, entry])) }
+  return { node, height, from, completeFromMs, entries: new Map(entries.filter((entry) => entry.height >= from && entry.height <= top).map((entry) => [entry.decision.request, entry])) }
 }

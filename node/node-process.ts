@@ -177,7 +177,7 @@ export class NodeProcess {
     const forDirectories = { parts: this.#node.parts, logger: this.#logger }
     this.#directories = { main: new DirectoryService(keys, MAIN, forDirectories), parts: new DirectoryService(keys, PARTS, forDirectories) }
     for (const service of Object.values(this.#directories)) await service.start()
-    this.#alerts = new AlertService(this.#node.parts, { logger: this.#logger, metrics: this.#register })
+    this.#alerts = new AlertService(this.#node.parts, { rows: this.#vault.trail.rows, logger: this.#logger, metrics: this.#register })
     this.#alerts.start()
     this.#accounts = new AccountMonitor(this.#node, { logger: this.#logger, metrics: this.#register })
     this.#accounts.start()

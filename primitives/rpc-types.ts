@@ -1697,7 +1697,17 @@ export interface SignedMethods {
       /** block height; 0 is genesis */
       readonly atHeight?: number
     }
-    readonly result: ProvenPage<RpcAuditEntry>
+    readonly result: {
+      readonly items: readonly RpcAuditEntry[]
+      /** opaque cursor of the next page, from `nextCursor` */
+      readonly nextCursor: string | null
+      /** lowest block that this node keeps, if it has pruned. Earlier items lack the fields that come from their block; ask a member that keeps more */
+      readonly firstHeight?: number
+      /** the committed block whose state the response shows */
+      readonly asOf: AsOf
+      /** ms since the epoch, UTC */
+      readonly completeFromMs?: number
+    }
   }
   /** Tells which consent and which policy decided a request. */
   access_explain: {

@@ -41,7 +41,7 @@ const FOREIGN: Readonly<Record<string, Group>> = {
   CONSENSUS_BUSY: 'limit', ACCOUNT_THROTTLED: 'limit', NOT_LEADER: 'unavailable', NO_LEADER: 'unavailable', NO_QUORUM: 'noQuorum', LEADER_FENCED: 'unavailable',
   P2P_UNREACHABLE: 'unavailable', P2P_TIMED_OUT: 'unavailable', P2P_CONNECTION_LOST: 'unavailable', P2P_BUSY: 'unavailable', P2P_ABORTED: 'unavailable', P2P_NOT_STARTED: 'unavailable',
   VAULT_NOT_FOUND: 'notFound', VAULT_INPUT_INVALID: 'invalid', VAULT_CHUNK_REFUSED: 'invalid', VAULT_ROOT_MISMATCH: 'invalid', VAULT_INCOMPLETE: 'conflict',
-  VAULT_QUOTA: 'limit', VAULT_BUSY: 'limit', VAULT_DISK_FULL: 'unavailable', VAULT_DAMAGED: 'unavailable', VAULT_STOPPED: 'unavailable', VAULT_UNAVAILABLE: 'unavailable', VAULT_TOO_FEW_COPIES: 'unavailable',
+  VAULT_QUOTA: 'limit', VAULT_BUSY: 'limit', VAULT_DISK_FULL: 'unavailable', VAULT_DAMAGED: 'unavailable', VAULT_STOPPED: 'unavailable', VAULT_UNAVAILABLE: 'unavailable', TRAIL_ARCHIVE_UNREADABLE: 'unavailable', VAULT_TOO_FEW_COPIES: 'unavailable',
   MAILBOX_NOT_FOUND: 'notFound', MAILBOX_DELETED: 'notFound', MAILBOX_INPUT_INVALID: 'invalid', MAILBOX_CONFLICT: 'conflict', MAILBOX_FULL: 'limit', MAILBOX_FORBIDDEN: 'forbidden', MAILBOX_DAMAGED: 'unavailable',
   UPGRADE_VOTE_MISSING: 'notEnabled', PACK_DAMAGED: 'rejected',
   DIRECTORY_: 'invalid', DIRECTORY_STALE: 'conflict', DIRECTORY_TOO_FEW_COPIES: 'unavailable',

@@ -56,7 +56,7 @@ export interface PageOf<T> {
   readonly asOf: AsOf
 }
 /** `firstHeight`: lowest block this node keeps. Items below it are listed without what only their block tells. */
-export interface ProvenPageOf<T> extends PageOf<T> { readonly firstHeight?: number }
+export interface ProvenPageOf<T> extends PageOf<T> { readonly firstHeight?: number; readonly completeFromMs?: number }
 
 /** What health and metrics show; read at once, without I/O, at each probe. Lengths in entries or blocks, sizes in bytes. */
 export interface NodeReadings {

@@ -31,18 +31,21 @@ const NAME_PROBLEMS = {
   unavailable: 'the staff directory could not be fetched',
 } as const
 
-const WARNINGS: Readonly<Record<AuditWarning['kind'], (count: number) => string>> = {
-  withheld: (count) =>
-    `omitted ${count} of these entries, which other nodes prove: ask the institution that runs it why`,
-  unproven: (count) =>
-    `returned ${count} entries whose proofs are invalid or could not be checked: do not trust it if this persists`,
-  silent: () => 'returned no list: entries that only this node reports are missing',
-  differs: () =>
-    'returned a list that does not line up with the others, so some of its entries may be missing here: query it separately, with only its URL in --rpc',
-}
+const WARNINGS: Readonly<Record<AuditWarning['kind'], (count: number, fromMs: number) => string>> =
+  {
+    deleted: (_, fromMs) =>
+      `has the trail from ${timeText(fromMs)} on: it says that the members voted to delete older entries`,
+    withheld: (count) =>
+      `omitted ${count} of these entries, which other nodes prove: ask the institution that runs it why`,
+    unproven: (count) =>
+      `returned ${count} entries whose proofs are invalid or could not be checked: do not trust it if this persists`,
+    silent: () => 'returned no list: entries that only this node reports are missing',
+    differs: () =>
+      'returned a list that does not line up with the others, so some of its entries may be missing here: query it separately, with only its URL in --rpc',
+  }
 
-export const warningText = ({ node, kind, count }: AuditWarning): string =>
-  `warning: ${node} ${WARNINGS[kind](count)}`
+export const warningText = ({ node, kind, count, completeFromMs = 0 }: AuditWarning): string =>
+  `warning: ${node} ${WARNINGS[kind](count, completeFromMs)}`
 
 export const gapText = ({ missing, error }: AuditGap): string =>
   `warning: the ${missing} could not be looked up: ${explain(error)}`

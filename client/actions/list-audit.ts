@@ -54,16 +54,18 @@ export interface AuditWarning {
   /**
    * `withheld`: it left out entries that other nodes prove. `unproven`: it showed entries whose proofs do not hold, or could not be checked, or that are about somebody else; they are left out here unless another node proves them.
    * `silent`: it gave no list, so what only it would show is missing. `differs`: its list does not fit those of the others, and some of what only it shows may be missing; that blames nobody, and asking this node alone shows all it has.
+   * `deleted`: it says that the members have voted to delete the entries before `completeFromMs`.
    */
-  readonly kind: 'withheld' | 'unproven' | 'silent' | 'differs'
-  /** How many entries; 0 for `silent` and `differs`. */
+  readonly kind: 'withheld' | 'unproven' | 'silent' | 'differs' | 'deleted'
+  readonly completeFromMs?: number
+  /** How many entries; 0 for `silent`, `differs` and `deleted`. */
   readonly count: number
 }
 
 export interface AuditTrail {
   /** Newest first. */
   readonly entries: readonly AuditEntry[]
-  /** Always empty where the transport has one node: nothing shows then what it leaves out. */
+  /** Only `deleted` where the transport has one node: nothing shows then what it leaves out. */
   readonly warnings: readonly AuditWarning[]
   /** Where older entries go on: the `atHeight` that shows them. Undefined when there are none, and where no height continues all lists: then every node `differs`, and each goes on alone. */
   readonly next?: number
@@ -97,6 +99,7 @@ export async function listAudit(client: Client, { subject, sealKeys, limit = ENT
     entries: entries.filter(({ height }) => height >= from),
     warnings: [
       ...count('withheld'), ...count('unproven'),
+      ...lists.flatMap(({ node, completeFromMs }) => (completeFromMs ? [{ node: node.transport.name, kind: 'deleted', count: 0, completeFromMs } as const] : [])),
       ...silent.map((node) => ({ node, kind: 'silent', count: 0 }) as const), ...differing.map(({ node }) => ({ node: node.transport.name, kind: 'differs', count: 0 }) as const),
     ],
     ...(more && { next: from - 1 }),

@@ -57,7 +57,9 @@ export async function* trailPages(
     for (let atHeight: number | undefined; ;) {
       const part = { subject, ...(atHeight !== undefined && { atHeight }) }
       const { entries, warnings, next } = await listAudit(asked, { ...options, ...part })
-      warnings.forEach(onWarning)
+      warnings
+        .filter(({ completeFromMs = Infinity }) => completeFromMs > sinceMs)
+        .forEach(onWarning)
       asked = withoutSilent(asked, warnings)
       yield entries.filter((entry) => timeOf(entry) >= sinceMs && timeOf(entry) < untilMs)
       // One old entry could be a node's invention, and must not end the trail.

@@ -8,7 +8,7 @@ import {
   featureVoteRow,
   yesBallot,
 } from '../../primitives/calls/features.ts'
-import type { Feature, FeatureRow, SettingsOf } from '../../primitives/calls/features.ts'
+import type { Feature, FeatureRow, SettingsOf, Switch } from '../../primitives/calls/features.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -36,7 +36,7 @@ export async function provenRow<T>(
 /** Undefined if the members have never voted on it. Throws `UPGRADE_VOTE_MISSING`. */
 export async function getFeature(
   client: Client,
-  feature: Feature,
+  feature: Switch,
   options: SignedOptions = {},
 ): Promise<FeatureRow | undefined> {
   const key = featureKeys.features(feature)
@@ -68,7 +68,7 @@ export async function getSettings<F extends Feature>(
 /** The changes that wait for more votes, each with the members that voted for it. */
 export async function listFeatureVotes(
   client: Client,
-  feature: Feature,
+  feature: Switch,
   members: readonly number[],
 ): Promise<{ readonly change: Uint8Array; readonly members: number[] }[]> {
   const next = ((await getFeature(client, feature))?.revision ?? 0) + 1
@@ -105,7 +105,11 @@ export async function voteOnFeature(
   const id = changeId(change)
   const args = { change, signature: governanceKey.sign(yesBallot(client.chain.id, id)) }
   try {
-    const { events } = await sendAndWait(client, { contract: 'features', call: 'vote', args })
+    // Protocol 2 has only `vote`, which takes the same arguments for the features that it knows.
+    const call = (
+      wanted.settings.kind === 'trailDeletion' ? 'voteOnSwitch' : 'vote'
+    ) as 'voteOnSwitch'
+    const { events } = await sendAndWait(client, { contract: 'features', call, args })
     const { votes, needed } = events[0]!.data as { votes: number; needed: number }
     return { change: id, inForce: votes >= needed, tally: { votes, needed } }
   } catch (error) {

@@ -14,8 +14,8 @@ import { FEATURES_CODES, refuse } from './codes.ts'
 import { features as table, votes } from './tables.ts'
 
 /** There is no proposal: a change passes once enough members have voted for the very same one. */
-const vote = call({
-  args: featuresCalls.vote,
+const voteOnSwitch = call({
+  args: featuresCalls.voteOnSwitch,
   proofs: (reader, from, { change, signature }) => [
     ballotOf(reader, from, changeId(change), signature),
   ],
@@ -48,9 +48,16 @@ export const features = defineContract({
   name: 'features',
   version: 1,
   codes: FEATURES_CODES,
-  calls: { vote },
+  calls: { vote: { ...voteOnSwitch, args: featuresCalls.vote as typeof voteOnSwitch.args } },
   proofRights: [
     { table, allows: 'anyAccount' },
     { table: votes, allows: 'anyAccount' },
   ],
+})
+
+/** Version 2 adds the vote on deleting old audit entries. */
+export const featuresV2 = defineContract({
+  ...features,
+  version: 2,
+  calls: { ...features.calls, voteOnSwitch },
 })

@@ -1,11 +1,11 @@
 /** The state of the `features` contract, and how other contracts read it. */
-import { FEATURES, featureRow, featureVoteRow } from '../../primitives/calls/features.ts'
-import type { Feature, SettingsOf } from '../../primitives/calls/features.ts'
+import { featureRow, featureVoteRow, SWITCHES } from '../../primitives/calls/features.ts'
+import type { SettingsOf, Switch } from '../../primitives/calls/features.ts'
 import { defineTable, u32Part, wordPart } from '../runtime/table.ts'
 import type { Reader } from '../runtime/table.ts'
 
 const contract = 'features'
-const featurePart = wordPart(FEATURES)
+const featurePart = wordPart(SWITCHES)
 
 export const features = defineTable({
   contract,
@@ -25,7 +25,7 @@ export const votes = defineTable({
 })
 
 /** The feature's settings. Undefined while it is off. */
-export function settingsOf<F extends Feature>(
+export function settingsOf<F extends Switch>(
   reader: Reader,
   feature: F,
 ): SettingsOf<F> | undefined {

@@ -7,8 +7,8 @@ import { decodeActivity } from '../../primitives/access-alerts.ts'
 import { u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { Alert } from '../../rpc/shapes/alert.ts'
-import type { DatabaseView } from '../../state/db/database.ts'
 import { locationFrom, rowKey } from '../../state/db/keyspace.ts'
+import type { TrailRows } from '../trail/trail-rows.ts'
 import { Detector } from './detector.ts'
 
 const DAYS_KEPT = 1_024
@@ -21,7 +21,6 @@ const KEY_PREFIX_BYTES = 5
 export interface ActivitySource {
   /** The height up to which the index is complete. */
   readonly height: number
-  rows(): DatabaseView
 }
 
 export interface AlertPage {
@@ -49,19 +48,23 @@ const keyAt = (member: number, height: number): Uint8Array =>
 
 export class AlertLog {
   readonly #source: ActivitySource
+  readonly #rows: TrailRows
   readonly #signal: AbortSignal
   readonly #days = new LRUCache<string, Day>({ max: DAYS_KEPT })
 
   /** Reading ends when `signal` aborts, not when a caller gives up: a retry finds the work done. */
-  constructor(source: ActivitySource, signal: AbortSignal) {
+  constructor(source: ActivitySource, rows: TrailRows, signal: AbortSignal) {
+    this.#rows = rows
     this.#source = source
     this.#signal = signal
   }
 
   /** The height after which the member's activity at or after `timeMs` begins. */
   async heightBefore(member: number, timeMs: number): Promise<number> {
+    // Starting at the right period keeps a search for recent alerts out of the archives.
+    const before = (await this.#rows.catalog()).periods.findLast(({ endMs }) => endMs <= timeMs)
     const top = this.#source.height
-    let [low, high] = [0, top]
+    let [low, high] = [(before?.end ?? 1) - 1, top]
     while (low < high) {
       const middle = Math.floor((low + high) / 2)
       const first = await this.#firstAbove(member, middle, top)
@@ -89,7 +92,7 @@ export class AlertLog {
   ): Promise<{ readonly height: number; readonly timeMs: number } | undefined> {
     if (height >= top) return undefined
     const range = { from: keyAt(member, height + 1), to: keyAt(member, top + 1), limit: 1 }
-    for await (const { key, value } of this.#source.rows().range(range)) {
+    for await (const { key, value } of this.#rows.range(range)) {
       const { timeMs } = decodeActivity(value)
       return { height: locationFrom(key, KEY_PREFIX_BYTES).height, timeMs }
     }
@@ -118,7 +121,7 @@ export class AlertLog {
       this.#signal.throwIfAborted()
       const range = { from: day.next, to: keyAt(member, top + 1), limit: ROWS_AT_ONCE }
       let count = 0
-      for await (const { key, value } of this.#source.rows().range(range)) {
+      for await (const { key, value } of this.#rows.range(range)) {
         const activity = decodeActivity(value)
         const { height, position } = locationFrom(key, KEY_PREFIX_BYTES)
         if (activity.timeMs >= (number + 1) * DAY_MS) {

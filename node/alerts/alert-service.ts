@@ -7,13 +7,14 @@ import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import type { Alert } from '../../rpc/shapes/alert.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
+import type { TrailRows } from '../trail/trail-rows.ts'
 import { AlertLog } from './alert-log.ts'
 import { createAlertMetrics } from './metrics.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 10_000, retryMs: 10_000 }
 
 export interface AlertParts {
-  readonly world: Pick<WorldState, 'height' | 'rows' | 'view'>
+  readonly world: Pick<WorldState, 'height' | 'view'>
   readonly clock: { nowMs(): number }
   readonly config: { readonly node: number }
 }
@@ -28,12 +29,12 @@ export class AlertService {
 
   constructor(
     parts: AlertParts,
-    { logger, metrics }: { logger: Logger; metrics: MetricsRegister },
+    { rows, logger, metrics }: { rows: TrailRows; logger: Logger; metrics: MetricsRegister },
   ) {
     this.#logger = logger
     this.#parts = parts
     this.#metrics = createAlertMetrics(metrics)
-    this.log = new AlertLog(parts.world, this.#stop.signal)
+    this.log = new AlertLog(parts.world, rows, this.#stop.signal)
   }
 
   start(): void {

@@ -1,4 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises'
+import { decodeHeader } from '../../primitives/block.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { concatBytes, fromHex, toHex, u32Bytes, u64Bytes } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
@@ -7,7 +9,8 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { receiptBundle } from '../../primitives/receipt.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
-import { isPageCursor, PAGE_LIMITS, readPage } from '../../state/db/indexes.ts'
+import { isPageCursor, PAGE_LIMITS, placedKey, readPage, rowAt } from '../../state/db/indexes.ts'
+import type { Page, PageQuery as RowQuery, PageRow } from '../../state/db/indexes.ts'
 import type { AuditReader } from '../../rpc/methods/access.ts'
 import type { Caller, PageQuery, ProvenPageOf } from '../../rpc/ports.ts'
 import type { AuditedPatients, AuditEntry, Decision, Permit, Permits } from '../../rpc/shapes/access.ts'
@@ -29,6 +32,9 @@ const FLUSH_POLL_MS = 10
 /** Permits looked at, the newest first, that may still be in force below the blocks of this node. */
 const PASSED_OVER_MAX = 100
 
+/** Archived entries read side by side, since each waits for the vault. */
+const ARCHIVED_AT_ONCE = 8
+
 /** Decisions as the audit trail shows them, and the feed of permits that custodians follow. */
 export class NodeAudit implements AuditReader {
   readonly #node: AuditNode
@@ -47,17 +53,28 @@ export class NodeAudit implements AuditReader {
   async audit(subject: string, { atHeight, after, limit, order }: PageQuery, caller: Caller): Promise<ProvenPageOf<AuditEntry>> {
     this.mustAnswer(subject, after, caller)
     const height = Math.min(atHeight ?? Infinity, this.#node.parts.store.height)
-    const { rows, next } = await readPage(this.#node.parts.world.rows(), { space: 'auditBySubject', owner: fromHex(subject), order, atHeight: height, limit, ...(after === null ? {} : { after }) })
-    const items = await this.#turns.each(rows, ({ height: at, position, value }) => this.entry(at, position, decode(decisionEvent, value)))
-    return { items, next, firstHeight: this.#node.parts.store.floor, asOf: this.#head.at(height) }
+    const { rows, next } = await this.page({ owner: fromHex(subject), order, atHeight: height, limit, ...(after === null ? {} : { after }) })
+    const { horizon } = await this.#vault.trail.rows.catalog()
+    const items: AuditEntry[] = []
+    await forEachBounded([...rows.keys()], rows.some((row) => row.height < horizon) ? ARCHIVED_AT_ONCE : 1, async (i) => {
+      await this.#turns.next()
+      items[i] = await this.entry(rows[i]!)
+    })
+    const { deleted } = await this.#vault.trail.rows.catalog()
+    return { items, next, firstHeight: this.#node.parts.store.floor, ...(deleted && { completeFromMs: deleted.endMs }), asOf: this.#head.at(height) }
+  }
+
+  /** The rows of a trail, archived or not. */
+  page(query: Omit<RowQuery, 'space'>): Promise<Page> {
+    return readPage(this.#vault.trail.rows, { space: 'auditBySubject', ...query })
   }
 
   explain(request: string, caller: Caller): Promise<Explained> {
-    return explain(this.#node.parts, request, caller)
+    return explain(this.#node.parts, this.#vault.trail.rows, request, caller)
   }
 
   patients(query: { readonly sinceMs: number; readonly below: number | undefined }, caller: Caller): Promise<AuditedPatients> {
-    return auditedPatients(this.#node.parts.world, query, caller)
+    return auditedPatients(this.#node.parts.world, this.#vault.trail.rows, query, caller)
   }
 
   async permits({ after, limit, waitMs }: { readonly after: { readonly height: number; readonly position: number }; readonly limit: number; readonly waitMs: number }, caller: Caller, signal: AbortSignal): Promise<Permits> {
@@ -72,21 +89,22 @@ export class NodeAudit implements AuditReader {
     }
   }
 
-  /** One decision with its details and, when final, its proof. Without time and proof when its block was pruned: that it was decided stands in the index, which stays. */
-  async entry(height: number, position: number, decision: DecisionEvent): Promise<AuditEntry> {
-    const { store, world } = this.#node.parts
-    const { rows: [opened] } = await readPage(world.rows(), { space: 'openedByRequest', owner: decision.request, order: 'oldest', atHeight: height, limit: 1 })
-    const capacity = await capacityOf(this.#node.parts, decision.request, height)
-    const kept = store.keeps(height)
-    const bundle = kept ? await store.receiptBundle({ height, position }) : undefined
-    const details = await this.#vault.office.get({ request: decision.request, section: 0, kind: 'details' }).catch((error: unknown) => {
-      if (error instanceof SteleError) return undefined // Not delivered yet, or erased: the entry stands without them.
-      throw error
-    })
+  /** One decision with its details and, when final, its proof. Without time and proof if this node has neither its block nor a proof that was saved. */
+  async entry({ value, ...place }: PageRow): Promise<AuditEntry> {
+    const { height, position } = place
+    const { store } = this.#node.parts
+    const { trail } = this.#vault
+    const decision = decode(decisionEvent, value)
+    const row = { key: placedKey('auditBySubject', decision.subject, place), value }
+    const opened = await rowAt(trail.rows, 'openedByRequest', decision.request, height)
+    const capacity = await capacityOf(trail.rows, decision.request, height)
+    const bundle = await trail.proof(row)
+    const header = store.keeps(height) ? store.block(height)!.header : bundle && decodeHeader(decode(receiptBundle, bundle).header)
+    const details = await trail.details(row)
     return {
-      height, position, timeMs: kept ? Number(store.block(height)!.header.timeMs) : null, decision: decisionJson(decision), final: height <= store.finalHeight,
-      details: details === undefined ? null : toHex(details.sealed), bundle: bundle === undefined ? null : toHex(encode(receiptBundle, bundle)),
-      ...(opened !== undefined && { opened: toHex(opened.value) }), ...(capacity !== undefined && { capacity }),
+      height, position, timeMs: header === undefined ? null : Number(header.timeMs), decision: decisionJson(decision), final: height <= store.finalHeight,
+      details: details === undefined ? null : toHex(details), bundle: bundle === undefined ? null : toHex(bundle),
+      ...(opened !== undefined && { opened: toHex(opened) }), ...(capacity !== undefined && { capacity }),
     }
   }
 

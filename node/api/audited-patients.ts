@@ -3,13 +3,13 @@ import { custodianMember } from '../../contracts/charts/read.ts'
 import { readAccount, readerOf, takesPart } from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
-import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { AuditedPatients } from '../../rpc/shapes/access.ts'
 import { rowKey, spaceEnd } from '../../state/db/keyspace.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
+import type { TrailRows } from '../trail/trail-rows.ts'
 
 /** A page ends after about this many trails, whoever they belong to. */
 const TRAILS_PER_PAGE = 2_000
@@ -19,7 +19,8 @@ const groupOf = (id: Uint8Array): number => id[0]! * 256 + id[1]!
 
 /** Walks down the index of trails, with one seek for the newest decision of each subject. */
 export async function auditedPatients(
-  world: Pick<WorldState, 'rows' | 'view'>,
+  world: Pick<WorldState, 'view'>,
+  rows: TrailRows,
   { sinceMs, below }: { readonly sinceMs: number; readonly below: number | undefined },
   caller: Caller,
   trailsPerPage = TRAILS_PER_PAGE,
@@ -28,11 +29,7 @@ export async function auditedPatients(
     const message = "only auditors may list their institution's audit trails"
     throw new SteleError({ code: 'RPC_FORBIDDEN', message })
   }
-  const newestBefore = async (to: Uint8Array): Promise<DecisionEvent | undefined> => {
-    const range = { from: rowKey('auditBySubject'), to, reverse: true, limit: 1 }
-    for await (const { value } of world.rows().range(range)) return decode(decisionEvent, value)
-    return undefined
-  }
+  const newestBefore = await rows.descend(rowKey('auditBySubject'), sinceMs)
   const items: string[] = []
   let group = below
   let to =
@@ -40,9 +37,9 @@ export async function auditedPatients(
       ? spaceEnd('auditBySubject')
       : rowKey('auditBySubject', Uint8Array.of(below >> 8, below & 255))
   for (let seen = 0; ; seen++) {
-    const decision = await newestBefore(to)
-    if (decision === undefined) return { items, next: null }
-    const { subject, until } = decision
+    const row = await newestBefore(to)
+    if (row === undefined) return { items, next: null }
+    const { subject, until } = decode(decisionEvent, row.value)
     if (seen >= trailsPerPage && groupOf(subject) !== group) return { items, next: group! }
     group = groupOf(subject)
     to = rowKey('auditBySubject', subject)

@@ -1,8 +1,5 @@
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { decisionEvent } from '../../primitives/calls/access.ts'
-import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { readPage } from '../../state/db/indexes.ts'
 import type { Caller, ChartTopic } from '../../rpc/ports.ts'
 import type { EventFeed, FeedItem } from '../../rpc/methods/subscription.ts'
 import type { AuditEntry } from '../../rpc/shapes/access.ts'
@@ -100,7 +97,7 @@ export class NodeEvents implements EventFeed {
   }
 
   async *#trail(subject: string, caller: Caller, after: string | null, signal: AbortSignal): AsyncGenerator<FeedItem<AuditEntry>> {
-    const { store, world } = this.#node.parts
+    const { store } = this.#node.parts
     const owner = fromHex(subject)
     let cursor = after ?? cursorOf({ height: store.height, position: 0xffff_ffff, ordinal: 0xffff }) // Past all rows of the newest block.
     if (after === null) yield { cursor }
@@ -109,11 +106,11 @@ export class NodeEvents implements EventFeed {
       this.#audit.mustStillSee(subject, caller)
       requireKey(this.#node.parts, caller)
       const { height } = store
-      const { rows } = await readPage(world.rows(), { space: 'auditBySubject', owner, order: 'oldest', atHeight: height, limit: 100, after: cursor })
+      const { rows } = await this.#audit.page({ owner, order: 'oldest', atHeight: height, limit: 100, after: cursor })
       for (const row of rows) {
         cursor = cursorOf(row)
         await this.#turns.next()
-        yield { cursor, value: await this.#audit.entry(row.height, row.position, decode(decisionEvent, row.value)) }
+        yield { cursor, value: await this.#audit.entry(row) }
       }
       if (rows.length === 0) await this.#wake(height, signal)
     }

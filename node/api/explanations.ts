@@ -1,7 +1,7 @@
 /** Decides who may see an audit trail, and reads why its requests were decided as they were. */
 import { oversees } from '../../contracts/guardians/oversight.ts'
 import { readerOf } from '../../contracts/index.ts'
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex, u64Bytes } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
 import { explanation } from '../../primitives/calls/explanations.ts'
 import type { Explanation } from '../../primitives/calls/explanations.ts'
@@ -11,7 +11,10 @@ import { receiptSchema } from '../../primitives/receipt.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { AuditEntry } from '../../rpc/shapes/access.ts'
 import type { Explained } from '../../rpc/shapes/explanation.ts'
-import { readPage } from '../../state/db/indexes.ts'
+import { rowAt } from '../../state/db/indexes.ts'
+import type { IndexReader } from '../../state/db/indexes.ts'
+import { rowKey } from '../../state/db/keyspace.ts'
+import { heightOf } from '../../state/db/trail-catalog.ts'
 import { maySeeChart } from './chart.ts'
 import type { NodeView } from './node-view.ts'
 
@@ -32,15 +35,18 @@ export function maySeeTrail({ clock, world }: Parts, subject: Uint8Array, caller
 }
 
 async function explanationOf(
-  { world }: Parts,
+  rows: IndexReader,
   request: Uint8Array,
   atHeight: number,
 ): Promise<Decided | undefined> {
-  const query = { owner: request, order: 'oldest', atHeight, limit: 1 } as const
-  const { rows } = await readPage(world.rows(), { space: 'explanationByRequest', ...query })
-  if (rows[0] === undefined) return undefined
-  const reasons = decode(explanation, rows[0].value)
-  return { ...reasons, height: rows[0].height, reasons }
+  const at = (height: number) => rowKey('explanationByRequest', request, u64Bytes(height))
+  // Newest first, so that a recent request needs no archive.
+  const range = { from: at(0), to: at(atHeight + 1), reverse: true, limit: 1 }
+  for await (const { key, value } of rows.range(range)) {
+    const reasons = decode(explanation, value)
+    return { ...reasons, height: heightOf(key), reasons }
+  }
+  return undefined
 }
 
 /** A decision of protocol 1 has only its receipt. */
@@ -54,10 +60,15 @@ function olderDecision({ store }: Parts, request: Uint8Array): Decided | undefin
 }
 
 /** Throws the same `RPC_NOT_FOUND` for an unknown request and for one that the caller may not see. */
-export async function explain(parts: Parts, id: string, caller: Caller): Promise<Explained> {
+export async function explain(
+  parts: Parts,
+  rows: IndexReader,
+  id: string,
+  caller: Caller,
+): Promise<Explained> {
   const request = fromHex(id)
   const found =
-    (await explanationOf(parts, request, parts.store.height)) ?? olderDecision(parts, request)
+    (await explanationOf(rows, request, parts.store.height)) ?? olderDecision(parts, request)
   // A requester who could ask why could probe the patient's refusals, whatever office it holds.
   const isAllowed =
     found !== undefined &&
@@ -92,11 +103,12 @@ function reasonsJson({ capacity, policyVersion, findings }: Explanation): Explai
 
 /** Undefined for an ordinary request. `family`: the decision does not tell which kind of family. */
 export async function capacityOf(
-  parts: Parts,
+  rows: IndexReader,
   request: Uint8Array,
   height: number,
 ): Promise<AuditEntry['capacity']> {
-  const reasons = (await explanationOf(parts, request, height))?.reasons
+  const row = await rowAt(rows, 'explanationByRequest', request, height)
+  const reasons = row && decode(explanation, row)
   if (reasons?.capacity === 'emergency') return 'emergency'
   if (reasons?.capacity !== 'guardian') return undefined
   const causes = new Set(reasons.findings.map(({ cause }) => cause))

@@ -53,7 +53,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     vault: new NodeVault(node, vault, head), mailbox: new NodeMailbox(node, vault, release),
     notice: new NodeNotices(node, head),
     alert: new NodeAlerts(node, alerts, head),
-    search: new NodeSearch(node, searches, head),
+    search: new NodeSearch(node, searches, head, vault.trail.rows),
     chart: new NodeChart(node, charts, head, transactions),
     directory: new NodeDirectory(node, directories),
     merge: nodeMerges(node),

@@ -12,6 +12,7 @@ import { RateLimiter } from '../../rpc/rate-limit.ts'
 import type { SearchAnswers, SearchLogEntry } from '../../rpc/shapes/search.ts'
 import { isPageCursor, readPage } from '../../state/db/indexes.ts'
 import type { SearchRelay } from '../search/relay.ts'
+import type { TrailRows } from '../trail/trail-rows.ts'
 import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
@@ -26,8 +27,10 @@ export class NodeSearch implements SearchPort {
   readonly #relay: SearchRelay
   readonly #head: Head
   readonly #limiter: RateLimiter
+  readonly #rows: TrailRows
 
-  constructor(node: SearchNode, relay: SearchRelay, head: Head) {
+  constructor(node: SearchNode, relay: SearchRelay, head: Head, rows: TrailRows) {
+    this.#rows = rows
     this.#node = node
     this.#relay = relay
     this.#head = head
@@ -54,7 +57,7 @@ export class NodeSearch implements SearchPort {
     if (after !== null && !isPageCursor(after))
       throw new SteleError({ code: 'RPC_CURSOR_INVALID', message: 'the cursor is of another list' })
     const top = Math.min(atHeight ?? Infinity, store.height)
-    const { rows, next } = await readPage(world.rows(), {
+    const { rows, next } = await readPage(this.#rows, {
       space: 'searchByMember',
       owner: u32Bytes(caller.member),
       order,

@@ -150,7 +150,8 @@ export class NodeMailbox implements MailboxPort {
     }
     const { decision } = this.#decision(address.request)
     if (!this.#mayRead(decision, kind, caller)) throw notFound()
-    const entry = await this.#vault.office.get(address)
+    const archived = kind === 'details' && section === 0 ? await this.#archived(address.request) : undefined
+    const entry = archived ?? await this.#vault.office.get(address)
     if (kind === 'key') await mustBeReleasable(this.#release, address.request, systemRandom.bytes(32), AbortSignal.timeout(8_000))
     return entryJson(address, entry)
   }
@@ -169,12 +170,24 @@ export class NodeMailbox implements MailboxPort {
 
   /** Details outlive the blocks that a node keeps, and stay their subject's to erase. */
   async #eraseDetails(address: MailboxAddress, caller: Caller): Promise<boolean> {
-    const { world } = this.#node.parts
-    const found = await findAudited(() => world.rows(), address.request, fromHex(caller.account))
+    const { office, trail } = this.#vault
+    const found = await findAudited(trail.rows, address.request, fromHex(caller.account))
     if (found === undefined || !hasPlace(found.decision, address)) throw notFound()
     // Of an institution that has left no node is one any more.
     if (takesPart(this.#reader, caller.member)) this.#mustBeOwn(caller)
-    return (await this.#vault.office.delete(address, found.trail)).found
+    const wasHere = await trail.erase({ ...address, trail: found.trail })
+    await office.delete(address, found.trail)
+    return wasHere
+  }
+
+  /** The details of an archived decision, dated by its block. */
+  async #archived(request: Uint8Array): Promise<StoredEntry | undefined> {
+    const { trail } = this.#vault
+    const { decision, location: { height } } = this.#decision(request)
+    if (height >= (await trail.rows.catalog()).horizon) return undefined
+    const found = await findAudited(trail.rows, request, decision.subject)
+    const sealed = found && await trail.details(found.row)
+    return sealed && { request, section: 0, kind: 'details', sealed, origin: 0, storedAtMs: Number(this.#node.parts.store.block(height)!.header.timeMs), untilMs: null }
   }
 
   async list(request: string, caller: Caller): Promise<MailboxItem[]> {
@@ -184,7 +197,8 @@ export class NodeMailbox implements MailboxPort {
     const { decision } = this.#decision(id)
     // An empty list would tell that there is such a request.
     if (!this.#mayRead(decision, 'key', caller) && !this.#mayRead(decision, 'details', caller)) throw notFound()
-    const entries = await this.#vault.mailbox.list(id)
+    const archived = await this.#archived(id)
+    const entries = archived === undefined ? await this.#vault.mailbox.list(id) : [archived]
     return entries.filter(({ kind }) => this.#mayRead(decision, kind, caller)).map((entry) => itemJson(request, entry))
   }
 

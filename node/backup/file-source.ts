@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { errorCode } from '../../primitives/error.ts'
 import { namesIn } from '../../state/snapshot/folder.ts'
 import { archiveFolder } from '../archive/store.ts'
+import { ANNEX_FOLDERS, AnnexKeys, RESTORED_KEYS } from '../trail/annex-keys.ts'
 import { FILE_PART_BYTES, type Item } from './format.ts'
 
 const unlessGone = (error: unknown): undefined => {
@@ -23,6 +24,7 @@ export async function* nodeFiles(dataDir: string): AsyncGenerator<Item> {
   for (const name of await namesIn(join(dataDir, 'notes')))
     if (/^[0-9a-f]{64}$/.test(name)) yield* settled(dataDir, `notes/${name}`)
   yield* settled(dataDir, 'evidence.ndjson')
+  yield* proofKeys(dataDir)
   for (const name of await namesIn(archiveFolder(dataDir))) {
     if (!/^\d+-\d+\.archive$/.test(name)) continue
     const path = `data/archive/${name}`
@@ -31,6 +33,20 @@ export async function* nodeFiles(dataDir: string): AsyncGenerator<Item> {
       yield { kind: 'file', value: { path, data: data as Buffer, last: false } }
     yield* fileItems(path, new Uint8Array())
   }
+}
+
+/** What finds and opens the archived proofs of the audit trail among the vault's blobs. */
+async function* proofKeys(dataDir: string): AsyncGenerator<Item> {
+  const path = `data/${ANNEX_FOLDERS.proofs}/${RESTORED_KEYS}`
+  let text = ''
+  for await (const line of new AnnexKeys(dataDir, 'proofs').lines()) {
+    if (text.length + line.length > FILE_PART_BYTES) {
+      yield { kind: 'file', value: { path, data: Buffer.from(text), last: false } }
+      text = ''
+    }
+    text += line
+  }
+  if (text !== '') yield* fileItems(path, Buffer.from(text))
 }
 
 /**

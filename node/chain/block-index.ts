@@ -7,6 +7,7 @@ import type { IndexWrite } from '../../state/db/indexes.ts'
 import type { RowReader } from '../../state/db/database.ts'
 import { worldError } from '../../state/db/errors.ts'
 import type { ExecutedBlock, HistoryNode } from './executed-block.ts'
+import { periodRows } from './trail-periods.ts'
 
 /** The rows a committed block adds beside the state: found again by id and height, and in the indexes that the block's contract versions declare. */
 export function indexRows(block: ExecutedBlock): IndexWrite[] {
@@ -20,6 +21,7 @@ export function indexRows(block: ExecutedBlock): IndexWrite[] {
     })
     for (const row of annotationsOf(receipts[position]!)) rows.push(orderedWrite(row.index, row.owner, { height, position, ordinal: 0 }, row.value))
   })
+  rows.push(...periodRows(block, reader))
   return rows
 }
 

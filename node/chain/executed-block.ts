@@ -18,6 +18,7 @@ export interface ExecutedBlock {
   readonly hash: Uint8Array
   readonly header: BlockHeader
   readonly headerBytes: Uint8Array
+  readonly parentTimeMs: bigint
   readonly transactions: readonly Transaction[]
   readonly receipts: readonly Receipt[]
   readonly receiptBytes: readonly Uint8Array[]

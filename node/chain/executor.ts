@@ -406,7 +406,7 @@ export class Executor {
     const historyNodes = history.appendHash(leafHash(hash))
     const rules = nextRules(header.chain, readerOf(layer), this.tip.rules, changes.length > 0)
     const registry = this.#ports.registry.under(this.tip.rules.activations)
-    return { index, term, height: Number(header.height), hash, header, headerBytes, transactions, receipts, receiptBytes, registry, layer, window, history, historyNodes, rules, changes }
+    return { index, term, height: Number(header.height), hash, header, headerBytes, parentTimeMs: this.tip.timeMs, transactions, receipts, receiptBytes, registry, layer, window, history, historyNodes, rules, changes }
   }
 }
 

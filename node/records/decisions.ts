@@ -2,12 +2,14 @@ import { concatBytes, equalBytes } from '../../primitives/bytes.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { decode } from '../../primitives/codec.ts'
-import type { DatabaseView, RowReader } from '../../state/db/database.ts'
+import type { Row } from '../../state/db/database.ts'
+import type { IndexReader } from '../../state/db/indexes.ts'
 import { rowKey } from '../../state/db/keyspace.ts'
 import type { Location } from '../../state/db/keyspace.ts'
 import type { MailboxAddress } from '../../vault/mailbox/mailbox.ts'
 import { committedReceipt } from '../chain/chain-store.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
+import type { TrailRows } from '../trail/trail-rows.ts'
 
 /** Rows of the audit trail read at a time: a view of the database is only for moments (state/world/frozen-view.ts). */
 const PAGE_ROWS = 4_000
@@ -35,25 +37,26 @@ export function findDecision(store: ChainStore, request: Uint8Array): LocatedDec
  * The decision about a request as the audit trail of its subject keeps it, also when its receipt is gone: pruned, or older than the snapshot that this node began with.
  * `trail`: where it stands, the key of its row without the first byte.
  */
-export async function findAudited(rows: () => DatabaseView, request: Uint8Array, subject: Uint8Array): Promise<{ readonly trail: Uint8Array; readonly decision: DecisionEvent } | undefined> {
+export async function findAudited(rows: IndexReader, request: Uint8Array, subject: Uint8Array): Promise<{ readonly row: Row; readonly trail: Uint8Array; readonly decision: DecisionEvent } | undefined> {
   const wanted = Buffer.from(request)
-  const to = rowKey('auditBySubject', subject, new Uint8Array(15).fill(255)) // Longer than a place: past every row.
-  for (let [from, left] = [rowKey('auditBySubject', subject), 0]; left === 0;) {
+  const from = rowKey('auditBySubject', subject)
+  // Longer than a place: past every row. Newest first, so that a recent decision needs no archive.
+  for (let [to, left] = [concatBytes(from, new Uint8Array(15).fill(255)) as Uint8Array, 0]; left === 0;) {
     left = PAGE_ROWS
-    for await (const { key, value } of rows().range({ from, to, limit: PAGE_ROWS })) {
+    for await (const { key, value } of rows.range({ from, to, reverse: true, limit: PAGE_ROWS })) {
       left--
-      from = concatBytes(key, Uint8Array.of(0))
+      to = key
       // Decoding all would take many times as long.
       if (!Buffer.from(value.buffer, value.byteOffset, value.length).includes(wanted)) continue
       const decision = decode(decisionEvent, value)
-      if (equalBytes(decision.request, request)) return { trail: key.subarray(1), decision }
+      if (equalBytes(decision.request, request)) return { row: { key, value }, trail: key.subarray(1), decision }
     }
   }
   return undefined
 }
 
 /** The decision at a place that `findAudited` gave, at whichever node. */
-export function decisionAt(rows: RowReader, trail: Uint8Array): DecisionEvent | undefined {
-  const row = rows.get(rowKey('auditBySubject', trail))
+export async function decisionAt(rows: TrailRows, trail: Uint8Array): Promise<DecisionEvent | undefined> {
+  const row = await rows.get(rowKey('auditBySubject', trail))
   return row === undefined ? undefined : decode(decisionEvent, row)
 }

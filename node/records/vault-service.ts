@@ -31,8 +31,10 @@ import { memberOfNode } from '../membership/roster.ts'
 import { whenFinal } from './final-state.ts'
 import { RecordCopies } from './record-copies.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
+import { Trail } from '../trail/trail.ts'
 
 const METHOD = 'vault'
+const TRAIL = { method: 'trail', timeoutMs: 2_000 }
 const RETRY_MS = 5_000
 /** How long the messages of a question that links persons wait for the other sites, ms; by so much may the clocks of members differ, too. */
 const JOINT_KEPT_MS = 86_400_000
@@ -48,6 +50,7 @@ export class VaultService {
   readonly blobs: BlobRepair
   readonly copies: RecordCopies
   readonly peers: VaultPeerHandler
+  readonly trail: Trail
   readonly #node: SteleNode
 
   constructor(node: SteleNode, keys: NodeKeys, logger: Logger, register: MetricsRegister = noMetrics) {
@@ -79,24 +82,35 @@ export class VaultService {
       nowMs: () => clock.nowMs(),
       whenFinal: (signal) => whenFinal(node.parts, signal),
     })
-    this.blobs = new BlobRepair(BLOB_REPAIR_DEFAULTS, { store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, clock, logger })
-    this.peers = new VaultPeerHandler({ store: this.store, mailbox: this.mailbox, receipts: this.receipts, mayPost, mayErase: (member, erasure) => this.mayErase(member, erasure), clock, logger })
+    this.blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubPath: join(directory, 'scrub') }, { metrics, tidy: (signal) => this.store.tidy(signal), store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, clock, logger })
+    this.trail = new Trail(config, {
+      world, store: node.parts.store, rules, blobs: this.store, reader: this.blobs, mailbox: this.mailbox, office: this.office, clock, logger,
+      askAll: (question) => client.nodes().map((peer) => network.sync.request(peer.node, TRAIL.method, question, { timeoutMs: TRAIL.timeoutMs })),
+    })
+    this.peers = new VaultPeerHandler({ store: this.store, mailbox: this.mailbox, receipts: this.receipts, mayPost, mayErase: (member, erasure) => this.mayErase(member, erasure), eraseDetails: (erasure) => this.trail.erase(erasure), clock, logger })
   }
 
   async start(): Promise<void> {
     await this.store.start()
     await this.mailbox.start()
     await this.office.start()
+    await this.trail.start()
     this.blobs.start()
     const { rules, network } = this.#node.parts
-    network.sync.handle(METHOD, (from, body) => {
-      const peer = rules.members.voters.find((voter) => voter.node === from)
-      if (peer === undefined) return Promise.reject(new SteleError({ code: 'VAULT_PEER_REFUSED', message: 'only voters may ask this vault', details: { node: from } }))
-      return this.peers.handle({ node: from, member: peer.member }, body)
+    const voter = (from: number): { node: number; member: number } => {
+      const peer = rules.members.voters.find(({ node }) => node === from)
+      if (peer === undefined) throw new SteleError({ code: 'VAULT_PEER_REFUSED', message: 'only voters may ask this vault', details: { node: from } })
+      return { node: from, member: peer.member }
+    }
+    network.sync.handle(TRAIL.method, async (from, body) => {
+      voter(from)
+      return this.trail.answer(body)
     })
+    network.sync.handle(METHOD, async (from, body) => this.peers.handle(voter(from), body))
   }
 
   async stop(): Promise<void> {
+    await this.trail.stop()
     await this.blobs.stop()
     await this.office.stop()
     await this.mailbox.stop()
@@ -134,9 +148,9 @@ export class VaultService {
    * Sealed details are their subject's to erase. Its institution's node has checked the request, and the other members take its word, or anybody's once that institution has left: the decision itself
    * stays on the ledger.
    */
-  mayErase(member: number, { request, section, kind, trail }: Erasure): boolean {
+  async mayErase(member: number, { request, section, kind, trail }: Erasure): Promise<boolean> {
     const { world } = this.#node.parts
-    const decision = kind === 'details' ? decisionAt(world.rows(), trail) : undefined
+    const decision = kind === 'details' ? await decisionAt(this.trail.rows, trail) : undefined
     if (decision === undefined || !equalBytes(decision.request, request) || !hasPlace(decision, { section, kind })) return false
     const reader = readerOf(world.view())
     const home = readAccount(reader, decision.subject)?.member

@@ -5,6 +5,10 @@ import type { WorldState } from '../../state/world/world-state.ts'
 import type { SnapshotFolder } from '../../state/snapshot/folder.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import type { ChainRules } from '../chain/chain-rules.ts'
+import { readerOf } from '../../contracts/index.ts'
+import { saveProofs } from '../chain/saved-proofs.ts'
+import { archivesAt } from '../chain/trail-periods.ts'
+import { createPace } from './maker.ts'
 import { isUnprovable } from './proof.ts'
 import { verifySnapshot } from './verify.ts'
 
@@ -50,6 +54,7 @@ export async function pruneBlocks({ keepBlocks, lifetimeMsMax }: PruneOptions, {
     }
     const index = ledger.indexOfHeight(height)
     if (index === undefined) return undefined
+    if (archivesAt(readerOf(world.view()), newest.header.height)) await saveProofs({ store, world }, height, createPace(signal))
     const receiptRows = await world.pruneReceipts(height, signal)
     const segments = await ledger.prune(index)
     logger.info({ below: height, receiptRows, segments, firstIndex: ledger.firstIndex() }, 'blocks pruned')

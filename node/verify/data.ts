@@ -67,13 +67,14 @@ export async function verifyData({ dataDir, genesis, config, parts = VERIFY_PART
     const ground = ledger === undefined || base === 0 || !wanted('chain') ? undefined : await findGround(dataDir, ledger, rules, journal, signal)
     const view = state === undefined ? undefined : state.world.rows()
     const index = view === undefined ? undefined : new IndexComparison(view, state!.world.height, rules.chain, journal, base === 0)
+    await index?.start()
     const node = ledger === undefined ? undefined : nodeOf(ledger)
     const blobs = !wanted('vault') || ledgerAlone ? undefined : await openVault(dataDir, config && vaultPlaceOf(config, rules.chain), journal)
     const custody = node === undefined || blobs === undefined ? undefined : new CustodyCheck(blobs.has, node, journal)
     const chain = ledger === undefined || !wanted('chain') ? undefined : await new ChainCheck(genesis, rules, ledger, verifier, journal, { index, custody, ground }).run(signal)
     const certificates = ledger === undefined || chain === undefined || !wanted('certificates') ? undefined : await checkCertificates(rules, ledger, chain.contents, journal, signal)
     const evidence = wanted('certificates') ? await checkEvidence(dataDir, rules, journal) : []
-    if (chain !== undefined) await index?.finish(signal)
+    if (chain !== undefined) await index?.finish(signal, blobs?.has)
     const values = state === undefined || ledger === undefined ? undefined : await checkState(state, rules, ledger, folder!, journal, signal)
     const vault = blobs && await checkVault(dataDir, blobs, journal, signal)
     const log = ledger?.image.state.index

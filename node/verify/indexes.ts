@@ -8,8 +8,10 @@ import type { Keyspace } from '../../state/db/keyspace.ts'
 import { historyRows, indexRows } from '../chain/block-index.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
 import type { VerifyJournal } from './report.ts'
+import { ArchiveComparison } from './trail.ts'
 
-const INDEXES = (Object.keys(KEYSPACE) as Keyspace[]).filter((space) => space !== 'meta' && space !== 'value' && space !== 'node')
+const NOT_FROM_BLOCKS: readonly Keyspace[] = ['meta', 'value', 'node', 'trailBuilt', 'trailPart', 'trailBlob', 'savedProof']
+const INDEXES = (Object.keys(KEYSPACE) as Keyspace[]).filter((space) => !NOT_FROM_BLOCKS.includes(space))
 
 /** Compares the rows a node keeps beside the state (by transaction, account, subject, record, …) with those the re-executed blocks give. `height`: what the database stands at. */
 export class IndexComparison {
@@ -18,6 +20,7 @@ export class IndexComparison {
   readonly #journal: VerifyJournal
   readonly #expected = new Map<Keyspace, number>()
   readonly #isWhole: boolean
+  readonly #archives: ArchiveComparison
   #abandoned = false
   rows = 0
 
@@ -26,8 +29,12 @@ export class IndexComparison {
     this.#height = height
     this.#journal = journal
     this.#isWhole = isWhole
+    this.#archives = new ArchiveComparison(view, journal)
     if (isWhole) for (const row of historyRows(new MerkleAccumulator().appendHash(leafHash(chain)))) this.#compare(row, 0)
   }
+
+  /** Before the first block. */
+  start(): Promise<void> { return this.#archives.start() }
 
   compare(block: ExecutedBlock): void {
     if (block.height <= this.#height) for (const row of indexRows(block)) this.#compare(row, block.height)
@@ -39,12 +46,13 @@ export class IndexComparison {
   }
 
   /** After the last block: no index holds more rows than the blocks gave it. Closes nothing. */
-  async finish(signal: AbortSignal | undefined): Promise<void> {
+  async finish(signal: AbortSignal | undefined, hasBlob?: (blob: Uint8Array) => boolean): Promise<void> {
+    await this.#archives.finish(this.#isWhole && !this.#abandoned, hasBlob)
     if (this.#abandoned) return this.#journal.skip('state', 'index rows are not counted, because not every block could be executed')
     if (!this.#isWhole) return this.#journal.skip('state', 'index rows are compared, not counted: the blocks that gave the first ones are not kept here')
     for (const space of INDEXES) {
       let rows = 0
-      for await (const row of this.#view.range({ from: rowKey(space), to: spaceEnd(space) })) if (row.key.length > 0 && ++rows % 4096 === 0) signal?.throwIfAborted()
+      for await (const row of this.#view.range({ from: rowKey(space), to: spaceEnd(space) })) if (!this.#archives.covers(row.key) && ++rows % 4096 === 0) signal?.throwIfAborted()
       const expected = this.#expected.get(space) ?? 0
       if (rows > expected) this.#find(`the index holds no row that no block gave it`, { index: space, rows, expected })
     }
@@ -52,6 +60,7 @@ export class IndexComparison {
 
   #compare({ space, key, value }: IndexWrite, height: number): void {
     this.rows++
+    if (this.#archives.covers(rowKey(space, key))) return this.#archives.add({ key: rowKey(space, key), value })
     this.#expected.set(space, (this.#expected.get(space) ?? 0) + 1)
     try {
       const stored = this.#view.get(rowKey(space, key))

@@ -7,6 +7,7 @@ import { usePlaces } from '../sharing/sharer.ts'
 import { text } from '../text/activity.ts'
 import { text as common } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
+import { formatDate } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Badge, Note } from '../ui/page.tsx'
 import { Empty, Loading, Problem, UserError } from '../ui/states.tsx'
@@ -142,7 +143,13 @@ function NodeWarnings({ feed }: { readonly feed: Feed }): JSX.Element {
       </div>
     )
   })
-  return <>{notes}</>
+  const fromMs = Math.max(0, ...warnings.map((each) => each.completeFromMs ?? 0))
+  return (
+    <>
+      {notes}
+      {fromMs > 0 && <Note>{text.deleted(formatDate(fromMs))}</Note>}
+    </>
+  )
 }
 
 /** Tells a screen reader of an entry that arrives while the page is open. */

@@ -31,6 +31,7 @@ export const text = {
     silent: (places: string): string =>
       `${places} did not answer, so we could not compare its list with the others.`,
   },
+  deleted: (date: string): string => `The hospitals have deleted activity from before ${date}.`,
   proofFailed:
     'The activity that we got failed our check, so we do not show it. Please tell your hospital.',
   unread: (places: string): string => `We could not get the latest activity for ${places}.`,

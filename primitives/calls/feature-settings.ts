@@ -49,5 +49,13 @@ const drugs = struct({
   regulators: members,
 })
 
-/** The order is part of the state's keys, so a new feature goes at the end. */
+/** The features of protocol 2. */
 export const FEATURE_SETTINGS = { credentials, coin, claims, drugs } as const
+
+/** Archived audit entries are deleted after this many years. */
+const trailDeletion = struct({
+  years: where(u32, (years) => years >= 1 && years <= 150, 'must be from 1 to 150'),
+})
+
+/** All that members vote on. The order is part of the state's keys, so add at the end. */
+export const VOTED_SETTINGS = { ...FEATURE_SETTINGS, trailDeletion } as const

@@ -5,11 +5,14 @@ import type { Infer } from '../codec.ts'
 import { hash } from '../hash.ts'
 import { hash32, memberId, signature64 } from '../ids.ts'
 import { BLOCK_DAY_MS } from '../time.ts'
-import { FEATURE_SETTINGS } from './feature-settings.ts'
+import { FEATURE_SETTINGS, VOTED_SETTINGS } from './feature-settings.ts'
 import { ballotBytes } from './membership.ts'
 
 export type Feature = keyof typeof FEATURE_SETTINGS
-export type SettingsOf<F extends Feature> = Infer<(typeof FEATURE_SETTINGS)[F]>
+/** A feature, or another switch that members vote on. */
+export type Switch = keyof typeof VOTED_SETTINGS
+export type SettingsOf<F extends Switch> = Infer<(typeof VOTED_SETTINGS)[F]>
+export const SWITCHES = Object.keys(VOTED_SETTINGS) as readonly Switch[]
 export const FEATURES = Object.keys(FEATURE_SETTINGS) as readonly Feature[]
 
 /** How long a vote waits for the others. */
@@ -19,7 +22,7 @@ export const FEATURE_VOTE_MS = 30n * BLOCK_DAY_MS
 export const featureRow = struct({
   revision: u32,
   on: boolean,
-  settings: variant(FEATURE_SETTINGS),
+  settings: variant(VOTED_SETTINGS),
 })
 export type FeatureRow = Infer<typeof featureRow>
 
@@ -35,15 +38,20 @@ export const yesBallot = (chain: Uint8Array, id: Uint8Array): Uint8Array =>
 
 /** For proofs. A test compares them with the contract's tables. */
 export const featureKeys = {
-  features: (feature: Feature) => Uint8Array.of(13, 1, FEATURES.indexOf(feature)),
-  votes: (feature: Feature, member: number) =>
-    concatBytes(Uint8Array.of(13, 2, FEATURES.indexOf(feature)), u32Bytes(member)),
+  features: (feature: Switch) => Uint8Array.of(13, 1, SWITCHES.indexOf(feature)),
+  votes: (feature: Switch, member: number) =>
+    concatBytes(Uint8Array.of(13, 2, SWITCHES.indexOf(feature)), u32Bytes(member)),
 } as const
 
-const feature = oneOf(...FEATURES)
+const feature = oneOf(...SWITCHES)
 
 export const featuresCalls = {
-  vote: struct({ change: featureRow, signature: signature64 }),
+  vote: struct({
+    change: struct({ revision: u32, on: boolean, settings: variant(FEATURE_SETTINGS) }),
+    signature: signature64,
+  }),
+  /** From protocol 3. */
+  voteOnSwitch: struct({ change: featureRow, signature: signature64 }),
 } as const
 
 export const featuresEvents = {

@@ -3,7 +3,7 @@ import { consistency, fresh, FRESHNESS_ERRORS } from '../consistency.ts'
 import { toPageQuery, toProvenPage } from '../cursor.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE, SAMPLE_AS_OF, SAMPLE_TIME_MS } from '../samples.ts'
-import { accountId, auth, cursor, hash, height, limit, order, provenPage, timeMs, transactionId } from '../schema.ts'
+import { accountId, auth, cursor, hash, height, limit, order, provenPage, record, timeMs, transactionId } from '../schema.ts'
 import { auditedPatients, auditEntry, permits, releaseCheck } from '../shapes/access.ts'
 import { explained } from '../shapes/explanation.ts'
 import type { Explained } from '../shapes/explanation.ts'
@@ -47,10 +47,10 @@ const decision = {
 const accessAudit = defineMethod({
   name: 'access_audit',
   summary: 'Lists the access requests for the records of a subject, with their decisions.',
-  description: 'The subject, its current representatives and the auditors of its institution may call this. The list includes permits and denials, with their sealed details and a proof for each final decision. If the node has pruned a block, it lists that block\'s decisions without time and proof, and returns its lowest block as `firstHeight`. `atHeight` leaves out the decisions after that block.',
+  description: 'The subject, its current representatives and the auditors of its institution may call this. The list includes permits and denials, with their sealed details and a proof for each final decision. Archived decisions are included. Below `firstHeight`, the node\'s lowest block, a decision lacks time and proof unless its proof was saved. If the members have voted to delete old entries, those before `completeFromMs` are gone. `atHeight` leaves out the decisions after that block.',
   params: { subject: accountId, limit: Type.Optional(limit), cursor: Type.Optional(cursor), order: Type.Optional(order), atHeight: Type.Optional(height), auth },
-  result: provenPage(auditEntry),
-  errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_CURSOR_INVALID'],
+  result: record({ ...provenPage(auditEntry).properties, completeFromMs: Type.Optional(timeMs) }),
+  errors: ['TRAIL_ARCHIVE_UNREADABLE', 'VAULT_UNAVAILABLE', 'RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', 'RPC_CURSOR_INVALID'],
   examples: [{
     name: 'first page', params: { subject: SAMPLE.patient, auth: SAMPLE.auth },
     result: { items: [{ height: 1000, position: 0, timeMs: SAMPLE_TIME_MS, decision, final: true, details: SAMPLE.bytes, bundle: SAMPLE.bytes }], nextCursor: null, asOf: SAMPLE_AS_OF },
@@ -59,7 +59,8 @@ const accessAudit = defineMethod({
   rateClass: 'read',
   handle: async (ports, params, context) => {
     const key = { method: 'access_audit', of: params.subject, order: params.order ?? 'newest' }
-    return toProvenPage(key, await ports.audit.audit(params.subject, toPageQuery(key, params), callerOf(context)))
+    const { completeFromMs, ...page } = await ports.audit.audit(params.subject, toPageQuery(key, params), callerOf(context))
+    return { ...toProvenPage(key, page), ...(completeFromMs !== undefined && { completeFromMs }) }
   },
 })
 

@@ -68,6 +68,20 @@ export function orderedWrite(space: OrderedKeyspace, owner: Uint8Array, place: P
   return { space, key: concatBytes(owner, placeBytes(place)), value }
 }
 
+/** The database key of that row. */
+export function placedKey(space: OrderedKeyspace, owner: Uint8Array, place: Place): Uint8Array {
+  return rowKey(space, owner, placeBytes(place))
+}
+
+/** The database, or the database together with the audit archives. */
+export type IndexReader = Pick<DatabaseView, 'range'>
+
+/** The first row of an owner in one block. */
+export async function rowAt(view: IndexReader, space: OrderedKeyspace, owner: Uint8Array, height: number): Promise<Uint8Array | undefined> {
+  for await (const { value } of view.range({ from: rowKey(space, owner, u64Bytes(height)), to: rowKey(space, owner, u64Bytes(height + 1)), limit: 1 })) return value
+  return undefined
+}
+
 function readU64(bytes: Uint8Array, offset = 0): number {
   return Number(new DataView(bytes.buffer, bytes.byteOffset, bytes.length).getBigUint64(offset))
 }
@@ -116,7 +130,7 @@ export interface PageRow extends Place { readonly value: Uint8Array }
 export interface Page { readonly rows: readonly PageRow[]; readonly next: string | null }
 
 /** One page of an owner's list at a height. `STATE_CURSOR_INVALID` for a cursor that no page gave. */
-export async function readPage(view: DatabaseView, { space, owner, order, atHeight, after, limit }: PageQuery): Promise<Page> {
+export async function readPage(view: IndexReader, { space, owner, order, atHeight, after, limit }: PageQuery): Promise<Page> {
   const rowsMax = Math.max(1, Math.min(limit, PAGE_LIMITS.rowsMax))
   const newest = order === 'newest'
   let from = rowKey(space, owner, u64Bytes(0))

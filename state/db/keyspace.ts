@@ -26,6 +26,16 @@ export const KEYSPACE = {
   history: 0x1b,
   /** height (8) ‖ position of the first (4), a multiple of 16 → up to 16 encoded receipts, each behind its length (4). */
   receipts: 0x1c,
+  /** height (8) of the first block after a period of the audit trail → its times. This and the next three: trail-catalog.ts. */
+  trailPeriod: 0x22,
+  /** that height (8) → nothing, once the period's archive is complete. */
+  trailBuilt: 0x23,
+  /** that height (8) ‖ key of a part's last row → its blob and key. */
+  trailPart: 0x24,
+  /** blob of a part (32) → that height (8). */
+  trailBlob: 0x25,
+  /** height (8) ‖ position (4) → receipt bundle of a decision whose block is pruned, until it is archived. */
+  savedProof: 0x26,
 } as const
 
 export type Keyspace = keyof typeof KEYSPACE
@@ -34,7 +44,7 @@ export type Keyspace = keyof typeof KEYSPACE
 export type OrderedKeyspace = EventIndex
 
 /** Lists beside the state that travel with it: they cannot be made from the state alone. */
-export const SNAPSHOT_INDEXES = Object.keys(EVENT_INDEXES) as readonly OrderedKeyspace[]
+export const SNAPSHOT_INDEXES = ([...Object.keys(EVENT_INDEXES), 'trailPeriod', 'trailBuilt', 'trailPart', 'trailBlob'] as Keyspace[]).sort((a, b) => KEYSPACE[a] - KEYSPACE[b])
 
 /** Where in the chain something happened. */
 export interface Location { readonly height: number; readonly position: number }

@@ -8,6 +8,7 @@ import { bytesToText } from '../../primitives/bytes.ts'
 import { textToBytes } from '../tree/digest.ts'
 import { nodeKey } from '../world/durable-base.ts'
 import { SNAPSHOT_INDEXES, rowKey, spaceEnd } from '../db/keyspace.ts'
+import { isInSnapshot, readCatalog } from '../db/trail-catalog.ts'
 import { SNAPSHOT_LIMITS, blockChunkSchema, encodeManifest, packRows, rowBytes, stateChunkSchema, unpackRows } from './format.ts'
 import type { ChunkEntry, Manifest, PackedRow } from './format.ts'
 import { chunkName, removeGently, syncFile } from './folder.ts'
@@ -142,9 +143,11 @@ function maybeNode(view: RowReader, path: string): TreeNode | undefined {
 async function writeLists(writer: PartWriter, view: RowReader, chunkBytes: number): Promise<void> {
   let rows: PackedRow[] = []
   let bytes = 0
+  const catalog = await readCatalog(view)
   for (const space of SNAPSHOT_INDEXES) {
     for await (const page of view.pages({ from: rowKey(space), to: spaceEnd(space), readAheadBytes: READ_AHEAD_BYTES })) {
       for (const row of page) {
+        if (!isInSnapshot(catalog, row)) continue
         if (rows.length > 0 && bytes + rowBytes(row) > chunkBytes) {
           await writer.write('index', rows.length, packRows(rows))
           rows = []

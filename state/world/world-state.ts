@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises'
 import { invariant } from '../../primitives/assert.ts'
 import { concatBytes, bytesToText, equalBytes, toHex, u32Bytes, u64Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { decode, encode, fixedBytes, type Infer, struct, u64 } from '../../primitives/codec.ts'
@@ -176,11 +177,26 @@ export class WorldState {
 
   /** Gives the room of rows back that were just deleted. LevelDB keeps them while a view shows them, and that of the durable version would do so until the next flush. */
   async #giveBack(from: Uint8Array, to: Uint8Array): Promise<void> {
+    await this.#renewView()
+    await Promise.all(this.#retiring)
+    await this.#database.compact({ from, to })
+  }
+
+  async #renewView(): Promise<void> {
     // One that is under way brings a fresh view itself; before its end there is none of a whole version.
     if (this.#flushing === undefined) this.#advance([], this.#base.root, merge([]), this.#position)
     else await this.#flushing
-    await Promise.all(this.#retiring)
-    await this.#database.compact({ from, to })
+  }
+
+  /** Changes rows beside the state durably, outside any block. A held version sees the change too. */
+  async amend(operations: readonly WriteOperation[]): Promise<void> {
+    await this.#database.write(operations, { sync: true })
+    await this.#renewView()
+  }
+
+  /** Resolves when no version is held. */
+  async whenReleased(signal: AbortSignal): Promise<void> {
+    while (this.#frozen.size > 0) await sleep(50, undefined, { signal })
   }
 
   /** The next rows to be deleted; `next`: where the ones after them begin. */

@@ -50,8 +50,9 @@ const LIFETIMES = ['expiring', 'kept'] as const
 type Lifetime = (typeof LIFETIMES)[number]
 /** Hex digits of a request that name the folder of its entries. What stays gets more folders, as it grows for years; what ends gets few, as each is read at every sweep. */
 const FOLDER_DIGITS = { expiring: 2, kept: 3 } as const
+export const DETAILS_BYTES_MAX = 11 * 1024
 /** Sealed bytes of the kinds whose length is known: a key takes 176, details at their longest 10,285. Whoever may leave one shall not leave more. */
-const KIND_BYTES_MAX: { readonly [K in MailboxKind]?: number } = { key: 256, details: 11 * 1024 }
+const KIND_BYTES_MAX: { readonly [K in MailboxKind]?: number } = { key: 256, details: DETAILS_BYTES_MAX }
 
 const fileSchema = struct({
   state: oneOf('entry', 'deleted'), origin: u32, storedAt: u64, until: optional(u64), sealed: bytes({ max: 64 * 1024 }),
@@ -154,6 +155,16 @@ export class Mailbox {
       const until = stored?.until ?? (stored !== undefined || address.kind === 'details' ? null : BigInt(this.#clock.nowMs() + TOMBSTONE_MS))
       await this.#write(address, { state: 'deleted', origin: stored?.origin ?? 0, storedAt: BigInt(this.#clock.nowMs()), until, sealed: new Uint8Array(0) })
       return found !== undefined
+    })
+  }
+
+  /** Removes an entry without an end that has moved to an archive. It leaves no tombstone, and takes none away. */
+  async forget(address: MailboxAddress): Promise<void> {
+    await this.#exclusive(address, 'remove an archived entry', async () => {
+      const found = await this.#find(address).catch(whenDamaged)
+      if (found === undefined || (found !== 'damaged' && found.stored.state === 'deleted')) return
+      await this.#log.delete(logKeyOf(address))
+      await rm(this.#pathOf('kept', address), { force: true })
     })
   }
 

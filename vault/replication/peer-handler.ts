@@ -12,7 +12,9 @@ import type { StorageReceipts } from './storage-receipts.ts'
 export type MayPost = (member: number, address: MailboxAddress, untilMs?: number | null) => Promise<boolean>
 
 /** Whether a member may erase details: they are their subject's to erase, and the node of its institution speaks for it. */
-export type MayErase = (member: number, erasure: Erasure) => boolean
+export type MayErase = (member: number, erasure: Erasure) => boolean | Promise<boolean>
+/** Erases details wherever this node keeps them; false if it had none. */
+type EraseDetails = (erasure: Erasure) => Promise<boolean>
 
 type RequestOf<K extends VaultRequest['kind']> = Extract<VaultRequest, { readonly kind: K }>['value']
 
@@ -24,15 +26,17 @@ export class VaultPeerHandler {
   readonly #shares: MemberShares
   readonly #mayPost: MayPost
   readonly #mayErase: MayErase
+  readonly #eraseDetails: EraseDetails
   readonly #logger: Logger
 
-  constructor(collaborators: { readonly store: BlobStore; readonly mailbox: Mailbox; readonly receipts: StorageReceipts; readonly mayPost: MayPost; readonly mayErase: MayErase; readonly clock: Pick<Clock, 'nowMs'>; readonly logger: Logger }) {
+  constructor(collaborators: { readonly store: BlobStore; readonly mailbox: Mailbox; readonly receipts: StorageReceipts; readonly mayPost: MayPost; readonly mayErase: MayErase; readonly eraseDetails?: EraseDetails; readonly clock: Pick<Clock, 'nowMs'>; readonly logger: Logger }) {
     this.#store = collaborators.store
     this.#mailbox = collaborators.mailbox
     this.#receipts = collaborators.receipts
     this.#shares = new MemberShares(collaborators)
     this.#mayPost = collaborators.mayPost
     this.#mayErase = collaborators.mayErase
+    this.#eraseDetails = collaborators.eraseDetails ?? ((erasure) => this.#mailbox.delete(erasure))
     this.#logger = collaborators.logger
   }
 
@@ -108,8 +112,8 @@ export class VaultPeerHandler {
   async #erase(from: { readonly node: number; readonly member: number }, erasure: Erasure): Promise<VaultAnswer> {
     // Who asks again, because the answer took too long, shall learn that it is done.
     if (await this.#mailbox.isDeleted(erasure)) return done(false)
-    if (!(erasure.kind === 'details' ? this.#mayErase(from.member, erasure) : await this.#isAuthor(from, erasure))) throw forbidden()
-    return done(await this.#mailbox.delete(erasure))
+    if (!(erasure.kind === 'details' ? await this.#mayErase(from.member, erasure) : await this.#isAuthor(from, erasure))) throw forbidden()
+    return done(await (erasure.kind === 'details' ? this.#eraseDetails(erasure) : this.#mailbox.delete(erasure)))
   }
 
   /** Who posted an entry deletes it; ahead of an entry, and of a damaged one, who might post it does. */

@@ -111,7 +111,8 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
   const hasMerges = format !== 'csv' && options.requester === undefined
   const trails = trailsOf(person, options, {
     ...range,
-    onWarning: (warning) => warn(warningText(warning), warning.kind === 'differs'),
+    onWarning: (warning) =>
+      warn(warningText(warning), ['differs', 'deleted'].includes(warning.kind)),
     onGap: (gap) => warn(gapText(gap), true),
     onMerge: hasMerges ? (event) => merges.push(event) : undefined,
   })

@@ -4,7 +4,7 @@ import type { Client } from '../../../client/create-client.ts'
 import { getFeature, listFeatureVotes, voteOnFeature } from '../../../client/features/index.ts'
 import { yamlText } from '../../../host/yaml-writer.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { FEATURES, featureRow } from '../../../primitives/calls/features.ts'
+import { featureRow, SWITCHES } from '../../../primitives/calls/features.ts'
 import { toJson } from '../../../primitives/codec.ts'
 import { readFeatureFile } from './feature-file.ts'
 import { print, printJson } from '../../support/output.ts'
@@ -22,7 +22,7 @@ With "on: false" in it, the file switches the feature off. See docs/add-ons/READ
 export function register(program: Command): void {
   const feature = program
     .command('feature')
-    .description('switch anonymous credentials, the coin, claims or drug tracing on or off by vote')
+    .description('switch an add-on, or the deletion of old audit entries, on or off by vote')
     .addHelpText('after', HELP)
   readerOptions(feature.command('list').description("show each feature's settings and open votes"))
     .addHelpText('after', HELP)
@@ -39,7 +39,7 @@ async function list(client: Client, { json }: ReaderOptions): Promise<void> {
   const { members, needed } = await client.call('cluster_membership', {})
   const numbers = members.map(({ member }) => member)
   const features = await Promise.all(
-    FEATURES.map(async (feature) => {
+    SWITCHES.map(async (feature) => {
       const row = await getFeature(client, feature)
       const shown = row && (toJson(featureRow, row) as { settings: { value: object } })
       const votes = await listFeatureVotes(client, feature, numbers)

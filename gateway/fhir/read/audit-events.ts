@@ -52,7 +52,10 @@ export async function auditEventsOf(reading: Reading, subject: Uint8Array): Prom
   const entries = exportAudit(await auditorOf(context), {
     subject,
     signal: context.signal,
-    onWarning: ({ kind }) => reading.warn('incomplete', `a node's list of the trail: ${kind}`),
+    onWarning: ({ kind, completeFromMs }) => {
+      const before = completeFromMs ? ` before ${new Date(completeFromMs).toISOString()}` : ''
+      reading.warn('incomplete', `a node's list of the trail: ${kind}${before}`)
+    },
     onGap: () => reading.warn('incomplete', 'a lookup failed, so some events say less'),
     // A refusal may keep the other account from a caller with read-back.
     onMerge: role === AUDIT_ROLE ? add : undefined,

@@ -29,6 +29,7 @@ export const text: typeof en.text = {
     silent: (places) =>
       `No hubo respuesta de ${places}, así que no pudimos comparar esa lista con las demás.`,
   },
+  deleted: (date) => `Los hospitales han borrado la actividad anterior al ${date}.`,
   proofFailed:
     'La actividad que recibimos no pasó nuestra comprobación, así que no la mostramos. Avise a su hospital.',
   unread: (places) => `No pudimos consultar la actividad reciente en ${places}.`,

@@ -8,6 +8,7 @@ import { toHex, u32Bytes } from '../../../primitives/bytes.ts'
 import { DAY_MS, HOUR_MS } from '../../../primitives/time.ts'
 import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
+import { liveTrail } from '../../helpers/live-trail.ts'
 
 const START = Date.UTC(2026, 2, 1)
 const id = (n) => Uint8Array.of(...u32Bytes(n), ...new Uint8Array(28))
@@ -27,7 +28,12 @@ function chain() {
     await db.write(rows, { sync: false })
     source.height = height
   }
-  return { source, block, restart: () => new AlertLog(source, new AbortController().signal) }
+  return {
+    source,
+    block,
+    restart: () =>
+      new AlertLog(source, liveTrail({ world: source }).rows, new AbortController().signal),
+  }
 }
 
 async function listed(log, after = 0, member = 1) {

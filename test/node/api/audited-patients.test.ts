@@ -8,6 +8,7 @@ import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { Assembly } from '../../helpers/assembly.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
+import { liveTrail } from '../../helpers/live-trail.ts'
 
 const assembly = new Assembly(4)
 const enrol = (member, kind, count) =>
@@ -22,6 +23,7 @@ const [ours, theirs, staff] = [
 ]
 const db = memoryDatabase()
 const world = { view: () => assembly.state, rows: () => db.view() }
+const { rows } = liveTrail({ world })
 const auditor = { account: toHex(staff[0]), kind: 'auditor', member: 1 }
 
 async function decide(subject, height) {
@@ -49,7 +51,7 @@ for (const subject of [...ours.slice(1), ...theirs, ...staff, bytes32('nobody')]
 await decide(ours[3], 2)
 
 async function listed(sinceMs, size, below) {
-  const { items, next } = await auditedPatients(world, { sinceMs, below }, auditor, size)
+  const { items, next } = await auditedPatients(world, rows, { sinceMs, below }, auditor, size)
   return next === null ? items : [...items, ...(await listed(sinceMs, size, next))]
 }
 
@@ -61,7 +63,7 @@ t.test('pages of any size list each patient once', async (t) => {
 
 t.test('only auditors may ask', async (t) => {
   for (const kind of ['patient', 'clinician', 'service', 'institution'])
-    await t.rejects(auditedPatients(world, { sinceMs: 0 }, { ...auditor, kind }), {
+    await t.rejects(auditedPatients(world, rows, { sinceMs: 0 }, { ...auditor, kind }), {
       code: 'RPC_FORBIDDEN',
     })
 })

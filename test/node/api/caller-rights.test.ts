@@ -25,6 +25,7 @@ import { Assembly, DAY } from '../../helpers/assembly.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import { bytes32, decisionOf, sectionOf, signerOf } from '../../helpers/contract-world.ts'
 import type { Actor } from '../../helpers/contract-world.ts'
+import { liveTrail } from '../../helpers/live-trail.ts'
 
 const PAGE = { atHeight: null, after: null, limit: 5, order: 'newest' } as const
 const record = bytes32('record')
@@ -46,7 +47,8 @@ function scene() {
     store: { height: 1, finalHeight: 0, floor: 1, keeps: () => false, locate: () => ({ height: 1, position: 0 }), receipt: () => encode(receiptSchema, receipt) },
   }, onFinal: () => () => undefined } as unknown as SteleNode
   const head = { asOf: { height: 1 } } as never
-  const vault = { office: { get: () => Promise.resolve(undefined) }, mailbox: { list: () => Promise.resolve([]) }, mayPost: () => true } as never
+  const office = { get: () => Promise.resolve(undefined) }
+  const vault = { office, trail: liveTrail(node.parts, office), mailbox: { list: () => Promise.resolve([]) }, mayPost: () => true } as never
   const audit = new NodeAudit(node, vault, head, silentLogger)
   return {
     world, node, head, vault, audit, patient, auditor, callers: { patient: as(patient, 'patient'), auditor: as(auditor, 'auditor'), service: as(service, 'service') }, request: toHex(asking.id),

@@ -19,6 +19,7 @@ import { KEYSPACE, locationBytes } from '../../../state/db/keyspace.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { certifiedBundle, seed, testGenesis } from '../../client/fake-node.ts'
 import { Assembly } from '../../helpers/assembly.ts'
+import { liveTrail } from '../../helpers/live-trail.ts'
 
 t.test('readers of a long history who keep pace leave the node its turns', async (t) => {
   const node = { parts: { store: { height: 400 } } } as unknown as SteleNode
@@ -51,7 +52,7 @@ t.test('a page of the trail whose entries fill one block makes its event tree on
   const store = new ChainStore(seed(0), { firstHeight: () => 1, newestCertificate: () => ({ height: 1 }) } as never, { height: 1, floor: 1, rows: () => rows } as never)
   Object.assign(store, { finality: () => finality, block: () => ({ header: { timeMs: 1n }, envelope: { header } }) })
   const node = { parts: { store, world: { rows: () => rows } } } as unknown as SteleNode
-  const vault = { office: { get: async () => undefined } } as unknown as VaultService
+  const vault = { trail: liveTrail(node.parts, { get: async () => undefined }) } as unknown as VaultService
   let turns = 0
   const turn = (): void => { turns++; next = setImmediate(turn) }
   let next = setImmediate(turn)

@@ -11,6 +11,7 @@ import { indexOperation, orderedWrite } from '../../../state/db/indexes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
+import { liveTrail } from '../../helpers/live-trail.ts'
 
 const PLACE = { height: 7, position: 0, ordinal: 0 }
 const as = ({ account }, kind, member) => ({ account: toHex(account), kind, member })
@@ -34,7 +35,7 @@ function scene() {
   }
   const patient = as(world.patient, 'patient', 1)
   const why = async (outcome) =>
-    reasonSentences(await explain(parts, await indexed(outcome), patient))
+    reasonSentences(await explain(parts, liveTrail(parts).rows, await indexed(outcome), patient))
   return { world, parts, indexed, patient, why }
 }
 
@@ -78,7 +79,7 @@ t.test('anyone who may not ask gets the answer for an unknown request', async (t
   const [auditor, colleague] = ['one', 'two'].map((name) => world.enroll(1, 'auditor', name))
   const request = await indexed(world.ask())
   const refusal = (id, caller) =>
-    explain(parts, id, caller).then(
+    explain(parts, liveTrail(parts).rows, id, caller).then(
       () => 'answered',
       ({ code, message, details }) => ({ code, message, details }),
     )
@@ -108,7 +109,7 @@ t.test('a representative sees the trail and its reasons until the appointment en
   const family = { capacity: 'guardian', purpose: 'FAMRQT' }
   const capacity = async (outcome) => {
     await indexed(outcome)
-    return capacityOf(parts, outcome.receipt.tx, PLACE.height)
+    return capacityOf(liveTrail(parts).rows, outcome.receipt.tx, PLACE.height)
   }
   t.same([sees(), await capacity(world.ask(parent, family))], [false, 'family'])
 
@@ -119,14 +120,16 @@ t.test('a representative sees the trail and its reasons until the appointment en
   }
   t.equal(world.call(world.patient, 'guardians', 'appoint', appointment).code, 'OK')
   t.ok(sees())
-  t.match(await explain(parts, request, caller), { decision: 'deny' })
+  t.match(await explain(parts, liveTrail(parts).rows, request, caller), { decision: 'deny' })
   const read = world.askOne(world.recordId('a'), { purpose: 'FAMRQT' }, parent)
   t.same([await capacity(read), await capacity(world.ask())], ['representative', undefined])
-  await t.rejects(explain(parts, toHex(read.receipt.tx), caller), { code: 'RPC_NOT_FOUND' })
+  await t.rejects(explain(parts, liveTrail(parts).rows, toHex(read.receipt.tx), caller), {
+    code: 'RPC_NOT_FOUND',
+  })
 
   world.timeMs += 2n * DAY_MS
   t.notOk(sees())
-  await t.rejects(explain(parts, request, caller), { code: 'RPC_NOT_FOUND' })
+  await t.rejects(explain(parts, liveTrail(parts).rows, request, caller), { code: 'RPC_NOT_FOUND' })
 })
 
 t.test('a decision without an explanation says that it predates them', async (t) => {
@@ -137,10 +140,13 @@ t.test('a decision without an explanation says that it predates them', async (t)
     keeps: () => true,
     receipt: () => encode(receiptSchema, receipt),
   })
-  const explained = await explain(parts, toHex(receipt.tx), patient)
+  const explained = await explain(parts, liveTrail(parts).rows, toHex(receipt.tx), patient)
   t.match(explained, { height: 7, decision: 'deny', explanation: null })
   t.match(reasonSentences(explained), [/predates explanations/])
-  await t.rejects(explain(parts, toHex(receipt.tx), as(world.doctor, 'clinician', 2)), {
-    code: 'RPC_NOT_FOUND',
-  })
+  await t.rejects(
+    explain(parts, liveTrail(parts).rows, toHex(receipt.tx), as(world.doctor, 'clinician', 2)),
+    {
+      code: 'RPC_NOT_FOUND',
+    },
+  )
 })

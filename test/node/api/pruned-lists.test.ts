@@ -10,16 +10,18 @@ import { NodeAudit } from '../../../node/api/audit.ts'
 import { Head } from '../../../node/api/head.ts'
 import { NodeReaders } from '../../../node/api/readers.ts'
 import { NodeTransactions } from '../../../node/api/transactions.ts'
+import { savedProofKey } from '../../../node/chain/saved-proofs.ts'
 import { pruneBlocks } from '../../../node/snapshot/pruner.ts'
 import type { VaultService } from '../../../node/records/vault-service.ts'
 import { Clinic } from '../../helpers/clinic.ts'
 import { until } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
+import { liveTrail } from '../../helpers/live-trail.ts'
 
 t.setTimeout(290_000)
 
 const PAGE = { atHeight: null, after: null, limit: 10, order: 'oldest' } as const
-const noDetails = { office: { get: () => Promise.reject(new SteleError({ code: 'VAULT_NOT_FOUND', message: 'no details were delivered' })) } } as unknown as VaultService
+const noDetails = (parts) => ({ trail: liveTrail(parts, { get: () => Promise.reject(new SteleError({ code: 'VAULT_NOT_FOUND', message: 'no details were delivered' })) }) }) as unknown as VaultService
 
 t.test('lists reach below what was pruned, without what only the blocks told', async (t) => {
   const clinic = await Clinic.open(testDirectory(t), 3, { parameters: { snapshotBlocks: 8 } })
@@ -40,7 +42,7 @@ t.test('lists reach below what was pruned, without what only the blocks told', a
   const head = new Head(node)
   const caller = { account: toHex(patient!.account), kind: 'patient', member: 1 } as const
   const list = async () => ({
-    audit: await new NodeAudit(node, noDetails, head, silentLogger).audit(caller.account, PAGE, caller),
+    audit: await new NodeAudit(node, noDetails(parts), head, silentLogger).audit(caller.account, PAGE, caller),
     records: await new NodeReaders(node, head).list(caller.account, PAGE, caller),
     history: await new NodeReaders(node, head).history(toHex(patient!.record), PAGE, caller),
   })
@@ -63,13 +65,15 @@ t.test('lists reach below what was pruned, without what only the blocks told', a
   const after = await list()
   t.match(after, { audit: { firstHeight: 16, next: null }, records: { firstHeight: 16 }, history: { firstHeight: 16 } })
   t.same(after.audit.items[1], before.audit.items[1], 'what stands in a kept block is told as before')
-  t.same(after.audit.items[0], { ...before.audit.items[0], timeMs: null, bundle: null }, 'of a pruned block the decision itself is left')
+  t.same(after.audit.items[0], before.audit.items[0], 'the proof of a pruned decision was saved')
+  await parts.world.amend([{ key: savedProofKey(before.audit.items[0]), value: undefined }])
+  t.same((await list()).audit.items[0], { ...before.audit.items[0], timeMs: null, bundle: null }, 'without it, as after a join, the decision itself is left')
   const registration = { registeredBy: null, receipts: [], bundle: null }
   t.same(after.records.items, [{ ...before.records.items[0], ...registration }])
   t.same(after.history.items, [{ ...before.history.items[0], ...registration }])
 
   const told: unknown[] = []
-  const feed = new NodeAudit(node, noDetails, head, { ...silentLogger, warn: (fields) => told.push(fields) })
+  const feed = new NodeAudit(node, noDetails(parts), head, { ...silentLogger, warn: (fields) => told.push(fields) })
   const permitsAfter = async (height: number) => (await feed.permits({ after: { height, position: 0 }, limit: 10, waitMs: 0 }, { ...caller, kind: 'service' }, new AbortController().signal)).items.map(({ decision }) => decision.request)
   t.same(await permitsAfter(0), [toHex(late.id)], 'a custodian gets the permits that can be proved')
   t.same(told, [{ requests: [toHex(early.id)], firstHeight: 16 }], 'and the node tells of one that is in force and cannot')

@@ -79,7 +79,7 @@ async function scene(t: Test): Promise<Scene> {
     config: { node: 1, dataDir: testDirectory(t), vault: { bytesMax: 1024 ** 3 } },
     rules: { chain: world.chain, members: { epoch: 0, voters }, limits: DEFAULT_PARAMETERS },
     clock: { nowMs: () => Number(world.timeMs), monotonicMs: () => performance.now() },
-    world: { view: () => world.state, rows: () => audit.view() },
+    world: { view: () => world.state, rows: () => audit.view(), read: (use) => use(audit.view()) },
     store: { locate: (id: Uint8Array) => (receipts.has(toHex(id)) ? { height: 1, position: 0, id } : undefined), receipt: ({ id }: { readonly id: Uint8Array }) => receipts.get(toHex(id)) },
     book: { get: () => undefined },
     network: { sync: {

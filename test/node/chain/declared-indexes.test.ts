@@ -28,7 +28,8 @@ function rowsAt(height: number) {
   ]
   const block = {
     height,
-    header: { height: BigInt(height) },
+    header: { height: BigInt(height), timeMs: 1n },
+    parentTimeMs: 0n,
     hash: id(3),
     index: height,
     transactions: [{ id: id(4) }],

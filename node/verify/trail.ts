@@ -1,0 +1,81 @@
+/** Compares the catalog of the audit archives with the rows that a replay gives. */
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { DatabaseView, Row } from '../../state/db/database.ts'
+import {
+  digestOfRows,
+  heightOf,
+  isArchivable,
+  partFrom,
+  partKey,
+  readCatalog,
+  xor,
+} from '../../state/db/trail-catalog.ts'
+import type { Catalog } from '../../state/db/trail-catalog.ts'
+import type { VerifyJournal } from './report.ts'
+
+export class ArchiveComparison {
+  readonly #view: DatabaseView
+  readonly #journal: VerifyJournal
+  #catalog: Pick<Catalog, 'archived' | 'horizon'> = { archived: [], horizon: 0 }
+  /** By the end of the period. */
+  readonly #replayed = new Map<number, Uint8Array>()
+
+  constructor(view: DatabaseView, journal: VerifyJournal) {
+    this.#view = view
+    this.#journal = journal
+  }
+
+  async start(): Promise<void> {
+    await this.#reading(async () => void (this.#catalog = await readCatalog(this.#view)))
+  }
+
+  /** Whether the row is archived or deleted, so that the database may or may not still hold it. */
+  covers(key: Uint8Array): boolean {
+    const { horizon } = this.#catalog
+    return horizon > 0 && isArchivable(key) && heightOf(key) < horizon
+  }
+
+  add(row: Row): void {
+    const height = heightOf(row.key)
+    const end = this.#catalog.archived.find(
+      (each) => each.start <= height && height < each.end,
+    )?.end
+    if (end !== undefined) this.#replayed.set(end, xor(this.#digestOf(end), digestOfRows([row])))
+  }
+
+  /** `isWhole`: every block was replayed. `has` asks the vault, if that is verified too. */
+  finish(isWhole: boolean, has?: (blob: Uint8Array) => boolean): Promise<void> {
+    return this.#reading(async () => {
+      for (const { end } of this.#catalog.archived) {
+        let stored = digestOfRows([])
+        for await (const row of this.#view.range({ from: partKey(end), to: partKey(end + 1) })) {
+          const { digest, ref } = partFrom(row)
+          stored = xor(stored, digest)
+          if (has?.(ref.blob) !== false) continue
+          const [rule, details] = ['the vault holds the audit archive', { blob: toHex(ref.blob) }]
+          this.#journal.find({ part: 'vault', code: 'VAULT_NOT_FOUND', rule, details })
+        }
+        if (isWhole && !equalBytes(stored, this.#digestOf(end)))
+          this.#find('an audit archive holds the rows that its blocks gave', { below: end })
+      }
+    })
+  }
+
+  #digestOf(end: number): Uint8Array {
+    return this.#replayed.get(end) ?? digestOfRows([])
+  }
+
+  async #reading(task: () => Promise<void>): Promise<void> {
+    try {
+      await task()
+    } catch (error) {
+      if (!(error instanceof SteleError)) throw error
+      this.#find('the catalog of the audit archives can be read', { reason: error.code })
+    }
+  }
+
+  #find(rule: string, details: Record<string, unknown>): void {
+    this.#journal.find({ part: 'state', code: 'INDEX_DAMAGED', rule, details })
+  }
+}
