@@ -19,7 +19,7 @@ export type RowReader = <T>(schema: Schema<T>, key: Uint8Array) => T | undefined
 /** Includes everything committed before the call. Throws `UPGRADE_VOTE_MISSING`. */
 export async function provenPolicyRows(
   client: Client,
-  keys: readonly Uint8Array[],
+  keys: readonly Uint8Array[] | ((protocol: number) => readonly Uint8Array[]),
   options: SignedOptions,
 ): Promise<RowReader> {
   // A proof has no consistency option, so a linearizable read first brings the node up to date.
@@ -38,7 +38,7 @@ export async function provenPolicyRows(
   const valueOf =
     asOf.height === 0
       ? genesisValues(client.chain.genesis)
-      : await provenValues(client, keys, options)
+      : await provenValues(client, typeof keys === 'function' ? keys(protocol) : keys, options)
   return (schema, key) => {
     const value = valueOf(key)
     return value === undefined ? undefined : decode(schema, value)

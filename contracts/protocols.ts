@@ -18,7 +18,7 @@ import { drugs } from './drugs/contract.ts'
 import { drugsV2 } from './drugs/version-2.ts'
 import { emergency } from './emergency/contract.ts'
 import { emergencyV2 } from './emergency/version-2.ts'
-import { features } from './features/contract.ts'
+import { features, featuresV2 } from './features/contract.ts'
 import { guardians } from './guardians/contract.ts'
 import { guardiansV2 } from './guardians/version-2.ts'
 import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
@@ -31,6 +31,7 @@ import { policy } from './policy/contract.ts'
 import { recordsV2 } from './records/version-2.ts'
 import type { Contract, ProofRight } from './runtime/contract.ts'
 import { search } from './search/contract.ts'
+import { searchV2 } from './search/version-2.ts'
 import { trials } from './trials/contract.ts'
 import { trialsV2 } from './trials/version-2.ts'
 
@@ -69,7 +70,9 @@ const THIRD: readonly Contract[] = [
   drugsV2,
   identityV3,
   claimsV2,
+  featuresV2,
   trialsV2,
+  searchV2,
 ]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */

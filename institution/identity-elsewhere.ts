@@ -60,7 +60,10 @@ export async function lookElsewhere(
 
   async function look(): Promise<string | undefined> {
     const hospitals = (await provenHospitals(client, undefined, { signal }))
-      .filter(({ source, index }) => source.member !== own && index?.segments.length)
+      .filter(
+        ({ source, index, gap }) =>
+          source.member !== own && (index?.segments.length || gap === 'backlog'),
+      )
       .map(({ source }) => source.member)
     if (hospitals.length === 0) return NO_OTHER_INDEX
     let failure: string | undefined

@@ -97,6 +97,10 @@ const contracts: Rows = {
 
   'search.deal': ['institution', '(for its own index)'],
   'search.publish': ['institution', '(for its own index)'],
+  'search.stage': ['institution', '(for its own index)'],
+  'search.assemble': ['institution', '(for its own index)'],
+  'search.amend': ['institution', '(for its own index)'],
+  'search.report': ['institution', '(for its own index)'],
   'search.request': [
     'anyClinician',
     '(the policy decides by purpose, also for anonymous accounts)',
@@ -114,6 +118,7 @@ const contracts: Rows = {
   'policy.certify': ['institution'],
   'policy.decertify': ['institution'],
   'features.vote': ['governance'],
+  'features.voteOnSwitch': ['governance'],
 
   'anonymization.define': ['institution', '(the owner; any member for a new data set)'],
   'anonymization.request': ['anyResearcher', '(of a recipient, also anonymously)'],
@@ -278,6 +283,7 @@ const rpc: Rows = {
   index_state: OWN_NODE,
   index_deal: OWN_NODE,
   index_charts: OWN_NODE,
+  index_changes: OWN_NODE,
   index_packs: OWN_NODE,
   custody_status: ['member'],
   custody_changed: ['member'],

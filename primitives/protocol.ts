@@ -15,5 +15,8 @@ export const AUTHORITY_PROTOCOL = 3
 /** The first protocol in which a chart has an index and volumes, and so no practical size limit. */
 export const VOLUMES_PROTOCOL = 3
 
+/** The first protocol in which a search index has segments in parts, and says what it lacks. */
+export const LARGE_INDEX_PROTOCOL = 3
+
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

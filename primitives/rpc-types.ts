@@ -1097,6 +1097,16 @@ export interface RpcSection {
   readonly tags: readonly string[]
 }
 
+export interface RpcIndexChanges {
+  readonly subjects: readonly string[] | null
+  /** the last block that was read */
+  readonly height: number
+  /** the node's last block */
+  readonly newest: number
+  /** departed members whose charts the caller keeps */
+  readonly inherited: number
+}
+
 export interface RpcIndexCharts {
   readonly items: ReadonlyArray<{
     /** of the chart */
@@ -1130,6 +1140,17 @@ export interface RpcIndexState {
   readonly answering: readonly number[]
   /** with `survey`: those that have shares of the current dealing */
   readonly holding: readonly number[]
+  readonly details?: {
+    /** of each segment */
+    readonly blobs: readonly string[]
+    readonly draft: {
+      /** segment id */
+      readonly id: string
+      /** staged so far */
+      readonly parts: number
+    } | null
+    readonly gap: 'backlog' | 'records' | null
+  }
 }
 
 export interface RpcSearchAnswers {
@@ -2082,6 +2103,16 @@ export interface SignedMethods {
       }[]
     }
     readonly result: RpcShareReceipts
+  }
+  /** Lists the caller's patients whose charts changed in the next 256 blocks. */
+  index_changes: {
+    readonly params: {
+      /** a height */
+      readonly after?: number
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcIndexChanges
   }
   /** Returns the revisions of patients' charts. */
   index_charts: {

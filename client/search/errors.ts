@@ -18,6 +18,7 @@ export const SEARCH_FAULT_CODES = {
   SEARCH_EVALUATION_WRONG: 'the node signed an evaluation whose proof does not hold',
   SEARCH_HIT_OMITTED: 'the node signed a page that lacks a hit which most nodes gave',
   SEARCH_PAGE_WRONG: 'the node signed a page that is malformed, or has more than most nodes gave',
+  SEARCH_INDEX_INCOMPLETE: "the hospital's index is behind, or lacks records that it cannot read",
   SEARCH_INDEX_UNREADABLE: "most nodes could not read a segment of the hospital's index",
 } as const
 

@@ -1,8 +1,9 @@
 /** Proves which hospitals have an index, and what it consists of now. */
 import { concatBytes, u32Bytes } from '../../primitives/bytes.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
-import { indexRow } from '../../primitives/calls/search.ts'
-import type { SearchIndex } from '../../primitives/calls/search.ts'
+import { indexGap, indexRow } from '../../primitives/calls/search.ts'
+import type { IndexGap, SearchIndex } from '../../primitives/calls/search.ts'
+import { LARGE_INDEX_PROTOCOL } from '../../primitives/protocol.ts'
 import { stateKeyOf } from '../../primitives/state-key.ts'
 import type { ChartSource } from '../charts/types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -12,10 +13,13 @@ import { provenPolicyRows } from '../policy-rows.ts'
 export interface Hospital {
   readonly source: ChartSource
   readonly index: SearchIndex | undefined
+  readonly gap: IndexGap | undefined
 }
 
 const indexKey = (member: number): Uint8Array =>
   concatBytes(Uint8Array.of(0x0b, 1), u32Bytes(member))
+const gapKey = (member: number): Uint8Array =>
+  concatBytes(Uint8Array.of(0x0b, 11), u32Bytes(member))
 const memberKey = (id: number): Uint8Array => stateKeyOf({ kind: 'member', id })
 
 const ascending = (members: readonly number[]): number[] =>
@@ -35,7 +39,10 @@ export async function provenHospitals(
   const known = (): number[] =>
     ascending(wanted ?? chain.periods.flatMap(({ set }) => set.voters.map(({ member }) => member)))
   const members = known()
-  const keys = members.flatMap((member) => [indexKey(member), memberKey(member)])
+  const keys = (protocol: number): Uint8Array[] => [
+    ...members.flatMap((member) => [indexKey(member), memberKey(member)]),
+    ...(protocol >= LARGE_INDEX_PROTOCOL ? members.map(gapKey) : []),
+  ]
   const read = await provenPolicyRows(client, keys, options)
   // Verifying the proof may have brought news of further members.
   if (known().length > members.length) return provenHospitals(client, wanted, options)
@@ -45,8 +52,9 @@ export async function provenHospitals(
       chain.genesis.members.find((each) => each.member === member)
     if (named === undefined && wanted !== undefined) throw refuse(`there is no member ${member}`)
     const index = read(indexRow, indexKey(member))
+    const gap = read(indexGap, gapKey(member))
     const isPresent = chain.members.voters.some((voter) => voter.member === member)
     const source = { member, name: named?.name ?? `member ${member}` }
-    return isPresent || index !== undefined || wanted !== undefined ? [{ source, index }] : []
+    return isPresent || index !== undefined || wanted !== undefined ? [{ source, index, gap }] : []
   })
 }

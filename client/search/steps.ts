@@ -1,4 +1,5 @@
 /** A search up to its handles: the permit, the tokens and the pages (docs/reference/spec/search.md). */
+import { mayMissHits } from '../../primitives/calls/search.ts'
 import { retry } from '../../primitives/retry.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
@@ -53,11 +54,14 @@ async function openOnce(
   const targets = all.flatMap(({ source: { member }, index }) =>
     index === undefined || index.segments.length === 0 ? [] : [{ member, ...index }],
   )
+  const incomplete = all
+    .filter(({ gap }) => mayMissHits(gap, input.kind ?? 'records'))
+    .map(({ source }) => ({ ...source, code: 'SEARCH_INDEX_INCOMPLETE' }))
   if (targets.length === 0) {
     const page: OpenedSearch['page'] = async () => ({
       handles: [],
       next: null,
-      failed: [],
+      failed: incomplete,
       faults: [],
     })
     return { search: null, remaining: null, hospitals, unindexed, page }
@@ -78,14 +82,14 @@ async function openOnce(
     const failed = targets.flatMap(({ member }, i) => {
       if (query.tokens[i] === null)
         return [{ ...sourceOf(member), code: 'CLIENT_SEARCH_UNANSWERED' }]
-      return skipped.includes(member)
+      return skipped.includes(member) && !incomplete.some((each) => each.member === member)
         ? [{ ...sourceOf(member), code: 'SEARCH_INDEX_UNREADABLE' }]
         : []
     })
     return {
       handles: handles.map((each) => ({ search, ...each })),
       next: next && cursors.bind(cursorText(next)),
-      failed,
+      failed: [...failed, ...incomplete],
       faults: [...faults, ...found.faults],
     }
   }

@@ -73,7 +73,7 @@ export interface HandlePage {
   readonly handles: readonly SearchHandle[]
   /** Pass it as `after`. Null on the last page. */
   readonly next: string | null
-  /** Hospitals whose index could not be searched. Their hits are missing. */
+  /** Hospitals whose index could not be searched, or is incomplete. Hits may be missing. */
   readonly failed: readonly FailedHospital[]
   readonly faults: readonly SearchFault[]
 }

@@ -8,7 +8,7 @@ import {
   SEGMENT_RECEIPT_VERSION,
   segmentRecord,
 } from '../../primitives/calls/search.ts'
-import type { KeyDealing } from '../../primitives/calls/search.ts'
+import type { KeyDealing, SearchIndex, StoredSegment } from '../../primitives/calls/search.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
@@ -16,13 +16,13 @@ import { nodes, rosterTable } from '../membership/tables.ts'
 import { receiptFault, receiptProofs } from '../records/receipts.ts'
 import type { Stored } from '../records/receipts.ts'
 import { call, pass } from '../runtime/contract.ts'
-import type { ApplyContext } from '../runtime/contract.ts'
+import type { ApplyContext, CheckContext, Checked } from '../runtime/contract.ts'
 import type { Reader } from '../runtime/table.ts'
 import { refuse } from './codes.ts'
 import { handleKeys, indexes, segments } from './tables.ts'
+import type { SegmentRow } from './tables.ts'
 
 type DealArgs = Infer<typeof searchCalls.deal>
-type NewSegment = NonNullable<Infer<typeof searchCalls.publish>['segment']>
 
 /** Empty unless the holders are distinct voters, in ascending order. */
 function holderProofs(
@@ -45,7 +45,7 @@ function holderProofs(
 const haveSameKeys = (a: KeyDealing, b: KeyDealing): boolean =>
   a.commitments.every((list, i) => equalBytes(list[0]!, b.commitments[i]![0]!))
 
-function retire(context: ApplyContext, ids: readonly Uint8Array[], retiredMs: bigint): void {
+export function retire(context: ApplyContext, ids: readonly Uint8Array[], retiredMs: bigint): void {
   const { member } = context.caller
   for (const id of ids)
     context.put(segments, [member, id], { ...context.get(segments, member, id)!, retiredMs })
@@ -84,7 +84,7 @@ export const deal = call({
   },
 })
 
-const asStored = (member: number, { id, blob, size, receipts }: NewSegment): Stored => ({
+const asStored = (member: number, { id, blob, size, receipts }: StoredSegment): Stored => ({
   record: segmentRecord(member, id),
   version: SEGMENT_RECEIPT_VERSION,
   sections: [{ blob, size }],
@@ -92,37 +92,49 @@ const asStored = (member: number, { id, blob, size, receipts }: NewSegment): Sto
   receipts,
 })
 
+export const storageProofs = (
+  reader: Reader,
+  { chainId, member }: { chainId: Uint8Array; member: number },
+  segment: StoredSegment | null,
+): readonly SignatureItem[] =>
+  segment === null ? [] : receiptProofs(reader, chainId, asStored(member, segment))
+
+export const isStored = (context: CheckContext, segment: StoredSegment): boolean =>
+  segment.size <= BigInt(SEARCH_LIMITS.segmentBytesMax) &&
+  receiptFault(context, asStored(context.caller.member, segment)) === undefined
+
+export function rowOf({ blob, size, receipts }: StoredSegment, revision: number): SegmentRow {
+  return { blob, size, nodes: receipts.map(({ node }) => node), revision, retiredMs: null }
+}
+
+export function checkPublishing(
+  context: CheckContext,
+  { revision, segment, retires }: Infer<typeof searchCalls.publish>,
+): Checked<SearchIndex> {
+  const { kind, member } = context.caller
+  if (kind !== 'institution') return refuse('INDEXER_INVALID')
+  const index = context.get(indexes, member)
+  if (index?.revision !== revision) return refuse('INDEX_CHANGED')
+  const retired = new Set(retires.map(bytesToText))
+  const kept = index.segments.filter((id) => !retired.has(bytesToText(id)))
+  if (kept.length + retires.length !== index.segments.length) return refuse('INDEX_CHANGED')
+  if (segment === null) return pass({ ...index, segments: kept })
+  if (context.get(segments, member, segment.id) !== undefined) return refuse('INDEX_CHANGED')
+  if (kept.length >= SEARCH_LIMITS.segmentsMax) return refuse('INDEX_FULL')
+  return isStored(context, segment)
+    ? pass({ ...index, segments: [...kept, segment.id] })
+    : refuse('SEGMENT_NOT_STORED')
+}
+
 export const publish = call({
   args: searchCalls.publish,
-  proofs: (reader, { chainId, member }, { segment }) =>
-    segment === null ? [] : receiptProofs(reader, chainId, asStored(member, segment)),
-  check(context, { revision, segment, retires }) {
-    const { kind, member } = context.caller
-    if (kind !== 'institution') return refuse('INDEXER_INVALID')
-    const index = context.get(indexes, member)
-    if (index?.revision !== revision) return refuse('INDEX_CHANGED')
-    const retired = new Set(retires.map(bytesToText))
-    const kept = index.segments.filter((id) => !retired.has(bytesToText(id)))
-    if (kept.length + retires.length !== index.segments.length) return refuse('INDEX_CHANGED')
-    if (segment === null) return pass({ ...index, segments: kept })
-    if (context.get(segments, member, segment.id) !== undefined) return refuse('INDEX_CHANGED')
-    if (kept.length >= SEARCH_LIMITS.segmentsMax) return refuse('INDEX_FULL')
-    const isStored =
-      segment.size <= BigInt(SEARCH_LIMITS.segmentBytesMax) &&
-      receiptFault(context, asStored(member, segment)) === undefined
-    return isStored
-      ? pass({ ...index, segments: [...kept, segment.id] })
-      : refuse('SEGMENT_NOT_STORED')
-  },
+  proofs: (reader, sender, { segment }) => storageProofs(reader, sender, segment),
+  check: checkPublishing,
   apply(context, { segment, retires }, index) {
     const { member } = context.caller
     const revision = index.revision + 1
     retire(context, retires, context.block.timeMs)
-    if (segment !== null) {
-      const { id, blob, size, receipts } = segment
-      const stored = { blob, size, nodes: receipts.map(({ node }) => node) }
-      context.put(segments, [member, id], { ...stored, revision, retiredMs: null })
-    }
+    if (segment !== null) context.put(segments, [member, segment.id], rowOf(segment, revision))
     context.put(indexes, [member], { ...index, revision })
     context.emit('published', searchEvents.published, { member, revision })
   },

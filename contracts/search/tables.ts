@@ -3,6 +3,7 @@ import { purpose } from '../../primitives/calls/labels.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { RECORD_LIMITS } from '../../primitives/calls/records.ts'
 import { claimRow, indexRow, SEARCH_KINDS, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { indexGap, segmentId } from '../../primitives/calls/search.ts'
 import { array, fixedBytes, oneOf, optional, struct, u32, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { defineTable, idPart, u32Part, wordPart } from '../runtime/table.ts'
@@ -33,7 +34,7 @@ const segmentRow = struct({
 })
 export type SegmentRow = Infer<typeof segmentRow>
 
-/** (member, segment) → its blob. Only institutions can read this and the next table. */
+/** (member, segment or part) → its blob. Only institutions can read this and the next table. */
 export const segments = defineTable({
   contract,
   name: 'segments',
@@ -108,4 +109,31 @@ export const newestClaims = defineTable({
   number: 8,
   key: [idPart, u32Part],
   value: id,
+})
+
+/** (member, part) → its segment. The part is retired with it. */
+export const partOwners = defineTable({
+  contract,
+  name: 'partOwners',
+  number: 9,
+  key: [u32Part, segmentPart],
+  value: segmentId,
+})
+
+/** member → the segment that it is building, and how many parts that has. */
+export const drafts = defineTable({
+  contract,
+  name: 'drafts',
+  number: 10,
+  key: [u32Part],
+  value: struct({ id: segmentId, parts: u32 }),
+})
+
+/** member → what its index lacks, if anything. */
+export const gaps = defineTable({
+  contract,
+  name: 'gaps',
+  number: 11,
+  key: [u32Part],
+  value: indexGap,
 })

@@ -1,8 +1,7 @@
-/** The search keys, and how far each chart is indexed. Both are encrypted under the master key. */
+/** The search keys, encrypted under the master key. */
 import { join } from 'node:path'
-import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
-import { array, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { randomScalar } from '../../privacy/search/group.ts'
@@ -10,25 +9,32 @@ import { decodeScalars, encodeScalars } from '../../privacy/search/key-messages.
 import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 
 const [KEYS, PROGRESS] = [utf8Bytes('keys'), utf8Bytes('progress')]
-const BYTES_MAX = 256 * 1024 * 1024
 
-const progress = array(struct({ subject: fixedBytes(32), revision: u32 }), { max: BYTES_MAX })
+/** Everything in the index's folder can be made again, so a damaged file counts as missing. */
+export function intact(files: EncryptedFiles, id: Uint8Array): Promise<Uint8Array | undefined> {
+  return files.get(id).catch((error: unknown) => {
+    if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    return undefined
+  })
+}
 
 export class IndexFiles {
   readonly #files: EncryptedFiles
 
   constructor(directory: string, masterKey: Uint8Array) {
-    const options = { directory: join(directory, 'keys'), valueBytesMax: BYTES_MAX }
+    const options = { directory: join(directory, 'keys') }
     this.#files = new EncryptedFiles(options, masterKey)
   }
 
-  start(): Promise<void> {
-    return this.#files.start()
+  async start(): Promise<void> {
+    await this.#files.start()
+    // Release 0.2.0 listed every account here, where no erasure would reach it now.
+    await this.#files.delete(PROGRESS)
   }
 
   /** One for each of `SEARCH_FIELDS`. Undefined if they were never made, or are lost. */
   async keys(): Promise<bigint[] | undefined> {
-    const value = await this.#intact(KEYS)
+    const value = await intact(this.#files, KEYS)
     return value && decodeScalars(value)
   }
 
@@ -36,25 +42,5 @@ export class IndexFiles {
     const keys = SEARCH_FIELDS.map(() => randomScalar(random))
     await this.#files.put(KEYS, encodeScalars(keys))
     return keys
-  }
-
-  /** Account id in hex → a revision at which its whole chart was indexed. It only saves work. */
-  async progress(): Promise<Map<string, number>> {
-    const value = await this.#intact(PROGRESS)
-    const rows = value === undefined ? [] : decode(progress, value, { maxBytes: BYTES_MAX })
-    return new Map(rows.map(({ subject, revision }) => [toHex(subject), revision]))
-  }
-
-  saveProgress(revisions: ReadonlyMap<string, number>): Promise<void> {
-    const rows = [...revisions].map(([name, revision]) => ({ subject: fromHex(name), revision }))
-    return this.#files.put(PROGRESS, encode(progress, rows))
-  }
-
-  /** Both can be made again, so a damaged file counts as missing. */
-  #intact(id: Uint8Array): Promise<Uint8Array | undefined> {
-    return this.#files.get(id).catch((error: unknown) => {
-      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
-      return undefined
-    })
   }
 }

@@ -14,12 +14,12 @@ import {
   SEGMENT_RECEIPT_VERSION,
   segmentRecord,
 } from '../../primitives/calls/search.ts'
-import type { searchCalls, SearchIndex } from '../../primitives/calls/search.ts'
+import type { searchCalls, SearchIndex, StoredSegment } from '../../primitives/calls/search.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { rootOfHashes } from '../../primitives/merkle.ts'
 import { isRepairable } from '../../primitives/pack-health.ts'
-import type { RpcIndexCharts } from '../../primitives/rpc-types.ts'
+import type { RpcIndexCharts, RpcIndexState } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { BLOB_LIMITS, blobId, chunkCount, chunkHash } from '../../privacy/blob.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
@@ -31,7 +31,12 @@ export const CHARTS_AT_ONCE = 1_000
 
 export type ChartState = RpcIndexCharts['items'][number]
 type DealArgs = Infer<typeof searchCalls.deal>
-type PublishArgs = Infer<typeof searchCalls.publish>
+
+export interface LedgerIndex {
+  readonly row: SearchIndex | undefined
+  /** Undefined before protocol 3. */
+  readonly details: RpcIndexState['details']
+}
 
 const parseRow = (row: string | null): SearchIndex | undefined =>
   row === null ? undefined : decode(indexRow, bytesOf('row', row))
@@ -52,10 +57,11 @@ export class IndexLedger {
     this.#call = { signal }
   }
 
-  async row(): Promise<SearchIndex | undefined> {
+  async state(): Promise<LedgerIndex> {
     const params = { consistency: 'linearizable' } as const
     const options = { ...this.#call, retries: 1 }
-    return parseRow((await this.#client.callSigned('index_state', params, options)).row)
+    const { row, details } = await this.#client.callSigned('index_state', params, options)
+    return { row: parseRow(row), details }
   }
 
   /** Null for an account that is not to be indexed. */
@@ -118,11 +124,7 @@ export class IndexLedger {
     throw clientError('CLIENT_HOLDERS_TOO_FEW', { retryable: true, details })
   }
 
-  async deal(args: DealArgs): Promise<void> {
-    await sendAndWait(this.#client, { contract: 'search', call: 'deal', args }, this.#call)
-  }
-
-  async upload(id: Uint8Array, bytes: Uint8Array): Promise<NonNullable<PublishArgs['segment']>> {
+  async upload(id: Uint8Array, bytes: Uint8Array): Promise<StoredSegment> {
     const size = BigInt(bytes.length)
     const { chunkBytes } = BLOB_LIMITS
     const chunks = Array.from({ length: chunkCount(size) }, (_, i) =>
@@ -143,7 +145,11 @@ export class IndexLedger {
   }
 
   /** Resolves when it is final, because searchers prove the row. */
-  async publish(args: PublishArgs): Promise<void> {
-    await sendAndWait(this.#client, { contract: 'search', call: 'publish', args }, this.#call)
+  async send<C extends keyof typeof searchCalls>(
+    call: C,
+    args: Infer<(typeof searchCalls)[C]>,
+  ): Promise<void> {
+    const sent = { contract: 'search', call, args } as Parameters<typeof sendAndWait>[1]
+    await sendAndWait(this.#client, sent, this.#call)
   }
 }

@@ -3,17 +3,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { causeOf } from '../../client/failed-call.ts'
 import { repeat } from '../../host/repeat.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import type { IndexGap } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import { unlessBeforeUpgrade } from '../before-upgrade.ts'
 import type { CustodianKeys } from '../master-key.ts'
-import { countFormatOne } from './format-one.ts'
+import { ChangeFinder } from './change-finder.ts'
 import { CHARTS_AT_ONCE } from './index-ledger.ts'
+import type { IndexProgress } from './index-progress.ts'
 import { IndexWriter } from './index-writer.ts'
 import type { WriterOptions, WriterParts } from './index-writer.ts'
-import { planMerge } from './merge-plan.ts'
 import type { IndexCommand, IndexStatus } from './status.ts'
 import type { Erasure } from './term-store.ts'
 
@@ -32,11 +32,12 @@ const TIMES = {
   searchWaitMs: 2_000,
   /** How long an importer waits for its flush. */
   flushWaitMs: 45_000,
-  /** How long after its keys came a pack may still reach the ledger. */
-  watchMs: 600_000,
-  scanMs: HOUR_MS,
-  /** The next scan comes this soon while records are unreadable. */
-  rescanMs: 300_000,
+  /** Searchers are told of a change that has waited this long. */
+  lateMs: 30_000,
+  /** One page of charts is compared this often, and one page of unreadable ones is tried again. */
+  sweepMs: 300_000,
+  /** The rest between two sweeps. */
+  sweepRestMs: 24 * HOUR_MS,
 } as const
 /** A long import is indexed as it goes, after this many records, so that its flush is short. */
 const BULK_RECORDS = 4_000
@@ -45,6 +46,9 @@ const GATHER_FACTOR = 10
 const PENDING = 'CUSTODIAN_INDEX_PENDING'
 /** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
 const DEALINGS_PER_HOUR_MAX = 10
+
+const isLongAgo = (timeMs: number | undefined): boolean =>
+  timeMs !== undefined && Date.now() - timeMs > TIMES.lateMs
 
 const failureOf = (error: unknown): string => (causeOf(error) ?? 'INTERNAL').slice(0, 64)
 
@@ -59,36 +63,36 @@ export class Indexer {
   readonly #writer: IndexWriter
   readonly #lock = new KeyedLock()
   readonly #stop = new AbortController()
-  /** Accounts that the index may lack something of. Importers' changes go before a scan's. */
-  readonly #due = { imported: new Set<string>(), scanned: new Set<string>() }
-  /** Account → until when a pack of it may appear. */
-  readonly #watched = new Map<string, number>()
+  readonly #finder: ChangeFinder
+  readonly #progress: IndexProgress
   #imports = { atMs: -Infinity, records: 0 }
-  #scan = { wanted: 1, done: 0, nextMs: 0, counts: false }
   #dealings: number[] = []
-  #inStep = 0
   #flushAtMs = Infinity
   #gatherUntilMs = 0
-  /** After a start or a reset, only a scan can tell what the index lacks. */
-  #isScanned = false
-  #isFlushing = false
+  #sweepAtMs = 0
+  /** Every change before this time of day is indexed. */
+  #flushedAsOfMs = 0
+  /** Whether the folder was compared with the ledger since the start. */
+  #isSynced = false
+  /** What the ledger says of the index. Undefined if that must be read again. */
+  #reported: IndexGap | null | 'unsupported' | undefined
   #restUntilMs = 0
-  #formatOne: number | null = null
   #failure: string | null = null
   #running: Promise<unknown> | undefined
 
   constructor(options: WriterOptions, parts: IndexerParts) {
+    const { signal } = this.#stop
+    const onReset = (): Promise<void> => this.#report('backlog')
+    const writer = new IndexWriter(options, { ...parts, signal, onReset })
     this.#parts = parts
-    const onReset = (): void => {
-      this.#scan.wanted++
-      this.#isScanned = false
-    }
-    this.#writer = new IndexWriter(options, { ...parts, signal: this.#stop.signal, onReset })
+    this.#writer = writer
+    this.#progress = writer.progress
+    this.#finder = new ChangeFinder({ ...parts, writer, signal })
   }
 
-  /** Has the indexer compare every chart with the index again. */
+  /** Charts have changed without an importer. */
   rescan(): void {
-    this.#scan.wanted++
+    this.#flushWithin(0)
   }
 
   /** Opens the folder. Call it before erasures are applied. */
@@ -111,6 +115,7 @@ export class Indexer {
     this.#running ??= Promise.all([
       run(pollMs, 'the search index could not be updated', () => this.#pass()),
       run(pollMs, 'new records could not be indexed', () => this.#flushIfDue()),
+      run(pollMs, 'a gap in the search index could not be reported', () => this.#reportIfChanged()),
       run(surveyMs, 'the search keys could not be dealt again', () => this.#checkHolders()),
     ])
   }
@@ -121,16 +126,21 @@ export class Indexer {
     await this.#lock.run('', () => Promise.resolve())
   }
 
+  /** Call it after `stop`, once no erasure or importer can come. */
+  close(): Promise<void> {
+    return this.#writer.close()
+  }
+
   /** An importer has handed over the keys of a pack, which it is about to register. */
   packKept(subject: Uint8Array, records: number): void {
-    this.#watched.set(toHex(subject), performance.now() + TIMES.watchMs)
+    // Its commit may come before the first height that is followed.
+    if (this.#progress.noted('feed') === undefined) this.#progress.mark([toHex(subject)], true)
     this.#imports = { atMs: performance.now(), records: this.#imports.records + records }
     this.#flushWithin(TIMES.overdueMs)
   }
 
   /** A write is about to be acknowledged. With `isSoon`, its writer will not flush. */
   written(subject: Uint8Array, isSoon: boolean): void {
-    // Its keys may have come before a restart, and its commit after the scan.
     this.packKept(subject, 0)
     if (isSoon) this.#flushWithin(TIMES.gatherMs)
   }
@@ -140,15 +150,15 @@ export class Indexer {
   }
 
   identityChanged(subject: Uint8Array): void {
-    this.#due.imported.add(toHex(subject))
+    this.#progress.mark([toHex(subject)], true)
     this.#imports.atMs = performance.now()
-    this.#flushWithin(TIMES.overdueMs)
+    // Sooner than searchers would be warned of it.
+    this.#flushWithin(TIMES.quietMs)
   }
 
   /** When this returns, the terms are destroyed. The segments are rewritten in the background. */
   async erase(erasures: readonly Erasure[]): Promise<void> {
     await this.#writer.erase(erasures)
-    for (const { subject } of erasures) this.#due.scanned.add(toHex(subject))
   }
 
   async carryOut(command: IndexCommand): Promise<IndexStatus> {
@@ -160,7 +170,7 @@ export class Indexer {
       this.#failure = await this.#within(TIMES.flushWaitMs, () => this.#noting(() => this.#flush()))
     } else if (command !== 'status') {
       if (command === 'rebuild') await this.#step(() => this.#writer.replaceKeys())
-      this.#scan = { ...this.#scan, wanted: this.#scan.wanted + 1, counts: true }
+      this.#progress.startScan('asked')
       this.#imports.atMs = -Infinity
       this.#restUntilMs = 0
       this.#failure = null
@@ -169,16 +179,16 @@ export class Indexer {
   }
 
   #status(): IndexStatus {
-    const { row, segments, unreadable } = this.#writer
+    const { row, segments, isMergeDue } = this.#writer
     return {
       segments: segments.length,
       records: segments.reduce((sum, { records }) => sum + records, 0),
       dealing: row?.dealing.number ?? 0,
       holders: [...(row?.holders ?? [])],
-      busy: this.#scan.wanted > this.#scan.done || planMerge(segments).length > 0,
-      waiting: this.#due.imported.size + this.#due.scanned.size + this.#inStep,
-      unreadable: [...unreadable.values()].reduce((sum, count) => sum + count, 0),
-      formatOne: this.#formatOne,
+      busy: !this.#isSynced || this.#isScanning || isMergeDue || this.#isReportDue,
+      waiting: this.#progress.waiting,
+      unreadable: this.#progress.recordsMissing('unreadable'),
+      formatOne: this.#progress.recordsMissing('formatOne'),
       failure: this.#failure,
     }
   }
@@ -198,34 +208,37 @@ export class Indexer {
 
   async #catchUp(): Promise<void> {
     const deadline = performance.now() + TIMES.searchWaitMs
-    await this.#checkWatched()
+    const pending = (): Error => new SteleError({ code: PENDING, message: 'the index is behind' })
+    if (this.#isLate) throw pending()
+    await this.#follow()
     // With nothing new, a search does not wait for a merge.
-    if (this.#due.imported.size > 0 || this.#isFlushing) await this.#indexImported()
-    while (!this.#isScanned) {
-      if (performance.now() >= deadline)
-        throw new SteleError({
-          code: PENDING,
-          message: 'the index is being compared with the charts',
-        })
+    await this.#indexUrgent()
+    while (!this.#isSynced || this.#progress.noted('scan')!.kind === 'needed') {
+      if (performance.now() >= deadline) throw pending()
       await sleep(TIMES.pollMs / 10, undefined, { signal: this.#stop.signal })
     }
   }
 
   async #flush(): Promise<void> {
-    await this.#checkWatched()
-    await this.#indexImported()
+    const startMs = Date.now()
+    await this.#follow()
+    await this.#indexUrgent()
+    this.#flushedAsOfMs = startMs
+    await this.#reportIfChanged()
+  }
+
+  #follow(): Promise<void> {
+    this.#imports.records = 0
+    this.#flushAtMs = Infinity
+    return this.#finder.follow()
   }
 
   /** Later changes are left to the next round, so that this ends under a steady feed. */
-  async #indexImported(): Promise<void> {
-    const { imported } = this.#due
-    // The first round also waits for a step that is running, which may have these accounts.
-    let names: string[] | undefined
-    do {
-      names = await this.#step(() =>
-        this.#index(imported, names?.filter((name) => imported.has(name)) ?? [...imported]),
-      )
-    } while (names.length > 0)
+  async #indexUrgent(): Promise<void> {
+    let lastTurn: number | undefined
+    const next = (): Promise<boolean> =>
+      this.#index(true, (lastTurn ??= this.#progress.lastTurn(true)))
+    for (let isLeft = this.#progress.lastTurn(true) > 0; isLeft;) isLeft = await this.#step(next)
   }
 
   async #flushIfDue(): Promise<void> {
@@ -233,108 +246,105 @@ export class Indexer {
     const isQuiet = now - this.#imports.atMs >= TIMES.quietMs
     const isDue =
       now >= Math.max(this.#flushAtMs, this.#gatherUntilMs) ||
-      (isQuiet
-        ? this.#watched.size + this.#due.imported.size > 0
-        : this.#imports.records >= BULK_RECORDS)
+      isQuiet ||
+      this.#imports.records >= BULK_RECORDS
     if (!isDue || now < this.#restUntilMs) return
     await this.#noting(() => this.#flush())
     const end = performance.now()
     this.#gatherUntilMs = end + Math.min(GATHER_FACTOR * (end - now), TIMES.gatherMaxMs)
-    // Without new keys, the next look at the watched charts can wait.
+    // Without new keys, the next look at the ledger can wait.
     if (isQuiet) this.#imports.atMs = end
   }
 
+  get #isScanning(): boolean {
+    return this.#progress.noted('scan')!.kind !== 'sweep'
+  }
+
   async #pass(): Promise<void> {
-    const { scanned } = this.#due
-    const now = performance.now()
-    if (now < this.#restUntilMs) return
-    const isScanDue = this.#scan.wanted > this.#scan.done || now >= this.#scan.nextMs
-    const isMergeDue = (): boolean => planMerge(this.#writer.segments).length > 0
-    if (!isScanDue && !isMergeDue() && scanned.size === 0 && this.#isScanned) return
-    await this.#noting(async () => {
-      if (isScanDue) await this.#scanAll()
-      while (isMergeDue() || scanned.size > 0) {
-        await this.#step<unknown>(() =>
-          isMergeDue() ? this.#writer.merge() : this.#index(scanned, [...scanned]),
-        )
+    while (performance.now() >= this.#restUntilMs) {
+      const work = this.#nextWork()
+      if (work === undefined) return
+      await this.#noting(work)
+    }
+  }
+
+  #nextWork(): (() => Promise<unknown>) | undefined {
+    if (performance.now() >= this.#sweepAtMs) return () => this.#sweep()
+    const [isMergeDue, lastTurn] = [this.#writer.isMergeDue, this.#progress.lastTurn(false)]
+    // They take turns, because a large merge is long.
+    if (isMergeDue || lastTurn > 0)
+      return async () => {
+        if (isMergeDue) await this.#step(() => this.#writer.merge())
+        if (lastTurn > 0) await this.#step(() => this.#index(false, lastTurn))
       }
-      this.#isScanned ||= this.#scan.wanted === this.#scan.done
-      if (!isScanDue) return
-      await this.#step(() => this.#writer.saveProgress())
-      const { size } = this.#writer.unreadable
-      this.#scan.nextMs = performance.now() + (size > 0 ? TIMES.rescanMs : TIMES.scanMs)
-      const message = 'records without keys or blobs are not indexed; see stele custody status'
-      if (size > 0) this.#parts.logger.warn({ patients: size }, message)
-    })
-  }
-
-  /** Returns the accounts that did not fit in this step. */
-  async #index(due: Set<string>, names: readonly string[]): Promise<string[]> {
-    const batch = names.slice(0, CHARTS_AT_ONCE)
-    if (batch.length === 0) return []
-    // A change from here on marks the account again.
-    for (const name of batch) due.delete(name)
-    this.#inStep = batch.length
-    this.#isFlushing = due === this.#due.imported
-    let left = batch
-    try {
-      left = await this.#writer.index(batch)
-    } finally {
-      for (const name of left) due.add(name)
-      this.#inStep = 0
-      this.#isFlushing = false
-    }
-    return [...left, ...names.slice(CHARTS_AT_ONCE)]
-  }
-
-  async #checkWatched(): Promise<void> {
-    const now = performance.now()
-    this.#imports.records = 0
-    this.#flushAtMs = Infinity
-    for (const [name, state] of await this.#writer.ledger.charts([...this.#watched.keys()])) {
-      if (state && !this.#writer.isIndexedAt(name, state.revision)) this.#due.imported.add(name)
-      if ((this.#watched.get(name) ?? now) < now) this.#watched.delete(name)
+    if (!this.#isScanning) return undefined
+    return async () => {
+      await this.#step(() => this.#writer.sync())
+      await this.#indexUrgent()
+      await this.#finder.scanPage()
     }
   }
 
-  /** Finds what changed before a crash, a recovery or the upgrade, or without the custodian. */
-  async #scanAll(): Promise<void> {
-    const { client } = this.#parts
+  /** A bounded look for what no change on the ledger announces. */
+  async #sweep(): Promise<void> {
     await this.#step(() => this.#writer.sync())
-    const { wanted, counts } = this.#scan
-    let formatOne = 0
-    for (const [name, state] of await this.#writer.ledger.charts(await this.#accounts())) {
-      this.#stop.signal.throwIfAborted()
-      if (state === null) continue
-      const isChanged =
-        !this.#writer.isIndexedAt(name, state.revision) ||
-        (await this.#writer.changedIdentity(name)) !== undefined
-      if (isChanged) this.#due.scanned.add(name)
-      if (counts && state.originals > 0)
-        formatOne += await countFormatOne(client, name, this.#stop.signal)
-    }
-    if (counts) this.#formatOne = formatOne
-    this.#scan.done = wanted
-    if (this.#scan.wanted === wanted) this.#scan.counts = false
+    await this.#finder.follow()
+    this.#flushWithin(0)
+    const unreadable = this.#progress.unreadable(CHARTS_AT_ONCE)
+    this.#progress.mark(unreadable, false)
+    const message = 'records without keys or blobs are not indexed; see stele custody status'
+    if (unreadable.length > 0) this.#parts.logger.warn({ patients: unreadable.length }, message)
+    const { kind, sinceMs } = this.#progress.noted('scan')!
+    if (kind === 'sweep' && Date.now() - sinceMs >= TIMES.sweepRestMs) await this.#finder.scanPage()
+    // A recovery of the chain may have discarded a report.
+    this.#reported = undefined
+    this.#isSynced = true
+    this.#sweepAtMs = performance.now() + TIMES.sweepMs
   }
 
-  /** Those with a chart, and those that have only a tag key yet. */
-  async #accounts(): Promise<string[]> {
-    const { client, keys, logger } = this.#parts
-    const names = new Set<string>()
-    const options = { signal: this.#stop.signal }
-    for (let from: RpcCustodySubjects['next'] | undefined; from !== null;) {
-      const page: RpcCustodySubjects = await client.callSigned(
-        'custody_subjects',
-        from === undefined ? {} : { from },
-        options,
-      )
-      for (const name of page.items) names.add(name)
-      from = page.next
-    }
-    const onDamaged = (error: unknown): void => logger.error({ error }, 'a tag key is damaged')
-    for await (const { subject } of keys.tagKeys(onDamaged)) names.add(toHex(subject))
-    return [...names]
+  /** Indexes the first accounts in the queue. Returns whether any up to `lastTurn` may be left. */
+  async #index(isUrgent: boolean, lastTurn: number): Promise<boolean> {
+    const batch = this.#progress.due(isUrgent, lastTurn, CHARTS_AT_ONCE)
+    if (batch.length === 0) return false
+    const left = new Set(await this.#writer.index(batch.map(({ name }) => name)))
+    this.#progress.finish(batch.filter(({ name }) => !left.has(name)))
+    return left.size > 0 || batch.length === CHARTS_AT_ONCE
+  }
+
+  get #isLate(): boolean {
+    return [this.#progress.waitingSinceMs, this.#finder.behindSinceMs].some(isLongAgo)
+  }
+
+  get #gap(): IndexGap | null {
+    const { kind, sinceMs } = this.#progress.noted('scan')!
+    // A backlog ends only when what came in meanwhile is indexed too.
+    const goesOn =
+      this.#reported === 'backlog' &&
+      (!this.#isSynced || kind === 'needed' || isLongAgo(this.#flushedAsOfMs))
+    if (goesOn || this.#isLate || (kind === 'needed' && isLongAgo(sinceMs))) return 'backlog'
+    return this.#progress.hasGaps ? 'records' : null
+  }
+
+  get #isReportDue(): boolean {
+    return this.#reported !== 'unsupported' && this.#reported !== this.#gap
+  }
+
+  async #reportIfChanged(): Promise<void> {
+    if (this.#isReportDue && performance.now() >= this.#restUntilMs) await this.#report()
+  }
+
+  /** Puts on the ledger what the index lacks, where every searcher sees it. */
+  #report(given?: IndexGap): Promise<void> {
+    const { ledger } = this.#writer
+    return this.#lock.run('report', async () => {
+      const { details } = await ledger.state()
+      this.#reported = details === undefined ? 'unsupported' : details.gap
+      const gap = given ?? this.#gap
+      if (details === undefined || gap === details.gap) return
+      this.#reported = undefined
+      await ledger.send('report', { gap })
+      this.#reported = gap
+    })
   }
 
   async #checkHolders(): Promise<void> {
@@ -356,7 +366,7 @@ export class Indexer {
   }
 
   /** Keeps the outcome for the status. */
-  async #noting(work: () => Promise<void>): Promise<void> {
+  async #noting(work: () => Promise<unknown>): Promise<void> {
     try {
       await work()
       this.#failure = null

@@ -2,10 +2,18 @@
 
 /** The weight of a segment is about its number of postings. This many always fit in a blob. */
 export const WEIGHT_MAX = 750_000
-/** A segment of this weight is merged no further. */
-export const FULL_WEIGHT: number = WEIGHT_MAX / 2
-/** How many smaller ones there may be. */
+/** How many segments may be below half of a plan's largest weight. */
 export const SMALL_SEGMENTS_MAX = 4
+/** A merge holds one file of each input in memory. */
+const INPUTS_MAX = 16
+
+/** The largest weights. */
+export interface PartSizes {
+  readonly part: number
+  readonly segment: number
+}
+/** A part's tables then fit in about one chunk of its blob. */
+export const PART_SIZES: PartSizes = { part: 250_000, segment: 128_000_000 }
 
 export interface Mergeable {
   readonly weight: number
@@ -14,11 +22,14 @@ export interface Mergeable {
 }
 
 /** The segments that the next one replaces. Empty if the index is in good shape. */
-export function planMerge<T extends Mergeable>(segments: readonly T[]): T[] {
+export function planMerge<T extends Mergeable>(
+  segments: readonly T[],
+  weightMax: number = WEIGHT_MAX,
+): T[] {
   const stale = segments.find((each) => each.stale)
   if (stale !== undefined) return [stale]
   const small = segments
-    .filter(({ weight }) => weight < FULL_WEIGHT)
+    .filter(({ weight }) => weight < weightMax / 2)
     .sort((a, b) => a.weight - b.weight)
   if (small.length <= SMALL_SEGMENTS_MAX) return []
   // Begin with the neighbours that are closest in size, and take all smaller ones along.
@@ -30,7 +41,7 @@ export function planMerge<T extends Mergeable>(segments: readonly T[]): T[] {
   let weight = 0
   for (const each of small.slice(0, last + 1).reverse()) {
     weight += each.weight
-    if (weight > WEIGHT_MAX) break
+    if (weight > weightMax || chosen.length === INPUTS_MAX) break
     chosen.push(each)
   }
   return chosen

@@ -1,7 +1,8 @@
 /**
- * The terms behind each segment, in one encrypted file. The file is written before its segment is
+ * The terms behind each segment or part, in one encrypted file. The file is written before that is
  * published and destroyed after it is retired, so the ledger's list says which files count.
  */
+import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bytesToText, toHex } from '../../primitives/bytes.ts'
 import type { ErasureScope } from '../../primitives/calls/erasures.ts'
@@ -9,8 +10,12 @@ import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { array, boolean, decode, encode, struct } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { namesIn, withFile } from '../../vault/disk/disk.ts'
 import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { fileCipher } from '../../vault/disk/file-cipher.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { intact } from './index-files.ts'
 import { WEIGHT_MAX } from './merge-plan.ts'
 import type { Mergeable } from './merge-plan.ts'
 import {
@@ -18,52 +23,70 @@ import {
   isPatientItem,
   itemsIn,
   patientBlock,
-  recordsIn,
   TERMS_FILE_BYTES_MAX,
   versionNames,
 } from './patient-block.ts'
 import type { PatientBlock } from './patient-block.ts'
+import { TermCatalog } from './term-catalog.ts'
+import type { FileRow, Held } from './term-catalog.ts'
 
 const termsFile = struct({ stale: boolean, blocks: array(patientBlock, { max: WEIGHT_MAX }) })
 type TermsFile = Infer<typeof termsFile>
 
 export type Erasure = Pick<ErasureScope, 'subject' | 'all' | 'records'>
-type Held = Pick<PatientBlock, 'versions' | 'identity'>
 
 /** What stays in memory of a file: no terms. */
-export interface KeptSegment extends Mergeable {
+export interface KeptFile extends Mergeable {
   readonly id: Uint8Array
   readonly records: number
-  /** By account id in hex. */
-  readonly patients: ReadonlyMap<string, Held>
 }
 
 const LIMITS = { maxBytes: TERMS_FILE_BYTES_MAX, share: true }
 
 export class TermStore {
   readonly #files: EncryptedFiles
+  readonly #directory: string
+  readonly #masterKey: Uint8Array
+  readonly #cipher: ReturnType<typeof fileCipher>
+  #catalog: TermCatalog | undefined
+  /** False after a failed write, which may have left a file that the catalog does not know. */
+  #isCatalogued = false
+  #onDamaged: ((error: unknown) => void) | undefined
   readonly #lock = new KeyedLock()
-  readonly #kept = new Map<string, KeptSegment>()
+  readonly #kept = new Map<string, KeptFile>()
   /** Erasures since `reading` began. What was read before them may still hold their terms. */
   #recent: Erasure[] | undefined
 
   constructor(directory: string, masterKey: Uint8Array) {
     const options = { directory: join(directory, 'terms'), valueBytesMax: TERMS_FILE_BYTES_MAX }
     this.#files = new EncryptedFiles(options, masterKey)
+    this.#directory = directory
+    this.#masterKey = masterKey
+    this.#cipher = fileCipher(masterKey, TERMS_FILE_BYTES_MAX)
   }
 
-  /** A file that does not open is left out, and its segment then counts as lost. */
+  /** A file that does not open is removed, and its segment then counts as lost. */
   async start(onDamaged: (error: unknown) => void): Promise<void> {
     await this.#files.start()
-    for await (const { id, value } of this.#files.entries(onDamaged))
-      this.#remember(id, decode(termsFile, value, LIMITS))
+    this.#onDamaged = onDamaged
+    this.#catalog ??= new TermCatalog(join(this.#directory, 'terms.db'), this.#masterKey)
+    await this.#reconcile()
   }
 
-  get(id: Uint8Array): KeptSegment | undefined {
+  close(): Promise<void> {
+    return this.#lock.run('', async () => this.#catalog?.db.close())
+  }
+
+  /** In every file, published or not. */
+  held(subject: Uint8Array, field: 'identity' | 'versions'): Promise<Held[]> {
+    return this.#locked(async () => this.#catalog!.held(subject, field))
+  }
+
+  get(id: Uint8Array): KeptFile | undefined {
     return this.#kept.get(toHex(id))
   }
 
-  all(): KeptSegment[] {
+  all(): KeptFile[] {
     return [...this.#kept.values()]
   }
 
@@ -79,36 +102,93 @@ export class TermStore {
 
   /** Undefined if the file is lost, in which case the segment is forgotten. */
   blocks(id: Uint8Array): Promise<PatientBlock[] | undefined> {
-    return this.#lock.run('', async () => (await this.#read(id))?.blocks)
+    return this.#locked(async () => (await this.#read(id))?.blocks)
   }
 
   add(id: Uint8Array, blocks: PatientBlock[]): Promise<void> {
-    return this.#lock.run('', () =>
+    return this.#locked(() =>
       this.#write(id, without({ stale: false, blocks }, this.#recent ?? [])),
     )
   }
 
   delete(id: Uint8Array): Promise<void> {
-    return this.#lock.run('', () => this.#destroy(id))
+    return this.#locked(() => this.#destroy(id))
   }
 
   /** Destroys the terms of erased records, and marks their segments as stale. */
   erase(erasures: readonly Erasure[]): Promise<void> {
-    return this.#lock.run('', async () => {
+    return this.#locked(async () => {
       this.#recent?.push(...erasures)
-      for (const { id, patients } of this.all()) {
-        if (!erasures.some((each) => affects(each, patients.get(toHex(each.subject))))) continue
+      const affected = erasures.flatMap((erasure) =>
+        this.#catalog!.held(erasure.subject, 'versions')
+          .filter(({ value }) => affects(erasure, { versions: value }))
+          .map(({ file }) => ({ id: file, erasure })),
+      )
+      for (const same of groupBy(affected, ({ id }) => toHex(id)).values()) {
+        const [{ id }, own] = [same[0]!, same.map(({ erasure }) => erasure)]
         const file = await this.#read(id)
-        if (file !== undefined) await this.#write(id, without(file, erasures))
+        if (file !== undefined) await this.#write(id, without(file, own))
       }
+      this.#catalog!.db.sync()
     })
   }
 
-  async #read(id: Uint8Array): Promise<TermsFile | undefined> {
-    const value = await this.#files.get(id).catch((error: unknown) => {
-      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
-      return undefined
+  #locked<T>(work: () => Promise<T>): Promise<T> {
+    return this.#lock.run('', async () => {
+      if (!this.#isCatalogued) await this.#reconcile()
+      this.#isCatalogued = false
+      const result = await work()
+      this.#isCatalogued = true
+      return result
     })
+  }
+
+  /** Reads only the files that differ from the catalog, as after a kill, an upgrade or a restore. */
+  async #reconcile(): Promise<void> {
+    const unseen = new Map(this.#catalog!.files().map((row) => [row.name, row]))
+    const root = join(this.#directory, 'terms', 'files')
+    for (const bucket of await namesIn(root)) {
+      for (const name of await namesIn(join(root, bucket))) {
+        const known = unseen.get(name)
+        if (known?.stamp === (await this.#stampOf(name))) this.#remember(known)
+        else if (!(await this.#adopt(name))) continue
+        unseen.delete(name)
+      }
+    }
+    for (const { id } of unseen.values()) await this.#destroy(id)
+    this.#isCatalogued = true
+  }
+
+  async #adopt(name: string): Promise<boolean> {
+    try {
+      const { id, value } = this.#cipher.decrypt(name, await readFile(this.#pathOf(name)))
+      await this.#enter(id, decode(termsFile, value, LIMITS))
+      return true
+    } catch (error) {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      this.#onDamaged?.(error)
+      await rm(this.#pathOf(name))
+      return false
+    }
+  }
+
+  #nameOf(id: Uint8Array): string {
+    return toHex(this.#cipher.mac('name', id))
+  }
+
+  #pathOf(name: string): string {
+    return join(this.#directory, 'terms', 'files', name.slice(0, 2), name)
+  }
+
+  /** A file begins with a salt, which every write draws anew. */
+  #stampOf(name: string): Promise<string> {
+    return withFile(this.#pathOf(name), 'r', async (file) =>
+      toHex((await file.read(new Uint8Array(16))).buffer),
+    )
+  }
+
+  async #read(id: Uint8Array): Promise<TermsFile | undefined> {
+    const value = await intact(this.#files, id)
     if (value !== undefined) return decode(termsFile, value, LIMITS)
     await this.#destroy(id)
     return undefined
@@ -117,34 +197,29 @@ export class TermStore {
   async #destroy(id: Uint8Array): Promise<void> {
     await this.#files.delete(id)
     this.#kept.delete(toHex(id))
+    this.#catalog!.delete({ name: this.#nameOf(id), id })
   }
 
   async #write(id: Uint8Array, file: TermsFile): Promise<void> {
     await this.#files.put(id, encode(termsFile, file))
-    this.#remember(id, file)
+    await this.#enter(id, file)
   }
 
-  #remember(id: Uint8Array, { stale, blocks }: TermsFile): void {
-    // Copies, so that the file's buffer can be freed.
-    const held = ({ subject, versions, identity }: PatientBlock): [string, Held] => [
-      toHex(subject),
-      { versions: Uint8Array.from(versions), identity: identity && Uint8Array.from(identity) },
-    ]
-    this.#kept.set(toHex(id), {
-      id: Uint8Array.from(id),
-      stale,
-      weight: blocks.reduce((sum, { weight }) => sum + weight, 0),
-      records: blocks.reduce((sum, block) => sum + recordsIn(block), 0),
-      patients: new Map(blocks.map(held)),
-    })
+  async #enter(id: Uint8Array, file: TermsFile): Promise<void> {
+    const name = this.#nameOf(id)
+    this.#remember(await this.#catalog!.put({ name, id, stamp: await this.#stampOf(name) }, file))
+  }
+
+  #remember({ id, weight, records, stale }: FileRow): void {
+    this.#kept.set(toHex(id), { id: Uint8Array.from(id), weight, records, stale: stale === 1 })
   }
 }
 
 const keysOf = ({ records }: Erasure): Set<string> =>
   new Set(records.map((record) => bytesToText(firstHalf(record))))
 
-function affects(erasure: Erasure, held: Held | undefined): boolean {
-  if (held === undefined || erasure.all) return held !== undefined
+function affects(erasure: Erasure, held: Pick<PatientBlock, 'versions'>): boolean {
+  if (erasure.all) return true
   const keys = keysOf(erasure)
   return versionNames(held).some((name) => keys.has(name.slice(0, 16)))
 }

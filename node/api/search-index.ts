@@ -1,24 +1,36 @@
 /** The `index` methods: what this node's custodian needs to keep its search index. */
 import { compactionOf } from '../../contracts/charts/placement.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
 import { heads, packs, type PackRow } from '../../contracts/charts/tables.ts'
 import { readerOf, recordCount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { indexedPatient } from '../../contracts/search/hits.ts'
-import { indexes } from '../../contracts/search/tables.ts'
+import { drafts, gaps, indexes, segments } from '../../contracts/search/tables.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { indexRow, keyDealing } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { LARGE_INDEX_PROTOCOL } from '../../primitives/protocol.ts'
 import type { IndexPort, SealedKeyShares } from '../../rpc/methods/search-index.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { ShareReceipts } from '../../rpc/shapes/chart.ts'
-import type { IndexCharts, IndexPacks, IndexState } from '../../rpc/shapes/search-index.ts'
+import type {
+  IndexChanges,
+  IndexCharts,
+  IndexPacks,
+  IndexState,
+} from '../../rpc/shapes/search-index.ts'
+import { allMembers } from '../charts/pack-inventory.ts'
+import { changedCharts } from '../charts/readable-charts.ts'
 import type { SearchKeyHolder } from '../search/key-holder.ts'
 import { requireCharts } from './chart.ts'
 import type { NodeView } from './node-view.ts'
 
-type IndexNode = NodeView<'config' | 'executor' | 'rules' | 'world'>
+type IndexNode = NodeView<'config' | 'executor' | 'rules' | 'store' | 'world'>
+
+const BLOCKS_AT_ONCE = 256
 
 export class NodeIndex implements IndexPort {
   readonly #node: IndexNode
@@ -30,13 +42,21 @@ export class NodeIndex implements IndexPort {
   }
 
   async state(survey: boolean, caller: Caller): Promise<IndexState> {
-    const row = this.#readerFor(caller).get(indexes, caller.member)
+    const [reader, { member }] = [this.#readerFor(caller), caller]
+    const [row, draft] = [reader.get(indexes, member), reader.get(drafts, member)]
+    const protocol = protocolAt(reader, BigInt(this.#node.parts.executor.tip.height + 1))
+    const details = {
+      blobs: (row?.segments ?? []).map((id) => toHex(reader.get(segments, member, id)!.blob)),
+      draft: draft === undefined ? null : { id: toHex(draft.id), parts: draft.parts },
+      gap: reader.get(gaps, member) ?? null,
+    }
     const answers = survey && row ? (await this.#holder.survey(row.dealing)).answers : []
     return {
       row: row === undefined ? null : toHex(encode(indexRow, row)),
       voters: this.#node.parts.rules.members.voters.map(({ node }) => node),
       answering: answers.map(({ node }) => node),
       holding: answers.filter(({ value }) => value).map(({ node }) => node),
+      ...(protocol >= LARGE_INDEX_PROTOCOL && { details }),
     }
   }
 
@@ -52,6 +72,21 @@ export class NodeIndex implements IndexPort {
     )
     const receipts = answers.map(({ node, value }) => ({ node, signature: toHex(value) }))
     return { receipts, refusals: [...refusals] }
+  }
+
+  async changes(after: number | undefined, caller: Caller): Promise<IndexChanges> {
+    const [reader, { member }, { store }] = [this.#readerFor(caller), caller, this.#node.parts]
+    const newest = store.height
+    const inherited = allMembers(reader).filter(
+      (each) => each !== member && custodianMember(reader, each) === member,
+    ).length
+    const unknown = { subjects: null, height: newest, newest, inherited }
+    if (after === undefined || after > newest) return unknown
+    const height = Math.min(newest, after + BLOCKS_AT_ONCE)
+    const blocks = { floor: store.floor, height, receipts: (at: number) => store.receipts(at) }
+    const { subjects } = await changedCharts(blocks, after)
+    const own = subjects?.filter((hex) => indexedPatient(reader, member, fromHex(hex)))
+    return own === undefined ? unknown : { subjects: own, height, newest, inherited }
   }
 
   async charts(subjects: readonly string[], caller: Caller): Promise<IndexCharts> {

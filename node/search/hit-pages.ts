@@ -4,10 +4,10 @@ import { grantOf } from '../../contracts/access/chart-decision.ts'
 import { inChartOrder } from '../../contracts/charts/volumes/entries.ts'
 import { disclosureOf, indexedPatient } from '../../contracts/search/hits.ts'
 import type { Disclosure } from '../../contracts/search/hits.ts'
-import { handleKeys } from '../../contracts/search/tables.ts'
+import { gaps, handleKeys } from '../../contracts/search/tables.ts'
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { mayMissHits, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { sealHandle } from '../../privacy/search/handle.ts'
 import type { HitPage } from '../../privacy/search/messages.ts'
 import type { Place } from './cursors.ts'
@@ -84,18 +84,21 @@ export type Page = Omit<HitPage, 'next'> & { readonly next: Place | null }
 
 /**
  * The page depends only on the permitted hits: it is full unless it is the last, and has a cursor
- * only if a further permitted hit exists. `matchesOf` is undefined for an index that cannot be read.
+ * only if a further permitted hit exists. `matchesOf` yields undefined when an index cannot be read.
  */
 export async function pageOf(
   sources: UseSources,
   permit: SearchPermit,
   { after, limit }: { readonly after: Place | undefined; readonly limit: number },
-  matchesOf: (target: number) => Promise<readonly Match[] | undefined>,
+  matchesOf: (target: number) => AsyncIterable<Match | undefined>,
   pause: Pause,
 ): Promise<Page> {
   const { search } = permit
   const handles: HitPage['handles'] = []
-  const skipped: number[] = []
+  // A client that does not read the gaps itself learns of them here.
+  const skipped = permit.targets
+    .map(({ member }) => member)
+    .filter((member) => mayMissHits(sources.reader.get(gaps, member), permit.kind))
   const seal = ({ member, ...hits }: Place): Uint8Array[] =>
     sealHandle(sources.reader.get(handleKeys, member)!, search, hits)
   let last: Place | undefined
@@ -104,9 +107,16 @@ export async function pageOf(
 
   for (const [target, { member }] of permit.targets.entries()) {
     if (member < (after?.member ?? 0)) continue
-    const matches = await matchesOf(target)
-    if (matches === undefined) skipped.push(member)
-    for (const whole of matches ?? []) {
+    const before = { count: handles.length, last, room }
+    for await (const whole of matchesOf(target)) {
+      if (whole === undefined) {
+        // Nodes that fail at different parts must still give the same page.
+        handles.length = before.count
+        last = before.last
+        room = before.room
+        if (!skipped.includes(member)) skipped.push(member)
+        break
+      }
       const match = following(whole, after?.member === member ? after : undefined)
       if (match === undefined) continue
       const judge = (part: Match): ReturnType<typeof permitted> =>

@@ -1,9 +1,11 @@
 /** Evaluates a query on one institution's segments. Consent is not considered here. */
-import { bytesToText, compareBytes, equalBytes } from '../../primitives/bytes.ts'
+import { compareBytes, equalBytes } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { byAccount } from '../../privacy/search/by-account.ts'
 import type { SearchQuery } from '../../privacy/search/messages.ts'
 import { PATIENT_KEY } from '../../privacy/search/segment.ts'
-import type { Item, Segment, Token } from '../../privacy/search/segment.ts'
+import type { Item, Token } from '../../privacy/search/segment.ts'
+import type { OpenPart, OpenSegment } from './open-segment.ts'
 import type { Pause } from './pacer.ts'
 
 export interface Match {
@@ -14,26 +16,35 @@ export interface Match {
 }
 
 export interface LoadedSegment {
-  readonly segment: Segment
+  readonly segment: OpenSegment
   /** A higher one is newer. */
   readonly revision: number
   /** One for each term. */
   readonly tokens: readonly Token[]
 }
 
+type Terms = SearchQuery['terms']
+
 const ITEMS_PER_PAUSE = 1024
+/** Parts of one segment that are read at once, because each may be a round trip away. */
+const PARTS_AT_ONCE_MAX = 8
+
+const clausesOf = (terms: Terms): number[][] => [
+  ...groupBy([...terms.keys()], (i) => terms[i]!.clause).values(),
+]
 
 /** The positions that have a term of every clause, each with its flag. */
 async function positionsIn(
-  { segment, tokens }: LoadedSegment,
-  terms: SearchQuery['terms'],
+  part: OpenPart,
+  tokens: readonly Token[],
+  terms: Terms,
   pause: Pause,
 ): Promise<Map<number, boolean>> {
   let passing: Map<number, boolean> | undefined
-  for (const clause of groupBy([...terms.keys()], (i) => terms[i]!.clause).values()) {
+  for (const clause of clausesOf(terms)) {
     const found = new Map<number, boolean>()
     for (const i of clause) {
-      for (const [position, flagged] of segment.find(terms[i]!.field, tokens[i]!))
+      for (const [position, flagged] of await part.find(terms[i]!.field, tokens[i]!))
         if (passing?.has(position) ?? true) found.set(position, flagged)
       await pause()
     }
@@ -43,28 +54,73 @@ async function positionsIn(
   return passing!
 }
 
-/** Ascending by account. Throws `SEARCH_SEGMENT_DAMAGED`. */
-export async function matchesIn(
+async function hasPatient(
   segments: readonly LoadedSegment[],
-  terms: SearchQuery['terms'],
+  subject: Uint8Array,
+): Promise<boolean> {
+  for (const { first, last, open } of segments.flatMap(({ segment }) => segment.parts)) {
+    if (compareBytes(first, subject) > 0 || compareBytes(last, subject) < 0) continue
+    if ((await open()).tables.has(subject, PATIENT_KEY)) return true
+  }
+  return false
+}
+
+/** Reads only the parts that may have a match. It reads further ahead the more it is asked for. */
+async function* matchingParts(
+  { segment, tokens }: LoadedSegment,
+  terms: Terms,
   pause: Pause,
-): Promise<Match[]> {
-  const bySubject = new Map<string, Match>()
+  from: Uint8Array,
+): AsyncGenerator<readonly [OpenPart, Map<number, boolean>]> {
+  const byTerm: boolean[][] = []
+  for (const { key } of tokens) {
+    byTerm.push(await segment.mayHave(key))
+    await pause()
+  }
+  const clauses = clausesOf(terms)
+  const left = segment.parts.filter(
+    ({ last }, n) =>
+      compareBytes(last, from) >= 0 && clauses.every((clause) => clause.some((i) => byTerm[i]![n])),
+  )
+  for (let count = 1; left.length > 0; count = Math.min(count + 1, PARTS_AT_ONCE_MAX)) {
+    const reading = left.splice(0, count).map(async ({ open }) => {
+      const part = await open()
+      return [part, await positionsIn(part, tokens, terms, pause)] as const
+    })
+    yield* await Promise.all(reading)
+  }
+}
+
+/** Ascending by account, beginning with `from`. Throws as `openSegment`. */
+export async function* matchesIn(
+  segments: readonly LoadedSegment[],
+  terms: Terms,
+  pause: Pause,
+  from: Uint8Array = new Uint8Array(32),
+): AsyncGenerator<Match> {
   let count = 0
-  for (const loaded of segments) {
+  async function* inSegment(loaded: LoadedSegment): AsyncGenerator<Match, undefined> {
     const newer = segments.filter(({ revision }) => revision > loaded.revision)
-    const isSuperseded = ({ subject, key }: Item): boolean =>
-      equalBytes(key, PATIENT_KEY) && newer.some(({ segment }) => segment.has(subject, key))
-    for (const [position, flagged] of await positionsIn(loaded, terms, pause)) {
-      if (++count % ITEMS_PER_PAUSE === 0) await pause()
-      const item = loaded.segment.item(position)
-      if (isSuperseded(item)) continue
-      const name = bytesToText(item.subject)
-      const match = bySubject.get(name) ?? { subject: item.subject, items: [], flagged: false }
-      bySubject.set(name, match)
-      match.items.push(item)
-      match.flagged ||= flagged
+    for await (const [{ tables }, found] of matchingParts(loaded, terms, pause, from)) {
+      let match: Match | undefined
+      for (const position of Uint32Array.from(found.keys()).sort()) {
+        if (++count % ITEMS_PER_PAUSE === 0) await pause()
+        const item = tables.item(position)
+        const { subject, key } = item
+        if (compareBytes(subject, from) < 0) continue
+        if (equalBytes(key, PATIENT_KEY) && (await hasPatient(newer, subject))) continue
+        if (match === undefined || !equalBytes(match.subject, subject)) {
+          if (match !== undefined) yield match
+          match = { subject, items: [], flagged: false }
+        }
+        match.items.push(item)
+        match.flagged ||= found.get(position)!
+      }
+      if (match !== undefined) yield match
     }
   }
-  return [...bySubject.values()].sort((a, b) => compareBytes(a.subject, b.subject))
+  for await (const same of byAccount(segments.map(inSegment))) {
+    const items = same.flatMap((each) => each.items)
+    yield { subject: same[0]!.subject, items, flagged: same.some(({ flagged }) => flagged) }
+  }
 }

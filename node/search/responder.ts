@@ -2,7 +2,7 @@
 import { LRUCache } from 'lru-cache'
 import { readerOf } from '../../contracts/index.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
-import { indexes, segments } from '../../contracts/search/tables.ts'
+import { indexes } from '../../contracts/search/tables.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { blindedHash } from '../../primitives/calls/search.ts'
@@ -23,11 +23,12 @@ import type { PermitParts } from '../charts/permits.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { searchRefusal } from './codes.ts'
 import { SearchCursors } from './cursors.ts'
-import type { IndexQuery } from './cursors.ts'
+import type { IndexQuery, Place } from './cursors.ts'
 import { pageOf } from './hit-pages.ts'
 import type { SearchKeyStore } from './key-store.ts'
 import { matchesIn } from './matches.ts'
 import type { Match } from './matches.ts'
+import { openSegment } from './open-segment.ts'
 import { pacer } from './pacer.ts'
 import type { Pause } from './pacer.ts'
 import { noPermit } from './permit.ts'
@@ -37,7 +38,7 @@ import type { SegmentCache } from './segment-cache.ts'
 export interface ResponderParts {
   readonly parts: PermitParts & Pick<NodeParts, 'config'>
   readonly keys: Pick<SearchKeyStore, 'shares' | 'sharesByNumber'>
-  readonly segments: Pick<SegmentCache, 'load'>
+  readonly segments: SegmentCache
   readonly reads: ReadBarrier
   readonly logger: Logger
 }
@@ -45,6 +46,8 @@ export interface ResponderParts {
 /** Far more than can be open at once. */
 const QUERIES_REMEMBERED = 50_000
 const BARRIER_MS = 3_000
+/** By then the searcher has stopped waiting. */
+const INDEX_READ_MS_MAX = 20_000
 
 function fitsPermit(
   { fields, targets, dated }: SearchPermit,
@@ -121,8 +124,8 @@ export class SearchResponder {
     const sources = sourcesAt(reader, timeMs)
     const pause = pacer()
     const { after, queries } = this.#cursors.resume(sources, permit, question.query, question.after)
-    const matchesOf = (target: number): Promise<Match[] | undefined> =>
-      this.#matches(permit.targets[target]!.member, queries[target]!, pause)
+    const matchesOf = (target: number): AsyncIterable<Match | undefined> =>
+      this.#matches(permit.targets[target]!.member, queries[target]!, after, pause)
     const found = await pageOf(sources, permit, { after, limit: question.limit }, matchesOf, pause)
     const last = found.next
     const target = permit.targets.findIndex(({ member }) => member === last?.member)
@@ -155,25 +158,31 @@ export class SearchResponder {
     this.#queries.set(toHex(search), asked)
   }
 
-  async #matches(
+  async *#matches(
     member: number,
     query: IndexQuery | null,
+    after: Place | undefined,
     pause: Pause,
-  ): Promise<Match[] | undefined> {
-    if (query === null) return []
+  ): AsyncGenerator<Match | undefined> {
+    if (query === null) return
     const { segments: ids, terms, tokens: byTerm } = query
     const reader = readerOf(this.#with.parts.world.view())
+    const deadline = performance.now() + INDEX_READ_MS_MAX
+    const pauseInTime = async (): Promise<void> => {
+      if (performance.now() < deadline) return pause()
+      throw new SteleError({ code: 'RPC_TIMED_OUT', message: 'the search took too long' })
+    }
     try {
-      const loading = ids.map(async (id, i) => {
-        const row = reader.get(segments, member, id)!
-        const segment = await this.#with.segments.load(row)
-        return { segment, revision: row.revision, tokens: byTerm.map((list) => list[i]!) }
-      })
-      return await matchesIn(await Promise.all(loading), terms, pause)
+      const loading = ids.map(async (id, i) => ({
+        ...(await openSegment(this.#with.segments, reader, member, id)),
+        tokens: byTerm.map((list) => list[i]!),
+      }))
+      const from = after?.member === member ? after.subject : undefined
+      yield* matchesIn(await Promise.all(loading), terms, pauseInTime, from)
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
       this.#with.logger.warn({ member, code: error.code }, 'a search index could not be read')
-      return undefined
+      yield undefined
     }
   }
 }

@@ -2,17 +2,15 @@ import { keptFinder } from '../../contracts/charts/kept-packs.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
-import { segments } from '../../contracts/search/tables.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { chartsCalls } from '../../primitives/calls/charts.ts'
 import { recordsCalls } from '../../primitives/calls/records.ts'
-import { searchCalls } from '../../primitives/calls/search.ts'
 import { attestationSchema } from '../../primitives/certificate.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
-import { isSegmentNeeded } from '../chain/stored-segments.ts'
+import { isSegmentNeeded, segmentRowOf, segmentsStoredBy } from '../chain/stored-segments.ts'
 import { recordAt } from './ledger.ts'
 import type { ScannedLedger } from './ledger.ts'
 import type { VerifyJournal } from './report.ts'
@@ -48,11 +46,12 @@ export class CustodyCheck {
 
   check({ height, index, transactions, receipts }: ExecutedBlock): void {
     transactions.forEach(({ body }, position) => {
-      const promise = receipts[position]?.code === 'OK' ? promiseOf(body) : undefined
-      if (promise?.receipts.some(({ node }) => node === this.#node) !== true) return
-      for (const blob of promise.blobs) {
-        this.promised++
-        if (!this.#has(blob)) this.#missing.push({ promise, blob, height, index })
+      for (const promise of receipts[position]?.code === 'OK' ? [promiseOf(body) ?? []].flat() : []) {
+        if (!promise.receipts.some(({ node }) => node === this.#node)) continue
+        for (const blob of promise.blobs) {
+          this.promised++
+          if (!this.#has(blob)) this.#missing.push({ promise, blob, height, index })
+        }
       }
     })
   }
@@ -65,7 +64,8 @@ export class CustodyCheck {
       if ('segment' in named) {
         const { member } = readAccount(reader, subject)!
         // A retired segment is not needed for long, so it is never missed.
-        return isSegmentNeeded(reader, member, reader.get(segments, member, fromHex(named.segment))!, Infinity)
+        const row = segmentRowOf(reader, member, fromHex(named.segment))!
+        return equalBytes(row.blob, blob) && isSegmentNeeded(reader, member, row, Infinity)
       }
       const pack = fromHex(named.pack)
       return storedPacks(reader, [{ pack, slots: keptOf(pack) }]).some(({ blobs }) => blobs.some((each) => equalBytes(each, blob)))
@@ -84,14 +84,13 @@ interface StoragePromise {
   readonly receipts: readonly { readonly node: number }[]
 }
 
-function promiseOf({ contract, call, args, account }: ExecutedBlock['transactions'][number]['body']): StoragePromise | undefined {
+function promiseOf({ contract, call, args, account }: ExecutedBlock['transactions'][number]['body']): StoragePromise | StoragePromise[] | undefined {
   if (contract === 'records' && call === 'register') {
     const { subject, receipts, sections, record, version } = decode(recordsCalls.register, args)
     return { subject, receipts, named: { record: toHex(record), version }, blobs: sections.map(({ blob }) => blob) }
   }
-  if (contract === 'search' && call === 'publish') {
-    const { segment } = decode(searchCalls.publish, args)
-    return segment === null ? undefined : { subject: account, receipts: segment.receipts, named: { segment: toHex(segment.id) }, blobs: [segment.blob] }
+  if (contract === 'search') {
+    return segmentsStoredBy(call, args).map(({ id, blob, receipts }) => ({ subject: account, receipts, named: { segment: toHex(id) }, blobs: [blob] }))
   }
   if (contract === 'charts' && call === 'activateCompaction') {
     const { receipts, pack, blob } = decode(chartsCalls.activateCompaction, args)

@@ -40,7 +40,7 @@ export const text = {
   notFound: 'No patient found',
   notFoundWhy: 'Either nobody has this number, or the patient does not share with you.',
   notSearched: (places: string): string =>
-    `These results are incomplete. We could not search ${places}.`,
+    `These results are incomplete. We could not search everything at ${places}.`,
   unindexed: (places: string): string => `Nothing can be searched at ${places}.`,
 
   chart: 'Patient’s chart',

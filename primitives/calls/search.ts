@@ -72,7 +72,7 @@ export const keyReceiptBytes = (chain: Uint8Array, member: number, value: KeyDea
 export const indexRow = struct({
   dealing: keyDealing,
   holders: array(nodeId, { min: 1, max: HOLDERS_MAX }),
-  /** Rises with every change of `segments`. */
+  /** Rises with every change of `segments` or of their parts. */
   revision: u32,
   /** Oldest first. */
   segments: segmentIds,
@@ -127,6 +127,22 @@ export const claimRow = struct({
 })
 export type IdentityClaim = Infer<typeof claimRow>
 
+/** `backlog`: anything may be missing. `records`: some records cannot be indexed. */
+export const indexGap = oneOf('backlog', 'records')
+export type IndexGap = Infer<typeof indexGap>
+
+export const mayMissHits = (gap: IndexGap | undefined, kind: SearchKind): boolean =>
+  gap === 'backlog' || (gap === 'records' && kind === 'records')
+
+/** The blob of a segment, or of one of its parts. */
+const storedSegment = struct({
+  id: segmentId,
+  blob: hash32,
+  size: u64,
+  receipts: array(storageReceipt, { min: 1, max: RECORD_LIMITS.receiptsMax }),
+})
+export type StoredSegment = Infer<typeof storedSegment>
+
 export const searchCalls = {
   /** Other public keys than before start an empty index. `handleKey` is then replaced too. */
   deal: struct({
@@ -137,16 +153,23 @@ export const searchCalls = {
   /** Adds a segment after all others, retires some, or does both. */
   publish: struct({
     revision: u32,
-    segment: optional(
-      struct({
-        id: segmentId,
-        blob: hash32,
-        size: u64,
-        receipts: array(storageReceipt, { min: 1, max: RECORD_LIMITS.receiptsMax }),
-      }),
-    ),
+    segment: optional(storedSegment),
     retires: segmentIds,
   }),
+  /** Adds a part to the segment that is being built. Null, or another `draft`, gives that one up. */
+  stage: struct({ revision: u32, draft: segmentId, part: optional(storedSegment) }),
+  /** Publishes the draft with its head. It ranks as if it had been added at the revision `asOf`. */
+  assemble: struct({ revision: u32, segment: storedSegment, retires: segmentIds, asOf: u32 }),
+  /** Replaces the head and the part `drops`. The old head is retired under the new id `former`. */
+  amend: struct({
+    revision: u32,
+    segment: storedSegment,
+    former: segmentId,
+    part: optional(storedSegment),
+    drops: segmentId,
+  }),
+  /** Tells searchers what the index lacks. */
+  report: struct({ gap: optional(indexGap) }),
   request: searchRequest,
   /** By the institution that made the search of kind `enrolment`. */
   claim: struct(hit),
@@ -173,6 +196,7 @@ const claimed = { claim: transactionId, subject: accountId, claimant: memberId }
 export const searchEvents = {
   dealt: struct({ member: memberId, number: u32 }),
   published: struct({ member: memberId, revision: u32 }),
+  reported: struct({ member: memberId, gap: optional(indexGap) }),
   searched: searchedEvent,
   claimed: struct(claimed),
   answered: struct({ ...claimed, answer: oneOf(...CLAIM_ANSWERS) }),

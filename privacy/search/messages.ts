@@ -106,7 +106,7 @@ export const hitPage = struct({
     max: QUESTION_LIMITS.pageMax,
   }),
   next: optional(pageCursor),
-  /** The members whose segments the node could not read. */
+  /** The members whose segments the node could not read, or whose index has a gap. */
   skipped: array(memberId, { max: TARGETS_MAX }),
 })
 export type HitPage = Infer<typeof hitPage>

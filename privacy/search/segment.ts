@@ -58,6 +58,7 @@ const ITEMS_PER_PAUSE = 2048
 const part = bytes({ max: SEARCH_LIMITS.segmentBytesMax })
 /** Lets a vault tell a segment from other blobs, which begin with random bytes. */
 const MARK = utf8Bytes('stele/segment/v1')
+export const HEAD_MARK: Uint8Array = utf8Bytes('stele/segment/v2')
 const segmentSchema = struct({
   subjects: part,
   items: part,
@@ -68,9 +69,9 @@ const segmentSchema = struct({
 })
 
 export const beginsSegment = (chunk: Uint8Array): boolean =>
-  equalBytes(chunk.subarray(0, MARK.length), MARK)
+  [MARK, HEAD_MARK].some((mark) => equalBytes(chunk.subarray(0, mark.length), mark))
 
-const viewOf = (data: Uint8Array): DataView =>
+export const viewOf = (data: Uint8Array): DataView =>
   new DataView(data.buffer, data.byteOffset, data.length)
 
 /** The OPRF input. It names the segment, so its output opens no other, and none made later. */
@@ -95,13 +96,13 @@ function keysOf(field: SearchField, key: Uint8Array): { mask: Uint8Array; list: 
 }
 
 /** Rounds up to one of eight steps between powers of two. */
-function padded(count: number, least: number): number {
+export function padded(count: number, least: number): number {
   const step = Math.max(least, 2 ** Math.floor(Math.log2(Math.max(1, count)) - 3))
   return Math.max(1, Math.ceil(count / step)) * step
 }
 
 /** Random sources limit the size of one call. */
-function noise(length: number, random: Pick<Random, 'bytes'>): Uint8Array {
+export function noise(length: number, random: Pick<Random, 'bytes'>): Uint8Array {
   return encryptOnce(random.bytes(32), new Uint8Array(length)).subarray(0, length)
 }
 
@@ -209,20 +210,27 @@ export async function buildSegment(
   return chunkCount(BigInt(blob.length)) === 0 ? withPadding(16) : blob
 }
 
-const damaged = (): Error => searchError('SEARCH_SEGMENT_DAMAGED', 'an index segment is malformed')
+export const damaged = (): Error =>
+  searchError('SEARCH_SEGMENT_DAMAGED', 'an index segment is malformed')
 
-/** A segment as a node reads it. Its methods throw `SEARCH_SEGMENT_DAMAGED`. */
-export class Segment {
-  readonly #parts: Record<'subjects' | 'items' | 'directory' | 'lists', Uint8Array>
+type Tables = Record<'subjects' | 'items' | 'directory', Uint8Array>
+
+/** Views of `data`. Throws CODEC_* or `SEARCH_SEGMENT_DAMAGED`. */
+export function tablesOf(data: Uint8Array): Tables & { lists: Uint8Array } {
+  if (!equalBytes(data.subarray(0, MARK.length), MARK)) throw damaged()
+  const limits = { maxBytes: SEARCH_LIMITS.segmentBytesMax, share: true }
+  return decode(segmentSchema, data.subarray(MARK.length), limits)
+}
+
+/** A segment or a part without its lists. Its methods throw `SEARCH_SEGMENT_DAMAGED`. */
+export class SegmentTables {
+  readonly #parts: Tables
   readonly #items: DataView
   readonly size: number
 
-  /** Throws CODEC_* or `SEARCH_SEGMENT_DAMAGED`. */
-  constructor(data: Uint8Array) {
-    const limits = { maxBytes: SEARCH_LIMITS.segmentBytesMax, share: true }
-    if (!beginsSegment(data)) throw damaged()
-    this.#parts = decode(segmentSchema, data.subarray(MARK.length), limits)
-    const { items, directory } = this.#parts
+  constructor(tables: Tables) {
+    this.#parts = tables
+    const { items, directory } = tables
     if (items.length % BYTES.item !== 0 || directory.length % BYTES.entry !== 0) throw damaged()
     this.#items = viewOf(items)
     this.size = items.length / BYTES.item
@@ -246,41 +254,67 @@ export class Segment {
     return search(this.size, compare) !== undefined
   }
 
-  /** The positions of the items with this term, each with its flag. Empty for a wrong token. */
-  find(field: SearchField, { key, dates }: Token): Map<number, boolean> {
-    const found = new Map<number, boolean>()
-    const list = this.#list(field, key)
-    const wanted = new Set<number>()
-    for (let at = 0; at < (dates?.length ?? 0); at += DATE_TAG_BYTES) wanted.add(tagAt(dates!, at))
-    const view = viewOf(list)
-    for (let at = 0; at + BYTES.posting <= list.length; at += BYTES.posting) {
-      const isInRange =
-        dates === null ||
-        [0, 1, 2].some((i) => wanted.has(tagAt(list, at + 4 + i * DATE_TAG_BYTES)))
-      const value = view.getUint32(at)
-      if (isInRange) found.set(value % FLAG, value >= FLAG)
-    }
-    return found
-  }
-
-  #list(field: SearchField, key: Uint8Array): Uint8Array {
-    const { directory, lists } = this.#parts
+  /** Where the term's list is among the lists, and its key. */
+  locate(
+    field: SearchField,
+    key: Uint8Array,
+  ): { at: number; length: number; key: Uint8Array } | undefined {
+    const { directory } = this.#parts
     const { mask, list } = keysOf(field, key)
     const label = mask.subarray(0, BYTES.label)
     const entryAt = (i: number): Uint8Array => directory.subarray(i * BYTES.entry)
     const position = search(directory.length / BYTES.entry, (i) =>
       compareBytes(entryAt(i).subarray(0, BYTES.label), label),
     )
-    if (position === undefined) return new Uint8Array(0)
+    if (position === undefined) return undefined
     const unmask = (at: number): number =>
       (viewOf(entryAt(position)).getUint32(at) ^ viewOf(mask).getUint32(at)) >>> 0
-    const offset = unmask(BYTES.label)
-    try {
-      return decryptOnce(list, lists.subarray(offset, offset + unmask(BYTES.label + 4)))
-    } catch {
-      throw damaged()
-    }
+    return { at: unmask(BYTES.label), length: unmask(BYTES.label + 4), key: list }
   }
+}
+
+/** A whole segment without parts. */
+export class Segment extends SegmentTables {
+  readonly #lists: Uint8Array
+
+  /** Throws as `tablesOf`. */
+  constructor(data: Uint8Array) {
+    const tables = tablesOf(data)
+    super(tables)
+    this.#lists = tables.lists
+  }
+
+  /** The positions of the items with this term, each with its flag. Empty for a wrong token. */
+  find(field: SearchField, { key, dates }: Token): Map<number, boolean> {
+    const list = this.locate(field, key)
+    if (list === undefined) return new Map()
+    return postingsIn(this.#lists.subarray(list.at, list.at + list.length), list.key, dates)
+  }
+}
+
+/** Opens one list. Throws `SEARCH_SEGMENT_DAMAGED`. */
+export function postingsIn(
+  sealed: Uint8Array,
+  key: Uint8Array,
+  dates: Token['dates'],
+): Map<number, boolean> {
+  let list: Uint8Array
+  try {
+    list = decryptOnce(key, sealed)
+  } catch {
+    throw damaged()
+  }
+  const found = new Map<number, boolean>()
+  const wanted = new Set<number>()
+  for (let at = 0; at < (dates?.length ?? 0); at += DATE_TAG_BYTES) wanted.add(tagAt(dates!, at))
+  const view = viewOf(list)
+  for (let at = 0; at + BYTES.posting <= list.length; at += BYTES.posting) {
+    const isInRange =
+      dates === null || [0, 1, 2].some((i) => wanted.has(tagAt(list, at + 4 + i * DATE_TAG_BYTES)))
+    const value = view.getUint32(at)
+    if (isInRange) found.set(value % FLAG, value >= FLAG)
+  }
+  return found
 }
 
 function tagAt(data: Uint8Array, at: number): number {
@@ -290,7 +324,7 @@ function tagAt(data: Uint8Array, at: number): number {
 }
 
 /** Binary search. `compare` is negative for positions before the one wanted. */
-function search(count: number, compare: (position: number) => number): number | undefined {
+export function search(count: number, compare: (position: number) => number): number | undefined {
   for (let [low, high] = [0, count]; low < high;) {
     const middle = (low + high) >>> 1
     const order = compare(middle)

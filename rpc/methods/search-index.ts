@@ -7,8 +7,8 @@ import { SAMPLE } from '../samples.ts'
 import { accountId, auth, hash, hexUpTo, nodeNumber, record } from '../schema.ts'
 import { shareReceipts } from '../shapes/chart.ts'
 import type { ShareReceipts } from '../shapes/chart.ts'
-import { indexCharts, indexPacks, indexState } from '../shapes/search-index.ts'
-import type { IndexCharts, IndexPacks, IndexState } from '../shapes/search-index.ts'
+import { indexChanges, indexCharts, indexPacks, indexState } from '../shapes/search-index.ts'
+import type { IndexChanges, IndexCharts, IndexPacks, IndexState } from '../shapes/search-index.ts'
 import { callerOf } from '../signed.ts'
 
 export interface SealedKeyShares {
@@ -20,6 +20,7 @@ export interface IndexPort {
   state(survey: boolean, caller: Caller): Promise<IndexState>
   deal(dealing: string, shares: readonly SealedKeyShares[], caller: Caller): Promise<ShareReceipts>
   charts(subjects: readonly string[], caller: Caller): Promise<IndexCharts>
+  changes(after: number | undefined, caller: Caller): Promise<IndexChanges>
   packs(packs: readonly string[], caller: Caller): Promise<IndexPacks>
 }
 
@@ -37,7 +38,7 @@ const batch = { minItems: 1, maxItems: 1_000 }
 const state = defineMethod({
   name: 'index_state',
   summary: "Returns the caller's search index, and who holds shares of its keys.",
-  description: `${FOR_WHOM} \`row\` is null before the first dealing.`,
+  description: `${FOR_WHOM} \`row\` is null before the first dealing. \`details\` needs protocol 3.`,
   params: {
     auth,
     survey: Type.Optional(Type.Boolean({ description: 'ask every voter; default: false' })),
@@ -97,6 +98,32 @@ const deal = defineMethod({
     ports.index.deal(params.dealing, params.shares, callerOf(context)),
 })
 
+const changes = defineMethod({
+  name: 'index_changes',
+  summary: "Lists the caller's patients whose charts changed in the next 256 blocks.",
+  description: `${FOR_WHOM} \`subjects\` is null without \`after\`, or if the node does not have those blocks.`,
+  params: {
+    after: Type.Optional(Type.Integer({ minimum: 0, description: 'a height' })),
+    auth,
+    consistency,
+  },
+  result: indexChanges,
+  errors: [...errors, ...FRESHNESS_ERRORS],
+  examples: [
+    {
+      name: 'nothing has changed',
+      params: { after: 40, auth: SAMPLE.auth },
+      result: { subjects: [], height: 42, newest: 42, inherited: 0 },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: async (ports, params, context) => {
+    await fresh(ports, params.consistency, context)
+    return ports.index.changes(params.after, callerOf(context))
+  },
+})
+
 const charts = defineMethod({
   name: 'index_charts',
   summary: "Returns the revisions of patients' charts.",
@@ -138,4 +165,4 @@ const packs = defineMethod({
   handle: (ports, params, context) => ports.index.packs(params.packs, callerOf(context)),
 })
 
-export const indexMethods = [state, deal, charts, packs] as const
+export const indexMethods = [state, deal, changes, charts, packs] as const

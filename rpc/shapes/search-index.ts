@@ -11,6 +11,16 @@ export const indexState = record({
   voters: nodes('the present voters'),
   answering: nodes('with `survey`: the voters that answered'),
   holding: nodes('with `survey`: those that have shares of the current dealing'),
+  details: Type.Optional(
+    record({
+      blobs: Type.Array(hash('blob id'), { description: 'of each segment' }),
+      draft: Type.Union([
+        record({ id: hexUpTo(16, 'segment id'), parts: count('staged so far') }),
+        Type.Null(),
+      ]),
+      gap: Type.Union([Type.Literal('backlog'), Type.Literal('records'), Type.Null()]),
+    }),
+  ),
 })
 export type IndexState = Static<typeof indexState>
 
@@ -23,6 +33,14 @@ export const indexCharts = record({
   ),
 })
 export type IndexCharts = Static<typeof indexCharts>
+
+export const indexChanges = record({
+  subjects: Type.Union([Type.Array(hash('account id')), Type.Null()]),
+  height: count('the last block that was read'),
+  newest: count("the node's last block"),
+  inherited: count('departed members whose charts the caller keeps'),
+})
+export type IndexChanges = Static<typeof indexChanges>
 
 const blob = { blob: hash('blob id'), size: count('in bytes') }
 

@@ -183,6 +183,16 @@ function* reading(world) {
   yield ['charts.advanceIndex', { subject: world.patient.account, volumeBytes: null }]
   yield ['search.deal', argsOf(world, () => world.deal()), orElse('KEY_DEALING_INVALID')]
   yield ['search.publish', argsOf(world, () => world.publish()), orElse('INDEX_CHANGED')]
+  const [segment, part, former] = [world.stored(), world.stored(), world.fresh(16)]
+  const change = (call, args) => [
+    call,
+    { revision: world.index.revision, ...args },
+    orElse('INDEX_CHANGED'),
+  ]
+  yield change('search.stage', { draft: segment.id, part })
+  yield change('search.assemble', { segment, retires: [], asOf: 0 })
+  yield change('search.amend', { segment, former, part: null, drops: part.id })
+  yield ['search.report', { gap: null }]
   const asked = argsOf(world, () => world.search())
   const search = yield ['search.request', asked, permitIn(searchedEvent, 'outcome')]
   const hit = { ...world.handle({ search }, ['lab']), readerKey: hash, detailsHash: hash }
@@ -401,7 +411,8 @@ function* votes(world) {
   yield ['membership.announce', { record }]
   const off = { revision: 2, on: false, settings: { kind: 'claims', value: { payers: [4] } } }
   const ballot = yesBallot(world.chain, changeId(off))
-  yield ['features.vote', (caller) => ({ change: off, signature: keyOf(caller).sign(ballot) })]
+  for (const call of ['features.vote', 'features.voteOnSwitch'])
+    yield [call, (caller) => ({ change: off, signature: keyOf(caller).sign(ballot) })]
 
   const source =
     '// stele:attribute employment = staff, locum\n@id("all")\npermit (principal, action, resource);'

@@ -175,6 +175,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   const dealing = toHex(encode(keyDealing, decode(indexRow, fromHex(row)).dealing))
   const shares = [{ node: 1, sealed: random(100) }]
   yield rpc('index_deal', { dealing, shares })
+  yield rpc('index_changes', { after: 0 })
   yield rpc('index_charts', { subjects: [subject] })
   yield rpc('index_packs', { packs: [random()] })
   yield rpc('chart_holders')

@@ -6,8 +6,9 @@ import t from 'tap'
 import * as stele from '../../client/index.ts'
 import { indexes, segments } from '../../contracts/search/tables.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
-import { openMasterKey } from '../../custodian/master-key.ts'
+import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
 import { IndexFiles } from '../../custodian/search/index-files.ts'
+import { Indexer } from '../../custodian/search/indexer.ts'
 import { SMALL_SEGMENTS_MAX } from '../../custodian/search/merge-plan.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
@@ -17,8 +18,10 @@ import { IMPORTER } from '../../institution/record-lookup.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import { silentLogger as logger } from '../../primitives/ports.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { evaluate } from '../../privacy/search/oprf.ts'
+import { beginsHead } from '../../privacy/search/parts.ts'
 import { Segment, termInput, tokenOf } from '../../privacy/search/segment.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'
 import { eventually } from '../helpers/dev.ts'
@@ -98,6 +101,12 @@ const until = (field, text, expected) =>
     () => postings(field, text),
     (found) => found.join() === expected.join(),
   )
+async function found(code) {
+  const details = { who: 'Dr Rao', device: 'ward 3', reason: 'follow-up' }
+  const asked = { where: [{ code }], purpose: 'TREAT', details, descriptors: false }
+  const { hits, complete, failed } = await stele.search(scene.doctor.client, asked)
+  return [hits.length, complete, ...failed.map((each) => each.code)]
+}
 const run = async (...args) => {
   const { code, stdout, stderr } = await scene.run(...args)
   if (code !== 0) throw new Error(stderr)
@@ -186,7 +195,9 @@ t.test('lost keys start a new index', async (t) => {
 t.test('the command counts format 1 records, and rebuilds', async (t) => {
   await put(ben, 'b5', 'old', { format: 1 })
   t.match(await run('search', 'index'), /3 records indexed[^]*1 record in format 1/)
+  t.same(await found('late'), [1, false, 'SEARCH_INDEX_INCOMPLETE'])
   await run('record', 'repack', '--subject', ben.id)
+  t.same(await found('late'), [1, true])
   t.same(await postings('code', 'old-part'), ['ben 2'])
   const { dealing } = JSON.parse(await run('search', 'index', '--status', '--json'))
   const rebuilt = JSON.parse(await run('search', 'index', '--rebuild', '--json'))
@@ -226,3 +237,75 @@ t.test(
     t.same(await postings('code', 'between'), ['ben 1'])
   },
 )
+
+/** Runs an indexer with tiny parts in the custodian's place. `onCall` sees its requests. */
+function withIndexer(onCall, work) {
+  return scene.crashCustodian(async () => {
+    const keys = new CustodianKeys({ directory: config.dataDir }, master)
+    async function callSigned(method, ...rest) {
+      await onCall(method)
+      return client.callSigned(method, ...rest)
+    }
+    const indexer = new Indexer(
+      {
+        directory: config.dataDir,
+        member: 1,
+        masterKey: master,
+        sizes: { part: 2, segment: 1_000 },
+      },
+      { client: { ...client, callSigned }, keys, logger, erasuresApplied: async () => {} },
+    )
+    await indexer.open()
+    indexer.start()
+    const idle = () =>
+      eventually(
+        () => indexer.carryOut('status'),
+        (s) => !s.busy && s.waiting === 0,
+      )
+    try {
+      await work(indexer, idle)
+    } finally {
+      await indexer.stop()
+      await indexer.close()
+    }
+  })
+}
+
+t.test('a start scans nothing, and searchers hear of a rebuild', async (t) => {
+  await settled()
+  const { promise: released, resolve: release } = Promise.withResolvers()
+  let scans = 0
+  const onCall = (method) => method === 'custody_subjects' && ++scans && released
+  await withIndexer(onCall, async (indexer, idle) => {
+    await idle()
+    t.equal(scans, 0)
+    await indexer.carryOut('rebuild')
+    await eventually(() => scans, Boolean)
+    t.same(await found('late'), [0, false, 'SEARCH_INDEX_INCOMPLETE'])
+    release()
+    await idle()
+    t.same(await found('late'), [1, true])
+  })
+})
+
+t.test('nodes search a segment in parts, and an erasure rewrites one of them', async (t) => {
+  // The custodian would merge a fifth segment into one blob, so the other indexer adds it.
+  const records = []
+  while ((await settled()).segments < SMALL_SEGMENTS_MAX)
+    records.push((await put(ben, `p${records.length}`, 'parted')).record)
+  await put(ben, 'last', 'parted', { flush: false })
+  await withIndexer(
+    () => {},
+    (_, idle) => idle(),
+  )
+  const before = await published()
+  const blobs = await Promise.all(before.blobs.map((blob) => download(client, blob)))
+  const at = blobs.findIndex(beginsHead)
+  await t.rejects(download(ben.client, before.blobs[at]), { code: 'RPC_FORBIDDEN' })
+  t.same(await found('parted'), [records.length + 1, true])
+  await stele.eraseRecords(ben.client, [records[0]])
+  const after = await eventually(published, ({ revision }) => revision > before.revision)
+  t.same(after.segments, before.segments)
+  t.notSame(after.blobs[at], before.blobs[at])
+  t.same(await found('parted'), [records.length, true])
+})

@@ -72,9 +72,10 @@ export async function startImportScene(t) {
     hospital,
     doctor,
     /** Sends SIGKILL at once, and resolves when a new custodian is running. */
-    async crashCustodian() {
+    async crashCustodian(meanwhile) {
       custodian.process.kill('SIGKILL')
       await custodian.exited
+      await meanwhile?.()
       custodian = await startCustodian()
     },
     records,

@@ -40,10 +40,14 @@ export class SearchWorld extends ConsentWorld {
     return this.send(this.hospital, 'search', 'deal', args).code
   }
 
-  publish({ retires = [], nodes = [1, 2, 3], revision = this.index.revision } = {}) {
-    const [id, blob] = [this.fresh(16), { blob: this.fresh(), size: 100n }]
+  stored(id = this.fresh(16), { nodes = [1, 2, 3], size = 100n } = {}) {
+    const blob = { blob: this.fresh(), size }
     const message = storageReceiptBytes(this.chain, segmentRecord(1, id), 1, [blob])
-    const segment = { id, ...blob, receipts: signedBy(nodes, message) }
+    return { id, ...blob, receipts: signedBy(nodes, message) }
+  }
+
+  publish({ retires = [], nodes, revision = this.index.revision } = {}) {
+    const segment = this.stored(undefined, { nodes })
     return this.send(this.hospital, 'search', 'publish', { revision, segment, retires }).code
   }
 

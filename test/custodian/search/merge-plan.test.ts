@@ -1,12 +1,7 @@
 // The merge plan keeps segments few and within their size, at a bounded cost in rewriting.
 import fc from 'fast-check'
 import t from 'tap'
-import {
-  FULL_WEIGHT,
-  planMerge,
-  SMALL_SEGMENTS_MAX,
-  WEIGHT_MAX,
-} from '../../../custodian/search/merge-plan.ts'
+import { planMerge, SMALL_SEGMENTS_MAX, WEIGHT_MAX } from '../../../custodian/search/merge-plan.ts'
 
 const sum = (segments) => segments.reduce((total, { weight }) => total + weight, 0)
 
@@ -31,7 +26,7 @@ t.test('any sequence settles with few small segments, none stale, and nothing lo
   const added = fc.array(fc.record({ weight, stale: fc.boolean() }), { maxLength: 80, size: 'max' })
   const property = fc.property(added, (list) => {
     const { segments } = grow(list)
-    const small = segments.filter((each) => each.weight < FULL_WEIGHT)
+    const small = segments.filter((each) => each.weight < WEIGHT_MAX / 2)
     return (
       small.length <= SMALL_SEGMENTS_MAX &&
       sum(segments) === sum(list) &&

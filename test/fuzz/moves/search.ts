@@ -1,6 +1,6 @@
 // Search indexes, searches and their hits, identity claims, and anonymous credentials.
 import { policyInForce } from '../../../contracts/policy/in-force.ts'
-import { handleKeys, indexes } from '../../../contracts/search/tables.ts'
+import { drafts, handleKeys, indexes } from '../../../contracts/search/tables.ts'
 import { anonymousAccountId, openingId, SLOTS } from '../../../primitives/calls/credentials.ts'
 import { yesBallot } from '../../../primitives/calls/features.ts'
 import { storageReceiptBytes } from '../../../primitives/calls/index.ts'
@@ -23,6 +23,13 @@ import { recordsOf } from './charts.ts'
 import { institution, inTurn, lead, often, patient, recent } from './choices.ts'
 import { askerOf } from './reading.ts'
 
+function stored(s, d, by, id = d.bytes(16)) {
+  const blob = { blob: d.bytes(), size: 100n }
+  const message = () => storageReceiptBytes(s.chain, segmentRecord(by.member, id), 1, [blob])
+  return { id, ...blob, receipts: s.signedByNodes(message) }
+}
+
+const firstPartOf = (segment) => segment.toReversed()
 const indexOf = (s, { member }) => s.reader.get(indexes, member)
 
 function hitOf(s, d, fits) {
@@ -52,15 +59,33 @@ export const search = {
   'search.publish': often(2, (s, d) => {
     const by = s.custodian(patient(s, d))
     const { revision = 0, segments = [] } = indexOf(s, by) ?? {}
-    const id = d.bytes(16)
-    const blob = { blob: d.bytes(), size: 100n }
-    const receipts = s.signedByNodes(() =>
-      storageReceiptBytes(s.chain, segmentRecord(by.member, id), 1, [blob]),
-    )
+    return { by, args: { revision, segment: stored(s, d, by), retires: d.some(segments, 0.2) } }
+  }),
+  'search.stage'(s, d) {
+    const by = s.custodian(patient(s, d))
+    const running = s.reader.get(drafts, by.member)?.id
+    const draft = running ?? d.bytes(16)
+    const part = d.chance(0.1) ? null : stored(s, d, by, running ? undefined : firstPartOf(draft))
+    return { by, args: { revision: indexOf(s, by)?.revision ?? 0, draft, part } }
+  },
+  'search.assemble'(s, d) {
+    const by = s.custodian(patient(s, d))
+    const { revision = 0, segments = [] } = indexOf(s, by) ?? {}
+    const segment = stored(s, d, by, s.reader.get(drafts, by.member)?.id)
+    return { by, args: { revision, segment, retires: d.some(segments, 0.2), asOf: revision } }
+  },
+  'search.amend'(s, d) {
+    const by = s.custodian(patient(s, d))
+    const { revision = 0, segments = [] } = indexOf(s, by) ?? {}
+    const [segment, part] = [stored(s, d, by, segments.at(-1)), d.of(null, stored(s, d, by))]
     return {
       by,
-      args: { revision, segment: { id, ...blob, receipts }, retires: d.some(segments, 0.2) },
+      args: { revision, segment, former: d.bytes(16), part, drops: firstPartOf(segment.id) },
     }
+  },
+  'search.report': (s, d) => ({
+    by: institution(s, d),
+    args: { gap: d.of(null, 'backlog', 'records') },
   }),
   'search.request': often(4, (s, d) => {
     const { subject, purpose, ...asker } = askerOf(s, d)
@@ -100,6 +125,13 @@ search['an index is built and searched'] = inTurn(search, [
   'search.publish',
   'search.request',
   'access.requestHit',
+])
+
+search['a segment is built in parts'] = inTurn(search, [
+  'search.deal',
+  'search.stage',
+  'search.assemble',
+  'search.amend',
 ])
 
 export const ISSUER = 2

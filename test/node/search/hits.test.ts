@@ -6,6 +6,7 @@ import { handleKeys } from '../../../contracts/search/tables.ts'
 import { SearchCursors } from '../../../node/search/cursors.ts'
 import { pageOf } from '../../../node/search/hit-pages.ts'
 import { matchesIn } from '../../../node/search/matches.ts'
+import { asOnePart } from '../../../node/search/open-segment.ts'
 import { pacer } from '../../../node/search/pacer.ts'
 import { concatBytes, toHex } from '../../../primitives/bytes.ts'
 import { sha256 } from '../../../primitives/hash.ts'
@@ -29,7 +30,7 @@ t.test('only the newest segment with a patient speaks for the identifiers', asyn
   }
   const load = async (revision, items) => {
     const id = random.bytes(16)
-    const segment = new Segment(await buildSegment(id, items, { outputOf, random }))
+    const segment = asOnePart(new Segment(await buildSegment(id, items, { outputOf, random })))
     return { segment, revision, tokens: [tokenOf(outputOf('', termInput(id, 'a|1')))] }
   }
   const segments = [
@@ -39,7 +40,9 @@ t.test('only the newest segment with a patient speaks for the identifiers', asyn
       [1, 2, 3].map((n) => patient(n, 'a|1')),
     ),
   ]
-  const found = await matchesIn(segments, [{ field: 'identifier', clause: 0 }], pacer())
+  const found = await Array.fromAsync(
+    matchesIn(segments, [{ field: 'identifier', clause: 0 }], pacer()),
+  )
   t.same(
     found.map(({ subject, flagged }) => [subject[0], flagged]),
     [
@@ -62,7 +65,7 @@ t.test('pages hold permitted, current hits, and one decision opens each handle',
   const item = (name, version = 1) => ({ key: world.recordId(name).subarray(0, 16), version })
   const permitted = names.map((name) => item(name))
   const page = (items, after, limit) => {
-    const matchesOf = async () => [{ subject: patient.account, items, flagged: false }]
+    const matchesOf = () => [{ subject: patient.account, items, flagged: false }]
     return pageOf(sources, permit, { after, limit }, matchesOf, pacer())
   }
   const keysOf = ({ handle }) => openHandle(reader.get(handleKeys, 1), event.search, handle).keys
@@ -99,7 +102,7 @@ t.test('a consent that ends during a pause takes its hits off the page', async (
     key: world.recordId(name).subarray(0, 16),
     version: 1,
   }))
-  const matchesOf = async () => [{ subject: world.patient.account, items, flagged: false }]
+  const matchesOf = () => [{ subject: world.patient.account, items, flagged: false }]
   let pauses = 0
   const pause = async () => void (++pauses === 2 && t.equal(world.revoke(wider), 'OK'))
   const page = () => pageOf(sources, permit, { limit: 140 }, matchesOf, pause)

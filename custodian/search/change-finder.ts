@@ -1,0 +1,85 @@
+/** Marks the charts that the index may lack something of: from the ledger's changes, or by a scan. */
+import { isDeepStrictEqual } from 'node:util'
+import type { Client } from '../../client/create-client.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import type { CustodianKeys } from '../master-key.ts'
+import { countFormatOne } from './format-one.ts'
+import type { IndexWriter } from './index-writer.ts'
+
+export interface FinderParts {
+  readonly client: Client
+  readonly keys: Pick<CustodianKeys, 'tagKeys'>
+  readonly writer: Pick<IndexWriter, 'progress' | 'ledger' | 'isIndexedAt' | 'changedIdentity'>
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+export class ChangeFinder {
+  readonly #parts: FinderParts
+  readonly #lock = new KeyedLock()
+  /** Since when `follow` has been trying to reach the newest block. */
+  behindSinceMs: number | undefined
+
+  constructor(parts: FinderParts) {
+    this.#parts = parts
+  }
+
+  /** Marks every chart that changed before this call, or starts a scan if the node cannot tell. */
+  follow(): Promise<void> {
+    const { client, writer, signal } = this.#parts
+    const { progress } = writer
+    return this.#lock.run('', async () => {
+      for (;;) {
+        const feed = progress.noted('feed')
+        const params = { ...(feed && { after: feed.height }), consistency: 'linearizable' } as const
+        const { subjects, height, newest, inherited } = await client.callSigned(
+          'index_changes',
+          params,
+          { signal, retries: 1 },
+        )
+        this.behindSinceMs ??= Date.now()
+        if (subjects === null || inherited !== feed?.inherited) progress.startScan('needed')
+        progress.mark(subjects ?? [], true)
+        progress.note('feed', { height, inherited })
+        if (height === newest) break
+      }
+      this.behindSinceMs = undefined
+    })
+  }
+
+  /** Compares the next page of charts with the index. Call it when the last page is indexed. */
+  async scanPage(): Promise<void> {
+    const { client, writer, signal } = this.#parts
+    const { progress } = writer
+    const scan = progress.noted('scan')!
+    const { kind, from } = scan
+    if (from === null) return progress.note('scan', { kind: 'sweep', sinceMs: Date.now() })
+    const page = await client.callSigned('custody_subjects', from ? { from } : {}, { signal })
+    for (const [name, state] of await writer.ledger.charts(page.items)) {
+      signal.throwIfAborted()
+      if (state === null) continue
+      if (!writer.isIndexedAt(name, state.revision) || (await writer.changedIdentity(name)))
+        progress.mark([name], false)
+      if (state.originals > 0)
+        progress.setGap(name, 'formatOne', await countFormatOne(client, name, signal))
+    }
+    if (page.next === null && kind !== 'sweep') await this.#markWithoutChart(page.items)
+    // It may have been started again meanwhile.
+    if (isDeepStrictEqual(progress.noted('scan'), scan))
+      progress.note('scan', { ...scan, from: page.next })
+  }
+
+  /** Those that have only a tag key yet. */
+  async #markWithoutChart(lastPage: readonly string[]): Promise<void> {
+    const { keys, writer, logger, signal } = this.#parts
+    const seen = new Set(lastPage)
+    const onDamaged = (error: unknown): void => logger.error({ error }, 'a tag key is damaged')
+    for await (const { subject } of keys.tagKeys(onDamaged)) {
+      signal.throwIfAborted()
+      const name = toHex(subject)
+      if (!seen.has(name) && !writer.progress.revisionOf(name)) writer.progress.mark([name], false)
+    }
+  }
+}

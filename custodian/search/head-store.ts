@@ -1,0 +1,56 @@
+/** The custodian's copies of the heads of its segments, by blob id in hex. */
+import { join } from 'node:path'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { Head } from '../../privacy/search/parts.ts'
+import type { Part, PartEntry } from '../../privacy/search/parts.ts'
+import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { intact } from './index-files.ts'
+
+/** It copies what it reads, so that the list of parts does not keep the filters in memory. */
+const headIn = (bytes: Uint8Array): Promise<Head> =>
+  Head.open(async ({ at, length }) => new Uint8Array(bytes.subarray(at, at + length)))
+
+export class HeadStore {
+  readonly #files: EncryptedFiles
+  readonly #parts = new Map<string, readonly PartEntry[]>()
+
+  constructor(directory: string, masterKey: Uint8Array) {
+    const options = {
+      directory: join(directory, 'heads'),
+      valueBytesMax: SEARCH_LIMITS.segmentBytesMax,
+    }
+    this.#files = new EncryptedFiles(options, masterKey)
+  }
+
+  async start(onDamaged: (error: unknown) => void): Promise<void> {
+    await this.#files.start()
+    for await (const { id, value } of this.#files.entries(onDamaged))
+      this.#parts.set(toHex(id), (await headIn(value)).parts)
+  }
+
+  parts(blob: string): readonly PartEntry[] | undefined {
+    return this.#parts.get(blob)
+  }
+
+  /** Undefined if the file is lost, in which case the head is forgotten. */
+  async withFilters(blob: string): Promise<Part[] | undefined> {
+    const bytes = await intact(this.#files, fromHex(blob))
+    if (bytes === undefined) await this.#delete(blob)
+    return bytes && (await headIn(bytes)).withFilters()
+  }
+
+  async add(blob: string, bytes: Uint8Array): Promise<void> {
+    await this.#files.put(fromHex(blob), bytes)
+    this.#parts.set(blob, (await headIn(bytes)).parts)
+  }
+
+  async keepOnly(blobs: readonly string[]): Promise<void> {
+    for (const blob of this.#parts.keys()) if (!blobs.includes(blob)) await this.#delete(blob)
+  }
+
+  async #delete(blob: string): Promise<void> {
+    await this.#files.delete(fromHex(blob))
+    this.#parts.delete(blob)
+  }
+}

@@ -1,0 +1,345 @@
+/**
+ * Adds, merges and rewrites segments. Each step handles about one part, and follows a `refresh` of
+ * the set. The caller runs one at a time.
+ */
+import { LRUCache } from 'lru-cache'
+import { bytesToText, compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import type { StoredSegment } from '../../primitives/calls/search.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { byAccount } from '../../privacy/search/by-account.ts'
+import { buildHead, buildPart } from '../../privacy/search/parts.ts'
+import type { Part } from '../../privacy/search/parts.ts'
+import { buildSegment } from '../../privacy/search/segment.ts'
+import type { IndexedItem, SegmentSources } from '../../privacy/search/segment.ts'
+import type { IndexLedger } from './index-ledger.ts'
+import { weightOf } from './item-terms.ts'
+import { planMerge, WEIGHT_MAX } from './merge-plan.ts'
+import type { PartSizes } from './merge-plan.ts'
+import { blockOf, isPatientItem, itemsIn, versionName, versionNames } from './patient-block.ts'
+import type { PatientBlock } from './patient-block.ts'
+import type { KeptSegment, SegmentSet } from './segment-set.ts'
+
+/** Each patient has terms of their own, which take long to evaluate. */
+const PATIENTS_PER_PART = 4_000
+const OUTPUTS_REMEMBERED = 100_000
+
+/** Items of one patient, current at a revision of the chart. */
+export interface PatientItems {
+  readonly subject: Uint8Array
+  readonly revision: number
+  readonly items: IndexedItem[]
+}
+
+export interface SegmentWriterParts extends Required<SegmentSources> {
+  readonly set: SegmentSet
+  readonly ledger: Pick<IndexLedger, 'upload' | 'send' | 'charts'>
+  /** Reads a chart that has changed since it was indexed. */
+  readonly chartOf: (
+    subject: Uint8Array,
+  ) => Promise<{ readonly revision: number; readonly isCurrent: (item: IndexedItem) => boolean }>
+}
+
+type FiledBlock = PatientBlock & { readonly file: Uint8Array }
+
+/** A merge into parts. It keeps no records between steps, so erasures can go on meanwhile. */
+interface Draft {
+  readonly id: Uint8Array
+  readonly asOf: number
+  /** Segment ids in hex. */
+  readonly inputs: Set<string>
+  readonly parts: Part[]
+  readonly outputOf: SegmentSources['outputOf']
+  /** The last account that is merged. */
+  after: Uint8Array | undefined
+}
+
+const fileLost = (): Error =>
+  new SteleError({ code: 'KEY_STORE_DAMAGED', message: 'a file of the search index is lost' })
+
+export class SegmentWriter {
+  readonly #sizes: PartSizes
+  readonly #with: SegmentWriterParts
+  #draft: Draft | undefined
+
+  constructor(sizes: PartSizes, parts: SegmentWriterParts) {
+    this.#sizes = sizes
+    this.#with = parts
+  }
+
+  /** The weight up to which segments are merged into one blob. */
+  get blobWeight(): number {
+    return this.#with.set.state.details === undefined ? WEIGHT_MAX : this.#sizes.part
+  }
+
+  get isMergeDue(): boolean {
+    return this.#nextStep() !== undefined
+  }
+
+  /** Carries out the next step of a merge or a rewrite, if one is due. */
+  merge(): Promise<void> {
+    this.#draft = this.#intactDraft()
+    return this.#with.set.terms.reading(async () => this.#nextStep()?.())
+  }
+
+  /** The versions that are in the index, and that the running merge has not left out. */
+  async versionsOf(subject: Uint8Array): Promise<Set<string>> {
+    const [{ set }, draft] = [this.#with, this.#intactDraft()]
+    const passed = draft?.after && compareBytes(subject, draft.after) <= 0 ? draft : undefined
+    const held = (await set.terms.held(subject, 'versions')).filter(({ file }) => {
+      const segment = set.segmentOf(file)
+      if (segment !== undefined) return !passed?.inputs.has(toHex(segment))
+      return passed?.parts.some(({ id }) => equalBytes(id, file))
+    })
+    return new Set(held.flatMap(({ value }) => versionNames({ versions: value })))
+  }
+
+  /** Retires segments and adds one with these items, in one transaction. */
+  async replace(retires: Uint8Array[], patients: PatientItems[]): Promise<Uint8Array | undefined> {
+    const { set, ledger, random } = this.#with
+    let segment: StoredSegment | null = null
+    if (patients.length > 0) {
+      if (set.state.row!.segments.length - retires.length >= SEARCH_LIMITS.segmentsMax) {
+        const message = 'the search index has no room for another segment'
+        throw new SteleError({ code: 'CUSTODIAN_INDEX_FULL', message })
+      }
+      const [id, { blocks, items }] = [random.bytes(16), await this.#inOrder(patients)]
+      segment = await ledger.upload(id, await buildSegment(id, items, this.#with))
+      await set.terms.add(id, blocks)
+    }
+    await ledger.send('publish', { revision: this.#revision, segment, retires })
+    await this.#settle()
+    return segment?.id
+  }
+
+  get #revision(): number {
+    return this.#with.set.state.row!.revision
+  }
+
+  async #settle(): Promise<void> {
+    await this.#with.set.refresh()
+    await this.#with.set.dropUnlisted(this.#draft?.parts ?? [])
+  }
+
+  /** Undefined unless the ledger has just what the draft expects. */
+  #intactDraft(): Draft | undefined {
+    const [{ state }, draft] = [this.#with.set, this.#draft]
+    if (draft === undefined) return undefined
+    const { id, parts } = state.details?.draft ?? { id: toHex(draft.id), parts: 0 }
+    const inputs = state.row?.segments.filter((each) => draft.inputs.has(toHex(each)))
+    const isIntact =
+      id === toHex(draft.id) && parts === draft.parts.length && inputs?.length === draft.inputs.size
+    return isIntact ? draft : undefined
+  }
+
+  /** Erasures come first, and small merges go on during a large one. */
+  #nextStep(): (() => Promise<void>) | undefined {
+    const [{ kept, state }, draft] = [this.#with.set, this.#intactDraft()]
+    const staged = state.details?.draft
+    if (staged && draft === undefined) return () => this.#giveUp(fromHex(staged.id))
+    const free = kept.filter(({ id, stale }) => stale || !draft?.inputs.has(toHex(id)))
+    const small = planMerge(free, this.blobWeight)
+    if (small[0]?.stale && small[0].head !== undefined) return () => this.#amend(small[0]!)
+    if (small.length > 0) return () => this.#rewrite(small)
+    if (draft !== undefined) return () => this.#extend(draft)
+    if (state.details === undefined) return undefined
+    const large = planMerge(
+      kept.filter(({ weight }) => weight >= this.blobWeight / 2),
+      this.#sizes.segment,
+    )
+    return large.length === 0 ? undefined : () => this.#extend(this.#begin(large))
+  }
+
+  async #giveUp(draft: Uint8Array): Promise<void> {
+    this.#draft = undefined
+    await this.#with.ledger.send('stage', { revision: this.#revision, draft, part: null })
+    await this.#settle()
+  }
+
+  async #rewrite(chosen: readonly KeptSegment[]): Promise<void> {
+    const [ids, draft] = [chosen.map(({ id }) => id), this.#intactDraft()]
+    const added = await this.replace(ids, await this.#stillCurrent(await this.#read(chosen)))
+    // An erasure has met an input of the running merge, which goes on with what is left of it.
+    if (draft?.inputs.delete(toHex(ids[0]!)) && added !== undefined) draft.inputs.add(toHex(added))
+  }
+
+  /** Rewrites one part after an erasure. It only removes items, so old tokens open nothing new. */
+  async #amend(chosen: KeptSegment): Promise<void> {
+    const { set, ledger, random, outputOf } = this.#with
+    if (chosen.files.length === 1) return this.#rewrite([chosen])
+    const parts = await set.heads.withFilters(chosen.head!)
+    if (parts === undefined) throw fileLost()
+    const at = parts.findIndex(({ id }) => set.terms.get(id)?.stale)
+    if (at < 0) throw fileLost()
+    const patients = await this.#stillCurrent(await this.#read([{ files: [parts[at]!] }]))
+    const added =
+      patients.length === 0 ? [] : [await this.#storePart({ id: chosen.id, outputOf }, patients)]
+    const [dropped] = parts.splice(at, 1, ...added.map(({ part }) => part))
+    await ledger.send('amend', {
+      revision: this.#revision,
+      segment: await this.#storeHead(chosen.id, parts),
+      former: random.bytes(16),
+      part: added[0]?.stored ?? null,
+      drops: dropped!.id,
+    })
+    await this.#settle()
+  }
+
+  #begin(chosen: readonly KeptSegment[]): Draft {
+    const outputs = new LRUCache<string, Uint8Array>({ max: OUTPUTS_REMEMBERED })
+    const outputOf: Draft['outputOf'] = (field, input) => {
+      const name = field + bytesToText(input)
+      const output = outputs.get(name) ?? this.#with.outputOf(field, input)
+      if (field !== 'identifier') outputs.set(name, output)
+      return output
+    }
+    const [id, inputs] = [
+      this.#with.random.bytes(16),
+      new Set(chosen.map((each) => toHex(each.id))),
+    ]
+    return (this.#draft = {
+      id,
+      asOf: this.#revision,
+      inputs,
+      parts: [],
+      outputOf,
+      after: undefined,
+    })
+  }
+
+  /** Stages the next patients, or publishes the draft after the last. */
+  async #extend(draft: Draft): Promise<void> {
+    const { set, ledger } = this.#with
+    const inputs = set.kept.filter(({ id }) => draft.inputs.has(toHex(id)))
+    if (inputs.length < draft.inputs.size) throw fileLost()
+    const next = await this.#read(inputs, draft)
+    if (next.length === 0) return this.#assemble(draft)
+    const parts: Part[] = []
+    for (const patients of inParts(await this.#stillCurrent(next), this.#sizes.part)) {
+      const { part, stored } = await this.#storePart(draft, patients)
+      const revision = this.#revision + parts.length
+      await ledger.send('stage', { revision, draft: draft.id, part: stored })
+      parts.push(part)
+    }
+    draft.parts.push(...parts)
+    draft.after = Uint8Array.from(next.at(-1)![0]!.subject)
+    await this.#settle()
+  }
+
+  async #assemble({ id, asOf, inputs, parts }: Draft): Promise<void> {
+    const { set, ledger } = this.#with
+    if (parts.some((part) => set.terms.get(part.id) === undefined)) return this.#giveUp(id)
+    const change = { revision: this.#revision, retires: [...inputs].map(fromHex) }
+    if (parts.length === 0) await ledger.send('publish', { ...change, segment: null })
+    else
+      await ledger.send('assemble', { ...change, asOf, segment: await this.#storeHead(id, parts) })
+    this.#draft = undefined
+    await this.#settle()
+  }
+
+  /** The blocks of each patient. For a draft, only of the next patients that fill a part. */
+  async #read(
+    segments: readonly Pick<KeptSegment, 'files'>[],
+    draft?: Draft,
+  ): Promise<FiledBlock[][]> {
+    const { terms } = this.#with.set
+    const isLeft = (subject: Uint8Array | undefined): boolean =>
+      !subject || !draft?.after || compareBytes(subject, draft.after) > 0
+    async function* blocksOf({
+      files,
+    }: Pick<KeptSegment, 'files'>): AsyncGenerator<FiledBlock, undefined> {
+      for (const { id } of files.filter(({ last }) => isLeft(last))) {
+        const blocks = await terms.blocks(id)
+        if (blocks === undefined) throw fileLost()
+        for (const block of blocks) if (isLeft(block.subject)) yield { ...block, file: id }
+      }
+    }
+    const patients: FiledBlock[][] = []
+    let weight = 0
+    for await (const own of byAccount(segments.map(blocksOf))) {
+      for (const block of own) weight += block.weight
+      const isFull = weight > this.#sizes.part || patients.length === PATIENTS_PER_PART
+      if (draft !== undefined && isFull && patients.length > 0) break
+      patients.push(own)
+    }
+    return patients
+  }
+
+  /** The items that a search may still find. */
+  async #stillCurrent(patients: readonly FiledBlock[][]): Promise<PatientItems[]> {
+    const { set, ledger, chartOf, pause } = this.#with
+    const states = await ledger.charts(patients.map((own) => toHex(own[0]!.subject)))
+    const result: PatientItems[] = []
+    for (const own of patients) {
+      const { subject } = own[0]!
+      const state = states.get(toHex(subject))
+      if (!state) continue
+      const isChanged = own.some(
+        ({ versions, revision }) => versions.length > 0 && revision !== state.revision,
+      )
+      const chart = isChanged ? await chartOf(subject) : undefined
+      // The new segment ranks above the old ones, so it must not bring back an older identity.
+      const newest = await set.identityOf(subject)
+      const current = own.flatMap((block) =>
+        itemsIn(block).filter((item) =>
+          isPatientItem(item)
+            ? newest !== undefined && equalBytes(block.file, newest.file)
+            : (chart?.isCurrent(item) ?? true),
+        ),
+      )
+      const items = [...new Map(current.map((item) => [versionName(item), item])).values()]
+      if (items.length > 0) result.push({ subject, revision: (chart ?? state).revision, items })
+      await pause()
+    }
+    return result
+  }
+
+  /** In a segment's own order, so that it has nothing left to sort in one long step. */
+  async #inOrder(
+    patients: PatientItems[],
+  ): Promise<{ blocks: PatientBlock[]; items: IndexedItem[] }> {
+    const blocks = []
+    patients.sort((a, b) => compareBytes(a.subject, b.subject))
+    for (const { subject, revision, items } of patients) {
+      items.sort((a, b) => compareBytes(a.key, b.key))
+      blocks.push(blockOf(subject, revision, items))
+      await this.#with.pause()
+    }
+    return { blocks, items: patients.flatMap(({ items }) => items) }
+  }
+
+  async #storePart(
+    { id, outputOf }: Pick<Draft, 'id' | 'outputOf'>,
+    patients: PatientItems[],
+  ): Promise<{ part: Part; stored: StoredSegment }> {
+    const { blocks, items } = await this.#inOrder(patients)
+    const { part, bytes } = await buildPart(id, items, { ...this.#with, outputOf })
+    const stored = await this.#with.ledger.upload(part.id, bytes)
+    await this.#with.set.terms.add(part.id, blocks)
+    return { part, stored }
+  }
+
+  async #storeHead(id: Uint8Array, parts: readonly Part[]): Promise<StoredSegment> {
+    const bytes = buildHead(parts)
+    const stored = await this.#with.ledger.upload(id, bytes)
+    await this.#with.set.heads.add(toHex(stored.blob), bytes)
+    return stored
+  }
+}
+
+/** The patients fit in one part, unless there is only one, whose chart may need several. */
+function* inParts(patients: PatientItems[], weightMax: number): Generator<PatientItems[]> {
+  if (patients.length > 1) yield patients
+  if (patients.length !== 1) return
+  let [items, weight]: [IndexedItem[], number] = [[], 0]
+  for (const item of patients[0]!.items) {
+    weight += weightOf(item)
+    if (weight > weightMax && items.length > 0) {
+      yield [{ ...patients[0]!, items }]
+      items = []
+      weight = weightOf(item)
+    }
+    items.push(item)
+  }
+  yield [{ ...patients[0]!, items }]
+}

@@ -1,0 +1,90 @@
+/** Which files of terms have which patient. It is derived from the files, and is encrypted too. */
+import { setImmediate } from 'node:timers/promises'
+import { toHex } from '../../primitives/bytes.ts'
+import { fileCipher } from '../../vault/disk/file-cipher.ts'
+import { IndexDb } from '../../vault/disk/index-db.ts'
+import { recordsIn, TERMS_FILE_BYTES_MAX } from './patient-block.ts'
+import type { PatientBlock } from './patient-block.ts'
+
+const LAYOUT = {
+  version: 1,
+  schema: `
+    CREATE TABLE files (name TEXT PRIMARY KEY, id BLOB, stamp TEXT, weight INT, records INT, stale INT);
+    CREATE TABLE held (patient BLOB, file BLOB, identity BLOB, versions BLOB);
+    CREATE INDEX held_by_patient ON held (patient);
+    CREATE INDEX held_by_file ON held (file)`,
+}
+const ROWS_AT_ONCE = 500
+
+export interface FileRow {
+  readonly name: string
+  readonly id: Uint8Array
+  /** Tells one content of the file from another. Null while its rows are not to be trusted. */
+  readonly stamp: string | null
+  readonly weight: number
+  readonly records: number
+  readonly stale: number
+}
+
+/** One field of a patient's block in a file. */
+export interface Held {
+  readonly file: Uint8Array
+  readonly value: Uint8Array
+}
+
+export class TermCatalog {
+  readonly db: IndexDb
+  readonly #cipher: ReturnType<typeof fileCipher>
+
+  constructor(path: string, masterKey: Uint8Array) {
+    this.db = IndexDb.open(path, LAYOUT)
+    this.#cipher = fileCipher(masterKey, TERMS_FILE_BYTES_MAX)
+  }
+
+  files(): FileRow[] {
+    return this.db.all('SELECT * FROM files')
+  }
+
+  /** After `KEY_STORE_DAMAGED`, the file has no stamp, and so is read again. */
+  held(subject: Uint8Array, field: 'identity' | 'versions'): Held[] {
+    const patient = this.#cipher.mac('name', subject)
+    const sql = `SELECT file, ${field} AS value FROM held WHERE patient = ? AND ${field} NOT NULL`
+    return this.db.all<Held>(sql, patient).map(({ file, value }) => {
+      try {
+        return { file, value: this.#cipher.decrypt(toHex(patient), value).value }
+      } catch (error) {
+        this.db.run('UPDATE files SET stamp = NULL WHERE id = ?', file)
+        throw error
+      }
+    })
+  }
+
+  async put(
+    { name, id, stamp }: Pick<FileRow, 'name' | 'id' | 'stamp'>,
+    { stale, blocks }: { readonly stale: boolean; readonly blocks: readonly PatientBlock[] },
+  ): Promise<FileRow> {
+    const [{ db }, { mac, encrypt }] = [this, this.#cipher]
+    const weight = blocks.reduce((sum, block) => sum + block.weight, 0)
+    const records = blocks.reduce((sum, block) => sum + recordsIn(block), 0)
+    db.run('REPLACE INTO files VALUES (?, ?, NULL, ?, ?, ?)', name, id, weight, records, +stale)
+    db.run('DELETE FROM held WHERE file = ?', id)
+    for (let at = 0; at < blocks.length; at += ROWS_AT_ONCE) {
+      db.transaction(() => {
+        for (const { subject, identity, versions } of blocks.slice(at, at + ROWS_AT_ONCE)) {
+          const values = [identity && encrypt(subject, identity), encrypt(subject, versions)]
+          db.run('INSERT INTO held VALUES (?, ?, ?, ?)', mac('name', subject), id, ...values)
+        }
+      })
+      await setImmediate()
+    }
+    db.run('UPDATE files SET stamp = ? WHERE name = ?', stamp, name)
+    return { name, id, stamp, weight, records, stale: +stale }
+  }
+
+  delete({ name, id }: Pick<FileRow, 'name' | 'id'>): void {
+    this.db.transaction(() => {
+      this.db.run('DELETE FROM held WHERE file = ?', id)
+      this.db.run('DELETE FROM files WHERE name = ?', name)
+    })
+  }
+}
