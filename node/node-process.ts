@@ -172,7 +172,7 @@ export class NodeProcess {
     const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys.store, blobs: this.#vault.blobs, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
     this.#indexCleanup = new IndexCleanup({ world: this.#node.parts.world, ledger: ledgerStateOf(this.#node.parts), blobs: this.#vault.copies, keys: searchKeys.store, clock: this.#node.parts.clock, logger: this.#logger })
     this.#indexCleanup.start()
-    this.#monitor = new PackMonitor(this.#node, { store: charts.store, logger: this.#logger, metrics: this.#register })
+    this.#monitor = new PackMonitor(this.#node, { inventory: this.#vault.inventory, store: charts.store, logger: this.#logger, metrics: this.#register })
     this.#monitor.start()
     const forDirectories = { parts: this.#node.parts, logger: this.#logger }
     this.#directories = { main: new DirectoryService(keys, MAIN, forDirectories), parts: new DirectoryService(keys, PARTS, forDirectories) }
@@ -194,13 +194,13 @@ export class NodeProcess {
     if (this.#rpc !== undefined) await ended('rpc', this.#rpc.stop(), this.#logger)
     if (this.#directories !== undefined) for (const service of Object.values(this.#directories)) await ended('directories', service.stop(), this.#logger)
     if (this.#indexCleanup !== undefined) await ended('search index', this.#indexCleanup.stop(), this.#logger)
+    await this.#monitor?.stop()
     if (this.#charts !== undefined) await ended('charts', this.#charts.stop(), this.#logger)
     if (this.#vault !== undefined) await ended('vault', this.#vault.stop(), this.#logger)
     this.#rpc = undefined
     this.#charts = undefined
     this.#vault = undefined
     this.#cluster = undefined
-    await this.#monitor?.stop()
     await this.#alerts?.stop()
     await this.#accounts?.stop()
     await this.#node.stop()

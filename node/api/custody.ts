@@ -26,7 +26,8 @@ import type {
   ReadableCharts,
   SubjectPlace,
 } from '../../rpc/shapes/custody.ts'
-import { allMembers } from '../charts/pack-inventory.ts'
+import { pageOf } from '../records/pack-index.ts'
+import { allMembers } from '../records/pack-inventory.ts'
 import type { PackMonitor, Survey } from '../charts/pack-monitor.ts'
 import { changedCharts, readableCharts } from '../charts/readable-charts.ts'
 import { presentSources } from './chart-reader.ts'
@@ -67,8 +68,8 @@ export class NodeCustody implements CustodyPort {
   async status(caller: Caller): Promise<CustodyStatus> {
     this.#requireInstitution(caller)
     await this.#monitor.askVoters()
+    const { voters, answering, checking, custodians, groups } = await this.#monitor.survey()
     const reader = this.#reader
-    const { voters, answering, checking, custodians, groups } = this.#monitor.survey()
     return {
       voters: [...voters],
       answering: [...answering],
@@ -102,7 +103,7 @@ export class NodeCustody implements CustodyPort {
     this.#requireOwnInstitution(caller)
     const protocol = protocolAt(this.#reader, BigInt(this.#node.parts.executor.tip.height + 1))
     if (protocol < AUTHORITY_PROTOCOL) return { changes: 0, due: null }
-    const { changes, due } = this.#monitor.compactable(caller.member)
+    const { changes, due } = await this.#monitor.compactable(caller.member)
     return {
       changes,
       due: due ? { subject: toHex(due.subject), positions: [...due.positions] } : null,
@@ -112,22 +113,16 @@ export class NodeCustody implements CustodyPort {
   async repairs(skip: number, unless: string | undefined, caller: Caller): Promise<PackRepairs> {
     this.#requireOwnInstitution(caller)
     this.#monitor.custodianSeen()
-    const { voters, answering, groups } = this.#monitor.survey()
+    const { voters, answering, groups } = await this.#monitor.survey()
     const due = groups.filter((each) => each.repairable && each.custodian === caller.member)
     const kinds = [...new Set(due.map(kindOf))].sort()
     const state = toHex(sha256(utf8Bytes(JSON.stringify([voters, answering, kinds]))))
     if (state === unless) return { state, items: [] }
     const reader = this.#reader
-    const items: PackRepairs['items'] = []
-    let position = 0
-    for (const group of due) {
-      for (const pack of group.packs()) {
-        if (items.length === REPAIRS_PER_PAGE) return { state, items }
-        if (position++ < skip) continue
-        const subject = toHex(reader.get(packs, fromHex(pack))!.subject)
-        items.push({ subject, pack, number: group.number, ...holdingOf(group) })
-      }
-    }
+    const items = pageOf(due, skip, REPAIRS_PER_PAGE).map(({ pack, group }) => {
+      const subject = toHex(reader.get(packs, fromHex(pack))!.subject)
+      return { subject, pack, number: group.number, ...holdingOf(group) }
+    })
     return { state, items }
   }
 

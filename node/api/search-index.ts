@@ -22,7 +22,7 @@ import type {
   IndexPacks,
   IndexState,
 } from '../../rpc/shapes/search-index.ts'
-import { allMembers } from '../charts/pack-inventory.ts'
+import { allMembers } from '../records/pack-inventory.ts'
 import { changedCharts } from '../charts/readable-charts.ts'
 import type { SearchKeyHolder } from '../search/key-holder.ts'
 import { requireCharts } from './chart.ts'

@@ -8,9 +8,10 @@ import type { StoredVersion } from '../../vault/replication/copies.ts'
 export function storedPacks(reader: Reader, kept: readonly KeptPack[]): StoredVersion[] {
   return kept.flatMap(({ pack, slots }) => {
     if (slots.length === 0) return []
-    const { blob, files, nodes } = reader.get(packs, pack)!
-    // No node has signed for a compaction that is only planned.
-    if (nodes.length === 0) return []
+    const row = reader.get(packs, pack)
+    // An incomplete import may have been dropped, and no node has signed for a planned compaction.
+    if (row === undefined || row.nodes.length === 0) return []
+    const { blob, files, nodes } = row
     const left = files.filter(({ slot }) => slots.includes(slot))
     return [
       { record: pack, nodes, custodians: [], blobs: [blob, ...left.map((file) => file.blob)] },

@@ -36,7 +36,8 @@ export class ChartService {
     // new folder, and custodians deal again.
     const folder = toHex(holderKeys(keys.attestation).publicKey.subarray(0, 8))
     const directory = join(parts.config.dataDir, 'shares', folder)
-    this.store = new ShareStore({ directory }, shareStoreKey(keys.attestation))
+    const indexPath = join(parts.config.dataDir, 'indexes', 'shares.db')
+    this.store = new ShareStore({ directory, indexPath }, shareStoreKey(keys.attestation))
     this.notes = new NoteService(parts, logger)
     this.tagKeys = new TagKeyRelay(parts, logger)
     this.holder = new ShareHolder(keys.attestation, { parts, store: this.store, vault })
@@ -47,6 +48,8 @@ export class ChartService {
         ledger: ledgerStateOf(parts),
         shares: this.store,
         blobs: vault.copies,
+        inventory: vault.inventory,
+        notes: this.notes,
         mailbox: vault.mailbox,
         recordOf: (request) => findDecision(parts.store, request)?.decision.record,
         cache: this.packs,
@@ -69,6 +72,7 @@ export class ChartService {
   }
 
   async stop(): Promise<void> {
-    await Promise.all([this.notes.stop(), this.erasures.stop()])
+    await this.erasures.stop()
+    await Promise.all([this.notes.stop(), this.store.stop()])
   }
 }

@@ -7,27 +7,29 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { isRetired } from '../../contracts/charts/placement.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { erasureList, erasures, packs } from '../../contracts/charts/tables.ts'
+import { gently } from '../../host/gently.ts'
 import { CLEANUP_SCHEDULE, repeat } from '../../host/repeat.ts'
-import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
 import { erasureReceiptBytes } from '../../primitives/calls/charts.ts'
 import { erasesUnregistered } from '../../primitives/calls/erasures.ts'
 import type { ErasureScope } from '../../primitives/calls/erasures.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { groupBy } from '../../primitives/group-by.ts'
 import type { Signer } from '../../primitives/signature.ts'
 import { eraseShares } from '../../privacy/packs/key-shares.ts'
 import { ErasureCursor } from '../../vault/disk/erasure-cursor.ts'
 import type { Mailbox } from '../../vault/mailbox/mailbox.ts'
-import type { HeldSet } from '../../vault/shares/share-store.ts'
+import type { HeldPack, HeldSet } from '../../vault/shares/share-store.ts'
 import type { RecordCopies } from '../records/record-copies.ts'
 import { erasedBlobs, erasedSections, listEnd, packsErasedAt, scopeAt } from './erasure-state.ts'
+import type { PackInventory } from '../records/pack-inventory.ts'
 import { removeEarlierFolders, removeObsoleteShares } from './share-cleanup.ts'
 import type { CleanupParts } from './share-cleanup.ts'
 
 const POLLING = { firstMs: 0, intervalMs: 250, retryMs: 2_000 } as const
+const INDEXING = { firstMs: 0, intervalMs: 1_000, retryMs: 2_000 } as const
 /** A request for a receipt waits this long for work in progress. */
 const RECEIPT_WAIT_MS = 1_000
-/** Erasures that share one pass over the shares and the records. */
+/** Erasures that share one write of the cursor. */
 const BATCH = 256
 
 export interface ErasureWorkerOptions {
@@ -39,6 +41,8 @@ export interface ErasureWorkerOptions {
 
 export interface ErasureWorkerParts extends CleanupParts {
   readonly blobs: Pick<RecordCopies, 'removeErased'>
+  readonly inventory: Pick<PackInventory, 'isBuilt'>
+  readonly notes: { removeEnded(account: Uint8Array): Promise<void> }
   readonly mailbox: Pick<Mailbox, 'keyAddresses' | 'delete'>
   /** The format 1 record that a request asked for. */
   readonly recordOf: (request: Uint8Array) => Uint8Array | undefined
@@ -52,6 +56,8 @@ export class ErasureWorker {
   readonly #parts: ErasureWorkerParts
   readonly #cursor: ErasureCursor
   readonly #stop = new AbortController()
+  /** The erasures before this position have lost their registered keys, and wait for an index. */
+  #keysDestroyed = 0
   #running: Promise<unknown> | undefined
 
   constructor(options: ErasureWorkerOptions, parts: ErasureWorkerParts) {
@@ -65,6 +71,7 @@ export class ErasureWorker {
     await this.#cursor.load()
     const as = (failure: string) => ({ ...this.#parts, signal: this.#stop.signal, failure })
     this.#running = Promise.all([
+      repeat(INDEXING, as('the key shares could not be listed'), () => this.indexShares()),
       repeat(POLLING, as('erasures could not be applied'), () => this.applyNew()),
       repeat(CLEANUP_SCHEDULE, as('old shares could not be deleted'), () => this.cleanUp()),
     ])
@@ -88,11 +95,19 @@ export class ErasureWorker {
     return undefined
   }
 
-  /** Works through the list up to its end. */
+  indexShares(): Promise<void> {
+    const { shares, logger } = this.#parts
+    const onDamaged = (error: unknown): void => logger.error({ error }, 'a share file is damaged')
+    return shares.completeIndex(gently(this.#stop.signal), onDamaged)
+  }
+
+  /** Works through the list up to its end. While an index is incomplete, it only destroys keys. */
   async applyNew(): Promise<void> {
     const { ledger, logger } = this.#parts
     const { signal } = this.#stop
     while (!this.#cursor.endsWith(listEnd(ledger.reader()).last)) {
+      if (!this.#isIndexed) return this.#destroyKeysAhead()
+      const { listing } = this.#parts.shares.index
       // A state that is behind may lack a record that shares a blob with an erased one.
       await ledger.catchUp(signal)
       const [reader, from] = [ledger.reader(), this.#done()]
@@ -100,6 +115,7 @@ export class ErasureWorker {
       const last = count === 0 ? null : reader.get(erasureList, count - 1)!
       await ledger.whenFinal(signal)
       if (count > from) await this.#destroy(from, count)
+      if (listing !== this.#parts.shares.index.listing) continue
       await this.#cursor.update(() => ({ count, last }))
       if (count > from) logger.info({ count: count - from }, 'erasures applied')
     }
@@ -128,43 +144,64 @@ export class ErasureWorker {
     return true
   }
 
-  /** Keys go first. Without them the ciphertext, which takes longer to find, opens nothing. */
+  get #isIndexed(): boolean {
+    return this.#parts.inventory.isBuilt && this.#parts.shares.index.nextBucket === undefined
+  }
+
+  async #destroyKeysAhead(): Promise<void> {
+    const { count } = listEnd(this.#parts.ledger.reader())
+    this.#keysDestroyed = Math.max(this.#keysDestroyed, this.#done())
+    for (; this.#keysDestroyed < count; this.#keysDestroyed++)
+      await this.#destroyKeys(this.#keysDestroyed, this.#keysDestroyed + 1)
+  }
+
+  /** Keys go first. Without them the ciphertext opens nothing. */
   async #destroy(from: number, to: number): Promise<void> {
-    const { blobs, cache, ledger } = this.#parts
-    const scopes: ErasureScope[] = []
-    const erased: Uint8Array[][] = []
+    const { blobs, cache, ledger, notes } = this.#parts
+    const erased = await this.#destroyKeys(from, to)
     for (let at = from; at < to; at++) {
       const scope = scopeAt(ledger.reader(), at)
+      await this.#removeLeftOver(scope)
+      if (scope.all) await notes.removeEnded(scope.subject)
+    }
+    await this.#removeEarlierFolders()
+    await blobs.removeErased(erased, this.#stop.signal)
+    cache.clear()
+  }
+
+  /** Destroys the keys that the ledger leads to. Returns the blobs of what is erased. */
+  async #destroyKeys(from: number, to: number): Promise<Uint8Array[]> {
+    const { ledger } = this.#parts
+    const [packed, sections]: [Uint8Array[][], Uint8Array[][]] = [[], []]
+    for (let at = from; at < to; at++) {
       for (const page of packsErasedAt(() => ledger.reader(), at)) {
-        erased.push(page.flatMap((each) => erasedBlobs(ledger.reader(), each)))
+        packed.push(page.flatMap((each) => erasedBlobs(ledger.reader(), each)))
         // The page may show later erasures and compactions too.
         await ledger.whenFinal(this.#stop.signal)
         for (const { pack, slots } of page) await this.#keepOnly(pack, new Set(slots))
         await setImmediate()
       }
-      erased.push(erasedSections(ledger.reader(), scope))
-      scopes.push(scope)
+      sections.push(erasedSections(ledger.reader(), scopeAt(ledger.reader(), at)))
     }
-    await this.#removeSealedKeys()
-    await this.#removeLeftOver(scopes)
-    await this.#removeEarlierFolders()
-    await blobs.removeErased(erased.flat(), this.#stop.signal)
-    cache.clear()
+    if (sections.some(({ length }) => length > 0)) await this.#removeSealedKeys()
+    return [...packed, ...sections].flat()
   }
 
   async #keepOnly(pack: Uint8Array, kept: ReadonlySet<number>): Promise<void> {
-    const { shares, logger } = this.#parts
     this.#stop.signal.throwIfAborted()
-    if (kept.size === 0) return shares.delete(pack)
+    if (kept.size === 0) return this.#parts.shares.delete(pack)
     const isClean = ({ set }: HeldSet): boolean =>
       set.slots.every((slot) => kept.has(slot) || set.erased.includes(slot))
     const clean = (held: HeldSet): HeldSet => ({ ...held, set: eraseShares(held.set, kept) })
+    await this.#erase(pack, (held) =>
+      held.sets.every(isClean) ? held : { ...held, sets: held.sets.map(clean) },
+    )
+  }
+
+  async #erase(pack: Uint8Array, change: (held: HeldPack) => HeldPack | undefined): Promise<void> {
+    const { shares, logger } = this.#parts
     try {
-      await shares.update(pack, (held) =>
-        held === undefined || held.sets.every(isClean)
-          ? held
-          : { ...held, sets: held.sets.map(clean) },
-      )
+      await shares.update(pack, (held) => held && change(held))
     } catch (error) {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       // It serves no reader, but most of it could still be decrypted by hand.
@@ -173,31 +210,32 @@ export class ErasureWorker {
     }
   }
 
+  /** Only format 1 has sealed keys, and the mailbox keeps each for the minutes of its permit. */
   async #removeSealedKeys(): Promise<void> {
     const { ledger, mailbox, recordOf } = this.#parts
+    await ledger.whenFinal(this.#stop.signal)
     for await (const address of mailbox.keyAddresses()) {
       const record = recordOf(address.request)
       if (record && isErasedInFormatOne(ledger.reader(), record)) await mailbox.delete(address)
     }
   }
 
-  async #removeLeftOver(scopes: readonly ErasureScope[]): Promise<void> {
-    const { ledger, shares, logger } = this.#parts
-    const bySubject = groupBy(scopes, ({ subject }) => toHex(subject))
-    const onDamaged = (error: unknown): void => logger.error({ error }, 'a share file is damaged')
-    for await (const { subject, pack, sets } of shares.all(onDamaged)) {
-      this.#stop.signal.throwIfAborted()
-      const own = bySubject.get(toHex(subject))
-      if (own === undefined) continue
+  async #removeLeftOver(scope: ErasureScope): Promise<void> {
+    const { ledger, shares } = this.#parts
+    const pause = gently(this.#stop.signal)
+    for (const pack of shares.index.packsOf(scope.subject)) {
+      await pause()
       // Nothing leads from the log to a compaction that was undone, but it has the same keys.
       if (isRetired(ledger.reader(), pack)) {
         await ledger.whenFinal(this.#stop.signal)
         await shares.delete(pack)
       }
-      if (ledger.reader().get(packs, pack) !== undefined) continue
-      const ends = (scope: ErasureScope): boolean =>
+      const isRegistered = (): boolean => ledger.reader().get(packs, pack) !== undefined
+      if (isRegistered()) continue
+      const ends = ({ subject, sets }: HeldPack): boolean =>
+        equalBytes(subject, scope.subject) &&
         sets.every(({ storedAtMs }) => erasesUnregistered(scope, storedAtMs))
-      if (own.some(ends)) await shares.delete(pack)
+      await this.#erase(pack, (held) => (!isRegistered() && ends(held) ? undefined : held))
     }
   }
 

@@ -7,7 +7,7 @@ import type { Reader } from '../../contracts/index.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { soleGrantee } from '../../primitives/calls/directive-grantee.ts'
 import { hasSignKey } from '../../privacy/patient-note.ts'
-import type { NoteHead } from './note-store.ts'
+import type { NoteHead } from './note-index.ts'
 
 /** What a note of a consent without an end gives as its end: the end of the year 9999. */
 const LATEST_MS = BigInt(Date.UTC(10_000, 0))

@@ -5,6 +5,8 @@ import { directives } from '../../contracts/consent/directives.ts'
 import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { gently } from '../../host/gently.ts'
+import { systemRandom } from '../../host/system.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { array, decode, encode, fixedBytes, optional } from '../../primitives/codec.ts'
 import { struct, u32, u64, variant } from '../../primitives/codec.ts'
@@ -14,10 +16,11 @@ import type { Logger } from '../../primitives/ports.ts'
 import { isNoteSigned, patientNote } from '../../privacy/patient-note.ts'
 import type { PatientNote } from '../../privacy/patient-note.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
+import { BUCKETS } from './note-index.ts'
+import type { NoteHead } from './note-index.ts'
 import { standingOf } from './note-rules.ts'
 import type { Standing } from './note-rules.ts'
-import { BUCKETS, NoteStore } from './note-store.ts'
-import type { NoteHead } from './note-store.ts'
+import { NoteStore } from './note-store.ts'
 
 const METHOD = 'notes'
 const TIMEOUT_MS = 4_000
@@ -29,6 +32,8 @@ const SWEEP = { pauseMs: 1_000, notes: 200 } as const
 const POLL = { pauseMs: 3_000, headsMax: 4_096 } as const
 /** A note may arrive a moment before the block with its consent. */
 const CATCH_UP = { attempts: 40, pauseMs: 50 } as const
+/** A start waits this long for a folder that must be read. The rest is read in the background. */
+const INDEX_WAIT_MS = 2_000
 
 const id = fixedBytes(32)
 const question = variant({
@@ -56,14 +61,24 @@ export class NoteService {
   constructor(parts: Parts, logger: Logger) {
     this.#parts = parts
     this.#logger = logger
-    this.#store = new NoteStore(join(parts.config.dataDir, 'notes'), logger)
+    const { dataDir } = parts.config
+    const paths = {
+      folder: join(dataDir, 'notes'),
+      indexPath: join(dataDir, 'indexes', 'notes.db'),
+    }
+    this.#store = new NoteStore(paths, logger)
   }
 
   async start(): Promise<void> {
     if (this.#loops !== undefined) return
-    await this.#store.start((note) => this.#standing(note)?.grantee)
+    await this.#store.start()
+    const limit = AbortSignal.timeout(INDEX_WAIT_MS)
+    await this.#completeIndex(async () => limit.throwIfAborted()).catch((error: unknown) => {
+      if (error !== limit.reason) throw error
+    })
     this.#parts.network.sync.handle(METHOD, (_from, body) => this.#answer(decode(question, body)))
     this.#loops = [
+      this.#repeat(SWEEP.pauseMs, () => this.#completeIndex(gently(this.#stopping.signal))),
       this.#repeat(SWEEP.pauseMs, () => this.#sweep()),
       this.#repeat(POLL.pauseMs, () => this.#poll()),
     ]
@@ -72,6 +87,12 @@ export class NoteService {
   async stop(): Promise<void> {
     this.#stopping.abort()
     await Promise.all(this.#loops ?? [])
+    this.#store.index.close()
+  }
+
+  /** Deletes the notes of a patient that must not be kept, without waiting for the sweep. */
+  async removeEnded(account: Uint8Array): Promise<void> {
+    for (const head of this.#store.index.heads('', { account })) await this.#review(head)
   }
 
   /**
@@ -117,8 +138,8 @@ export class NoteService {
     grantee: string,
     after: string,
   ): AsyncGenerator<{ readonly note: PatientNote; readonly until: bigint }> {
-    for (const consent of this.#store.consentsOf(grantee).filter((each) => each > after)) {
-      const note = await this.#get(consent)
+    for (const { consent } of this.#store.index.heads(after, { grantee })) {
+      const note = await this.#get(toHex(consent))
       const terms = note && this.#standing(note)
       // An amendment can give a directive to another person.
       if (terms?.grantee !== grantee || terms.from > BigInt(this.#parts.clock.nowMs())) continue
@@ -144,7 +165,13 @@ export class NoteService {
   }
 
   #get(consent: string): Promise<PatientNote | undefined> {
-    return this.#store.get(consent, (note) => this.#isValid(note))
+    return this.#store.get(consent, (note) =>
+      this.#isValid(note) ? this.#standing(note)?.grantee : undefined,
+    )
+  }
+
+  #completeIndex(pause: () => Promise<void>): Promise<void> {
+    return this.#store.completeIndex((note) => this.#standing(note)?.grantee, pause)
   }
 
   /** Returns the note that this node then holds for the consent. Undefined if it refuses this one. */
@@ -174,25 +201,39 @@ export class NoteService {
   }
 
   async #sweep(): Promise<void> {
-    this.#sweeping ??= this.#store.heads()
+    this.#sweeping ??= this.#fromAnywhere()
     for (let n = 0; n < SWEEP.notes && !this.#stopping.signal.aborted; n++) {
       const next = this.#sweeping.next()
       if (next.done === true) {
         this.#sweeping = undefined
         return
       }
-      if (standingOf(this.#reader, next.value, this.#parts.clock.nowMs()) === undefined)
-        await this.#store.delete(next.value)
+      await this.#review(next.value)
     }
+  }
+
+  /** Every note, or those of a bucket. The start is random, so that short walks leave none out. */
+  *#fromAnywhere(bucket?: number): Generator<NoteHead> {
+    const prefix = bucket === undefined ? '' : toHex(Uint8Array.of(bucket))
+    const start = prefix + toHex(systemRandom.bytes(32)).slice(prefix.length)
+    yield* this.#store.index.heads(start, {}, prefix)
+    yield* this.#store.index.heads(prefix, {}, start)
+  }
+
+  async #review(head: NoteHead): Promise<void> {
+    const standing = standingOf(this.#reader, head, this.#parts.clock.nowMs())
+    if (standing === undefined) await this.#store.delete(head)
+    // Reading the note files it under the grantee that an amendment has named.
+    else if (standing.grantee !== head.grantee) await this.#get(toHex(head.consent))
   }
 
   async #poll(): Promise<void> {
     const peers = this.#parts.network.raft.reachable()
     const node = peers[this.#turn++ % peers.length]
     if (node === undefined) return
-    const compare: Question = { kind: 'compare', value: this.#store.digests() }
+    const compare: Question = { kind: 'compare', value: this.#store.index.digests() }
     for (const head of (await this.#ask(node, compare, headList)) ?? []) {
-      if ((this.#store.head(toHex(head.consent))?.sequence ?? -1) >= head.sequence) continue
+      if ((this.#store.index.head(toHex(head.consent))?.sequence ?? -1) >= head.sequence) continue
       if (standingOf(this.#reader, head, this.#parts.clock.nowMs()) === undefined) continue
       const note = await this.#ask(node, { kind: 'get', value: head.consent }, heldNote)
       // A peer that does not deliver what it lists loses the rest of its turn.
@@ -214,17 +255,18 @@ export class NoteService {
     }
   }
 
-  /** Whole buckets, from a random one on, so that a large backlog shrinks with every poll. */
+  /** From a random place on, so that a large backlog shrinks with every poll. */
   #differing(theirs: readonly bigint[]): Infer<typeof headList> {
-    const differs = this.#store.digests().map((digest, bucket) => digest !== theirs[bucket])
-    if (!differs.includes(true)) return []
-    const first = Math.floor(Math.random() * BUCKETS)
-    const rank = ({ consent }: NoteHead): number => (consent[0]! + first) % BUCKETS
-    return [...this.#store.heads()]
-      .filter(({ consent }) => differs[consent[0]!])
-      .sort((a, b) => rank(a) - rank(b))
-      .slice(0, POLL.headsMax)
-      .map(({ account, consent, sequence, signer }) => ({ account, consent, sequence, signer }))
+    const { index } = this.#store
+    const buckets = index.digests().flatMap((digest, at) => (digest === theirs[at] ? [] : [at]))
+    const first = Math.floor(Math.random() * buckets.length)
+    const list: Infer<typeof headList>[number][] = []
+    for (const bucket of [...buckets.slice(first), ...buckets.slice(0, first)]) {
+      for (const { account, consent, sequence, signer } of this.#fromAnywhere(bucket)) {
+        if (list.push({ account, consent, sequence, signer }) === POLL.headsMax) return list
+      }
+    }
+    return list
   }
 
   async #ask<T>(node: number, asked: Question, answer: Schema<T>): Promise<T | undefined> {

@@ -1,90 +1,81 @@
-/** Patients' sealed notes on disk, one file for each consent, with an index in memory. */
-import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
+/** Patients' sealed notes on disk, one file for each consent, with an index beside them. */
+import { statSync } from 'node:fs'
+import { mkdir, opendir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
-import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { sha256 } from '../../primitives/hash.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { patientNote } from '../../privacy/patient-note.ts'
 import type { PatientNote } from '../../privacy/patient-note.ts'
+import { fileExists } from '../../vault/disk/disk.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { NoteIndex } from './note-index.ts'
+import type { NoteHead } from './note-index.ts'
 
-/** Nodes compare their notes in buckets, by the first byte of the consent id. */
-export const BUCKETS = 256
-
-export interface NoteHead {
-  readonly account: Uint8Array
-  readonly consent: Uint8Array
-  readonly sequence: number
-  readonly signer: Uint8Array
-  readonly grantee: string
-}
+/** Undefined for a note that must not be kept. */
+type GranteeOf = (note: PatientNote) => string | undefined
 
 export class NoteStore {
+  readonly index: NoteIndex
   readonly #folder: string
   readonly #logger: Logger
   readonly #locks = new KeyedLock()
-  readonly #heads = new Map<string, NoteHead>()
-  readonly #byGrantee = new Map<string, Set<string>>()
-  readonly #digests = Array.from({ length: BUCKETS }, () => 0n)
+  #isIndexed = false
+  /** Changes that have begun and not succeeded. After a failure, the next start reads the folder. */
+  #unfinished = 0
 
-  constructor(folder: string, logger: Logger) {
-    this.#folder = folder
+  constructor(options: { readonly folder: string; readonly indexPath: string }, logger: Logger) {
+    this.#folder = options.folder
     this.#logger = logger
+    this.index = new NoteIndex(options.indexPath)
   }
 
-  /** `granteeOf` is undefined for a note that must not be kept. Those and damaged files are deleted. */
-  async start(granteeOf: (note: PatientNote) => string | undefined): Promise<void> {
+  async start(): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
-    for (const name of await readdir(this.#folder)) {
-      const note = await this.#read(name)
-      const grantee = note && toHex(note.body.consent) === name ? granteeOf(note) : undefined
-      if (grantee !== undefined) this.#index(note!, grantee)
-      else await rm(join(this.#folder, name), { force: true })
+    this.#isIndexed = this.index.stamp === this.#stamp()
+  }
+
+  /** Reads the folder if it changed behind the index: by a restore, or by a kill during a write. */
+  async completeIndex(granteeOf: GranteeOf, pause: () => Promise<void>): Promise<void> {
+    if (this.#isIndexed) return
+    for await (const { name } of await opendir(this.#folder)) {
+      const remove = () => rm(join(this.#folder, name), { force: true })
+      if (/^[0-9a-f]{64}$/.test(name)) await this.get(name, granteeOf)
+      else await this.#locks.run(name.slice(0, 64), remove)
+      await pause()
     }
+    for (const { consent } of this.index.heads()) {
+      if (!fileExists(join(this.#folder, toHex(consent)))) await this.get(toHex(consent), granteeOf)
+      await pause()
+    }
+    this.#isIndexed = true
+    this.#saveStamp()
   }
 
-  /** A live view: it includes notes that are added while it is being read. */
-  heads(): IterableIterator<NoteHead> {
-    return this.#heads.values()
-  }
-
-  head(consent: string): NoteHead | undefined {
-    return this.#heads.get(consent)
-  }
-
-  /** The ids of the consents, in order. */
-  consentsOf(grantee: string): string[] {
-    return [...(this.#byGrantee.get(grantee) ?? [])].sort()
-  }
-
-  /** Equal for two nodes that hold the same notes in a bucket. */
-  digests(): bigint[] {
-    return [...this.#digests]
-  }
-
-  /** A note whose file is lost or fails `isIntact` is forgotten, so that a peer's copy replaces it. */
-  get(consent: string, isIntact: (note: PatientNote) => boolean): Promise<PatientNote | undefined> {
+  /** A note that is lost, damaged or not to be kept is forgotten, so that a peer's copy replaces it. */
+  get(consent: string, granteeOf: GranteeOf): Promise<PatientNote | undefined> {
     return this.#locks.run(consent, async () => {
-      if (!this.#heads.has(consent)) return undefined
+      const head = this.index.head(consent)
+      if (head === undefined && !fileExists(join(this.#folder, consent))) return undefined
       const note = await this.#read(consent)
-      if (note !== undefined && isIntact(note)) return note
-      await this.#remove(consent)
-      return undefined
+      const grantee = note && toHex(note.body.consent) === consent ? granteeOf(note) : undefined
+      if (note === undefined || grantee === undefined) return void (await this.#remove(consent))
+      const found = { ...note.body, signer: note.signer, grantee }
+      if (!isSame(head, found)) this.index.set(consent, found)
+      return note
     })
   }
 
-  /** On disk when this returns, unless a note with the same or a higher number is there. */
+  /** Call `get` first. On disk when this returns, unless a note with the same or a higher number is there. */
   put(note: PatientNote, grantee: string): Promise<void> {
     const consent = toHex(note.body.consent)
     return this.#locks.run(consent, async () => {
-      if ((this.#heads.get(consent)?.sequence ?? -1) >= note.body.sequence) return
-      const path = join(this.#folder, consent)
-      await replaceFile(path, `${path}.new`, encode(patientNote, note))
-      this.#forget(consent)
-      this.#index(note, grantee)
+      if ((this.index.head(consent)?.sequence ?? -1) >= note.body.sequence) return
+      await this.#change(consent, { ...note.body, signer: note.signer, grantee }, (path) =>
+        replaceFile(path, `${path}.new`, encode(patientNote, note)),
+      )
     })
   }
 
@@ -92,14 +83,38 @@ export class NoteStore {
   delete(head: NoteHead): Promise<void> {
     const consent = toHex(head.consent)
     return this.#locks.run(consent, async () => {
-      if (this.#heads.get(consent) === head) await this.#remove(consent)
+      if (isSame(this.index.head(consent), head)) await this.#remove(consent)
     })
   }
 
-  async #remove(consent: string): Promise<void> {
-    await rm(join(this.#folder, consent), { force: true })
-    await syncDirectory(this.#folder)
-    this.#forget(consent)
+  #remove(consent: string): Promise<void> {
+    return this.#change(consent, undefined, async (path) => {
+      await rm(path, { force: true })
+      await syncDirectory(this.#folder)
+    })
+  }
+
+  async #change(
+    consent: string,
+    head: NoteHead | undefined,
+    write: (path: string) => Promise<void>,
+  ): Promise<void> {
+    this.#unfinished++
+    this.index.stamp = ''
+    await write(join(this.#folder, consent))
+    this.index.set(consent, head)
+    this.#unfinished--
+    this.#saveStamp()
+  }
+
+  #saveStamp(): void {
+    if (this.#isIndexed && this.#unfinished === 0) this.index.stamp = this.#stamp()
+  }
+
+  /** Changes whenever a file in the folder is added, replaced or removed. */
+  #stamp(): string {
+    const { ino, ctimeNs } = statSync(this.#folder, { bigint: true })
+    return `${ino} ${ctimeNs}`
   }
 
   async #read(name: string): Promise<PatientNote | undefined> {
@@ -115,26 +130,7 @@ export class NoteStore {
       return undefined
     }
   }
-
-  #index({ body: { account, consent, sequence }, signer }: PatientNote, grantee: string): void {
-    const head = { account, consent, sequence, signer, grantee }
-    this.#heads.set(toHex(consent), head)
-    this.#byGrantee.set(grantee, (this.#byGrantee.get(grantee) ?? new Set()).add(toHex(consent)))
-    this.#toggle(head)
-  }
-
-  #forget(consent: string): void {
-    const head = this.#heads.get(consent)
-    if (head === undefined) return
-    this.#heads.delete(consent)
-    const siblings = this.#byGrantee.get(head.grantee)!
-    siblings.delete(consent)
-    if (siblings.size === 0) this.#byGrantee.delete(head.grantee)
-    this.#toggle(head)
-  }
-
-  #toggle({ consent, sequence }: NoteHead): void {
-    const hash = sha256(concatBytes(consent, u32Bytes(sequence)))
-    this.#digests[consent[0]!]! ^= BigInt(`0x${toHex(hash.subarray(0, 8))}`)
-  }
 }
+
+const isSame = (a: NoteHead | undefined, b: NoteHead): boolean =>
+  a?.sequence === b.sequence && a.grantee === b.grantee && equalBytes(a.signer, b.signer)

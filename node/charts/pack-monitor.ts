@@ -10,7 +10,7 @@ import type { Reader } from '../../contracts/index.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
 import { repeat } from '../../host/repeat.ts'
 import { systemRandom } from '../../host/system.ts'
-import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import {
   array,
   boolean,
@@ -29,9 +29,12 @@ import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { createCustodyMetrics } from './custody-metrics.ts'
-import type { LostShares, PackGroup } from './pack-index.ts'
-import { allMembers, PackInventory } from './pack-inventory.ts'
-import type { DuePacks } from './small-packs.ts'
+import { spareOf } from '../records/pack-index.ts'
+import type { LostShares, PackGroup } from '../records/pack-index.ts'
+import { allMembers } from '../records/pack-inventory.ts'
+import type { PackInventory } from '../records/pack-inventory.ts'
+import { ShareCheck } from './share-check.ts'
+import type { DuePacks } from '../records/small-packs.ts'
 
 const METHOD = 'lost-shares'
 const ROUND_MS = 2_000
@@ -56,10 +59,11 @@ type Report = Infer<typeof report>
 type KnownReport = Omit<Report, 'lost'> & { readonly lost: LostShares }
 
 export interface Survey extends VoterSet {
-  /** The voters that have not finished checking their shares. */
+  /** The voters that have not finished checking their shares, or reporting their losses. */
   readonly checking: readonly number[]
   /** The members whose custodian is running. */
   readonly custodians: readonly number[]
+  /** The most endangered first. */
   readonly groups: readonly (PackGroup & {
     readonly custodian: number
     readonly repairable: boolean
@@ -67,11 +71,19 @@ export interface Survey extends VoterSet {
   })[]
 }
 
+interface MonitorParts {
+  readonly inventory: PackInventory
+  readonly store: ShareStore
+  readonly logger: Logger
+  readonly metrics: MetricsRegister
+}
+
 export class PackMonitor {
   /** What an operator must look at, for the node's status. */
   problems: readonly string[] = []
-  readonly #node: Pick<SteleNode, 'parts' | 'onCommitted'>
+  readonly #node: Pick<SteleNode, 'parts'>
   readonly #inventory: PackInventory
+  readonly #check: ShareCheck
   readonly #metrics: ReturnType<typeof createCustodyMetrics>
   readonly #logger: Logger
   readonly #stop = new AbortController()
@@ -80,21 +92,13 @@ export class PackMonitor {
   #custodianSeenAt = -Infinity
   #running: Promise<unknown> | undefined
 
-  constructor(
-    node: Pick<SteleNode, 'parts' | 'onCommitted'>,
-    { store, logger, metrics }: { store: ShareStore; logger: Logger; metrics: MetricsRegister },
-  ) {
+  constructor(node: Pick<SteleNode, 'parts'>, { inventory, store, logger, metrics }: MonitorParts) {
     const { parts } = node
     this.#node = node
     this.#logger = logger
     this.#metrics = createCustodyMetrics(metrics)
-    this.#inventory = new PackInventory({
-      node: parts.config.node,
-      reader: () => this.#reader,
-      height: () => parts.store.height,
-      store,
-      logger,
-    })
+    this.#inventory = inventory
+    this.#check = new ShareCheck({ node: parts.config.node, inventory, store, logger })
   }
 
   get #reader(): Reader {
@@ -103,26 +107,16 @@ export class PackMonitor {
 
   start(): void {
     if (this.#running !== undefined) return
-    const { applier, executor, network } = this.#node.parts
+    const { network } = this.#node.parts
     const { signal } = this.#stop
     network.sync.handle(METHOD, (_from, body) =>
       Promise.resolve(encode(report, this.#ownReport(decode(version, body)))),
     )
-    const unsubscribe = this.#node.onCommitted(({ height, receipts }) =>
-      this.#inventory.committed(height, receipts),
-    )
-    signal.addEventListener('abort', unsubscribe)
-    // The scan must see every block whose events came before the subscription.
-    const scanning = applier
-      .reached(executor.committedHeight)
-      .then(() => this.#inventory.scan(signal))
-      .catch((error: unknown) => this.#logger.error({ error }, 'the packs could not be listed'))
-    const rounds = repeat(
+    this.#running = repeat(
       { firstMs: 0, intervalMs: ROUND_MS, retryMs: ROUND_MS },
       { signal, logger: this.#logger, failure: 'the key shares could not be checked' },
       () => this.#round(signal),
     )
-    this.#running = Promise.all([scanning, rounds])
   }
 
   async stop(): Promise<void> {
@@ -136,8 +130,12 @@ export class PackMonitor {
   }
 
   /** The packs at the committed state, with the answers of the last round. */
-  survey(): Survey {
-    this.#inventory.catchUp()
+  async survey(): Promise<Survey> {
+    await this.#inventory.catchUp()
+    return this.#survey()
+  }
+
+  #survey(): Survey {
     const reader = this.#reader
     const present = this.#node.parts.rules.members.voters
     const answered = present.filter(({ node }) => this.#reports.has(node))
@@ -151,7 +149,7 @@ export class PackMonitor {
       custodians: answered.flatMap(({ node, member }) =>
         reportOf(node).hasCustodian ? [member] : [],
       ),
-      groups: this.#inventory.index.groups(lost).map((group) => ({
+      groups: this.#inventory.map.index.groups(lost).map((group) => ({
         ...group,
         custodian: custodianMember(reader, group.enroller),
         repairable: isRepairable(group, set),
@@ -161,13 +159,15 @@ export class PackMonitor {
   }
 
   /** Hands out packs for one compaction. `changes` grows with each step of the member's compactions. */
-  compactable(member: number): { readonly changes: number; readonly due: DuePacks | undefined } {
-    this.#inventory.catchUp()
+  async compactable(
+    member: number,
+  ): Promise<{ readonly changes: number; readonly due: DuePacks | undefined }> {
+    await this.#inventory.catchUp()
     const reader = this.#reader
-    const changes = [...this.#inventory.compactionSteps]
+    const changes = [...this.#inventory.map.compactionSteps]
       .filter(([enroller]) => custodianMember(reader, enroller) === member)
       .reduce((sum, [, count]) => sum + count, 0)
-    return { changes, due: this.#inventory.small.take(reader, member) }
+    return { changes, due: this.#inventory.map.small.take(reader, member) }
   }
 
   /** Asks every voter now. */
@@ -177,21 +177,22 @@ export class PackMonitor {
   }
 
   async #round(signal: AbortSignal): Promise<void> {
-    this.#inventory.catchUp()
-    await this.#inventory.check(signal)
-    if (this.#inventory.index.size > 0 && !signal.aborted) await this.askVoters()
-    if (!signal.aborted) this.#raiseAlarms()
+    try {
+      await this.#check.round(signal)
+    } finally {
+      // A full disk stops the check, but must not silence the alarms.
+      if (!signal.aborted && this.#inventory.map.index.size > 0) await this.askVoters()
+      if (!signal.aborted) this.#raiseAlarms()
+    }
   }
 
   #ownReport(known: Uint8Array): Report {
-    const { changes, lost, isComplete } = this.#inventory
+    const { changes, lostCount, isComplete } = this.#check
     if (changes !== this.#own.changes) this.#own = { changes, version: systemRandom.bytes(16) }
-    const listed = () =>
-      [...lost].slice(0, LOST_MAX).map(([pack, number]) => ({ pack: fromHex(pack), number }))
     return {
       version: this.#own.version,
-      lost: equalBytes(known, this.#own.version) ? null : listed(),
-      isComplete,
+      lost: equalBytes(known, this.#own.version) ? null : this.#check.lost(LOST_MAX),
+      isComplete: isComplete && lostCount <= LOST_MAX,
       hasCustodian: performance.now() - this.#custodianSeenAt < CUSTODIAN_SEEN_MS,
     }
   }
@@ -227,11 +228,10 @@ export class PackMonitor {
     const own = this.#reader.get(nodes, config.node)?.member
     const isPresent = (member: number): boolean =>
       rules.members.voters.some((voter) => voter.member === member)
-    const groups = this.survey().groups.filter(
+    const groups = this.#survey().groups.filter(
       ({ custodian }) => custodian === own || !isPresent(custodian),
     )
     const packsIn = (some: typeof groups): number => some.reduce((sum, { count }) => sum + count, 0)
-    const spareOf = ({ live, threshold }: PackGroup): number => live.length - threshold
     const atRisk = packsIn(groups.filter((each) => each.atRisk))
     const spares = new Set(groups.map(spareOf))
     this.#metrics.total.set(packsIn(groups))
@@ -240,7 +240,7 @@ export class PackMonitor {
     const recovery = own === undefined ? undefined : this.#reader.get(recoveries, own)
     const isOpen = recovery !== undefined && BigInt(clock.nowMs()) < recovery.until
     this.#metrics.atRisk.set(atRisk)
-    this.#metrics.lost.set(this.#inventory.lost.size)
+    this.#metrics.lost.set(this.#check.lostCount)
     this.#metrics.recoveryOpen.set(isOpen ? 1 : 0)
     const problems: string[] = []
     if (atRisk > 0) problems.push(`${atRisk} packs cannot spare a holder: see stele custody status`)

@@ -16,7 +16,7 @@ import type { ChangedCharts, ReadableCharts } from '../../rpc/shapes/custody.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import { changedKeys, firstRowAbove, revisionOf } from './chart-walk.ts'
 import { permittedOlderRecords } from './older-records.ts'
-import { allMembers } from './pack-inventory.ts'
+import { allMembers } from '../records/pack-inventory.ts'
 
 type Item = ReadableCharts['items'][number]
 

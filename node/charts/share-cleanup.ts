@@ -2,13 +2,15 @@
 import { rm } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { isRetired } from '../../contracts/charts/placement.ts'
-import { dealings } from '../../contracts/charts/tables.ts'
+import { dealings, heads, packs } from '../../contracts/charts/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { readParameters } from '../../contracts/membership/members.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
+import { gently } from '../../host/gently.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { Dealing } from '../../primitives/calls/charts.ts'
 import { UNREGISTERED_KEPT_MS } from '../../primitives/calls/erasures.ts'
+import { errorCode } from '../../primitives/error.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
 import { namesIn } from '../../vault/disk/disk.ts'
 import type { HeldSet, ShareStore } from '../../vault/shares/share-store.ts'
@@ -33,6 +35,13 @@ function isObsolete(reader: Reader, pack: Uint8Array, held: HeldSet, nowMs: numb
   return nowMs > Number(held.storedAtMs) + UNREGISTERED_KEPT_MS
 }
 
+/** Whether only a new block can make one of these sets obsolete. The map of packs reports that. */
+function isSettled(reader: Reader, pack: Uint8Array, sets: readonly HeldSet[]): boolean {
+  const row = reader.get(packs, pack)
+  if (row === undefined || row.position >= reader.get(heads, row.subject)!.revision) return false
+  return !sets.some((each) => isObsolete(reader, pack, each, Infinity))
+}
+
 /** Deletes abandoned attempts, replaced dealings and retired packs. Returns how many sets went. */
 export async function removeObsoleteShares(
   { ledger, shares, clock, logger }: CleanupParts,
@@ -42,10 +51,22 @@ export async function removeObsoleteShares(
   const nowMs = clock.nowMs()
   await ledger.catchUp(signal)
   let removed = 0
-  const onDamaged = (error: unknown): void => logger.error({ error }, 'a share file is damaged')
-  for await (const { pack, sets } of shares.all(onDamaged)) {
-    signal.throwIfAborted()
-    const obsolete = sets.filter((each) => isObsolete(ledger.reader(), pack, each, nowMs))
+  const pause = gently(signal)
+  for (const pack of shares.index.due()) {
+    await pause()
+    let obsolete: HeldSet[] = []
+    try {
+      // Under the pack's lock, so that a set that arrives now leaves the pack due.
+      await shares.update(pack, (held) => {
+        if (held === undefined) shares.index.remove(pack)
+        else if (isSettled(ledger.reader(), pack, held.sets)) shares.index.setDue(pack, false)
+        else obsolete = held.sets.filter((each) => isObsolete(ledger.reader(), pack, each, nowMs))
+        return held
+      })
+    } catch (error) {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      logger.error({ error }, 'a share file is damaged')
+    }
     if (obsolete.length === 0) continue
     await ledger.whenFinal(signal)
     await shares.update(pack, (held) => {

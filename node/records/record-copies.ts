@@ -1,31 +1,33 @@
 import { setImmediate } from 'node:timers/promises'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { readVersion, readerOf } from '../../contracts/index.ts'
-import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
-import { keptFinder, keptPages } from '../../contracts/charts/kept-packs.ts'
-import { heads, packs } from '../../contracts/charts/tables.ts'
-import { versions } from '../../contracts/records/tables.ts'
-import { segments } from '../../contracts/search/tables.ts'
-import { segmentRecord } from '../../primitives/calls/search.ts'
+import { readerOf } from '../../contracts/index.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import type { BlobReader } from '../../vault/replication/blob-reader.ts'
-import { BlobSieve } from '../../vault/blobs/bloom-filter.ts'
 import { fetchBlob, holdersOf } from '../../vault/replication/copies.ts'
 import type { StoredVersion } from '../../vault/replication/copies.ts'
 import type { BlobStore, VaultNode } from '../../vault/ports.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
-import { isSegmentNeeded, segmentAt } from '../chain/stored-segments.ts'
-import { tableKeys } from './table-keys.ts'
+import type { PackInventory } from './pack-inventory.ts'
+import { storedFor } from './blob-uses.ts'
+import { partWalked, WALK_START, walkStored } from './stored-walk.ts'
+import type { WalkStep } from './stored-walk.ts'
 
 /** How long a blob that no version names waits for its registration, which follows its receipts within minutes. */
 const UNNAMED_KEPT_MS = 24 * 3_600_000
-/** Blobs looked at between two pauses. */
-const BLOBS_AT_ONCE = 1_000
+/** Blobs, or rows that name blobs, looked at between two pauses. The cursor is saved at each pause. */
+const SLICE = 64
+
+/** With S3, each look for a blob is a request. */
+const LOOKS_AT_ONCE = 8
+
+/** `done` is the part of the pass that is over, from 0 to 1. */
+type Pause = (done?: number) => Promise<void>
 
 export interface RecordCopiesPorts {
   readonly world: WorldState
+  readonly inventory: PackInventory
   readonly store: BlobStore
   readonly reader: BlobReader
   readonly self: number
@@ -38,6 +40,8 @@ export interface RecordCopiesPorts {
   readonly nowMs?: () => number
   /** Resolves when the state as it is now is final. Without it, the state counts as final. */
   readonly whenFinal?: (signal: AbortSignal) => Promise<void>
+  /** True for a blob that must stay although no record names it. */
+  readonly isKept?: (blob: Uint8Array) => boolean
   readonly logger: Logger
 }
 
@@ -49,14 +53,17 @@ export class RecordCopies {
     this.#ports = ports
   }
 
-  /** Looks at every version once; `pause` is awaited after each page of them and each blob that was fetched. Resolves with how many came, and how many nobody could give. */
-  async complete(signal: AbortSignal, pause: () => Promise<void>): Promise<{ readonly fetched: number; readonly missing: number }> {
+  /** Looks at every version once, from where an interrupted pass stopped; `pause` is awaited after each page of them and each blob that was fetched. Resolves with how many came, and how many nobody could give. */
+  async complete(signal: AbortSignal, pause: Pause): Promise<{ readonly fetched: number; readonly missing: number }> {
     const { store, reader, self, nodes, copies, logger } = this.#ports
     const count = { fetched: 0, missing: 0 }
-    for await (const version of this.#stored(signal, pause)) {
-      if (!holdersOf(version, nodes(), copies()).includes(self)) continue
-      for (const blob of version.blobs) {
-        if (await store.has(blob)) continue
+    for await (const steps of this.#slices('copies', signal, pause)) {
+      const wanted = steps.flatMap((step) => this.#storedIn(step))
+        .filter((version) => holdersOf(version, nodes(), copies()).includes(self))
+        .flatMap(({ record, blobs }) => blobs.map((blob) => ({ record, blob })))
+      for (const { record, blob } of await this.#lacking(wanted, signal)) {
+        // Earlier fetches take time: it may have come, or been erased, since.
+        if (await store.has(blob) || !(await this.#isUsed(blob, signal))) continue
         try {
           await fetchBlob(blob, store, reader, signal)
           count.fetched++
@@ -65,7 +72,7 @@ export class RecordCopies {
           const code = errorCode(error)
           if (code === 'VAULT_QUOTA' || code === 'VAULT_DISK_FULL') throw error // So would all that follow.
           count.missing++
-          logger.debug({ blob: toHex(blob), record: toHex(version.record), code }, 'a copy that this node is to keep cannot be had now')
+          logger.debug({ blob: toHex(blob), record: toHex(record), code }, 'a copy that this node is to keep cannot be had now')
         }
         await pause()
       }
@@ -77,75 +84,88 @@ export class RecordCopies {
    * Removes blobs that came more than a day ago and that no registered version names: what was uploaded and never registered. Their age counts to the ledger's time, not the clock's, so a node
    * whose state is behind, or empty, does not take records that it has not heard of for abandoned. Resolves with how many went.
    */
-  async removeUnnamed(signal: AbortSignal, pause: () => Promise<void>): Promise<number> {
-    const { store, timeMs } = this.#ports
+  async removeUnnamed(signal: AbortSignal, pause: Pause): Promise<number> {
+    const { inventory, store, timeMs, whenFinal } = this.#ports
     // Read first: what is registered while this goes on has younger blobs.
     const sinceMs = timeMs() - UNNAMED_KEPT_MS
-    const named = new BlobSieve()
-    for await (const { blobs } of this.#stored(signal, pause)) for (const blob of blobs) named.add(blob)
-    await this.#ports.whenFinal?.(signal)
+    await inventory.complete(signal)
+    const from = inventory.db.cursor('orphans')
+    // The index has no checksums. A row that it has lost must not cost a record, so the state is read first.
+    if (from === undefined) for await (const steps of this.#slices('names', signal, (done) => pause(done! / 2))) inventory.noteUses(steps)
+    const isLive = (pack: Uint8Array): boolean => inventory.map.index.has(toHex(pack))
     let [seen, removed] = [0, 0]
-    for await (const blob of store.list()) {
-      signal.throwIfAborted()
-      if (!named.mayHave(blob) && (await store.deleteOlder(blob, sinceMs))) removed++
-      if (++seen % BLOBS_AT_ONCE === 0) await pause()
+    for await (const blob of store.list(from === undefined ? undefined : fromHex(from))) {
+      if (seen++ % SLICE === 0) {
+        inventory.db.setCursor('orphans', toHex(blob))
+        await pause((1 + blob[0]! / 256) / 2)
+      }
+      if (await this.#isUsed(blob, signal, isLive)) continue
+      await whenFinal?.(signal)
+      if (await store.deleteOlder(blob, sinceMs)) removed++
     }
+    inventory.db.setCursor('orphans', undefined)
     return removed
   }
 
-  /** Removes the blobs of erased records. A blob stays if another record names it too, which takes a look at every record. */
+  /** Removes the blobs of erased records. A blob stays if another record names it too. */
   async removeErased(blobs: readonly Uint8Array[], signal: AbortSignal): Promise<void> {
     const { store, whenFinal } = this.#ports
-    const unnamed = new Map<string, Uint8Array>()
-    for (const blob of blobs) if ((await store.stat(blob)) !== undefined) unnamed.set(toHex(blob), blob)
-    if (unnamed.size === 0) return
-    for await (const stored of this.#stored(signal, () => setImmediate(), this.#packsNaming(unnamed, signal))) {
-      for (const blob of stored.blobs) unnamed.delete(toHex(blob))
+    const unused: Uint8Array[] = []
+    for (const blob of blobs) {
+      if ((await store.stat(blob)) !== undefined && !(await this.#isUsed(blob, signal))) unused.push(blob)
       await setImmediate() // Reading a large chart takes milliseconds, and consensus shares this thread.
     }
-    await whenFinal?.(signal)
-    for (const blob of unnamed.values()) await store.delete(blob)
+    if (unused.length > 0) await whenFinal?.(signal)
+    for (const blob of unused) await store.delete(blob)
   }
 
-  async* #allPacks(signal: AbortSignal, pause: () => Promise<void>): AsyncGenerator<StoredVersion> {
-    const { world } = this.#ports
-    for await (const subject of tableKeys(world, heads, signal, pause)) {
-      for (const page of keptPages(() => readerOf(world.view()), subject)) {
-        yield* storedPacks(readerOf(world.view()), page)
-        await setImmediate(undefined, { signal })
-      }
-    }
-  }
-
-  /** It reads a chart only for the packs that name one of these blobs. */
-  async* #packsNaming(blobs: ReadonlyMap<string, unknown>, signal: AbortSignal): AsyncGenerator<StoredVersion> {
-    const { world } = this.#ports
-    for await (const pack of tableKeys(world, packs, signal, () => setImmediate())) {
-      const reader = readerOf(world.view())
-      const row = reader.get(packs, pack)
-      if (row === undefined || ![row, ...row.files].some(({ blob }) => blobs.has(toHex(blob)))) continue
-      if (reader.get(heads, row.subject)!.erased) continue
-      yield* storedPacks(reader, [{ pack, slots: keptFinder(reader)(pack) }])
-      await setImmediate()
+  async #isUsed(blob: Uint8Array, signal: AbortSignal, isLive?: (pack: Uint8Array) => boolean): Promise<boolean> {
+    const { inventory } = this.#ports
+    for (; ; await inventory.complete(signal)) {
+      signal.throwIfAborted()
+      if (this.#ports.isKept?.(blob) === true) return true
+      if (inventory.isBuilt && inventory.map.uses.isUsed(inventory.reader, blob, this.#nowMs(), isLive)) return true
+      // A block that the map has not followed yet may name the blob.
+      if (inventory.isCurrent) return false
     }
   }
 
-  /** Every version of format 1, then every pack, without what was erased; then the segments of the search index. */
-  async* #stored(signal: AbortSignal, pause: () => Promise<void>, packed = this.#allPacks(signal, pause)): AsyncGenerator<StoredVersion> {
-    const { world } = this.#ports
-    for await (const key of tableKeys(world, versions, signal, pause)) {
-      const [record, number] = [key.subarray(0, 32), new DataView(key.buffer, key.byteOffset + 32, 4).getUint32(0)]
-      if (isErasedInFormatOne(readerOf(world.view()), record)) continue
-      const found = readVersion(readerOf(world.view()), record, number)
-      if (found !== undefined) yield { record, nodes: found.nodes, custodians: found.custodians, blobs: found.sections.map(({ blob }) => blob) }
+  /** The ledger's time stands still without transactions, and a retired segment must go all the same. */
+  #nowMs(): number {
+    return this.#ports.nowMs?.() ?? this.#ports.timeMs()
+  }
+
+  async #lacking<T extends { readonly blob: Uint8Array }>(wanted: readonly T[], signal: AbortSignal): Promise<T[]> {
+    const held: boolean[] = []
+    while (held.length < wanted.length) {
+      signal.throwIfAborted()
+      held.push(...await Promise.all(wanted.slice(held.length, held.length + LOOKS_AT_ONCE).map(({ blob }) => this.#ports.store.has(blob))))
     }
-    yield* packed
-    for await (const key of tableKeys(world, segments, signal, pause)) {
-      const reader = readerOf(world.view())
-      const { member, id, row } = segmentAt(reader, key)
-      // The ledger's time stands still without transactions, and a retired segment must go all the same.
-      const nowMs = this.#ports.nowMs?.() ?? this.#ports.timeMs()
-      if (isSegmentNeeded(reader, member, row, nowMs)) yield { record: segmentRecord(member, id), nodes: row.nodes, custodians: [member], blobs: [row.blob] }
+    return wanted.filter((_, i) => !held[i])
+  }
+
+  /** The cursor passes a slice once the caller has dealt with it. */
+  async* #slices(cursor: 'copies' | 'names', signal: AbortSignal, pause: Pause): AsyncGenerator<WalkStep[]> {
+    const { inventory, world } = this.#ports
+    await inventory.catchUp()
+    const steps: WalkStep[] = []
+    let work = 0
+    for await (const step of walkStored(world, inventory.db.cursor(cursor) ?? WALK_START, signal)) {
+      signal.throwIfAborted()
+      steps.push(step)
+      work += step.kept?.reduce((sum, { slots }) => sum + 1 + slots.length / SLICE, 1) ?? 1
+      if (work < SLICE) continue
+      work = 0
+      yield steps.splice(0)
+      inventory.db.setCursor(cursor, step.place)
+      await pause(partWalked(inventory.reader, step.place))
     }
+    yield steps
+    inventory.db.setCursor(cursor, undefined)
+  }
+
+  #storedIn({ kept, users }: WalkStep): StoredVersion[] {
+    const reader = readerOf(this.#ports.world.view())
+    return kept ? storedPacks(reader, kept) : users.flatMap((user) => storedFor(reader, user, this.#nowMs()))
   }
 }

@@ -11,10 +11,11 @@ export async function* tableKeys(
   table: { readonly id: number },
   signal: AbortSignal,
   pause: () => Promise<void>,
+  first: Uint8Array = new Uint8Array(0),
 ): AsyncGenerator<Uint8Array> {
   const prefixOf = (id: number): Uint8Array => rowKey('value', Uint8Array.of(id >> 8, id & 0xff))
   const [prefix, to] = [prefixOf(table.id), prefixOf(table.id + 1)]
-  for (let from = prefix; ;) {
+  for (let from = concatBytes(prefix, first); ;) {
     // No view of the database is held longer than a page (state/world/frozen-view.ts).
     const keys = await world.read(async (rows) => {
       const page: Uint8Array[] = []

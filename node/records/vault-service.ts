@@ -29,6 +29,7 @@ import type { NodeKeys } from '../../keystore/keys.ts'
 import { BLOB_REPAIR_DEFAULTS, BlobRepair } from './repair-blobs.ts'
 import { memberOfNode } from '../membership/roster.ts'
 import { whenFinal } from './final-state.ts'
+import { PackInventory } from './pack-inventory.ts'
 import { RecordCopies } from './record-copies.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { Trail } from '../trail/trail.ts'
@@ -48,6 +49,7 @@ export class VaultService {
   readonly receipts: StorageReceipts
   /** Reads blobs of this vault past their damage, and mends them. */
   readonly blobs: BlobRepair
+  readonly inventory: PackInventory
   readonly copies: RecordCopies
   readonly peers: VaultPeerHandler
   readonly trail: Trail
@@ -76,7 +78,10 @@ export class VaultService {
     }
     this.office = new PostOffice({ node: config.node, retryIntervalMs: RETRY_MS }, { mailbox: this.mailbox, client, mayPost, clock, logger, metrics })
     const reader = new BlobReader({ store: this.store, client })
+    this.inventory = new PackInventory(join(config.dataDir, 'indexes', 'packs.db'), { world, store: node.parts.store, logger })
     this.copies = new RecordCopies({
+      inventory: this.inventory,
+      isKept: (blob) => this.trail.names(blob),
       world, store: this.store, reader, self: config.node, nodes: () => rules.members.voters, copies: () => rules.limits.replication, logger,
       timeMs: () => Number(node.parts.store.block(world.height)?.header.timeMs ?? 0n),
       nowMs: () => clock.nowMs(),
@@ -95,6 +100,7 @@ export class VaultService {
     await this.mailbox.start()
     await this.office.start()
     await this.trail.start()
+    this.inventory.start()
     this.blobs.start()
     const { rules, network } = this.#node.parts
     const voter = (from: number): { node: number; member: number } => {
@@ -112,6 +118,7 @@ export class VaultService {
   async stop(): Promise<void> {
     await this.trail.stop()
     await this.blobs.stop()
+    await this.inventory.stop()
     await this.office.stop()
     await this.mailbox.stop()
     await this.store.stop()

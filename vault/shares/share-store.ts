@@ -2,9 +2,11 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { array, decode, encode, fixedBytes, struct, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { shareSet } from '../../privacy/packs/key-shares.ts'
 import { EncryptedFiles } from '../disk/encrypted-files.ts'
 import { KeyedLock } from '../disk/keyed-lock.ts'
+import { ShareIndex } from './share-index.ts'
 
 /** The current dealing, the one before it, and attempts that are not on the ledger yet. */
 export const SETS_PER_PACK_MAX = 5
@@ -23,16 +25,71 @@ const heldPack = struct({
 })
 export type HeldPack = Infer<typeof heldPack>
 
+export interface ShareStoreOptions {
+  readonly directory: string
+  /** The file of the index, outside `directory`. Default: in memory. */
+  readonly indexPath?: string
+}
+
 export class ShareStore {
   readonly #files: EncryptedFiles
   readonly #locks = new KeyedLock()
+  readonly #options: ShareStoreOptions
+  #index: ShareIndex | undefined
 
-  constructor(options: { readonly directory: string }, key: Uint8Array) {
-    this.#files = new EncryptedFiles({ ...options, appended: true }, key)
+  constructor(options: ShareStoreOptions, key: Uint8Array) {
+    this.#options = options
+    this.#files = new EncryptedFiles({ directory: options.directory, appended: true }, key)
   }
 
-  start(): Promise<void> {
-    return this.#files.start()
+  get index(): ShareIndex {
+    if (this.#index !== undefined) return this.#index
+    throw new SteleError({ code: 'VAULT_STOPPED', message: 'the share store is not running' })
+  }
+
+  async start(): Promise<void> {
+    if (this.#index !== undefined) return
+    const index = new ShareIndex(this.#options.indexPath ?? ':memory:', this.#options.directory)
+    try {
+      await index.checkStamp()
+      await this.#files.start()
+    } catch (error) {
+      index.close()
+      throw error
+    }
+    this.#index = index
+    await index.renewStamp().catch(unlessUnwritable)
+  }
+
+  async stop(): Promise<void> {
+    const index = this.#index
+    if (index === undefined) return
+    this.#index = undefined
+    await this.#stamp(index, true).finally(() => index.close())
+  }
+
+  /** Notices a folder that was replaced, and lists the folder unless the index is complete. */
+  async completeIndex(
+    pause: () => Promise<void>,
+    onDamaged: (error: unknown) => void,
+  ): Promise<void> {
+    const { index } = this
+    await this.#stamp(index, false)
+    for (let bucket; (bucket = index.nextBucket) !== undefined; await pause()) {
+      const { listing } = index
+      for await (const { id } of this.#files.entries(onDamaged, bucket)) {
+        index.add(id)
+        await pause()
+      }
+      index.listed(listing, bucket)
+    }
+  }
+
+  #stamp(index: ShareIndex, isLast: boolean): Promise<void> {
+    return this.#locks.run('stamp', async () => {
+      await index.checkStamp()
+      await index.renewStamp(isLast).catch(unlessUnwritable)
+    })
   }
 
   async get(pack: Uint8Array): Promise<HeldPack | undefined> {
@@ -57,14 +114,20 @@ export class ShareStore {
       const before = await this.get(pack)
       const after = change(before)
       if (after === before) return
-      if (after === undefined || after.sets.length === 0) await this.#files.delete(pack)
-      else await this.#files.put(pack, encode(heldPack, after))
+      if (after === undefined || after.sets.length === 0) return this.#destroy(pack)
+      this.index.add(pack)
+      await this.#files.put(pack, encode(heldPack, after))
     })
   }
 
   /** Destroys a pack's shares without opening them. */
   async delete(pack: Uint8Array): Promise<void> {
-    await this.#locks.run(toHex(pack), () => this.#files.delete(pack))
+    await this.#locks.run(toHex(pack), () => this.#destroy(pack))
+  }
+
+  async #destroy(pack: Uint8Array): Promise<void> {
+    await this.#files.delete(pack)
+    this.index.remove(pack)
   }
 
   /** Reads every object. */
@@ -74,4 +137,9 @@ export class ShareStore {
     for await (const { id, value } of this.#files.entries(onDamaged))
       yield { ...decode(heldPack, value), pack: id }
   }
+}
+
+/** A full disk or a lost folder must not fail a start or a stop. Without a stamp, the folder is listed. */
+function unlessUnwritable(error: unknown): void {
+  if (!['ENOENT', 'ENOSPC', 'VAULT_DISK_FULL'].includes(errorCode(error) ?? '')) throw error
 }

@@ -11,12 +11,13 @@ import { proveErasures } from '../../../custodian/proven-erasures.ts'
 import { keysToDeal } from '../../../custodian/proven-keys.ts'
 import { RemoteState } from '../../../datasets/remote-state.ts'
 import { packsErasedAt } from '../../../node/charts/erasure-state.ts'
-import { PackInventory } from '../../../node/charts/pack-inventory.ts'
-import { GATHERING, SmallPacks } from '../../../node/charts/small-packs.ts'
+import { PackDatabase } from '../../../node/records/pack-database.ts'
+import { GATHERING, SmallPacks } from '../../../node/records/small-packs.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { originsKey } from '../../../primitives/calls/compactions.ts'
 import { storageReceiptBytes } from '../../../primitives/calls/records.ts'
 import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
+import { followedChain, packsIn } from '../../helpers/followed-chain.ts'
 import { signerOf } from '../../helpers/contract-world.ts'
 import { keptPacks } from '../../helpers/kept-packs.ts'
 
@@ -79,8 +80,8 @@ t.test('the old packs go only after the delay, and for good', async (t) => {
 t.test('the largest plan that a node offers takes less than a block', async (t) => {
   const single = (name) => [{ name, tags: names('tag', 60) }]
   const { world, subject } = scene(...names('r', 512).map(single))
-  const small = new SmallPacks()
-  for (let at = 0; at < 512; at++) small.add(subject, at, 1, false)
+  const small = new SmallPacks(new PackDatabase(':memory:'))
+  for (let at = 0; at < 512; at++) small.add({ subject, enroller: 1 }, at, 1, false)
   const { positions } = small.take(world.reader, 1)
   const { code, cost } = world.call(
     world.hospital,
@@ -143,14 +144,11 @@ t.test('every copy of an entry is kept until its erasure, and no longer', async 
   const holds = async (steps) => {
     const { world, subject, send, erase, proven } = scene(['r0', 'r1'], ['r2'])
     send('advanceIndex', { subject, volumeBytes: 4096 })
-    const inventory = new PackInventory({ reader: () => world.reader, height: () => 0 })
-    await inventory.scan(new AbortController().signal)
-    const call = world.call.bind(world)
-    world.call = (...args) => {
-      const receipt = call(...args)
-      inventory.committed(0, [receipt])
-      return receipt
-    }
+    const chain = followedChain(world)
+    const [inventory, late, fresh] = [chain.open(), chain.open(), chain.open()]
+    const { signal } = new AbortController()
+    await inventory.complete(signal)
+    await late.complete(signal)
     let plans = []
     let before = new Map()
     for (const [kind, some] of steps) {
@@ -203,10 +201,10 @@ t.test('every copy of an entry is kept until its erasure, and no longer', async 
         assert.deepEqual(slots, slotsIn(held, toHex(pack)))
         assert.deepEqual(dealt[i].entries, held.get(toHex(pack)))
       }
-      inventory.catchUp()
+      await inventory.catchUp()
       const unmade = plans.filter(({ state }) => state === 'planned').map(({ pack }) => toHex(pack))
       assert.deepEqual(
-        new Set(inventory.index.packs()),
+        new Set(packsIn(inventory)),
         new Set(held.keys()).difference(new Set(unmade)),
       )
       if ((world.reader.get(erasureCount) ?? 0) > erasures && before.size > 0) {
@@ -223,6 +221,11 @@ t.test('every copy of an entry is kept until its erasure, and no longer', async 
         }
       }
       before = new Map(Object.entries({ node: held, custodian: logged }))
+    }
+    const mapOf = (each) => [packsIn(each), each.db.sql.all('SELECT position FROM small')]
+    for (const other of [late, fresh]) {
+      await other.complete(signal)
+      assert.deepEqual(mapOf(other), mapOf(inventory))
     }
   }
   const steps = fc.array(step, { minLength: 25, maxLength: 35 })
@@ -249,20 +252,20 @@ t.test(
   async (t) => {
     const { world, subject } = scene(...names('r', 41).map((name) => [name]))
     let nowMs = 0
-    const small = new SmallPacks(() => nowMs)
+    const small = new SmallPacks(new PackDatabase(':memory:'), () => nowMs)
     const due = (member = 1) => small.take(world.reader, member)?.positions.length
-    for (let at = 0; at < 31; at++) small.add(subject, at, 1, false)
+    for (let at = 0; at < 31; at++) small.add({ subject, enroller: 1 }, at, 1, false)
     nowMs += GATHERING.quietMs
     t.equal(due(), undefined)
-    small.add(subject, 31, 1, false)
+    small.add({ subject, enroller: 1 }, 31, 1, false)
     t.equal(due(), undefined)
     nowMs += GATHERING.quietMs
     t.same([due(2), due(), due()], [undefined, 32, undefined])
-    for (let at = 32; at < 41; at++) small.add(subject, at, 60, false)
+    for (let at = 32; at < 41; at++) small.add({ subject, enroller: 1 }, at, 60, false)
     t.equal(due(), 8)
     for (let at = 32; at < 40; at++) small.delete(subject, at)
     nowMs += GATHERING.retryMs
-    small.add(subject, 32, 1, true)
+    small.add({ subject, enroller: 1 }, 32, 1, true)
     nowMs += GATHERING.quietMs
     t.equal(due(), 33, 'without the one that was just undone')
   },

@@ -4,16 +4,14 @@ import { join } from 'node:path'
 import t from 'tap'
 import { dealings } from '../../../contracts/charts/tables.ts'
 import { ErasureWorker } from '../../../node/charts/erasure-worker.ts'
+import { ShareCheck } from '../../../node/charts/share-check.ts'
 import { RecordCopies } from '../../../node/records/record-copies.ts'
-import { fromHex } from '../../../primitives/bytes.ts'
 import { erasureReceiptBytes } from '../../../primitives/calls/charts.ts'
 import { storageReceiptBytes } from '../../../primitives/calls/index.ts'
 import { idInChart } from '../../../primitives/calls/pack-labels.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { verify } from '../../../primitives/signature.ts'
 import { rootsOf, splitKeys } from '../../../privacy/packs/key-shares.ts'
-import { memoryDatabase } from '../../../state/db/memory.ts'
-import { openWorldState } from '../../../state/world/world-state.ts'
 import { LocalBlobStore } from '../../../vault/blobs/local-store.ts'
 import { Mailbox } from '../../../vault/mailbox/mailbox.ts'
 import { BLOB_STORE_DEFAULTS, MAILBOX_DEFAULTS } from '../../../vault/options.ts'
@@ -21,6 +19,7 @@ import { ShareStore } from '../../../vault/shares/share-store.ts'
 import { ChartWorld, DAY_MS } from '../../helpers/chart-world.ts'
 import { bytes32, sectionOf, signerOf } from '../../helpers/contract-world.ts'
 import { testDirectory } from '../../helpers/directory.ts'
+import { followedChain } from '../../helpers/followed-chain.ts'
 import { flipByte, objectsIn } from '../../vault/object-files.ts'
 import { makeBlob, putAll, random } from '../../vault/fixtures.ts'
 
@@ -41,22 +40,26 @@ async function scene(t) {
   await Promise.all([shares.start(), store.start(), mailbox.start()])
   t.teardown(() => Promise.all([store.stop(), mailbox.stop()]))
 
-  async function withCopies(use) {
-    const state = openWorldState(memoryDatabase(), { chain: world.chain })
-    const layer = state.newLayer()
-    const writer = layer.store()
-    for (const [key, value] of world.state.entries) writer.put(fromHex(key), value)
-    layer.seal()
-    await state.flush([layer], { height: 1, appliedIndex: 1, blockHash: new Uint8Array(32) })
+  const chain = followedChain(world)
+  const inventory = chain.open()
+  const { signal } = new AbortController()
+  const check = new ShareCheck({ node: 1, inventory, store: shares, logger })
+  await inventory.complete(signal)
+  await check.round(signal)
+  await shares.completeIndex(async () => {}, t.error)
+
+  function withCopies(use) {
     const nodes = () => [1, 2, 3].map((node) => ({ node, member: node }))
     const reader = { hashes: () => Promise.reject(new Error('no other member has it')) }
-    const ports = { world: state, store, reader, self: 1, nodes, copies: () => 3, logger }
-    return use(new RecordCopies(ports)).finally(() => state.close())
+    const ports = { world: chain.world, store, reader, self: 1, nodes, copies: () => 3, logger }
+    return use(new RecordCopies({ ...ports, inventory, timeMs: clock.nowMs }))
   }
   const ledger = { reader: () => world.reader, catchUp: async () => {}, whenFinal: async () => {} }
   const parts = {
     ledger,
     shares,
+    inventory,
+    notes: { async removeEnded() {} },
     blobs: { removeErased: (...args) => withCopies((copies) => copies.removeErased(...args)) },
     mailbox,
     // In these tests a request has the id of the record that it asks for.
@@ -117,7 +120,7 @@ async function scene(t) {
   const erasedSlots = async (id) => (await shares.get(id))?.sets.map(({ set }) => set.erased)
   const unregistered = () => hold(idInChart(subject, random.bytes(16)), 1, 1)
   const tools = { blob, hold, pack, dealAgain, formatOne, erase, erasedSlots, unregistered }
-  return { ...parts, ...tools, world, directory, store, worker, withCopies }
+  return { ...parts, ...tools, world, directory, store, worker, withCopies, check }
 }
 
 t.test('shares go in every dealing, a file with its entry, a blob with the last', async (t) => {
@@ -259,13 +262,14 @@ t.test('a replaced dealing goes when its permits have ended, an attempt after a 
 })
 
 t.test('both copies of a compaction are kept and repaired until it is final', async (t) => {
-  const { world, worker, pack, hold, erase, erasedSlots, store, withCopies } = await scene(t)
+  const { world, worker, pack, hold, erase, erasedSlots, store, withCopies, check } = await scene(t)
   const [old] = [await pack(['a']), await pack(['b'])]
   const id = world.compact()
   await hold(id, 2, 1, world.reader.get(dealings, id).current.holders[0].root)
   await store.delete(old.blob)
   const { signal } = new AbortController()
   const facts = async () => {
+    await check.round(signal)
     await worker().cleanUp()
     const { missing } = await withCopies((copies) => copies.complete(signal, async () => {}))
     return [await erasedSlots(old.id), await erasedSlots(id), missing]

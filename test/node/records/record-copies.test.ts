@@ -3,6 +3,7 @@ import t from 'tap'
 import { sections, versions } from '../../../contracts/records/tables.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
+import { PackInventory } from '../../../node/records/pack-inventory.ts'
 import { RecordCopies } from '../../../node/records/record-copies.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { StorageReceipts } from '../../../vault/replication/storage-receipts.ts'
@@ -37,7 +38,8 @@ t.test('a member\'s new node fetches the records its custodian holds keys of, an
   const { store, reader } = vaults[2]!
   let timeMs = 0
   const receipts = new StorageReceipts({ chain }, { store, signer: createSigner(random.bytes(32)) })
-  const copies = new RecordCopies({ world, store, reader, self: 3, nodes: () => [1, 2, 3].map((node) => ({ node, member: node })), copies: () => 2, timeMs: () => timeMs, logger: silentLogger })
+  const inventory = new PackInventory(':memory:', { world, logger: silentLogger })
+  const copies = new RecordCopies({ world, inventory, store, reader, self: 3, nodes: () => [1, 2, 3].map((node) => ({ node, member: node })), copies: () => 2, timeMs: () => timeMs, logger: silentLogger })
   t.same(await copies.complete(new AbortController().signal, async () => undefined), { fetched: 1, missing: 1 })
   t.same([await store.has(ours.ref.blob), await store.has(theirs.ref.blob)], [true, false])
   t.same(await copies.complete(new AbortController().signal, async () => undefined), { fetched: 0, missing: 1 }, 'what is there is not fetched again')
@@ -55,7 +57,20 @@ t.test('a member\'s new node fetches the records its custodian holds keys of, an
   t.equal(await remove(), 1)
   t.same(await Promise.all([ours, signed, abandoned].map(({ ref }) => store.has(ref.blob))), [true, true, false], 'what is registered, or about to be, stays')
   timeMs += 2 * DAY_MS
+  inventory.db.sql.run('DELETE FROM uses') // Rows that the index has lost cost no blob.
   t.equal(await remove(), 1)
   t.same(await store.has(ours.ref.blob), true)
+
+  for (const pass of ['complete', 'removeUnnamed']) {
+    const pausesOf = async (stopAt) => {
+      let pauses = 0
+      const pause = async (done) => { if (done !== undefined && ++pauses === stopAt) throw new Error('stopped') }
+      const running = copies[pass](new AbortController().signal, pause)
+      await (stopAt ? t.rejects(running, { message: 'stopped' }) : running)
+      return pauses
+    }
+    const whole = await pausesOf()
+    t.same([await pausesOf(3), await pausesOf(), await pausesOf()], [3, whole - 3, whole], `${pass} resumes`)
+  }
   await world.close()
 })

@@ -5,6 +5,7 @@ import { readParameters } from '../../../contracts/membership/members.ts'
 import { writerOf } from '../../../contracts/runtime/table.ts'
 import { parameters as parametersTable } from '../../../contracts/membership/tables.ts'
 import { indexes, segments } from '../../../contracts/search/tables.ts'
+import { PackInventory } from '../../../node/records/pack-inventory.ts'
 import { RecordCopies } from '../../../node/records/record-copies.ts'
 import { IndexCleanup } from '../../../node/search/index-cleanup.ts'
 import { SEARCH_LIMITS } from '../../../primitives/calls/search.ts'
@@ -46,7 +47,8 @@ t.test('a retired segment goes after its last permit, and a live one stays', asy
   const nodes = () => [1, 2].map((node) => ({ node, member: node }))
   const timeMs = () => clock.nowMs()
   const ports = { world, store, reader, self: 1, nodes, copies: () => 2, timeMs, logger }
-  const blobs = new RecordCopies(ports)
+  const inventory = new PackInventory(':memory:', { world, logger })
+  const blobs = new RecordCopies({ ...ports, inventory })
   const dropped = []
   const cleanup = new IndexCleanup({
     ...{ world, blobs, clock, logger },

@@ -1,0 +1,165 @@
+/** Writes what a block or a chart says about packs and blobs into the map. Each step can be repeated. */
+import { origins } from '../../contracts/charts/compaction-tables.ts'
+import { erasedPositions, keptPages, packAt } from '../../contracts/charts/kept-packs.ts'
+import type { KeptPack } from '../../contracts/charts/kept-packs.ts'
+import { isMovable, isRetired } from '../../contracts/charts/placement.ts'
+import { dealings, heads, packs } from '../../contracts/charts/tables.ts'
+import { readAccount } from '../../contracts/index.ts'
+import type { Reader } from '../../contracts/index.ts'
+import { concatBytes, equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
+import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
+import { recordsEvents } from '../../primitives/calls/records.ts'
+import { searchEvents } from '../../primitives/calls/search.ts'
+import { decode } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import type { Receipt } from '../../primitives/receipt.ts'
+import type { TransactionBody } from '../../primitives/transaction.ts'
+import { segmentIdsWrittenBy } from '../chain/stored-segments.ts'
+import { BlobUses } from './blob-uses.ts'
+import type { BlobUser } from './blob-uses.ts'
+import type { PackDatabase } from './pack-database.ts'
+import { PackIndex } from './pack-index.ts'
+import { SmallPacks } from './small-packs.ts'
+
+/** The state may be ahead of the block. What later blocks changed is put right in their turn. */
+export class PackChanges {
+  readonly index: PackIndex
+  readonly small: SmallPacks
+  readonly uses: BlobUses
+  /** Enroller → how many steps of compactions it has seen since the start. */
+  readonly compactionSteps = new Map<number, number>()
+  readonly #db: PackDatabase
+  readonly #state: () => Reader
+
+  constructor(db: PackDatabase, state: () => Reader) {
+    this.#db = db
+    this.#state = state
+    this.index = new PackIndex(db)
+    this.small = new SmallPacks(db)
+    this.uses = new BlobUses(db)
+  }
+
+  /** Yields after each bounded piece of work. */
+  *follow({ code, events }: Receipt, body: () => TransactionBody): Generator<void> {
+    // Only the last pack of an import has an event, but the blobs of the others are in use too.
+    if (code === 'OK' && events.length === 0) {
+      const { contract, call, args } = body()
+      if (contract === 'charts' && call === 'registerPack')
+        this.#use('pack', decode(chartsCalls.registerPack, args).pack)
+    }
+    for (const { contract, name, data } of events) {
+      if (contract === 'charts') {
+        yield* this.#followChart(name, data)
+      } else if (contract === 'records' && name === 'registered') {
+        const { record, version } = decode(recordsEvents.registered, data)
+        this.#use('version', concatBytes(record, u32Bytes(version)))
+      } else if (contract === 'search' && name === 'published') {
+        const { member } = decode(searchEvents.published, data)
+        const { call, args } = body()
+        for (const id of segmentIdsWrittenBy(call, args))
+          this.#use('segment', concatBytes(u32Bytes(member), id))
+      }
+      yield
+    }
+  }
+
+  placePage(page: readonly KeptPack[], wasUndone = false): void {
+    const reader = this.#state()
+    for (const { pack, slots } of page) {
+      const row = reader.get(packs, pack)
+      if (row === undefined) continue
+      const { subject, position } = row
+      if (slots.length === 0) {
+        this.#forget(pack)
+        this.small.delete(subject, position)
+      } else if (position < reader.get(heads, subject)!.revision && reader.get(dealings, pack)) {
+        this.#place(pack)
+        this.#noteIfSmall(subject, position, wasUndone)
+      }
+    }
+  }
+
+  *#followChart(name: string, data: Uint8Array): Generator<void> {
+    if (name === 'dealt') {
+      const { pack } = decode(chartsEvents.dealt, data)
+      if (this.index.has(toHex(pack))) this.#place(pack)
+    } else if (name === 'compaction') {
+      yield* this.#followCompaction(decode(chartsEvents.compaction, data))
+    } else if (name === 'changed') {
+      const { subject, revision, kind } = decode(chartsEvents.changed, data)
+      if (kind === 'pack') yield* this.#placeImport(subject, revision)
+      if (kind === 'erasure')
+        yield* this.#placePages(subject, erasedPositions(this.#state(), subject, revision - 1))
+    }
+  }
+
+  *#followCompaction({ pack, state }: Infer<typeof chartsEvents.compaction>): Generator<void> {
+    const reader = this.#state()
+    const { subject } = reader.get(packs, pack)!
+    const { member } = readAccount(reader, subject)!
+    this.compactionSteps.set(member, (this.compactionSteps.get(member) ?? 0) + 1)
+    const positions = [...new Set(reader.get(origins, pack)!.positions)]
+    if (state === 'planned') return positions.forEach((at) => this.small.delete(subject, at))
+    if (state === 'active') this.#use('pack', pack)
+    if (state === 'undone') this.#forget(pack)
+    // The first of its packs leads to the compacted pack.
+    const changed = state === 'active' ? positions.slice(0, 1) : positions
+    yield* this.#placePages(subject, changed, state === 'undone')
+  }
+
+  *#placePages(subject: Uint8Array, positions: number[], wasUndone = false): Generator<void> {
+    for (const page of keptPages(this.#state, subject, positions))
+      yield this.placePage(page, wasUndone)
+  }
+
+  /** The packs of an import are the rows just below `revision` that have its id. */
+  *#placeImport(subject: Uint8Array, revision: number): Generator<void> {
+    let id: Uint8Array | undefined
+    for (let position = revision - 1; position >= 0; position--) {
+      const logged = packAt(this.#state(), subject, position)
+      if (logged === undefined || !equalBytes((id ??= logged.import), logged.import)) return
+      if (isRetired(this.#state(), logged.pack)) continue
+      this.#use('pack', logged.pack)
+      this.#place(logged.pack)
+      this.#noteIfSmall(subject, position, false)
+      yield
+    }
+  }
+
+  #noteIfSmall(subject: Uint8Array, position: number, wasUndone: boolean): void {
+    const reader = this.#state()
+    const pack = packAt(reader, subject, position)!
+    if (!isMovable(reader, pack)) return
+    const enroller = readAccount(reader, subject)!.member
+    this.small.add({ subject, enroller }, position, pack.slots.length, wasUndone)
+  }
+
+  #use(kind: BlobUser['kind'], key: Uint8Array): void {
+    this.uses.add(this.#state(), { kind, key })
+  }
+
+  #place(pack: Uint8Array): void {
+    const reader = this.#state()
+    const { number, threshold, holders } = reader.get(dealings, pack)!.current
+    const nodes = holders.map(({ node }) => node)
+    this.index.set(toHex(pack), {
+      enroller: enrollerOf(reader, pack),
+      number,
+      threshold,
+      holders: nodes,
+    })
+    this.#queueCheck(pack)
+  }
+
+  #forget(pack: Uint8Array): void {
+    this.index.delete(toHex(pack))
+    this.#queueCheck(pack)
+  }
+
+  #queueCheck(pack: Uint8Array): void {
+    this.#db.sql.run('INSERT INTO unchecked (pack) VALUES (?)', pack)
+  }
+}
+
+export const enrollerOf = (reader: Reader, pack: Uint8Array): number =>
+  readAccount(reader, reader.get(packs, pack)!.subject)!.member

@@ -1,0 +1,74 @@
+/** The file that holds a node's map of packs. All of it is derived from the ledger and the shares. */
+import { IndexDb } from '../../vault/disk/index-db.ts'
+
+const schema = `
+  CREATE TABLE cursors (name TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID;
+  CREATE TABLE placements (id INTEGER PRIMARY KEY, name TEXT UNIQUE, count INTEGER);
+  CREATE TABLE packs (pack BLOB PRIMARY KEY, placement INTEGER) WITHOUT ROWID;
+  CREATE INDEX placed ON packs (placement, pack);
+  CREATE TABLE unchecked (turn INTEGER PRIMARY KEY, pack BLOB);
+  CREATE TABLE lost (pack BLOB PRIMARY KEY, enroller INTEGER, number INTEGER) WITHOUT ROWID;
+  CREATE INDEX losses ON lost (enroller, pack, number);
+  CREATE TABLE uses (blob BLOB, kind TEXT, key BLOB, PRIMARY KEY (blob, kind, key)) WITHOUT ROWID;
+  CREATE TABLE small (subject BLOB, position INTEGER, entries INTEGER, fromMs INTEGER,
+    PRIMARY KEY (subject, position)) WITHOUT ROWID;
+  CREATE TABLE gathered (subject BLOB PRIMARY KEY, enroller INTEGER, quietMs INTEGER, lookMs INTEGER)
+    WITHOUT ROWID;
+  CREATE INDEX turns ON gathered (enroller, lookMs)`
+
+/** Where a walk over the state stands: at a chart of a member's list, or at a key as hex. */
+export type WalkPlace =
+  | { readonly kind: 'pack'; readonly member: number; readonly position: number }
+  | { readonly kind: 'version' | 'segment'; readonly key: string }
+
+interface Cursors {
+  /** The last block whose changes are in the map. */
+  followed: number
+  /** The newest state that anything in the map was read from. */
+  seen: { readonly height: number; readonly hash: string }
+  /** Present until the map is complete. */
+  build: WalkPlace
+  /** Of the passes of `RecordCopies`. */
+  copies: WalkPlace
+  names: WalkPlace
+  orphans: string
+  /** Of `ShareCheck`. `recheck` is present while all shares are being checked. */
+  listing: string
+  recheck: string
+  sample: string
+  /** Enroller → its number of rows in `lost`. */
+  losses: Record<number, number>
+}
+
+export class PackDatabase {
+  readonly #path: string
+  #sql: IndexDb | undefined
+
+  constructor(path: string) {
+    this.#path = path
+  }
+
+  get sql(): IndexDb {
+    return (this.#sql ??= IndexDb.open(this.#path, { version: 1, schema }))
+  }
+
+  cursor<Name extends keyof Cursors>(name: Name): Cursors[Name] | undefined {
+    const row = this.sql.get<{ value: string }>('SELECT value FROM cursors WHERE name = ?', name)
+    return row && (JSON.parse(row.value) as Cursors[Name])
+  }
+
+  setCursor<Name extends keyof Cursors>(name: Name, value: Cursors[Name] | undefined): void {
+    if (value === undefined) this.sql.run('DELETE FROM cursors WHERE name = ?', name)
+    else this.sql.run('REPLACE INTO cursors VALUES (?, ?)', name, JSON.stringify(value))
+  }
+
+  empty(): void {
+    this.close()
+    this.#sql = undefined
+    IndexDb.remove(this.#path)
+  }
+
+  close(): void {
+    this.#sql?.close()
+  }
+}
