@@ -80,14 +80,14 @@ const CITING = `offer CROSS JOIN need USING (name) CROSS JOIN line ON id = need.
 /** A Binary goes with its document. If other patients cite it too, its part must see that. */
 function adoptOrphans(): void {
   const next = `SELECT id FROM line WHERE chart IS NULL AND kind = ${KIND.clinical} AND id > ?`
-  const neighbours = `SELECT min(id) AS id, chart FROM (
-    SELECT id, chart FROM ${CITING} WHERE offer.line = ? UNION ALL
+  const neighbours = `SELECT id, chart FROM (
+    SELECT id, chart FROM ${CITING} WHERE offer.line = ? UNION
     SELECT id, chart FROM ${CITED} WHERE need.line = ?
-  ) WHERE chart IS NOT NULL GROUP BY chart ORDER BY 1 LIMIT 8`
+  ) WHERE chart IS NOT NULL ORDER BY row_number() OVER (PARTITION BY chart ORDER BY id), id LIMIT 8`
   for (let orphan = first(next, 0); orphan !== undefined; orphan = first(next, orphan.id)) {
-    const [owner, ...others] = rows(neighbours, orphan.id, orphan.id)
-    if (owner) sql('UPDATE line SET chart = ? WHERE id = ?').run(owner.chart, orphan.id)
-    for (const { id } of others) sql('INSERT INTO witness VALUES (?, ?)').run(orphan.id, id)
+    const found = [...rows(neighbours, orphan.id, orphan.id)]
+    if (found[0]) sql('UPDATE line SET chart = ? WHERE id = ?').run(found[0].chart, orphan.id)
+    for (const { id } of found) sql('INSERT INTO witness VALUES (?, ?)').run(orphan.id, id)
   }
 }
 
