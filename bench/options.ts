@@ -33,16 +33,16 @@ export interface Sizes {
   readonly chartVisits?: number
   /** The same for `search`. Each of the first patients has ten hits. */
   readonly searchPatients: number
-  /** The same for `capacity`. */
-  readonly capacityPatients: number
+  /** The larger size of `capacity`, the time for loading, resources in a chart, timed requests, and how long a process must idle to count as quiet. */
+  readonly capacity: Readonly<Record<'patients' | 'minutes' | 'resources' | 'samples' | 'quietMs', number>>
   /** Patients at the second measurement of `study`. The first has a tenth. */
   readonly studyPatients: number
   /** Bundles and small requests in one run, and the resources of a chart of single writes and of one of bundles. */
   readonly fhir: { readonly patients: number; readonly requests: number; readonly longChart: number; readonly largeChart: number }
 }
 
-const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacityPatients: 1000, studyPatients: 10_000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
-const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacityPatients: 4, studyPatients: 270, chartPatients: 2, chartVisits: 4, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
+const FULL: Sizes = { runs: 5, transactions: 20_000, decisions: 10_000, writes: 500, etcdSeconds: 5, readSeconds: 5, ceilingSeconds: 3, idleSeconds: 30, failoverRounds: 7, growth: 1_000_000, capacity: { patients: 100_000, minutes: 60, resources: 3, samples: 40, quietMs: 5000 }, studyPatients: 10_000, chartPatients: 20, searchPatients: 20, fhir: { patients: 19, requests: 50, longChart: 1400, largeChart: 20_000 } }
+const QUICK: Sizes = { runs: 1, transactions: 2000, decisions: 1000, writes: 100, etcdSeconds: 1, readSeconds: 1, ceilingSeconds: 0.5, idleSeconds: 3, failoverRounds: 2, growth: 10_000, capacity: { patients: 30, minutes: 60, resources: 3, samples: 2, quietMs: 250 }, studyPatients: 270, chartPatients: 2, chartVisits: 4, searchPatients: 2, fhir: { patients: 2, requests: 4, longChart: 12, largeChart: 300 } }
 
 export interface Options { readonly figures: readonly FigureName[]; readonly quick: boolean; readonly format: 'table' | 'json' | 'markdown'; readonly write: boolean; readonly etcd: boolean; readonly sizes: Sizes; readonly fhir: { readonly groups: readonly FhirGroup[]; readonly peer: Endpoint | undefined } }
 
@@ -58,6 +58,11 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
   --transactions N, --runs N, --growth N   override the default sizes
   --patients N     with --only study: the patients of the larger study, at three hospitals together
 
+With --only capacity:
+  --patients N     the larger size, from 30; the smaller is a tenth (default: 100000)
+  --minutes N      the time for loading; both sizes shrink to fit it (default: 60)
+  --resources N    resources in each chart, from 3 (default: 3)
+
 With --only fhir, which reads Synthea's bundles from $STELE_CORPUS/fhir/synthea:
   --peer URL       the base of another FHIR R4 server to measure in turns; it keeps the synthetic patients
   --peer-token T   its bearer token
@@ -70,7 +75,7 @@ export function readOptions(args: readonly string[]): Options {
     args: [...args],
     options: {
       quick: { type: 'boolean', default: false }, json: { type: 'boolean', default: false }, markdown: { type: 'boolean', default: false }, write: { type: 'boolean', default: false }, 'no-etcd': { type: 'boolean', default: false },
-      only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' }, patients: { type: 'string' },
+      only: { type: 'string', multiple: true }, transactions: { type: 'string' }, runs: { type: 'string' }, growth: { type: 'string' }, patients: { type: 'string' }, minutes: { type: 'string' }, resources: { type: 'string' },
       peer: { type: 'string' }, 'peer-token': { type: 'string' }, jobs: { type: 'string' }, long: { type: 'string' }, large: { type: 'string' },
     },
   })
@@ -87,16 +92,18 @@ export function readOptions(args: readonly string[]): Options {
   const unknown = jobs.find((name) => !FHIR_GROUPS.some((group) => group === name))
   if (unknown !== undefined) throw new RangeError(`--jobs ${unknown}: must be one of ${FHIR_GROUPS.join(', ')}`)
   const fhir = { ...sizes.fhir, longChart: positive('long', values.long, sizes.fhir.longChart), largeChart: positive('large', values.large, sizes.fhir.largeChart) }
+  const ofCapacity = (flag: 'patients' | 'minutes' | 'resources', least: number): number => positive(flag, values[flag], sizes.capacity[flag], figures.includes('capacity') ? least : 1)
+  const capacity = { ...sizes.capacity, patients: ofCapacity('patients', 30), minutes: ofCapacity('minutes', 1), resources: ofCapacity('resources', 3) }
   return {
     fhir: { groups: FHIR_GROUPS.filter((group) => jobs.includes(group)), peer: peer === undefined ? undefined : { base: peer, token } },
     figures: FIGURES.filter((name) => figures.includes(name)), quick: values.quick, write: values.write, etcd: !values['no-etcd'], format: values.json ? 'json' : values.markdown ? 'markdown' : 'table',
-    sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth'), studyPatients: positive('patients', values.patients, sizes.studyPatients), fhir },
+    sizes: { ...sizes, transactions: count('transactions'), runs: count('runs'), growth: count('growth'), studyPatients: positive('patients', values.patients, sizes.studyPatients), fhir, capacity },
   }
 }
 
-function positive(flag: string, text: string | undefined, fallback: number): number {
+function positive(flag: string, text: string | undefined, fallback: number, least = 1): number {
   if (text === undefined) return fallback
   const value = Number(text)
-  if (!Number.isInteger(value) || value < 1) throw new RangeError(`--${flag} ${text}: must be a whole number from 1`)
+  if (!Number.isInteger(value) || value < least) throw new RangeError(`--${flag} ${text}: must be a whole number from ${least}`)
   return value
 }

@@ -1,150 +1,183 @@
-// What a patient, a resource and a read cost in bytes, memory and CPU time (docs/reference/performance.md#capacity).
-import { cpSync, readdirSync, rmSync, statSync } from 'node:fs'
-import { join } from 'node:path'
-import { ClassicLevel } from 'classic-level'
-import { openSite } from './site.ts'
-import type { Site } from './site.ts'
+// Whether ten times the patients slow anything down, and what a patient, a resource and a read cost
+// (docs/reference/performance.md#capacity).
 import type { Cleanup } from '../cleanup.ts'
-import { contentBytes, cpuSeconds, residentMiB, timeMs } from '../measure.ts'
+import { median, residentMiB, timeMs } from '../measure.ts'
 import type { Sizes } from '../options.ts'
-import type { Row, Unit } from '../report.ts'
+import type { Goal, Row, Unit } from '../report.ts'
+import { Population } from './population.ts'
+import { openSite, type Site } from './site.ts'
+import { cpuOf, minus, storedBytes, untilQuiet, type Usage } from './usage.ts'
 
 /** Resources in a chart. */
 const [SMALL, FULL] = [3, 155]
+/** The first code is only in the first load, so its hits stay the same. The second is in every load. */
+const [STEADY, RARE] = ['4548-4', '2951-2']
+const STEADY_HITS = 10
+/** The first load shows the rate, from which the others are sized. */
+const LOAD = { firstPatients: 200, msMax: 600_000 }
+const SAME: Goal = { ratioAtMost: 1.3 }
+const LEVEL: Goal = { ratioAtMost: 1.5 }
 
-type Bytes = Readonly<Record<string, number>>
 type Say = (text: string) => void
 
-const row = (figure: string, unit: Unit, value: number): Row => ({ figure, unit, values: [value] })
+const per = (what: string, count: number, usage: Usage): Row[] =>
+  Object.entries(usage).map(([part, value]) => ({
+    figure: `${part} per ${what}`,
+    unit: part.endsWith('CPU') ? 'ms' : 'bytes',
+    values: [value / count],
+  }))
 
-export async function measureCapacity(
-  { capacityPatients }: Sizes,
-  cleanup: Cleanup,
-  say: Say,
-): Promise<Row[]> {
-  const units = await measureUnits(await openSite(cleanup), Math.ceil(capacityPatients / 50), say)
-  for (const { figure, values, unit } of units) say(`${figure}: ${values[0]!.toFixed(1)} ${unit}`)
+const textOf = ({ figure, values, unit }: Row): string =>
+  `${figure}: ${median(values).toFixed(1)} ${unit}`
+
+export async function measureCapacity(sizes: Sizes, cleanup: Cleanup, say: Say): Promise<Row[]> {
+  const { patients, minutes, resources, samples } = sizes.capacity
+  const units = await measureUnits(2 * samples, cleanup)
+  for (const row of units) say(textOf(row))
   await cleanup.run()
-  return [...units, ...(await measureGrowth(await openSite(cleanup), capacityPatients, say))]
+
+  const site = await openSite(cleanup)
+  const people = new Population(resources, site, cleanup)
+  let loadMs = 0
+  async function measureAt(wanted: number, budgetMs: number): Promise<Row[]> {
+    const bytes = await storedBytes(site)
+    const [before, cpu] = [people.count, cpuOf(site)]
+    const ms = await timeMs(() => grow(people, wanted, budgetMs, say))
+    loadMs += ms
+    const rows: Row[] = []
+    const add = (row: Row): void => {
+      rows.push(row)
+      say(`${people.count} patients: ${textOf(row)}`)
+    }
+    const added = people.count - before
+    add({ figure: 'first load, patients', unit: '/s', values: [(1000 * added) / ms] })
+    per('patient', added, minus(cpuOf(site), cpu)).forEach(add)
+    add({ figure: 'importer memory, peak', unit: 'MiB', values: [people.importerMiB] })
+    const running = { node: site.network.nodes[0]!.process, custodian: site.custodian }
+    for (const [name, { pid }] of Object.entries(running))
+      add({
+        figure: `${name} memory after the load`,
+        unit: 'MiB',
+        values: [residentMiB(pid)],
+        goal: LEVEL,
+      })
+    const stored = await storedBytes(site)
+    const total = Object.values(stored).reduce((a, b) => a + b)
+    add({ figure: 'disk in all', unit: 'MiB', values: [total / 2 ** 20] })
+    per('patient', added, minus(stored, bytes)).forEach(add)
+    for await (const row of measureWork(site, people, sizes, say)) add(row)
+    return rows
+  }
+  // Less than a tenth of the time, because the load may slow down as it grows.
+  const smaller = await measureAt(Math.ceil(patients / 10), (minutes * 60_000) / 11)
+  const name = `${people.count} patients`
+  const larger = await measureAt(10 * people.count, minutes * 60_000 - loadMs)
+  const compared = larger.map((row, at) => ({
+    ...row,
+    figure: `${people.count} patients: ${row.figure}`,
+    reference: { name, values: smaller[at]!.values },
+  }))
+  return [...compared, ...units]
+}
+
+/** Loads until there are `wanted` patients, or the time is nearly up. */
+async function grow(people: Population, wanted: number, budgetMs: number, say: Say): Promise<void> {
+  const endMs = performance.now() + budgetMs
+  people.importerMiB = 0
+  for (let next = LOAD.firstPatients; people.count < wanted && next >= LOAD.firstPatients;) {
+    const [first, added] = [people.count, Math.min(next, wanted - people.count)]
+    people.planted.set(first, RARE).set(first + added - 1, RARE)
+    for (let at = 0; first === 0 && at < Math.min(STEADY_HITS, added / 3); at++)
+      people.planted.set(at, STEADY)
+    const ms = await timeMs(() => people.load(added))
+    say(`${people.count} of ${wanted} patients, ${((1000 * added) / ms).toFixed(1)} a second`)
+    next = Math.floor((added / ms) * Math.min(endMs - performance.now(), LOAD.msMax))
+  }
+}
+
+/** Throws if a chart differs from its source, or a search misses a record. */
+async function* measureWork(
+  site: Site,
+  people: Population,
+  { runs, capacity }: Sizes,
+  say: Say,
+): AsyncGenerator<Row> {
+  const { network, custodian } = site
+  const row = (figure: string, unit: Unit, values: number[], goal?: Goal): Row => ({
+    figure,
+    unit,
+    values,
+    ...(goal && { goal }),
+  })
+  const each = async (items: number[], measure: (item: number) => Promise<number>) => {
+    const values: number[] = []
+    for (const item of items) values.push(await measure(item))
+    return values
+  }
+  const processes = {
+    node: {
+      pid: () => network.nodes[0]!.process.pid,
+      stop: () => network.end(0, 'SIGTERM'),
+      start: () => network.restart(0).then(() => network.leader()),
+    },
+    custodian: { ...custodian, pid: () => custodian.pid },
+  }
+  for (const { pid } of Object.values(processes)) await untilQuiet(pid(), capacity.quietMs, say)
+
+  await people.search(RARE)
+  const [sample, turns] = [people.sample(capacity.samples), [...Array(capacity.samples).keys()]]
+  yield row('chart', 'ms', await each(sample, (patient) => people.readChart(patient)), SAME)
+  say(`${sample.length} charts equal their source, and the search found every planted record`)
+  yield row('search with the same hits', 'ms', await each(turns, () => people.search(STEADY)), SAME)
+
+  const leaving = people.sample(runs, (patient) => !people.planted.has(patient))
+  const write = async (turn: number): Promise<number> =>
+    site.write((await people.clientOf(leaving[turn % leaving.length]!)).signer().id)
+  yield row('write of one resource', 'ms', await each(turns, write), SAME)
+  await site.flush()
+  const erasures = await each(leaving, (patient) => people.erase(patient))
+  yield row('erasure, due to confirmed', 'ms', erasures, SAME)
+  yield row('slowest erasure', 'ms', [Math.max(...erasures)], { atMost: 60_000 })
+
+  for (const [name, { pid, stop, start }] of Object.entries(processes)) {
+    const [ready, cpu, memory]: [number[], number[], number[]] = [[], [], []]
+    while (ready.length < Math.min(runs, 3)) {
+      await stop()
+      ready.push(await timeMs(start))
+      cpu.push(await untilQuiet(pid(), capacity.quietMs, say))
+      memory.push(residentMiB(pid()))
+    }
+    yield row(`${name} restart, until ready`, 'ms', ready, SAME)
+    yield row(`${name} restart, CPU until quiet`, 'ms', cpu, SAME)
+    yield row(`${name} memory after a restart`, 'MiB', memory, LEVEL)
+  }
 }
 
 /** On a network of its own, where the differences are not lost among many patients. */
-async function measureUnits(site: Site, patients: number, say: Say): Promise<Row[]> {
-  let before = await storedBytes(site)
-  async function costOf(what: string, work: () => Promise<unknown>): Promise<Bytes> {
-    say(what)
-    const cpu = -totalCpu(site)
+async function measureUnits(patients: number, cleanup: Cleanup): Promise<Row[]> {
+  const site = await openSite(cleanup)
+  const people = new Population(SMALL, site, cleanup)
+  let bytes = await storedBytes(site)
+  async function costOf(work: () => Promise<unknown>): Promise<Usage> {
+    const before = { ...cpuOf(site), ...bytes }
     await work()
-    const spent = cpu + totalCpu(site)
-    const after = await storedBytes(site)
-    const added = Object.entries(after).map(([part, bytes]) => [part, bytes - before[part]!])
-    before = after
-    return { ...Object.fromEntries(added), CPU: 1000 * spent }
+    return minus({ ...cpuOf(site), ...(bytes = await storedBytes(site)) }, before)
   }
-  const per = (unit: string, count: number, cost: Bytes, base: Bytes = {}): Row[] =>
-    Object.entries(cost).map(([part, value]) =>
-      row(
-        `${part} per ${unit}`,
-        part === 'CPU' ? 'ms' : 'bytes',
-        (value - (base[part] ?? 0)) / count,
-      ),
-    )
-  let subjects: Uint8Array[] = []
-  const small = await costOf('small charts', () => site.import(patients, SMALL))
-  const full = await costOf('full charts', () => site.import(patients, FULL))
-  const consenting = await costOf('patients with a consent', async () => {
-    subjects = await site.importConsenting(patients, SMALL)
-  })
-  const reads = await costOf('chart reads', () => site.read(subjects, SMALL))
+  const forEach = (work: (patient: number) => Promise<unknown>) => async () => {
+    for (let patient = 0; patient < patients; patient++) await work(patient)
+  }
+  const small = await costOf(() => people.load(patients))
+  const full = await costOf(() => people.load(patients, FULL))
+  const consents = await costOf(forEach((patient) => people.clientOf(patient)))
+  const reads = await costOf(forEach((patient) => people.readChart(patient)))
   const only = (parts: RegExp, rows: Row[]): Row[] =>
     rows.filter(({ figure }) => parts.test(figure))
   return [
     ...only(
-      /^(?!mailbox|\w+ in disk)/,
-      per('further resource', patients * (FULL - SMALL), full, small),
+      /^(?!mailbox|snapshots)/,
+      per('further resource', patients * (FULL - SMALL), minus(full, small)),
     ),
-    ...only(/^(ledger|state)/, per('wallet and consent', patients, consenting, small)),
-    ...only(/^(ledger|state|mailbox)/, per('chart read', patients, reads)),
+    ...only(/^(ledger|state)/, per('wallet and consent', patients, consents)),
+    ...only(/^(ledger|state|mailbox|node)/, per('chart read', patients, reads)),
   ]
 }
-
-async function measureGrowth(site: Site, first: number, say: Say): Promise<Row[]> {
-  const rows: Row[] = []
-  let stored = 0
-  for (const patients of [first, 10 * first]) {
-    const added = patients - stored
-    const before = cpuOf(site)
-    const ms = await timeMs(async () => {
-      for (; stored < patients; stored += first / 4) {
-        say(`${stored} of ${patients} patients, ${Math.round(totalCpu(site))} s of CPU`)
-        await site.import(first / 4, SMALL)
-      }
-    })
-    const add = (figure: string, unit: Unit, value: number): void => {
-      rows.push(row(`${patients} patients: ${figure}`, unit, value))
-      say(`${rows.at(-1)!.figure}: ${value.toFixed(1)} ${unit}`)
-    }
-    add('import, patients', '/s', (1000 * added) / ms)
-    for (const [name, seconds] of Object.entries(cpuOf(site)))
-      add(`${name} CPU per patient`, 'ms', (1000 * (seconds - before[name]!)) / added)
-    add('node memory', 'MiB', residentMiB(site.network.nodes[0]!.process.pid))
-    add('custodian memory', 'MiB', residentMiB(site.custodian.pid))
-    for (const [part, bytes] of Object.entries(await storedBytes(site)))
-      add(`${part} per patient`, 'bytes', bytes / patients)
-    add('node memory after a restart', 'MiB', residentMiB(site.network.nodes[0]!.process.pid))
-  }
-  return rows
-}
-
-function cpuOf({ network, custodian }: Site): Record<string, number> {
-  return {
-    node: cpuSeconds(network.nodes[0]!.process.pid),
-    custodian: cpuSeconds(custodian.pid),
-    importer: cpuSeconds(process.pid),
-  }
-}
-
-const totalCpu = (site: Site): number => Object.values(cpuOf(site)).reduce((a, b) => a + b)
-
-/** Restarts the node, so that its state is on disk and can be copied. */
-async function storedBytes({ network, custodian }: Site): Promise<Bytes> {
-  const { data } = network.nodes[0]!.process
-  await network.end(0, 'SIGTERM')
-  const bytes: Record<string, number> = {
-    ledger: contentBytes(join(data, 'ledger')),
-    state: await compactedBytes(join(data, 'state'), join(network.directory, 'state-copy')),
-  }
-  const folders = { vault: join(data, 'vault'), shares: join(data, 'shares') }
-  const others = { mailbox: join(data, 'mailbox'), custodian: custodian.data }
-  for (const [part, folder] of Object.entries({ ...folders, ...others })) {
-    const files = filesIn(folder)
-    bytes[part] = files.reduce((sum, { size }) => sum + size, 0)
-    bytes[`${part} in disk blocks`] = files.reduce((sum, { blocks }) => sum + 512 * blocks, 0)
-  }
-  await network.restart(0)
-  await network.leader()
-  return bytes
-}
-
-/** The size of a live LevelDB depends on when it last compacted, so a copy is compacted first. */
-async function compactedBytes(state: string, copy: string): Promise<number> {
-  cpSync(state, copy, { recursive: true })
-  const marker = readdirSync(copy, { recursive: true, withFileTypes: true }).find(
-    ({ name }) => name === 'CURRENT',
-  )
-  const database = new ClassicLevel<Buffer>(marker!.parentPath, { keyEncoding: 'buffer' })
-  await database.open()
-  await database.compactRange(Buffer.of(0), Buffer.alloc(64, 0xff))
-  await database.close()
-  const bytes = filesIn(copy).reduce((sum, { size }) => sum + size, 0)
-  rmSync(copy, { recursive: true })
-  return bytes
-}
-
-/** The custodian runs meanwhile, so a file may vanish. */
-const filesIn = (folder: string) =>
-  readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .flatMap(
-      ({ parentPath, name }) => statSync(join(parentPath, name), { throwIfNoEntry: false }) ?? [],
-    )
