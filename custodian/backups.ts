@@ -159,12 +159,16 @@ export class Backups {
     const { keys } = this.#parts
     const [tagKey, identity] = await Promise.all([
       keys.tagKey(subject),
-      keys.patients.identity(subject),
+      keys.patients.settledIdentity(subject),
     ])
     if (tagKey === undefined) return true
     return keys.patients.labels.read(subject, (state) =>
       isMarked(state, markDigest(tagKey, identity)),
     )
+  }
+
+  #unflagIfCurrent(subject: Uint8Array): Promise<boolean> {
+    return this.#parts.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
   }
 
   /** Call it before keeping a pack, so that a steady feed cannot outrun the background task. */
@@ -173,7 +177,7 @@ export class Backups {
     await Promise.race([this.#inBackground.done, sleep(this.#times.yieldMs, null, { ref: false })])
   }
 
-  /** Has the background task look at every account again. */
+  /** Has the background task look again at the accounts that it could not back up. */
   rescan(): void {
     this.#isScanned = false
   }
@@ -192,9 +196,9 @@ export class Backups {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       logger.error({ error }, 'a file of the key store is damaged')
     }
-    for await (const { subject } of keys.tagKeys(onDamaged)) {
+    for await (const { id: subject } of keys.unsaved.flagged(onDamaged)) {
       this.#stop.signal.throwIfAborted()
-      if ((await this.isCurrent(subject).catch(onDamaged)) === false) this.changed(subject)
+      if ((await this.#unflagIfCurrent(subject).catch(onDamaged)) === false) this.changed(subject)
     }
   }
 
@@ -233,6 +237,7 @@ export class Backups {
           when: (error) => resultOf(error) === 'CHART_CHANGED',
           attempts: ATTEMPTS,
         })
+        if (isDone) await this.#unflagIfCurrent(subject)
       } finally {
         if (!isDone) this.#due.set(name, since)
       }

@@ -9,6 +9,7 @@ import { configuredCommand } from '../keystore/key-passphrase.ts'
 import { SteleError } from '../primitives/error.ts'
 import { listenSchema, remoteSchema } from './link-config.ts'
 import { announceSchema, checkAnnounce } from './addresses/config.ts'
+import { PACKS_PER_SECOND } from './repair/pace.ts'
 import { checkSenders, sendersSchema } from './senders-config.ts'
 
 /**
@@ -36,6 +37,7 @@ export const custodianConfigSchema = Type.Object({
   remote: Type.Optional(remoteSchema),
   waitMs: Type.Integer({ minimum: 100, maximum: 25_000, default: 20_000, description: 'Long-poll timeout for new permits, in ms. A low value polls more often; a high one detects a dead node later.' }),
   retryMs: Type.Integer({ minimum: 50, maximum: 60_000, default: 500, description: 'Delay before retrying a key release when too few members responded, in ms. A low value loads a struggling cluster; a high one delays readers.' }),
+  repairPacksPerSecond: Type.Integer({ minimum: 1, maximum: 1_000, default: PACKS_PER_SECOND, description: 'How many packs get [fresh key shares](../operators/keys.md#repair) each second, at most. A low value leaves packs short of holders for longer; a high one slows reads and writes on every node.' }),
   senders: Type.Optional(sendersSchema),
   admin: Type.Optional(adminSchema),
   log: Type.Object({

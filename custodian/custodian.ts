@@ -36,6 +36,7 @@ import type { HealthCheck } from './health/checks.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
+import { buildLookups, builtPart } from './lookup/build.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
 import { nodeTransports } from './node-transports.ts'
@@ -93,6 +94,8 @@ export class Custodian {
   readonly #keyCheck: KeyCheck
   readonly #patients: PatientGuard
   readonly #show: ReturnType<typeof createCustodianMetrics>
+  readonly #stopping = new AbortController()
+  #building: Promise<void> | undefined
   #unlock: (() => Promise<void>) | undefined
 
   constructor(settings: CustodianSettings, { logger, serveUpdate, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly serveUpdate: ServeUpdate; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
@@ -103,7 +106,7 @@ export class Custodian {
     this.#settings = settings
     this.#logger = logger
     this.#transport = transport
-    this.#keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
+    this.#keys = new CustodianKeys({ directory: config.dataDir, signal: this.#stopping.signal }, masterKey)
     this.#client = client
     this.#keyCheck = new KeyCheck({ directory: config.dataDir, client, packs: this.#keys.packs, logger })
     this.#patients = new PatientGuard({ directory: config.dataDir, member: config.member, client, packs: this.#keys.packs }, logger)
@@ -118,14 +121,14 @@ export class Custodian {
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     const findVisits = async (asked: VisitsRequest): Promise<VisitsAnswer> => (await import('./claims/find-visits.ts')).findVisits({ client, packs: this.#keys.packs }, asked)
-    const health = { freeBytes: () => freeBytesOf(config.dataDir), reachesNode: async () => (await checkNode(client)).ok }
+    const health = { freeBytes: () => freeBytesOf(config.dataDir), reachesNode: async () => (await checkNode(client)).ok, repairPace: () => this.#repair.journal.pace(performance.now()) }
     this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, genomes, indexer, distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts), studyRows, readFact, findVisits, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)
     })
     this.#updates = new Updates({ client, door, member: config.member, packs: this.#keys.packs }, serveUpdate)
-    this.#repair = new PackRepair({ client, packs: this.#keys.packs, erasuresApplied, logger })
+    this.#repair = new PackRepair({ directory: config.dataDir, member: config.member, packsPerSecond: config.repairPacksPerSecond }, { client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, logger })
     this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#announcer = new Announcer(config, { client, logger })
@@ -153,6 +156,8 @@ export class Custodian {
     this.#unlock ??= await takeLock(join(config.dataDir, 'lock'))
     try {
       await this.#keys.start()
+      this.#building ??= buildLookups(this.#keys.stores, { signal: this.#stopping.signal, logger: this.#logger })
+      await this.#repair.journal.load()
       await this.#indexer.open()
       await this.#erasures.start()
       this.#patients.start()
@@ -183,7 +188,7 @@ export class Custodian {
     const waitMs = node.ok ? PROBE_MS : 0
     const [isLacking, isApplied] = await Promise.all([this.#patients.isLacking(waitMs), this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([compared, sleep(waitMs, undefined, { ref: false })])])
     const hasFolder = existsSync(join(this.#settings.config.dataDir, 'keys', 'check'))
-    this.#show({ counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: isLacking === true || this.#keyCheck.isMissing === true })
+    this.#show({ repair: this.#repair.progress, lookupsBuilt: builtPart(this.#keys.stores), counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: isLacking === true || this.#keyCheck.isMissing === true })
     return [
       node,
       await checkStorage(this.#settings.config.dataDir),
@@ -194,6 +199,7 @@ export class Custodian {
   }
 
   async stop(): Promise<void> {
+    this.#stopping.abort()
     this.#updates.stop()
     this.#genomes.stop()
     await this.#announcer.stop()
@@ -204,6 +210,8 @@ export class Custodian {
     await this.#door.stop()
     await this.#follower.stop()
     await this.#transport.close()
+    await this.#building
+    this.#keys.stop()
     await this.#unlock?.()
     this.#unlock = undefined
   }

@@ -1,5 +1,5 @@
 /** Destroys what a custodian holds of erased records, and of packs that were never registered. */
-import { equalBytes, toHex } from '../primitives/bytes.ts'
+import { toHex } from '../primitives/bytes.ts'
 import {
   erasesUnregistered,
   erasureKeys,
@@ -9,13 +9,11 @@ import type { ErasureScope } from '../primitives/calls/erasures.ts'
 import { errorCode } from '../primitives/error.ts'
 import { groupBy } from '../primitives/group-by.ts'
 import type { Logger } from '../primitives/ports.ts'
-import { decodeTransaction } from '../primitives/transaction.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { latestVersions } from './proven-erasures.ts'
 import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
 
 export interface DestroyParts {
-  readonly chain: Uint8Array
   readonly keys: CustodianKeys
   readonly state: ProvenState
   readonly logger: Logger
@@ -23,6 +21,9 @@ export interface DestroyParts {
 }
 
 const NO_SLOTS: ReadonlySet<number> = new Set()
+const PACKS_PER_PROOF = 512
+/** Each clean-up also checks this many older packs: the ledger can lose one that it had. */
+const RECHECKED = 8_192
 
 const reporter =
   (logger: Logger) =>
@@ -57,6 +58,7 @@ export async function destroyErased(
     parts,
     scopes.filter(({ all }) => all).map(({ subject }) => subject),
   )
+  for (const store of keys.stores) await store.purge()
 }
 
 async function keepOnly(
@@ -80,46 +82,51 @@ async function destroyLeftOverPacks(
 ): Promise<void> {
   const bySubject = groupBy(scopes, ({ subject }) => toHex(subject))
   const candidates: { pack: Uint8Array; afterMs: number }[] = []
-  for await (const { subject, pack, keptAtMs } of keys.packs.all(reporter(logger))) {
-    signal.throwIfAborted()
-    const ending = bySubject.get(toHex(subject))?.find((each) => erasesUnregistered(each, keptAtMs))
-    if (ending !== undefined) candidates.push({ pack, afterMs: ending.timeMs })
+  for (const [subject, own] of bySubject) {
+    for await (const { id, note } of keys.packs.find(subject, reporter(logger))) {
+      signal.throwIfAborted()
+      const ending = own.find((each) => erasesUnregistered(each, BigInt(note.keptAtMs)))
+      if (ending !== undefined) candidates.push({ pack: id, afterMs: ending.timeMs })
+    }
   }
   await destroyIfAbsent({ keys, state }, candidates)
 }
 
 /** Everything else that is kept under these accounts, also for another institution's patient. */
 async function destroyPatients(
-  { chain, keys, logger, signal }: DestroyParts,
+  { keys, logger, signal }: DestroyParts,
   subjects: readonly Uint8Array[],
 ): Promise<void> {
   if (subjects.length === 0) return
-  const isErased = (account: Uint8Array): boolean =>
-    subjects.some((subject) => equalBytes(subject, account))
   const onDamaged = reporter(logger)
-  for await (const kept of keys.sections.all(onDamaged)) {
+  for (const subject of subjects) {
     signal.throwIfAborted()
-    if (isErased(kept.subject)) await keys.sections.erase(kept)
+    await keys.eraseSections(subject, onDamaged)
   }
-  // The id of an account is that of the transaction that enrolled it.
-  for await (const { id: card, value } of keys.enrolments.entries(onDamaged)) {
-    signal.throwIfAborted()
-    if (isErased(decodeTransaction(value, chain).id)) await keys.enrolments.delete(card)
-  }
+  for await (const { id: card } of keys.enrolments.find(subjects.map(toHex), onDamaged))
+    await keys.enrolments.delete(card)
   await keys.reviews.erase(subjects, onDamaged)
   await keys.patients.erase(subjects, onDamaged)
   for (const subject of subjects) await keys.deleteTagKey(subject)
 }
 
 /** Destroys the keys of packs that the ledger still lacks a day after they came. Returns how many. */
-export async function destroyAbandoned(parts: DestroyParts, nowMs: number): Promise<number> {
+export async function destroyAbandoned(
+  parts: DestroyParts,
+  nowMs: number,
+  rechecked = RECHECKED,
+): Promise<number> {
   const candidates: { pack: Uint8Array; afterMs: number }[] = []
-  for await (const { pack, keptAtMs } of parts.keys.packs.all(reporter(parts.logger))) {
+  const { unconfirmed } = parts.keys.packs
+  let destroyed = 0
+  unconfirmed.flagNext(rechecked)
+  for await (const { id, note } of unconfirmed.flagged(reporter(parts.logger))) {
     parts.signal.throwIfAborted()
-    const afterMs = Number(keptAtMs) + UNREGISTERED_KEPT_MS
-    if (afterMs <= nowMs) candidates.push({ pack, afterMs })
+    const afterMs = note.keptAtMs + UNREGISTERED_KEPT_MS
+    if (afterMs <= nowMs && candidates.push({ pack: id, afterMs }) === PACKS_PER_PROOF)
+      destroyed += await destroyIfAbsent(parts, candidates.splice(0))
   }
-  return destroyIfAbsent(parts, candidates)
+  return destroyed + (await destroyIfAbsent(parts, candidates))
 }
 
 /** Absence counts only in a block from `afterMs` on: an older state lacks registered packs too. */
@@ -129,7 +136,8 @@ async function destroyIfAbsent(
 ): Promise<number> {
   const rows = await state.values(candidates.map(({ pack }) => erasureKeys.pack(pack)))
   let destroyed = 0
-  for (const { pack, afterMs } of candidates.filter((_, i) => rows[i] === undefined)) {
+  for (const [i, { pack, afterMs }] of candidates.entries()) {
+    if (await keys.packs.unconfirmed.unflagIf(pack, async () => rows[i] !== undefined)) continue
     if (((await state.absentAtMs(erasureKeys.pack(pack))) ?? -Infinity) < afterMs) continue
     await keys.packs.keepOnly(pack, NO_SLOTS)
     destroyed++

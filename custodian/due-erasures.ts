@@ -19,8 +19,8 @@ const BATCH = 32
 const AT_ONCE = 4
 
 /**
- * When work on a batch starts. Each round of erasures makes every node read all its shares, so the
- * routine ones of held messages wait for another erasure, a full batch, or an hour.
+ * When work on a batch starts. Held messages share one chart, all of whose packs each round of
+ * erasures checks. So their routine erasures wait for another erasure, a full batch, or an hour.
  */
 export function startOf(batch: readonly Pick<Announced, 'dueMs' | 'quiet' | 'state'>[]): number {
   const oldest = batch.findIndex(({ state }) => state === 'waiting')

@@ -25,7 +25,7 @@ async function pairsAmong(
 /** Merged or not, in a stable order. */
 export async function findDuplicates(patients: PatientStore): Promise<Pair[]> {
   const found = new Map<string, Pair>()
-  for (const accounts of await patients.everyone.sharingNumbers())
+  for await (const accounts of patients.everyone.sharingNumbers())
     for (const pair of await pairsAmong(patients, accounts)) found.set(pair.map(toHex).join(), pair)
   return [...found.keys()].sort().map((key) => found.get(key)!)
 }

@@ -20,7 +20,7 @@ import { listedAt, proveErasures, provenStateOf } from './proven-erasures.ts'
 import type { ProvenState } from './proven-erasures.ts'
 
 const CALL_MS = 10_000
-/** Erasures that share one pass over the key store. */
+/** Erasures that are applied together. */
 const BATCH = 64
 /** The wait between attempts to confirm doubles up to this. */
 const CONFIRM_WAIT_MS_MAX = 60_000
@@ -66,7 +66,6 @@ export class ErasureFollower {
     this.#onApplied = onApplied
     this.#alsoErase = alsoErase
     this.#parts = {
-      chain: client.chain.id,
       keys,
       logger,
       signal: this.#stop.signal,

@@ -8,11 +8,16 @@ import type { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import type { VaultErrorCode } from '../vault/errors.ts'
 import { groupBy } from '../primitives/group-by.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import { foundBy, type StoreLayout } from './lookup/indexed-files.ts'
+
+type Files = Pick<EncryptedFiles, 'start' | 'get' | 'put' | 'delete' | 'entries'>
 
 /** Keys of one record version at most, those of failed attempts to register it among them. */
 const KEYS_MAX = 1_024
 
 const versionKeysSchema = struct({ subject: fixedBytes(32), keys: array(struct({ section: u32, commitment: fixedBytes(32), key: sectionKeySchema, changedMs: optional(u64) }), { max: KEYS_MAX }) })
+
+export const SECTION_FILES: StoreLayout<null> = { name: 'keys', describe: (value) => foundBy([decode(versionKeysSchema, value).subject]) }
 
 /** The key of one section of a record version, and the commitment that the ledger names if this attempt to register the version is the one that counts. */
 export interface SectionKeyEntry {
@@ -32,10 +37,10 @@ export interface KeptVersion { readonly subject: Uint8Array; readonly record: Ui
  * Deleting is crypto-shredding: without the key nobody opens the ciphertext, wherever its copies are.
  */
 export class KeyStore {
-  readonly #files: EncryptedFiles
+  readonly #files: Files
   readonly #locks = new KeyedLock()
 
-  constructor(files: EncryptedFiles) {
+  constructor(files: Files) {
     this.#files = files
   }
 
@@ -99,7 +104,7 @@ export class KeyStore {
   /** Every version that has keys here. Reads every file. */
   async *all(onDamaged?: (error: unknown) => void): AsyncGenerator<KeptVersion> {
     for await (const { id, value } of this.#files.entries(onDamaged)) {
-      yield { subject: decode(versionKeysSchema, value).subject, record: id.subarray(0, 32), version: Buffer.from(id).readUInt32BE(32) }
+      yield { subject: decode(versionKeysSchema, value).subject, ...versionAt(id) }
     }
   }
 
@@ -117,6 +122,8 @@ export class KeyStore {
     return this.#locks.run(toHex(idOf(record, version)), task)
   }
 }
+
+export const versionAt = (id: Uint8Array): Omit<KeptVersion, 'subject'> => ({ record: id.subarray(0, 32), version: Buffer.from(id).readUInt32BE(32) })
 
 function idOf(record: Uint8Array, version: number): Uint8Array { return concatBytes(record, u32Bytes(version)) }
 

@@ -7,8 +7,10 @@ import { syncDirectory } from '../host/durable-file.ts'
 import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
 import { CachedFiles } from './cached-files.ts'
-import { KeyStore } from './key-store.ts'
-import { PackKeyStore } from './pack-key-store.ts'
+import { KeyStore, SECTION_FILES, versionAt } from './key-store.ts'
+import { ENROLMENT_FILES } from './lookup/enrolments.ts'
+import { foundBy, IndexedFiles, type Flags, type Folder } from './lookup/indexed-files.ts'
+import { PACK_FILES, PackKeyStore } from './pack-key-store.ts'
 import { PatientStore } from './patient-store.ts'
 import { ReviewStore } from './review-store.ts'
 import type { CustodianConfig } from './config.ts'
@@ -45,7 +47,10 @@ export async function masterKeyOf({ keystore, dataDir, mayBeEmpty = false, ...se
   const isGone = !isNew && !existsSync(join(dataDir, 'keys', 'check'))
   if (isGone && !mayBeEmpty) throw new SteleError({ code: 'CUSTODIAN_KEYS_GONE', message: 'the master key is there, its key store is not', details: { dataDir, keystore } })
   const master = await openMasterKey(path, await ownMasterPassphrase(settings) ?? operatorPassphrase, cost)
-  if (isNew || isGone) await new CustodianKeys({ directory: dataDir }, master).start()
+  if (isNew || isGone) {
+    const keys = new CustodianKeys({ directory: dataDir }, master)
+    await keys.start().finally(() => keys.stop())
+  }
   if (isNew) {
     await rename(path, keystore)
     await syncDirectory(dirname(keystore))
@@ -61,28 +66,36 @@ export class CustodianKeys {
   readonly sections: KeyStore
   readonly packs: PackKeyStore
   /** Card → signed enrolment. */
-  readonly enrolments: EncryptedFiles
+  readonly enrolments: IndexedFiles
   readonly gatewayMarks: EncryptedFiles
   readonly patients: PatientStore
   readonly reviews: ReviewStore
   /** Subject → digest of a backup by release 0.2.0. Nothing reads it, but an erasure destroys it. */
   readonly backedUp: EncryptedFiles
-  readonly #relations: EncryptedFiles
+  /** An account is flagged while its backup may be out of date. */
+  readonly unsaved: Flags
+  /** All that have a lookup. */
+  readonly stores: readonly IndexedFiles<unknown>[]
+  readonly #sections: IndexedFiles
+  readonly #relations: IndexedFiles
   /** The accounts of which everything was erased. The values are empty. */
   readonly #erased: EncryptedFiles
   readonly #relationLocks = new KeyedLock()
   readonly #directory: string
 
-  constructor(options: { readonly directory: string }, masterKey: Uint8Array) {
+  constructor(options: Folder, masterKey: Uint8Array) {
     this.#directory = options.directory
-    this.sections = new KeyStore(new EncryptedFiles({ directory: join(options.directory, 'keys') }, masterKey))
-    this.packs = new PackKeyStore(new EncryptedFiles({ directory: join(options.directory, 'packs'), appended: true }, masterKey))
-    this.enrolments = new EncryptedFiles({ directory: join(options.directory, 'enrolments') }, masterKey)
+    this.#sections = new IndexedFiles(options, SECTION_FILES, masterKey)
+    this.sections = new KeyStore(this.#sections)
+    const packs = new IndexedFiles(options, PACK_FILES, masterKey)
+    this.packs = new PackKeyStore(packs)
+    this.enrolments = new IndexedFiles(options, ENROLMENT_FILES, masterKey)
     this.gatewayMarks = new EncryptedFiles({ directory: join(options.directory, 'gateway-marks') }, masterKey)
-    this.patients = new PatientStore(options, masterKey)
+    this.patients = new PatientStore(options, masterKey, (account) => this.unsaved.flag(account))
     this.reviews = new ReviewStore(options, masterKey)
     this.backedUp = new EncryptedFiles({ directory: join(options.directory, 'backed-up') }, masterKey)
-    this.#relations = new CachedFiles({ directory: join(options.directory, 'relations') }, masterKey)
+    this.unsaved = this.#relations = new IndexedFiles(options, { name: 'relations', cached: true, describe: () => foundBy([]) }, masterKey)
+    this.stores = [...this.patients.stores, ...this.reviews.stores, packs, this.#sections, this.enrolments, this.#relations]
     this.#erased = new CachedFiles({ directory: join(options.directory, 'erased') }, masterKey)
   }
 
@@ -98,6 +111,15 @@ export class CustodianKeys {
     await this.enrolments.start()
     await this.backedUp.start()
     await this.gatewayMarks.start()
+  }
+
+  stop(): void {
+    for (const store of this.stores) store.stop()
+  }
+
+  /** Destroys all format 1 keys of an account. */
+  async eraseSections(subject: Uint8Array, onDamaged: (error: unknown) => void): Promise<void> {
+    for await (const { id } of this.#sections.find([toHex(subject)], onDamaged)) await this.sections.erase({ subject, ...versionAt(id) })
   }
 
   /** Every tag key, with its account. Reads all their files. */

@@ -6,8 +6,9 @@ import { array, bytes, decode, encode, fixedBytes, struct, u32, u64 } from '../p
 import type { Infer } from '../primitives/codec.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { PACK_BYTES } from '../privacy/packs/pack-format.ts'
-import type { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import type { Flags, IndexedFiles, StoreLayout } from './lookup/indexed-files.ts'
+import type { Row } from './lookup/lookup.ts'
 
 const note = bytes({ max: PACK_BYTES.noteMax })
 const entries = array(struct({ slot: u32, key: fixedBytes(32), note }), { max: PACK_LIMITS.slots })
@@ -23,11 +24,35 @@ const fileSchema = struct({ subject: fixedBytes(32), keptAtMs: u64, entries })
 /** `keptAtMs` tells how long a pack that is not on the ledger has waited for its registration. */
 export type KeptPackKeys = PackKeys & { readonly keptAtMs: bigint }
 
+/** An add-on starts its notes with a word such as `stele-genomics`, and finds its packs by that. */
+const NOTE_KIND = /^stele-[a-z]+/
+
+interface PackNote {
+  readonly subject: string
+  readonly keptAtMs: number
+}
+
+export const PACK_FILES: StoreLayout<PackNote> = {
+  name: 'packs',
+  appended: true,
+  describe(value) {
+    const file = decode(fileSchema, value)
+    const subject = toHex(file.subject)
+    const kinds = file.entries.flatMap(
+      (entry) => NOTE_KIND.exec(Buffer.from(entry.note).toString('latin1')) ?? [],
+    )
+    return { terms: [subject, ...kinds], note: { subject, keptAtMs: Number(file.keptAtMs) } }
+  },
+}
+
 export class PackKeyStore {
-  readonly #files: EncryptedFiles
+  /** A pack is flagged until it has been seen on the ledger. */
+  readonly unconfirmed: Flags<PackNote>
+  readonly #files: IndexedFiles<PackNote>
   readonly #locks = new KeyedLock()
 
-  constructor(files: EncryptedFiles) {
+  constructor(files: IndexedFiles<PackNote>) {
+    this.unconfirmed = files
     this.#files = files
   }
 
@@ -89,6 +114,11 @@ export class PackKeyStore {
       if (rest.length === 0) await this.#files.delete(pack)
       else if (rest.length < found!.entries.length) await this.#write({ ...found!, entries: rest })
     })
+  }
+
+  /** The packs of a subject, given in hex, or those with a kind of note. */
+  find(term: string, onDamaged: (error: unknown) => void): AsyncGenerator<Row<PackNote>> {
+    return this.#files.find([term], onDamaged)
   }
 
   /** Reads every object. */

@@ -1,13 +1,16 @@
-/** Every patient's names and numbers, kept in memory from the first search on. */
-import { setImmediate as pause } from 'node:timers/promises'
+/** Finds patients by their names and numbers, in the lookup of the patient files. */
 import { fromHex, toHex } from '../primitives/bytes.ts'
-import type { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
-import { KeyedLock } from '../vault/disk/keyed-lock.ts'
-import { NameIndex, ROWS_PER_PAUSE } from './names/name-index.ts'
-import type { NameQuery } from './names/query.ts'
-import { decodePatientFile } from './patient-file.ts'
+import { joinedKeys } from './joined-numbers.ts'
+import type { IndexedFiles, StoreLayout } from './lookup/indexed-files.ts'
+import { fitsQuery, searchable, wordsOf, type NameQuery, type Searchable } from './names/query.ts'
+import { choicesFor, nameTerms } from './names/terms.ts'
+import { decodePatientFile, PATIENT_FILE_BYTES_MAX } from './patient-file.ts'
 import { hasName } from './patient-identity.ts'
 import { HOLDERS_MAX } from './patient-keys.ts'
+
+const ID_DIGITS_MIN = 4
+/** Of two patients with one number, at least the later one has this term. */
+const SHARES_NUMBER = 'shares a number'
 
 interface Match {
   readonly account: Uint8Array
@@ -15,89 +18,92 @@ interface Match {
   readonly birthDate: string
 }
 
+export interface PatientNote extends Searchable {
+  readonly names: readonly string[]
+  /** In lower case. */
+  readonly numbers: readonly string[]
+}
+
+const numberTerm = (number: string): string => `number ${number}`
+const idTerm = (hex: string): string => `account ${hex.slice(0, ID_DIGITS_MIN)}`
+
+export const PATIENT_FILES: StoreLayout<PatientNote> = {
+  name: 'patients',
+  valueBytesMax: PATIENT_FILE_BYTES_MAX,
+  cached: true,
+  describe(value, account, isTaken) {
+    const { identity } = decodePatientFile(value)
+    const { names, birthDates, identifiers } = identity
+    const numbers = identifiers.map((each) => each.value.toLowerCase())
+    const note = { ...searchable(names, birthDates), names, numbers }
+    const terms = [
+      idTerm(toHex(account)),
+      ...nameTerms(note),
+      ...numbers.map(numberTerm),
+      ...(numbers.map(numberTerm).some(isTaken) ? [SHARES_NUMBER] : []),
+      ...identifiers.map(({ system }) => `system ${system}`),
+      ...joinedKeys(identity),
+    ]
+    return { terms, note }
+  },
+}
+
 export class PatientList {
-  readonly #files: EncryptedFiles
-  readonly #lock = new KeyedLock()
-  #index: NameIndex | undefined
-  /** The accounts whose files changed after the last search began. */
-  #changed: Set<string> | undefined
+  readonly #files: IndexedFiles<PatientNote>
 
-  constructor(files: EncryptedFiles) {
+  constructor(files: IndexedFiles<PatientNote>) {
     this.#files = files
-  }
-
-  /** Call it after a patient's file was written. */
-  noteChange(account: Uint8Array): void {
-    this.#changed?.add(toHex(account))
-  }
-
-  /** Call it after a patient's file was deleted. */
-  forget(account: Uint8Array): void {
-    this.#index?.delete(toHex(account))
-    this.noteChange(account)
   }
 
   /** The first patients with this identifier value, name or account id prefix, or `NAME born DATE`. */
   async search(wanted: string): Promise<Match[]> {
-    const { rows } = await this.#current()
     const lower = wanted.toLowerCase()
     const [, words = wanted, born] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(wanted) ?? []
-    const matches: Match[] = []
-    let seen = 0
-    for (const [id, { names, numbers, birthDates }] of rows) {
+    const byName = await this.#files.rarest(
+      choicesFor({
+        names: [[{ words: wordsOf(words), isInside: false }]],
+        born: born === undefined ? [] : [[{ from: born, to: born }]],
+      }),
+    )
+    const terms = [numberTerm(lower), idTerm(lower), ...(byName ?? [])]
+    const matches = new Map<number, Match>()
+    for await (const { row, id, note } of this.#files.find(terms)) {
+      const { names, numbers, birthDates } = note
       const [birthDate = ''] = birthDates
       const fitsDate = born === undefined || (birthDate !== '' && born.startsWith(birthDate))
       const isMatch =
-        (lower.length >= 4 && id.startsWith(lower)) ||
+        (lower.length >= ID_DIGITS_MIN && toHex(id).startsWith(lower)) ||
         numbers.includes(lower) ||
         (fitsDate && names.some((name) => hasName(name, words)))
-      if (isMatch) matches.push({ account: fromHex(id), name: names[0] ?? '', birthDate })
-      if (matches.length === HOLDERS_MAX) break
-      if (++seen % ROWS_PER_PAUSE === 0) await pause()
+      if (isMatch) matches.set(row, { account: id, name: names[0] ?? '', birthDate })
+      if (matches.size === HOLDERS_MAX) break
     }
-    return matches
+    return [...matches].sort(([a], [b]) => a - b).map(([, match]) => match)
   }
 
   /** Every account that fits under a present or former name, in ascending order. */
   async findByName(query: NameQuery): Promise<Uint8Array[]> {
-    const index = await this.#current()
-    return [...(await index.find(query))].sort().map(fromHex)
+    const found = new Set<string>()
+    for await (const { id, note } of this.#files.find(await this.#files.rarest(choicesFor(query))))
+      if (fitsQuery(note, query)) found.add(toHex(id))
+    return [...found].sort().map(fromHex)
   }
 
   /** The first accounts with an identifier of this system. */
-  async findInSystem(system: string): Promise<Uint8Array[]> {
-    return (await this.#current()).inSystem(system, HOLDERS_MAX).map(fromHex)
+  findInSystem(system: string): Promise<Uint8Array[]> {
+    return this.#files.first(`system ${system}`, HOLDERS_MAX)
   }
 
   /** The groups of accounts that have a number with the same value, in whichever system. */
-  async sharingNumbers(): Promise<Uint8Array[][]> {
-    const holders = new Map<string, string[]>()
-    let seen = 0
-    for (const [id, { numbers }] of (await this.#current()).rows) {
-      for (const number of new Set(numbers))
-        holders.set(number, [id, ...(holders.get(number) ?? []).slice(0, HOLDERS_MAX)])
-      if (++seen % ROWS_PER_PAUSE === 0) await pause()
-    }
-    const shared = [...holders.values()].filter(({ length }) => length > 1 && length <= HOLDERS_MAX)
-    return shared.map((ids) => ids.sort().map(fromHex))
-  }
-
-  #current(): Promise<NameIndex> {
-    return this.#lock.run('index', async () => {
-      const changed = (this.#changed ??= new Set())
-      const index = this.#index ?? new NameIndex()
-      if (this.#index === undefined)
-        for await (const { id, value } of this.#files.entries())
-          index.set(toHex(id), decodePatientFile(value).identity)
-      // If a read fails, the next search starts again.
-      this.#index = undefined
-      for (const id of changed) {
-        changed.delete(id)
-        const file = await this.#files.get(fromHex(id))
-        if (file === undefined) index.delete(id)
-        else index.set(id, decodePatientFile(file).identity)
+  async *sharingNumbers(): AsyncGenerator<Uint8Array[]> {
+    const seen = new Set<string>()
+    for await (const { note } of this.#files.find([SHARES_NUMBER])) {
+      for (const number of note.numbers.filter((each) => !seen.has(each))) {
+        const holders = await this.#files.first(numberTerm(number), HOLDERS_MAX + 1)
+        if (holders.length < 2) continue
+        seen.add(number)
+        if (holders.length <= HOLDERS_MAX) yield holders.sort(Buffer.compare)
       }
-      return (this.#index = index)
-    })
+    }
   }
 }

@@ -20,17 +20,15 @@ import {
 import type { Infer } from '../primitives/codec.ts'
 import { errorCode } from '../primitives/error.ts'
 import { sha256 } from '../primitives/hash.ts'
-import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
-import { CachedFiles } from './cached-files.ts'
 import { LabelStore } from './labels/label-store.ts'
+import { foundBy, IndexedFiles, type Flags, type Folder } from './lookup/indexed-files.ts'
 import {
   decodePatientFile,
   EMPTY_PATIENT_FILE,
   encodeIdentityFile,
   encodePatientFile,
   hasLabels,
-  PATIENT_FILE_BYTES_MAX,
 } from './patient-file.ts'
 import type { PatientFile, RememberedLabels } from './patient-file.ts'
 import {
@@ -46,11 +44,11 @@ import {
   storedForm,
   withNotes,
 } from './patient-identity.ts'
-import { joinedNumberLookup, withSplitNumbers } from './joined-numbers.ts'
+import { joinedHolders, withSplitNumbers } from './joined-numbers.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import { distinctAccounts, HOLDERS_MAX } from './patient-keys.ts'
 import { decisionKeys, identifierKeys, idKeys, indexKeys, termKeys } from './patient-keys.ts'
-import { PatientList } from './patient-list.ts'
+import { PATIENT_FILES, PatientList, type PatientNote } from './patient-list.ts'
 import {
   differences,
   holds,
@@ -108,23 +106,32 @@ export class PatientStore {
   /** It takes an account's lock here, so never call it while holding one. */
   readonly labels: LabelStore
   readonly everyone: PatientList
-  readonly #files: EncryptedFiles
-  readonly #index: EncryptedFiles
-  readonly #joined: ReturnType<typeof joinedNumberLookup>
+  readonly stores: readonly IndexedFiles<unknown>[]
+  /** An account is flagged until its identifiers are known to have been looked up elsewhere. */
+  readonly unchecked: Flags
+  readonly #files: IndexedFiles<PatientNote>
+  readonly #index: IndexedFiles
   readonly #locks = new KeyedLock()
+  readonly #beforeChange: (account: Uint8Array) => Promise<void>
 
-  constructor({ directory }: { readonly directory: string }, masterKey: Uint8Array) {
-    this.#files = new CachedFiles(
-      { directory: join(directory, 'patients'), valueBytesMax: PATIENT_FILE_BYTES_MAX },
-      masterKey,
-    )
-    this.#joined = joinedNumberLookup(this.#files)
+  /** `beforeChange` is awaited before anything is written that a backup must hold. */
+  constructor(
+    folder: Folder,
+    masterKey: Uint8Array,
+    beforeChange: (account: Uint8Array) => Promise<void> = async () => {},
+  ) {
+    this.#beforeChange = beforeChange
+    this.unchecked = this.#files = new IndexedFiles(folder, PATIENT_FILES, masterKey)
     this.everyone = new PatientList(this.#files)
-    this.#index = new EncryptedFiles(
-      { directory: join(directory, 'patient-index'), appended: true },
+    const describe = (value: Uint8Array) => foundBy(decode(accountList, value))
+    this.#index = new IndexedFiles(
+      folder,
+      { name: 'patient-index', appended: true, describe },
       masterKey,
     )
-    this.labels = new LabelStore(join(directory, 'labels'), masterKey, {
+    this.stores = [this.#files, this.#index]
+    this.labels = new LabelStore(join(folder.directory, 'labels'), masterKey, {
+      beforeChange,
       labels: async (account) => (await this.#file(account)).labels,
       dropLabels: (account) =>
         this.#locks.run(toHex(account), async () => {
@@ -143,6 +150,11 @@ export class PatientStore {
   /** Empty for an account that the custodian knows nothing about. */
   async identity(account: Uint8Array): Promise<PatientIdentity> {
     return withSplitNumbers((await this.#file(account)).identity)
+  }
+
+  /** As `identity`, after a change that is under way. */
+  settledIdentity(account: Uint8Array): Promise<PatientIdentity> {
+    return this.#locks.run(toHex(account), () => this.identity(account))
   }
 
   /** The identity and every label. */
@@ -281,11 +293,10 @@ export class PatientStore {
   /** Destroys a file or log that does not open, and leaves it to a recovery. Returns whether it did. */
   async dropDamaged(account: Uint8Array): Promise<boolean> {
     let wasDamaged = false
-    const destroyIn = (store: EncryptedFiles | LabelStore) => async (error: unknown) => {
+    const destroyIn = (store: IndexedFiles<unknown> | LabelStore) => async (error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       wasDamaged = true
       await store.delete(account)
-      this.everyone.forget(account)
     }
     await this.#file(account).catch(destroyIn(this.#files))
     await this.labels.read(account, () => undefined).catch(destroyIn(this.labels))
@@ -293,22 +304,25 @@ export class PatientStore {
     return wasDamaged
   }
 
-  /** Destroys the files of accounts. It reads the whole index, where a crash may have left more. */
+  /** Destroys the files of accounts, and their entries in the index, also those that a crash left. */
   async erase(accounts: readonly Uint8Array[], onDamaged: (error: unknown) => void): Promise<void> {
     const stays = (holder: Uint8Array): boolean => !accounts.some((one) => equalBytes(one, holder))
     for (const account of accounts) {
       await this.#locks.run(toHex(account), () => this.#files.delete(account))
-      this.everyone.forget(account)
       await this.labels.delete(account)
     }
-    for await (const { id, value } of this.#index.entries(onDamaged)) {
-      if (decode(accountList, value).every(stays)) continue
-      await this.#locks.run('claims', async () => {
-        const listed = await this.#index.get(id)
-        const rest = listed === undefined ? [] : decode(accountList, listed).filter(stays)
-        if (rest.length === 0) await this.#index.delete(id)
-        else await this.#index.put(id, encode(accountList, rest))
-      })
+    for await (const { id } of this.#index.find(accounts.map(toHex), onDamaged)) {
+      await this.#locks
+        .run('claims', async () => {
+          const listed = await this.#index.get(id)
+          const rest = listed === undefined ? [] : decode(accountList, listed).filter(stays)
+          if (rest.length === 0) await this.#index.delete(id)
+          else await this.#index.put(id, encode(accountList, rest))
+        })
+        .catch((error: unknown) => {
+          if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+          onDamaged(error)
+        })
     }
   }
 
@@ -363,8 +377,8 @@ export class PatientStore {
   async #write(account: Uint8Array, before: PatientFile, after: PatientFile): Promise<void> {
     const bytes = encodeIdentityFile(after.identity)
     if (equalBytes(bytes, encodeIdentityFile(before.identity))) return
+    await this.#beforeChange(account)
     await this.#files.put(account, hasLabels(after) ? encodePatientFile(after) : bytes)
-    this.everyone.noteChange(account)
   }
 
   /** For each key, the accounts whose files really have it. */
@@ -372,7 +386,10 @@ export class PatientStore {
     const keysByAccount = new Map<string, readonly string[]>()
     const holders: Uint8Array[][] = []
     for (const key of keys) {
-      const listed = distinctAccounts([...(await this.#listed(key)), ...(await this.#joined(key))])
+      const listed = distinctAccounts([
+        ...(await this.#listed(key)),
+        ...(await joinedHolders(this.#files, key)),
+      ])
       for (const account of listed) {
         if (keysByAccount.has(toHex(account))) continue
         keysByAccount.set(toHex(account), indexKeys(await this.identity(account)))

@@ -70,6 +70,8 @@ export async function answerReviewRequest(
     case 'keepCheck':
       await keys.requireNotErased(value.account)
       await reviews.keepCheck(value.account, value.check)
+      await keys.patients.unchecked.flag(value.account)
+      await isChecked(keys, value.account)
       return { kind, value: {} }
     case 'claimant':
       return { kind, value: (await reviews.claimant(value.claim)) ?? null }
@@ -78,13 +80,17 @@ export async function answerReviewRequest(
   }
 }
 
+function isChecked({ patients, reviews }: CustodianKeys, account: Uint8Array): Promise<boolean> {
+  return patients.unchecked.unflagIf(account, async () => {
+    const identity = await patients.identity(account)
+    const { terms } = await reviews.check(account)
+    return identity.deceased || identityTerms(identity).every((term) => terms.includes(term))
+  })
+}
+
 async function uncheckedAccounts(keys: CustodianKeys): Promise<Uint8Array[]> {
   const accounts: Uint8Array[] = []
-  for await (const account of keys.subjects()) {
-    const identity = await keys.patients.identity(account)
-    const { terms } = await keys.reviews.check(account)
-    if (!identity.deceased && identityTerms(identity).some((term) => !terms.includes(term)))
-      accounts.push(account)
-  }
+  for await (const { id } of keys.patients.unchecked.flagged())
+    if (!(await isChecked(keys, id)) && (await keys.tagKey(id)) !== undefined) accounts.push(id)
   return accounts
 }

@@ -3,8 +3,7 @@
  * Both are encrypted, and neither is in the backup on the network.
  */
 import { randomBytes } from 'node:crypto'
-import { join } from 'node:path'
-import { equalBytes } from '../primitives/bytes.ts'
+import { toHex } from '../primitives/bytes.ts'
 import {
   array,
   decode,
@@ -19,8 +18,8 @@ import {
 } from '../primitives/codec.ts'
 import type { Infer } from '../primitives/codec.ts'
 import { sha256 } from '../primitives/hash.ts'
-import { EncryptedFiles } from '../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../vault/disk/keyed-lock.ts'
+import { foundBy, IndexedFiles, type Folder, type StoreLayout } from './lookup/indexed-files.ts'
 import { identitySchema, identityTerms } from './patient-identity.ts'
 import { accountList } from './patient-store.ts'
 
@@ -75,19 +74,30 @@ function keyOf({ reason, about, identity }: Doubt): Uint8Array {
   return sha256(new TextEncoder().encode(JSON.stringify([reason, [...about], terms])))
 }
 
+const REVIEWS: StoreLayout<null> = {
+  name: 'reviews',
+  valueBytesMax: VALUE_BYTES_MAX,
+  describe(value) {
+    const { id, account, others } = decodeReview(value)
+    return foundBy([id, ...(account ? [account] : []), ...others])
+  },
+}
+const CHECKS: StoreLayout<null> = {
+  name: 'identity-checks',
+  valueBytesMax: VALUE_BYTES_MAX,
+  describe: (value) => foundBy(decode(identityCheck, value).claims.map(({ claim }) => claim)),
+}
+
 export class ReviewStore {
-  readonly #reviews: EncryptedFiles
-  readonly #checks: EncryptedFiles
+  readonly stores: readonly IndexedFiles[]
+  readonly #reviews: IndexedFiles
+  readonly #checks: IndexedFiles
   readonly #lock = new KeyedLock()
 
-  constructor({ directory }: { readonly directory: string }, masterKey: Uint8Array) {
-    const files = (name: string): EncryptedFiles =>
-      new EncryptedFiles(
-        { directory: join(directory, name), valueBytesMax: VALUE_BYTES_MAX },
-        masterKey,
-      )
-    this.#reviews = files('reviews')
-    this.#checks = files('identity-checks')
+  constructor(folder: Folder, masterKey: Uint8Array) {
+    this.#reviews = new IndexedFiles(folder, REVIEWS, masterKey)
+    this.#checks = new IndexedFiles(folder, CHECKS, masterKey)
+    this.stores = [this.#reviews, this.#checks]
   }
 
   async start(): Promise<void> {
@@ -118,7 +128,9 @@ export class ReviewStore {
   /** Undefined if there is no such review. A later decision replaces an earlier one. */
   decide(id: Uint8Array, status: ReviewDecision, nowMs: number): Promise<Review | undefined> {
     return this.#lock.run('reviews', async () => {
-      const found = (await this.list()).find((each) => equalBytes(each.id, id))
+      const [key] = await this.#reviews.first(toHex(id), 1)
+      const stored = key && (await this.#reviews.get(key))
+      const found = stored && decodeReview(stored)
       if (found === undefined || found.status === status) return found
       return this.#put({ ...found, status, decidedMs: BigInt(nowMs) })
     })
@@ -135,23 +147,15 @@ export class ReviewStore {
 
   /** The account for which a claim was sent. */
   async claimant(claim: Uint8Array): Promise<Uint8Array | undefined> {
-    for await (const { id, value } of this.#checks.entries()) {
-      if (decode(identityCheck, value).claims.some((each) => equalBytes(each.claim, claim)))
-        return id
-    }
-    return undefined
+    return (await this.#checks.first(toHex(claim), 1))[0]
   }
 
   /** Also destroys other people's reviews that name these accounts: they hold their identifiers. */
   async erase(accounts: readonly Uint8Array[], onDamaged: (error: unknown) => void): Promise<void> {
-    const isErased = (account: Uint8Array | null): boolean =>
-      account !== null && accounts.some((one) => equalBytes(one, account))
     for (const account of accounts) await this.#checks.delete(account)
     await this.#lock.run('reviews', async () => {
-      for await (const { id, value } of this.#reviews.entries(onDamaged)) {
-        const { account, others } = decodeReview(value)
-        if ([account, ...others].some(isErased)) await this.#reviews.delete(id)
-      }
+      for await (const { id } of this.#reviews.find(accounts.map(toHex), onDamaged))
+        await this.#reviews.delete(id)
     })
   }
 

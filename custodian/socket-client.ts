@@ -5,6 +5,7 @@ import { decode, encode } from '../primitives/codec.ts'
 import { SteleError } from '../primitives/error.ts'
 import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import type { PackKeys } from '../client/packs/deal-keys.ts'
+import type { RepairPace } from './repair/pace.ts'
 import { PATIENTS_LOST } from './errors.ts'
 import type { VisitsAnswer, VisitsRequest } from './claims/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
@@ -39,7 +40,7 @@ const GENOMES_TIMEOUT_MS = 30_000
 const LABELS_TIMEOUT_MS = 120_000
 /** An update may wait for an election, and then for up to a hundred packs. */
 const UPDATE_TIMEOUT_MS = 300_000
-/** The first search by name after a start reads every patient's file. That goes on after a timeout. */
+/** A search by name waits while its lookup is built. That goes on after a timeout. */
 const SEARCH_TIMEOUT_MS = 60_000
 const FACT_TIMEOUT_MS = 90_000
 const CATCH_UP_TIMEOUT_MS = 3_000
@@ -121,6 +122,12 @@ export class CustodianDoorClient implements SectionKeyStore {
   async freeBytes(): Promise<bigint | undefined> {
     const answer = await this.#askIfKnown({ kind: 'freeBytes', value: {} }, CATCH_UP_TIMEOUT_MS)
     return answer?.kind === 'freeBytes' ? answer.value ?? undefined : undefined
+  }
+
+  /** Undefined from a custodian of an earlier release. */
+  async repairPace(): Promise<RepairPace | undefined> {
+    const answer = await this.#askIfKnown({ kind: 'repairPace', value: {} }, CATCH_UP_TIMEOUT_MS)
+    return answer?.kind === 'repairPace' ? answer.value ?? undefined : undefined
   }
 
   /** True from a custodian of an earlier release. */

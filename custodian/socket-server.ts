@@ -12,6 +12,7 @@ import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import type { Backups } from './backups.ts'
 import { visitsAnswer, visitsRequest, type VisitsAnswer, type VisitsRequest } from './claims/messages.ts'
+import { repairPace, type RepairPace } from './repair/pace.ts'
 import { findDuplicates } from './duplicates.ts'
 import { factAnswer, factRequest } from './record-proofs/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
@@ -79,6 +80,7 @@ export const doorRequest = variant({
   gatewayMark: markRequest,
   findVisits: visitsRequest,
   studyOutcomes: rowsRequest,
+  repairPace: struct({}),
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -101,6 +103,7 @@ export const doorAnswer = variant({
   gatewayMark: markAnswer,
   visits: visitsAnswer,
   studyOutcomes: rowsAnswer,
+  repairPace: optional(repairPace),
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -121,7 +124,7 @@ interface DoorParts {
   readonly update?: (subject: Uint8Array, request: Uint8Array) => Promise<Uint8Array>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
   readonly findVisits?: (asked: VisitsRequest) => Promise<VisitsAnswer>
-  readonly health?: { freeBytes(): Promise<bigint>; reachesNode(): Promise<boolean> }
+  readonly health?: { freeBytes(): Promise<bigint>; reachesNode(): Promise<boolean>; repairPace(): RepairPace }
   readonly logger: Logger
 }
 
@@ -212,6 +215,7 @@ export class CustodianDoor {
     const asked = decode(doorRequest, await request, { maxBytes: BODY_BYTES_MAX })
     if (asked.kind === 'freeBytes') return { kind: 'freeBytes', value: (await this.#health?.freeBytes()) ?? null }
     if (asked.kind === 'reachesNode') return { kind: 'reachesNode', value: (await this.#health?.reachesNode()) ?? true }
+    if (asked.kind === 'repairPace') return { kind: 'repairPace', value: this.#health?.repairPace() ?? null }
     if (asked.kind === 'gatewayMark') return { kind: 'gatewayMark', value: await answerMark(this.#keys.gatewayMarks, asked.value) }
     // The indexer waits for erasures itself, and a status must not hold up the backups.
     if (asked.kind === 'index') return { kind: 'index', value: (await this.#indexer?.carryOut(asked.value.command)) ?? NO_INDEX }
@@ -241,7 +245,7 @@ export class CustodianDoor {
     }
   }
 
-  async #carryOut(asked: Exclude<DoorRequest, { kind: 'index' | 'freeBytes' | 'reachesNode' | 'gatewayMark' }>): Promise<DoorAnswer> {
+  async #carryOut(asked: Exclude<DoorRequest, { kind: 'index' | 'freeBytes' | 'reachesNode' | 'gatewayMark' | 'repairPace' }>): Promise<DoorAnswer> {
     switch (asked.kind) {
       case 'backUp':
         return this.#backUp(asked.value.subject)

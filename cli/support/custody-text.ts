@@ -9,6 +9,8 @@ import { bad, good, table } from './output.ts'
 type Group = RpcCustodyStatus['groups'][number]
 
 const LISTED_MAX = 20
+/** A custodian deals so many packs again within seconds. */
+const QUICK_REPAIR_MAX = 500
 
 const packsIn = (groups: readonly Group[]): number =>
   groups.reduce((sum, { packs }) => sum + packs, 0)
@@ -141,12 +143,16 @@ export function shareWarnings(
           : 'its custodian is not running to repair them'
     if (lost > 0)
       return [`${lost} packs of member ${member} would have too few holders to open, and ${why}`]
+    if (packsIn(short) > QUICK_REPAIR_MAX)
+      return [
+        `${packsIn(short)} packs of member ${member} would not open until its custodian has dealt them again, which can take hours`,
+      ]
     if (member !== leaving) return []
     return [
       `member ${member} keeps ${packsIn(kept)} packs; after it has left, name a successor with stele custody vote-successor`,
     ]
   })
-  if (checking.length > 0 && groups.length > 0)
+  if (checking.length > 0)
     warnings.push(
       `nodes ${checking.join(', ')} are still checking their key shares, so packs may have fewer holders than they report`,
     )

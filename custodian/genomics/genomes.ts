@@ -17,7 +17,7 @@ import type { PackKeyStore } from '../pack-key-store.ts'
 import { IndexLedger } from '../search/index-ledger.ts'
 import { findEntries } from '../read-entries.ts'
 import { GenomeIndex } from './genome-index.ts'
-import { decodeGenomicNote, decodeLimits } from './notes.ts'
+import { decodeGenomicNote, decodeLimits, GENOMIC_NOTES } from './notes.ts'
 import { Refusals } from './refusals.ts'
 import type { CountRequest, GenomeCount, GenomeStatus, VariantQuery } from './requests.ts'
 
@@ -26,7 +26,7 @@ const IS_OF_RECORD = /^(PACK_|CODEC_|SECTION_|VCF_|GENOME_|CLIENT_CHUNK_UNAVAILA
 
 interface Parts {
   readonly client: Client
-  readonly packs: Pick<PackKeyStore, 'all' | 'getIntact'>
+  readonly packs: Pick<PackKeyStore, 'find' | 'getIntact'>
   readonly logger: Logger
 }
 
@@ -63,7 +63,11 @@ export class Genomes {
 
   packKept({ subject, pack, entries }: PackKeys): void {
     if (!entries.some(({ note }) => decodeGenomicNote(note) !== undefined)) return
-    this.#packs.set(toHex(subject), (this.#packs.get(toHex(subject)) ?? new Set()).add(toHex(pack)))
+    this.#list(toHex(subject), pack)
+  }
+
+  #list(subject: string, pack: Uint8Array): void {
+    this.#packs.set(subject, (this.#packs.get(subject) ?? new Set()).add(toHex(pack)))
   }
 
   /** Drops all that was read from a chart, after an erasure in it. */
@@ -179,8 +183,8 @@ export class Genomes {
   #listPacks(): Promise<void> {
     return this.#lock.run('list', async () => {
       if (this.#hasListed) return
-      for await (const pack of this.#parts.packs.all((error) => this.#warn(error)))
-        this.packKept(pack)
+      const found = this.#parts.packs.find(GENOMIC_NOTES, (error) => this.#warn(error))
+      for await (const { id, note } of found) this.#list(note.subject, id)
       this.#hasListed = true
     })
   }

@@ -4,7 +4,8 @@ import { concatBytes, equalBytes, utf8Bytes } from '../../primitives/bytes.ts'
 
 /** Limits come from the patient's signed `form`, or from the `patient` directly. */
 const KINDS = ['genome', 'form', 'patient'] as const
-const PREFIX = utf8Bytes('stele-genomics-1')
+export const GENOMIC_NOTES = 'stele-genomics'
+const PREFIX = utf8Bytes(`${GENOMIC_NOTES}-1`)
 
 export interface GenomicNote {
   readonly kind: (typeof KINDS)[number]

@@ -1,11 +1,14 @@
 /** Metrics of the custodian. */
 import type { MetricsRegister } from '../../primitives/ports.ts'
 import type { FollowerCounts } from '../permit-follower.ts'
+import type { RepairProgress } from '../repair/pace.ts'
 
 export interface CustodianReadings {
   readonly counts: FollowerCounts
   readonly foreignCompactions: number
   readonly keysMissing: boolean
+  readonly repair: RepairProgress
+  readonly lookupsBuilt: number
 }
 
 /** Returns the function to call before each scrape. */
@@ -27,8 +30,29 @@ export function createCustodianMetrics(register: MetricsRegister) {
     'stele_custodian_faults_total',
     'Failures to read permits or to release keys',
   )
+  const dealt = register.gauge(
+    'stele_custodian_repair_dealt_packs',
+    'Packs that the running repair has dealt again',
+  )
+  const left = register.gauge(
+    'stele_custodian_repair_left_packs',
+    'Packs of this institution that wait for fresh key shares',
+  )
+  const remaining = register.gauge(
+    'stele_custodian_repair_remaining_seconds',
+    'Time that the repair still needs at the rate of the last minute; -1 if it stands still',
+  )
+  const built = register.gauge(
+    'stele_custodian_lookups_built_ratio',
+    'Below 1 while the custodian builds its lookups; searches by name and erasures wait for them',
+  )
   let shown: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }
-  return ({ counts, foreignCompactions, keysMissing: isMissing }: CustodianReadings): void => {
+  return (readings: CustodianReadings): void => {
+    const { counts, foreignCompactions, keysMissing: isMissing, repair } = readings
+    dealt.set(repair.dealt)
+    left.set(repair.left)
+    remaining.set(repair.remainingSeconds ?? -1)
+    built.set(readings.lookupsBuilt)
     foreign.set(foreignCompactions)
     keysMissing.set(Number(isMissing))
     for (const outcome of ['released', 'ended', 'waiting'] as const)

@@ -23,6 +23,11 @@ export interface EarlierFiles {
   dropLabels(account: Uint8Array): Promise<void>
 }
 
+interface LabelParts extends EarlierFiles {
+  /** Awaited before a write that may outdate the account's backup. */
+  readonly beforeChange: (account: Uint8Array) => Promise<void>
+}
+
 interface Loaded {
   readonly account: Uint8Array
   readonly state: AccountLabels
@@ -48,6 +53,7 @@ function* encoded(...lists: Iterable<Frame>[]): Generator<string> {
 export class LabelStore {
   readonly #files: LogFiles
   readonly #earlier: EarlierFiles
+  readonly #beforeChange: LabelParts['beforeChange']
   readonly #locks = new KeyedLock()
   readonly #cache = new LRUCache<string, Loaded>({
     maxSize: CACHE.items,
@@ -55,9 +61,10 @@ export class LabelStore {
   })
   #generation = 0
 
-  constructor(directory: string, masterKey: Uint8Array, earlier: EarlierFiles) {
+  constructor(directory: string, masterKey: Uint8Array, parts: LabelParts) {
     this.#files = new LogFiles(directory, masterKey)
-    this.#earlier = earlier
+    this.#earlier = parts
+    this.#beforeChange = parts.beforeChange
   }
 
   start(): Promise<void> {
@@ -141,7 +148,7 @@ export class LabelStore {
         await this.#migrate(loaded)
         // The memos of stored entries would bring the old labels back in a recovery.
         const frames = addFrames(next.items(), () => 'copied')
-        await this.#files.replace(subject, encoded([newEpoch(null), recovery], frames))
+        await this.#rewrite(subject, encoded([newEpoch(null), recovery], frames))
       }
       return next.about(labels.resources)
     })
@@ -217,7 +224,7 @@ export class LabelStore {
       // A verdict that stays may have been in the memo of an erased entry alone.
       const placeOf = (item: Item): Place =>
         !isResource(item) || copied.has(idOf(item)) || unsaved.has(idOf(item)) ? 'copied' : 'packed'
-      await this.#files.replace(
+      await this.#rewrite(
         account,
         encoded([newEpoch(memosFrom), recovery], addFrames(rest, placeOf)),
       )
@@ -228,7 +235,7 @@ export class LabelStore {
   clear(account: Uint8Array): Promise<void> {
     return this.#exclusive(account, async () => {
       await this.#earlier.dropLabels(account)
-      await this.#files.replace(account, encoded([newEpoch(null)]))
+      await this.#rewrite(account, encoded([newEpoch(null)]))
     })
   }
 
@@ -244,8 +251,14 @@ export class LabelStore {
 
   async #append(loaded: Loaded, frames: Iterable<Frame>, sync: boolean): Promise<void> {
     await this.#migrate(loaded)
+    if (sync) await this.#beforeChange(loaded.account)
     loaded.end = await this.#files.append(loaded.account, loaded.end, encoded(frames), { sync })
     loaded.stamp = this.#files.stamp(loaded.account)
+  }
+
+  async #rewrite(account: Uint8Array, frames: Iterable<string>): Promise<void> {
+    await this.#beforeChange(account)
+    await this.#files.replace(account, frames)
   }
 
   async #migrate(loaded: Loaded): Promise<void> {

@@ -1,20 +1,25 @@
 // The custodian's repair against a node that the test plays. Shares, receipts and proofs are real.
+import { mkdtempSync } from 'node:fs'
 import t from 'tap'
+import { formatRepair } from '../../cli/commands/custody/repair-status.ts'
 import { PackRepair } from '../../custodian/pack-repair.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { chartsCalls, shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import { decode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
 import { rootsOf } from '../../privacy/packs/key-shares.ts'
 import { holderKeyBytes, holderKeys, openShareSet } from '../../privacy/packs/share-messages.ts'
 import { attester, seed } from '../client/fake-node.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
+import { testDirectory } from '../helpers/directory.ts'
 import { provingNode } from '../helpers/proving-node.ts'
 
 const NODES = [1, 2, 3, 4]
+const root = testDirectory(t)
 
 /** Packs of the records a, b and c, which node 4 does not hold. */
-function scene(count = 1) {
+function scene(count = 1, packsPerSecond = 50) {
   const world = new ChartWorld()
   const subject = world.patient.account
   const held = new Map()
@@ -32,13 +37,18 @@ function scene(count = 1) {
   show(1)
   const seen = { calls: [], slots: [], warnings: [], refusing: [], forgetful: false }
   const listed = new Set(held.keys())
+  /** These have lost node 3 too, and the node lists them first. */
+  const endangered = new Set()
+  const time = { ms: 0, nowMs: () => time.ms, sleep: async (ms) => void (time.ms += ms) }
   const answers = {
+    custody_status: () => ({ groups: [{ custodian: 1, repairable: true, packs: listed.size }] }),
     custody_repairs: ({ skip = 0, unless }) => {
-      const state = toHex(seed(1))
-      const holding = { number: 1, threshold: 3, holders: [1, 2, 3], live: [1, 2, 3] }
+      const state = toHex(seed(seen.state?.() ?? 1))
+      const holding = { subject: toHex(subject), number: 1, threshold: 3, holders: [1, 2, 3] }
       const items = [...listed]
-        .slice(skip)
-        .map((pack) => ({ subject: toHex(subject), pack, ...holding }))
+        .map((pack) => ({ pack, ...holding, live: endangered.has(pack) ? [1, 2] : [1, 2, 3] }))
+        .sort((a, b) => a.live.length - b.live.length)
+        .slice(skip, skip + (seen.pageSize ?? 512))
       return { state, items: unless === state ? [] : items }
     },
     chart_holders: () => ({
@@ -68,6 +78,7 @@ function scene(count = 1) {
         chartsCalls.deal,
         decodeTransaction(fromHex(transaction), chain.id).body.args,
       )
+      seen.onSend?.(dealings.map(({ pack }) => toHex(pack)))
       seen.calls.push(dealings)
       if (!seen.forgetful) for (const { pack } of dealings) listed.delete(toHex(pack))
     },
@@ -79,7 +90,9 @@ function scene(count = 1) {
     erasuresApplied: async () => {},
     logger: { info() {}, warn: (fields) => seen.warnings.push(fields) },
   }
-  return { world, subject, held, node, show, seen, parts, repair: new PackRepair(parts) }
+  const options = { directory: mkdtempSync(`${root}/`), member: 1, packsPerSecond }
+  const open = (changes) => new PackRepair(options, { ...parts, ...changes }, time)
+  return { world, subject, held, listed, endangered, node, show, seen, time, open, repair: open() }
 }
 
 t.test(
@@ -127,9 +140,9 @@ t.test('a pack that lacks the key of a live slot is not dealt, and others still 
 })
 
 t.test('nothing is dealt before the erasures are applied', async (t) => {
-  const { seen, parts } = scene()
+  const { seen, open } = scene()
   const erasuresApplied = () => Promise.reject(new Error('catching up'))
-  await t.rejects(new PackRepair({ ...parts, erasuresApplied }).pass(), /catching up/)
+  await t.rejects(open({ erasuresApplied }).pass(), /catching up/)
   t.same(seen.slots, [])
 })
 
@@ -146,4 +159,77 @@ t.test('a holder that always claims a loss causes ten dealings an hour', async (
   seen.forgetful = true
   for (let i = 0; i < 12; i++) await repair.pass()
   t.equal(seen.calls.length, 10)
+})
+
+t.test('dealing keeps its rate, turns to endangered packs, and shows its progress', async (t) => {
+  const { listed, endangered, seen, time, repair } = scene(12, 2)
+  const [ids, sent] = [[...listed], []]
+  time.ms = 100_000
+  seen.onSend = (packs) => {
+    sent.push({
+      ms: time.ms - 100_000,
+      packs: packs.map((id) => ids.indexOf(id)),
+      ...repair.progress,
+    })
+    endangered.add(ids[11])
+  }
+  await repair.pass()
+  t.same(
+    sent.map(({ ms }) => ms),
+    [0, 1000, 2000, 3000, 4000, 5000],
+  )
+  t.same(
+    sent.flatMap(({ packs }) => packs),
+    [0, 1, 2, 3, 4, 5, 11, 6, 7, 8, 9, 10],
+  )
+  t.same(
+    sent.map(({ remainingSeconds }) => remainingSeconds),
+    [null, 5, 4, 3, 2, 1],
+  )
+  t.same(formatRepair(sent[2]), [
+    'repair: 4 of 12 packs dealt again, 120 a minute; about 1 min left',
+  ])
+  t.match(repair.progress, { dealt: 0, left: 0, remainingSeconds: 0 })
+})
+
+t.test('after a restart it goes on, and still knows its own dealings', async (t) => {
+  const { seen, open, repair } = scene(6, 2)
+  Object.assign(seen, { pageSize: 2, state: () => (seen.calls.length === 0 ? 1 : 2) })
+  await repair.pass()
+  const next = open()
+  await next.journal.load()
+  t.same([next.progress.dealt, next.made.size, next.made], [2, 2, repair.made])
+  await next.pass()
+  t.equal(seen.calls.flat().length, 6)
+})
+
+t.test('packs without keys starve no others, though every pass is cut short', async (t) => {
+  const { held, listed, seen, repair } = scene(6)
+  const lost = [...listed].slice(0, 4)
+  for (const pack of lost) held.delete(pack)
+  seen.pageSize = 2
+  for (let pass = 1; pass <= 2; pass++) {
+    let pages = 0
+    seen.state = () => (++pages <= 2 ? pass : 99)
+    await repair.pass()
+  }
+  t.same([...listed], lost)
+})
+
+t.test('a pack that always fails is singled out, and tried again later', async (t) => {
+  const { held, listed, time, open } = scene(5)
+  let failing = [...listed][1]
+  const getIntact = async (pack) => {
+    if (toHex(pack) !== failing) return held.get(toHex(pack))
+    throw new SteleError({ code: 'VAULT_IO', message: 'a bad sector' })
+  }
+  const repair = open({ packs: { getIntact } })
+  for (let i = 0; i < 2; i++) await t.rejects(repair.pass(), { code: 'VAULT_IO' })
+  await repair.pass()
+  t.same([...listed], [failing])
+  time.ms += 120_000
+  t.match(repair.progress, { dealt: 4, left: 1, remainingSeconds: null })
+  failing = undefined
+  await repair.pass()
+  t.equal(listed.size, 0)
 })

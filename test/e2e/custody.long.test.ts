@@ -2,6 +2,7 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { readStatus } from '../../cli/commands/custody/repair-status.ts'
 import { startChild } from '../../cli/devnet/children.ts'
 import { getChartLog, sendAndWait } from '../../client/actions/index.ts'
 import { copiesOf, OLD_COPIES_MAX } from '../../custodian/backup-copy.ts'
@@ -370,11 +371,28 @@ t.test("a custodian's whole folder is recovered, without what was erased", async
 })
 
 t.test('after a node is replaced and a fifth member joins, five hold every pack', async (t) => {
+  await killCustodian(1)
   await town.kill(3)
   await town.replace(3, 5, [1, 2, 4])
   t.same(await town.settled(), [1, 2, 4, 5])
   await town.join(5, 6, [1, 2, 4])
   t.same(await town.settled(), [1, 2, 4, 5, 6])
+  const second = await attempt('member', 'preflight', ...as(1), '--kind', 'remove', '--member', '4')
+  t.match(second.json.warnings.join(), /packs of member 1 would have too few holders/)
+
+  const [path, usual] = [town.post(1).custodian, readFileSync(town.post(1).custodian, 'utf8')]
+  writeFileSync(path, `${usual}\nrepairPacksPerSecond: 1\n`)
+  await startCustodian(1)
+  writeFileSync(path, usual)
+  const { repair } = await eventually(
+    () => readStatus(hospital),
+    (now) => now.repair?.dealt > 0,
+  )
+  t.ok(repair.left > 0 && repair.remainingSeconds >= repair.left, 'the rest takes its time')
+  const records = ['a0', 'a1', 'a2', 'a3', 'ana', 'forgotten', 'last']
+  t.same(await chartOf('ana', ana), records, 'old and new dealings open meanwhile')
+  await killCustodian(1)
+  await startCustodian(1)
   await heldBy([1, 2, 4, 5, 6], 4)
 })
 

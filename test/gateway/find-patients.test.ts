@@ -1,7 +1,9 @@
 // The index of names, the pages of a search, its rate limit and the grades of $match, without a network.
+import { rmSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
-import { NameIndex } from '../../custodian/names/name-index.ts'
+import { fitsQuery, searchable } from '../../custodian/names/query.ts'
+import { choicesFor, nameTerms } from '../../custodian/names/terms.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { PatientStore } from '../../custodian/patient-store.ts'
 import { SearchAllowance } from '../../gateway/fhir/patients/allowance.ts'
@@ -16,31 +18,41 @@ const RUNS = { seed: 75, numRuns: 200 }
 const idOf = (n) => n.toString(16).padStart(64, '0')
 const byName = (text, isInside) => ({ names: [[termOf(text, isInside)]], born: [] })
 
+/** Whichever list a search starts from. */
+function isFound(details, query) {
+  const { names, birthDates } = toIdentity(details)
+  const patient = searchable(names, birthDates)
+  const isListed = (terms) => terms.some((term) => nameTerms(patient).includes(term))
+  return fitsQuery(patient, query) && choicesFor(query).every(isListed)
+}
+
 t.test('the index finds every start and every part of a name', async (t) => {
   const name = fc.string({ unit: fc.constantFrom(..."aeouMüßØé7王김' -"), minLength: 1 })
   const property = fc.asyncProperty(name, fc.nat(4), fc.nat(9), async (family, from, length) => {
-    const index = new NameIndex()
-    index.set('her', toIdentity({ names: [`Ida ${family}`] }))
-    index.set('other', toIdentity({ names: ['Zyx'] }))
-    return (await index.find(byName(family.slice(from, from + length + 1), from > 0))).has('her')
+    const query = byName(family.slice(from, from + length + 1), from > 0)
+    query.names[0].push(termOf('Zyxwv'))
+    return isFound({ names: [`Ida ${family}`] }, query)
   })
   await t.resolves(fc.assert(property, { ...RUNS, numRuns: 2000 }))
 })
 
 t.test('the index finds every birth date that a search matches', async (t) => {
   const dates = ['1979', '1979-12-31', '1980', '1980-01', '1980-01-01', '1980-02-29', '1981-01-01']
-  const index = new NameIndex()
-  for (const date of dates) index.set(date, toIdentity({ birthDates: [date] }))
-  const find = (value) => index.find({ names: [], born: [[spanOf(value)]] })
+  const find = (value) =>
+    new Set(
+      dates.filter((date) =>
+        isFound({ birthDates: [date] }, { names: [], born: [[spanOf(value)]] }),
+      ),
+    )
   const missed = []
   for (const prefix of ['', 'eq', 'gt', 'ge', 'lt', 'le', 'sa', 'eb']) {
     for (const value of [...dates, '1980-01-01T08:00:00Z'].map((date) => prefix + date)) {
-      const found = await find(value)
+      const found = find(value)
       if (dates.some((date) => dateTest(value)(date) && !found.has(date))) missed.push(value)
     }
   }
   t.same(missed, [])
-  t.same([...(await find('1980-02-29'))], ['1980', '1980-02-29'])
+  t.same([...find('1980-02-29')], ['1980', '1980-02-29'])
 })
 
 t.test('the index follows corrections and erasure, and is rebuilt from the files', async (t) => {
@@ -50,13 +62,16 @@ t.test('the index follows corrections and erasure, and is rebuilt from the files
   const identifiers = [{ system: 'urn:example:mrn', value: 'A-1' }]
   const claim = (name, date, mode) =>
     store.claim(ida, toIdentity({ names: [name], birthDates: [date], identifiers }), mode)
-  const count = async (name, date, { everyone } = store) =>
-    (await everyone.findByName({ ...byName(name), born: [[spanOf(date)]] })).length
+  const count = async (name, date) =>
+    (await store.everyone.findByName({ ...byName(name), born: [[spanOf(date)]] })).length
   await claim('Ida Reyes', '1980-03-04', 'add')
   t.same([await count('rey', '1980'), await count('berg', '1980')], [1, 0])
   await claim('Ida Berg', '1981-03-04', 'correct')
   t.same([await count('berg', '1981'), await count('berg', '1980')], [1, 0])
-  t.equal(await count('berg', '1981', new PatientStore({ directory }, ida)), 1)
+  for (const each of store.stores) each.stop()
+  rmSync(`${directory}/lookups`, { recursive: true })
+  await store.start()
+  t.equal(await count('berg', '1981'), 1)
   t.same(await store.everyone.findInSystem('urn:example:mrn'), [ida])
   await store.erase([ida], (error) => t.error(error))
   t.equal(await count('ida', '1981'), 0)

@@ -180,11 +180,12 @@ async function withKeys<T>(
       cause,
     })
   })
+  const keys = new CustodianKeys({ directory: dataDir }, masterKey)
   try {
-    const keys = new CustodianKeys({ directory: dataDir }, masterKey)
     await keys.start()
     return await task(keys)
   } finally {
+    keys.stop()
     await unlock()
   }
 }

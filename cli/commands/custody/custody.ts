@@ -12,6 +12,7 @@ import { registerAddGateway } from './add-gateway.ts'
 import { registerCompactions } from './compactions.ts'
 import { governanceOptions, readGovernance, registerRecover } from './custody-recover.ts'
 import type { CustodyOptions, GovernanceOptions } from './custody-recover.ts'
+import { formatRepair, readStatus } from './repair-status.ts'
 import { memberNumber } from '../../support/references.ts'
 
 export function register(program: Command): void {
@@ -88,12 +89,10 @@ It takes as many votes as a change of members, and cannot be undone. The success
 
 async function status(options: CustodyOptions & { readonly all?: boolean }): Promise<void> {
   const desk = await openDesk(options)
-  const whole = await desk.client
-    .callSigned('custody_status', { consistency: 'local' })
-    .finally(() => desk.close())
+  const { whole, repair } = await readStatus(desk).finally(() => desk.close())
   const shown = options.all === true ? whole : { ...whole, groups: ownGroups(whole, desk.member) }
-  if (options.json === true) printJson({ member: desk.member, ...shown })
-  else print(formatCustody(shown, desk.member, Date.now()))
+  if (options.json === true) printJson({ member: desk.member, ...shown, repair })
+  else print([formatCustody(shown, desk.member, Date.now()), ...formatRepair(repair)].join('\n'))
   if (!shown.groups.every(isSound)) process.exitCode = EXIT.notReady
 }
 

@@ -32,6 +32,16 @@ t.test('a change that takes a needed holder warns unless a custodian will repair
   t.same(warnings({ kind: 'add', value: {} }), [])
 })
 
+t.test('a second change warns of the packs that the first has not reached', async (t) => {
+  const running = { custodianRunning: true }
+  const waiting = { holders: [1, 2, 3, 4], repairable: true }
+  for (const change of [replace, remove(3), rotate(8)])
+    t.match(warnings(change, waiting, running), [/^7 packs .* too few holders/])
+  t.match(warnings(replace, { packs: 90_000 }, running), [/^90000 packs .* can take hours/])
+  const unmapped = { checking: [1], groups: [], members: [] }
+  t.match(shareWarnings(replace, membership, unmapped), [/still checking/])
+})
+
 t.test('the custodian of a member that leaves repairs nothing', async (t) => {
   const running = { custodianRunning: true }
   t.match(warnings(remove(1), {}, running), [/lost for good/])

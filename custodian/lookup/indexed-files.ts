@@ -1,0 +1,300 @@
+/**
+ * Encrypted files with a lookup that follows them. A change is announced in the lookup before it is
+ * made, so after a crash only the announced files are read again. Every question waits until the
+ * lookup covers all files. Writes and reads by id never wait for that.
+ */
+import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { setImmediate as pause } from 'node:timers/promises'
+import { syncDirectory } from '../../host/durable-file.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { invariant } from '../../primitives/assert.ts'
+import { diskError, fileExists } from '../../vault/disk/disk.ts'
+import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { IndexDb } from '../../vault/disk/index-db.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { CachedFiles } from '../cached-files.ts'
+import { Lookup, PAGE, type Description, type Row } from './lookup.ts'
+
+/** A build resumes at one of these parts of the store. */
+const BUCKETS = 256
+const FILES_PER_TRANSACTION = 32
+
+export interface Folder {
+  readonly directory: string
+  /** Interrupts builds and long answers. */
+  readonly signal?: AbortSignal
+}
+
+export interface StoreLayout<Note> {
+  readonly name: string
+  readonly valueBytesMax?: number
+  readonly appended?: boolean
+  readonly cached?: boolean
+  /** `isTaken` tells whether another value has a term. */
+  describe(value: Uint8Array, id: Uint8Array, isTaken: (term: string) => boolean): Description<Note>
+}
+
+export type Flags<Note = unknown> = Pick<
+  IndexedFiles<Note>,
+  'flag' | 'flagged' | 'flagNext' | 'unflagIf'
+>
+type OnDamaged = (error: unknown) => void
+
+/** For a value that is only ever found by these accounts or other ids. */
+export const foundBy = (ids: readonly Uint8Array[]): Description<null> => ({
+  terms: ids.map(toHex),
+  note: null,
+})
+
+export class IndexedFiles<Note = null> {
+  readonly #folder: Folder
+  readonly #layout: StoreLayout<Note>
+  readonly #masterKey: Uint8Array
+  readonly #files: EncryptedFiles
+  readonly #locks = new KeyedLock()
+  #opened: Lookup<Note> | undefined
+  /** The ids that were changed while a build reads a bucket. What it read of them may be old. */
+  #touched: Set<string> | undefined
+
+  constructor(folder: Folder, layout: StoreLayout<Note>, masterKey: Uint8Array) {
+    this.#folder = folder
+    this.#layout = layout
+    this.#masterKey = masterKey
+    const options = { ...layout, directory: join(folder.directory, layout.name) }
+    this.#files = new (layout.cached ? CachedFiles : EncryptedFiles)(options, masterKey)
+  }
+
+  get #lookup(): Lookup<Note> {
+    invariant(this.#opened !== undefined, 'the store is started')
+    return this.#opened
+  }
+
+  /**
+   * A lookup is trusted only beside the very marker file that it was made with. A copied folder has
+   * another, and a release without lookups deletes it, because every start empties `temporary`.
+   */
+  async start(): Promise<void> {
+    if (this.#opened !== undefined) return
+    const store = join(this.#folder.directory, this.#layout.name)
+    const [marker, aside] = [join(store, 'temporary', 'indexed'), join(store, 'indexed')]
+    try {
+      if (fileExists(marker)) renameSync(marker, aside)
+      await this.#files.start()
+      if (fileExists(aside)) renameSync(aside, marker)
+      else writeFileSync(marker, '', { mode: 0o600 })
+      const { ino, birthtimeNs, mtimeNs } = statSync(marker, { bigint: true })
+      await this.#open(`${ino} ${birthtimeNs} ${mtimeNs}`)
+    } catch (error) {
+      this.stop()
+      throw diskError(error, 'open a lookup')
+    }
+  }
+
+  async #open(stamp: string): Promise<void> {
+    const { name } = this.#layout
+    const path = join(this.#folder.directory, 'lookups', `${name}.db`)
+    this.#opened = new Lookup(path, this.#masterKey, name)
+    const found = this.#lookup.db.get<{ stamp: string }>('SELECT stamp FROM state')
+    if (found !== undefined && found.stamp !== stamp) {
+      this.stop()
+      IndexDb.remove(path)
+      rmSync(`${path}-salts`)
+      return this.#open(stamp)
+    }
+    if (found === undefined) {
+      let isEmpty = true
+      if (!(await this.#files.entries(() => (isEmpty = false)).next()).done) isEmpty = false
+      const { db } = this.#lookup
+      db.transaction(() => {
+        db.run('INSERT INTO state VALUES (?, 0)', stamp)
+        for (let bucket = isEmpty ? BUCKETS : 0; bucket < BUCKETS; bucket++)
+          db.run('INSERT INTO unread VALUES (?, 0)', bucket)
+      })
+    }
+    await syncDirectory(dirname(path))
+  }
+
+  stop(): void {
+    this.#opened?.close()
+    this.#opened = undefined
+  }
+
+  get(id: Uint8Array): Promise<Uint8Array | undefined> {
+    return this.#files.get(id)
+  }
+
+  entries(onDamaged?: OnDamaged): ReturnType<EncryptedFiles['entries']> {
+    return this.#files.entries(onDamaged)
+  }
+
+  put(id: Uint8Array, value: Uint8Array): Promise<void> {
+    return this.#change(id, value, () => this.#files.put(id, value))
+  }
+
+  /** An erasure must call `purge` afterwards. */
+  delete(id: Uint8Array): Promise<boolean> {
+    return this.#change(id, undefined, () => this.#files.delete(id))
+  }
+
+  async purge(): Promise<void> {
+    await this.#settle()
+    this.#lookup.purge()
+  }
+
+  #change<T>(id: Uint8Array, value: Uint8Array | undefined, write: () => Promise<T>): Promise<T> {
+    return this.#locks.run(toHex(id), async () => {
+      try {
+        this.#touched?.add(toHex(id))
+        this.#lookup.announce(id)
+        await this.#lookup.flush()
+        const result = await write()
+        this.#index(id, value)
+        return result
+      } catch (error) {
+        throw diskError(error, 'write a lookup')
+      }
+    })
+  }
+
+  #index(id: Uint8Array, value: Uint8Array | undefined): void {
+    const lookup = this.#lookup
+    const isTaken = (term: string): boolean => {
+      for (const row of lookup.listed(term)) if (row !== lookup.rowOf(id)) return true
+      return false
+    }
+    lookup.set(id, value && this.#layout.describe(value, id, isTaken))
+  }
+
+  /** The part of the store that a build has yet to read, from 0 to 1. */
+  get unread(): number {
+    return (this.#opened?.db.all('SELECT 1 FROM unread WHERE damaged = 0').length ?? 0) / BUCKETS
+  }
+
+  /** Without `onDamaged`, it fails for as long as a file that was never indexed does not open. */
+  async complete(onDamaged?: OnDamaged): Promise<void> {
+    await this.#locks.run('build', async () => {
+      const sql = 'SELECT bucket FROM unread WHERE damaged <= ?'
+      for (const { bucket } of this.#lookup.db.all<{ bucket: number }>(sql, onDamaged ? 0 : 1))
+        await this.#readBucket(bucket, onDamaged).finally(() => (this.#touched = undefined))
+    })
+    await this.#settle()
+  }
+
+  /** Reads the files whose change has failed, or is under way. A damaged one keeps its row. */
+  async #settle(): Promise<void> {
+    for (const id of this.#lookup.changing()) {
+      await this.#locks
+        .run(toHex(id), async () => this.#index(id, await this.get(id)))
+        .catch((error: unknown) => {
+          if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+        })
+    }
+  }
+
+  async #readBucket(bucket: number, onDamaged: OnDamaged | undefined): Promise<void> {
+    const { db } = this.#lookup
+    const touched = (this.#touched = new Set(this.#lookup.changing().map(toHex)))
+    const batch: { id: Uint8Array; value: Uint8Array }[] = []
+    const commit = (): void => {
+      for (const { id, value } of batch.splice(0))
+        if (!touched.has(toHex(id))) this.#index(id, value)
+    }
+    const damage: unknown[] = []
+    for await (const entry of this.#files.entries((error) => damage.push(error), bucket)) {
+      if (batch.push(entry) < FILES_PER_TRANSACTION) continue
+      db.transaction(commit)
+      await this.#pause()
+    }
+    db.transaction(() => {
+      commit()
+      if (damage.length === 0) db.run('DELETE FROM unread WHERE bucket = ?', bucket)
+      else db.run('UPDATE unread SET damaged = 1 WHERE bucket = ?', bucket)
+    })
+    for (const error of damage) {
+      if (onDamaged === undefined) throw error
+      onDamaged(error)
+    }
+    await this.#pause()
+  }
+
+  /** The values with one of the terms, once for each. Without terms, all values. */
+  async *find(terms?: readonly string[], onDamaged?: OnDamaged): AsyncGenerator<Row<Note>> {
+    await this.complete(onDamaged)
+    if (terms === undefined) yield* this.#read(this.#lookup.numbers('rows'))
+    for (const term of new Set(terms)) yield* this.#read(this.#lookup.listed(term))
+  }
+
+  /** The ids of the first `count` values with a term. */
+  async first(term: string, count: number, onDamaged?: OnDamaged): Promise<Uint8Array[]> {
+    const found: Uint8Array[] = []
+    for await (const { id } of this.find([term], onDamaged)) if (found.push(id) === count) break
+    return found
+  }
+
+  /** The choice of terms that finds the fewest values. Long lists are not counted to their end. */
+  async rarest(choices: readonly string[][]): Promise<string[] | undefined> {
+    if (choices.length < 2) return choices[0]
+    await this.complete()
+    for (let max = PAGE; ; max *= 8) {
+      const sizes: number[] = []
+      for (const terms of choices) {
+        sizes.push(terms.reduce((sum, term) => sum + this.#lookup.count(term, max - sum), 0))
+        if (max > PAGE) await this.#pause()
+      }
+      const least = sizes.reduce((a, b) => Math.min(a, b))
+      if (least < max) return choices[sizes.indexOf(least)]
+    }
+  }
+
+  /** A value is flagged when it is written or first indexed, until its owner has dealt with it. */
+  async *flagged(onDamaged?: OnDamaged): AsyncGenerator<Row<Note>> {
+    await this.complete(onDamaged)
+    yield* this.#read(this.#lookup.numbers('flags'))
+  }
+
+  /** On disk when this returns. */
+  async flag(id: Uint8Array): Promise<void> {
+    const row = this.#lookup.rowOf(id)
+    if (row !== undefined && this.#lookup.flag(row) === 1) await this.#lookup.flush()
+  }
+
+  /** Clears the flag if `isDone` says so, unless the value is flagged again meanwhile. */
+  unflagIf(id: Uint8Array, isDone: () => Promise<boolean>): Promise<boolean> {
+    return this.#locks.run(`flag ${toHex(id)}`, async () => {
+      const [{ db }, row = 0] = [this.#lookup, this.#lookup.rowOf(id)]
+      const flag = db.get<{ count: number }>('SELECT count FROM flags WHERE row = ?', row)
+      if (!(await isDone())) return false
+      if (flag) db.run('DELETE FROM flags WHERE row = ? AND count = ?', row, flag.count)
+      return true
+    })
+  }
+
+  /** Flags the next `count` values of a round through all, which a restart does not interrupt. */
+  flagNext(count: number): void {
+    const { db } = this.#lookup
+    const sql = 'SELECT row FROM rows WHERE row > (SELECT swept FROM state) ORDER BY row LIMIT ?'
+    db.transaction(() => {
+      const next = db.all<{ row: number }>(sql, count)
+      for (const { row } of next) this.#lookup.flag(row)
+      db.run('UPDATE state SET swept = ?', next[count - 1]?.row ?? 0)
+    })
+  }
+
+  async *#read(rows: Iterable<number>): AsyncGenerator<Row<Note>> {
+    let count = 0
+    for (const row of rows) {
+      const found = this.#lookup.read(row)
+      if (found !== undefined) yield found
+      if (++count % PAGE === 0) await this.#pause()
+    }
+  }
+
+  async #pause(): Promise<void> {
+    await pause()
+    if (!this.#folder.signal?.aborted) return
+    const message = 'the custodian is stopping'
+    throw new SteleError({ code: 'CUSTODIAN_CATCHING_UP', message, retryable: true })
+  }
+}

@@ -1,0 +1,59 @@
+/** What a custodian has dealt. It outlasts a restart, since a repair can take hours. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { replaceFile } from '../../host/durable-file.ts'
+import { exists } from '../../host/files.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import type { RepairPace } from './pace.ts'
+
+const MINUTE_MS = 60_000
+/** The hashes of dealings that never reached the ledger are not taken out. */
+const SAVED_MAX = 8_192
+
+export class RepairJournal {
+  /** The hashes, in hex, of the dealings that were sent. `ForeignDealings` takes them out. */
+  readonly made = new Set<string>()
+  dealt = 0
+  readonly #path: string
+  readonly #lock = new KeyedLock()
+  #recent: { readonly fromMs: number; readonly toMs: number; readonly count: number }[] = []
+
+  constructor(directory: string) {
+    this.#path = join(directory, 'repairs')
+  }
+
+  /** A damaged file costs no more than a false alarm and a second dealing. */
+  async load(): Promise<void> {
+    if (!exists(this.#path)) return
+    const [dealt = '', ...made] = (await readFile(this.#path, 'utf8')).split('\n')
+    this.dealt = /^\d{1,9}$/.test(dealt) ? Number(dealt) : 0
+    for (const hash of made) this.made.add(hash)
+  }
+
+  /** `sending` packs count as dealt after a restart. */
+  save(sending = 0): Promise<void> {
+    return this.#lock.run('file', () => {
+      const lines = [this.dealt + sending, ...[...this.made].slice(-SAVED_MAX)]
+      return replaceFile(this.#path, `${this.#path}.new`, utf8Bytes(lines.join('\n')))
+    })
+  }
+
+  /** The time includes the rest that follows the batch. */
+  count(count: number, fromMs: number, toMs: number): void {
+    this.dealt += count
+    this.#recent = [...this.#lastMinute(fromMs), { fromMs, toMs, count }]
+  }
+
+  pace(nowMs: number): RepairPace {
+    const [{ dealt }, recent] = [this, this.#lastMinute(nowMs)]
+    if (recent.length === 0) return { dealt, packsPerMinute: 0 }
+    const spanMs = Math.max(nowMs, recent.at(-1)!.toMs) - recent[0]!.fromMs
+    const count = recent.reduce((sum, each) => sum + each.count, 0)
+    return { dealt, packsPerMinute: Math.round((count * MINUTE_MS) / spanMs) }
+  }
+
+  #lastMinute(nowMs: number) {
+    return this.#recent.filter(({ toMs }) => toMs > nowMs - MINUTE_MS)
+  }
+}
