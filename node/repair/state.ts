@@ -18,6 +18,7 @@ import { mustReachState } from '../chain/ledger-lost.ts'
 import { writeGenesisState } from '../chain/load-tip.ts'
 import { REBUILDING, replay } from './replay.ts'
 import { watchDatabase } from './damage-watch.ts'
+import { isLarge, isTable } from './state-scrub.ts'
 import { isUnprovable } from '../snapshot/proof.ts'
 import { restoreState } from '../snapshot/restore.ts'
 import { VerifyJournal } from '../verify/report.ts'
@@ -33,6 +34,8 @@ export interface StatePorts {
   readonly chain: Uint8Array
   /** This process has built the state a moment ago, from parts that were proved one by one: it is not read and hashed a second time. */
   readonly justProved?: boolean
+  /** Whether the scrub covers the state. Of a large one, only the logs and the position are then checked here. */
+  readonly isScrubbed: () => boolean
   readonly limits: Pick<ChainParameters, 'lifetimeMsMax'>
   /** This node's own snapshots. */
   readonly snapshots: SnapshotFolder
@@ -52,10 +55,8 @@ export interface RefusedEntry { readonly index: number; readonly height: number;
 export interface SoundState { readonly world: WorldState; readonly ground: Ground }
 export type OpenedState = SoundState | { readonly refused: RefusedEntry }
 
-const isTable = (path: string): boolean => /\.(ldb|sst)$/.test(path)
-
 /**
- * Opens the state database so that it can be believed: every row's checksum, every tree node and leaf checked, its position found in the ledger,
+ * Opens the state database so that it can be believed: every row's checksum, every tree node and leaf checked (but see `isScrubbed`), its position found in the ledger,
  * everything committed executed, and the stored tail executed once for a trial. What does not hold is set aside and rebuilt
  * from genesis out of the ledger, roots checked on the way; nothing is served before. Throws STATE_* for what no rebuilding mends
  * (another process, another chain, a newer program, a full disk), `LEDGER_LOST`, and `NODE_STOPPING`.
@@ -119,13 +120,14 @@ async function groundSnapshot(snapshots: SnapshotFolder, ledger: Ledger, logger:
 async function openChecked(directory: string, ports: StatePorts): Promise<WorldState | undefined> {
   let world: WorldState | undefined
   try {
-    const faults = await faultsIn(directory)
+    const leftToScrub = ports.isScrubbed() && isLarge(directory)
+    const faults = await faultsIn(directory, { tables: !leftToScrub })
     mustBeSound(faults.filter(({ file }) => !isTable(file!)))
     world = await openWorld(directory, ports)
     mustBeSound(faults)
     if (world.isEmpty && ports.ledger.firstHeight() === 1) await writeGenesisState(world, ports.genesis, ports.chain)
     mustStandOnLedger(world, ports.ledger)
-    if (ports.justProved === true) return world
+    if (leftToScrub || ports.justProved === true) return world
     await checkRows(world, ports.signal)
     await world.verifyAll(ports.signal)
     return world
@@ -141,10 +143,10 @@ async function openChecked(directory: string, ports: StatePorts): Promise<WorldS
  * Faults in LevelDB's own files. It passes over what it cannot read, and a lost row looks like one that never was; so its files are checked first. The end
  * of a log or manifest may be torn: LevelDB drops it and stands whole where it stood before, and the ledger replays the rest. The caller holds the ledger's lock, so nobody writes these files meanwhile.
  */
-async function faultsIn(directory: string): Promise<readonly Finding[]> {
+async function faultsIn(directory: string, scope: { tables: boolean }): Promise<readonly Finding[]> {
   const journal = new VerifyJournal(() => {})
   try {
-    await checkDatabaseFiles(directory, journal)
+    await checkDatabaseFiles(directory, journal, scope)
   } catch (error) {
     if (errorCode(error) === 'ENOENT') return [] // The first start.
     throw error

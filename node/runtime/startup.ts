@@ -30,6 +30,7 @@ import { genesisNodes, newestRoster, nodesIn, rosterAtStart } from '../membershi
 import type { RosterAt } from '../membership/roster.ts'
 import { recoverTip, recoverWindow } from '../chain/load-tip.ts'
 import { recoveryAbove } from '../membership/recovery-file.ts'
+import type { StoreScrub } from '../repair/scrub.ts'
 import { RepairRoom } from '../repair/session.ts'
 import type { Ground } from '../repair/state.ts'
 import { openStores } from '../repair/repair.ts'
@@ -46,6 +47,7 @@ export interface NodeGroundPorts {
   readonly rules: ChainRules
   readonly snapshots: SnapshotFolder
   readonly mode: ModeKeeper
+  readonly scrub: StoreScrub
   readonly clock: Clock
   readonly signal: AbortSignal
 }
@@ -137,16 +139,18 @@ export class NodeGround {
 
   /** Ledger and state, mended where needed, and what executes on them. Damage met later goes to `onDamaged`. Throws LEDGER_*, STATE_* and `NODE_STOPPING`. */
   async open(tools: ExecutionTools, justProved: boolean, onDamaged: (error: unknown) => void): ReturnType<typeof openStores> {
-    const { settings: { config, genesis }, collaborators: { logger, fatal }, rules, snapshots, mode, signal } = this.#ports
+    const { settings: { config, genesis }, collaborators: { logger, fatal }, rules, snapshots, mode, scrub, signal } = this.#ports
     const room = new RepairRoom({
       createNetwork: () => this.network(noMetrics), learn: (network) => this.#learn(network), others: () => rules.members.voters.map(({ node }) => node).filter((node) => node !== config.node),
       logger, onRepair: (reason) => mode.enterRepair(reason),
     }, signal)
     const stores = await openStores(join(config.dataDir, 'state'), {
       rules, room, genesis, justProved, chain: rules.chain, limits: rules.limits, snapshots, createGround: (ledger, world) => this.#executorOn(ledger, world, tools), logger, signal, onRebuild: (reason) => mode.enterRepair(reason), onDamaged,
+      isScrubbed: () => scrub.covers('state'),
       // While the disk of a leader stands still, the others go on committing what it cuts: the mempool bounds how much that can be.
-      openLedger: () => openLedger({ directory: join(config.dataDir, 'ledger'), chainId: rules.chain, segmentBytes: config.ledger.segmentBytes, queueBytesMax: 2 * config.mempool.bytesMax }, { ...this.#disk(), failed: fatal, damaged: onDamaged }),
+      openLedger: () => openLedger({ directory: join(config.dataDir, 'ledger'), chainId: rules.chain, segmentBytes: config.ledger.segmentBytes, queueBytesMax: 2 * config.mempool.bytesMax, useSummaries: scrub.covers('ledger') }, { ...this.#disk(), failed: fatal, damaged: onDamaged }),
     })
+    scrub.opened()
     await dropPassedJoin(config.dataDir, rules.chain, stores.world.height)
     mode.leaveRepair()
     return stores

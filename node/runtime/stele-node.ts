@@ -26,6 +26,7 @@ import { RosterServer } from '../membership/roster-proof.ts'
 import { mustNotBeOutdated } from '../membership/start-check.ts'
 import { repeat } from '../../host/repeat.ts'
 import { REPEAT_SCHEDULE } from '../divergence/evidence.ts'
+import { StoreScrub, isStoreDamage } from '../repair/scrub.ts'
 import { servePeers } from './serve-peers.ts'
 import { verifyNow } from '../signatures/batch.ts'
 import { systemClock } from '../../host/system.ts'
@@ -45,6 +46,7 @@ export class SteleNode {
   readonly #clock: Clock
   readonly #executorClass: typeof Executor
   readonly #mode: ModeKeeper
+  readonly #scrub: StoreScrub
   readonly #chain: ChainFollower
   readonly #disk: DiskReadings
   readonly #leaderChanges = new LeaderChanges()
@@ -57,13 +59,18 @@ export class SteleNode {
 
   /** `executorClass` is a seam for the test that plants a wrong write. */
   constructor(settings: NodeSettings, collaborators: NodeCollaborators, executorClass: typeof Executor = Executor) {
-    const { logger, fatal, damaged, clock = systemClock } = collaborators
+    const { logger, fatal, damaged = fatal, fileSystem, clock = systemClock } = collaborators
     this.#settings = settings
     this.#with = collaborators
     this.#clock = clock
     this.startedAtMs = clock.nowMs()
     this.#executorClass = executorClass
-    this.#mode = new ModeKeeper({ quiet: () => this.#quiet(), fatal, damaged, logger })
+    this.#scrub = new StoreScrub(settings.config.dataDir, { fileSystem, logger, signal: this.#stopping.signal })
+    const suspecting = (tell: typeof fatal) => (error: unknown): void => {
+      this.#scrub.suspect(error)
+      tell(error)
+    }
+    this.#mode = new ModeKeeper({ quiet: () => this.#quiet(), fatal: suspecting(fatal), damaged: suspecting(damaged), logger })
     this.#chain = new ChainFollower(() => this.parts, clock, logger)
     this.#disk = new DiskReadings(settings.config.dataDir, logger)
   }
@@ -99,6 +106,7 @@ export class SteleNode {
   start(): Promise<void> {
     this.#starting ??= this.#start().catch((error: unknown) => {
       this.#disk.stop()
+      if (isStoreDamage(error) || (errorCode(error) ?? 'INVARIANT_BROKEN') === 'INVARIANT_BROKEN') this.#scrub.suspect(error)
       throw error
     })
     return this.#starting
@@ -114,7 +122,7 @@ export class SteleNode {
     await this.#disk.start()
     const rules = headerRules(this.#settings.genesis)
     const snapshots = new SnapshotFolder(snapshotsFolder(config.dataDir), rules.chain)
-    const ground = new NodeGround({ settings: this.#settings, collaborators: this.#with, rules, snapshots, mode: this.#mode, clock: this.#clock, signal: this.#stopping.signal })
+    const ground = new NodeGround({ settings: this.#settings, collaborators: this.#with, rules, snapshots, mode: this.#mode, scrub: this.#scrub, clock: this.#clock, signal: this.#stopping.signal })
     const justJoined = await ground.join()
     const parts = this.#parts = await wireNode(await this.#open(ground, rules, snapshots, justJoined), {
       onCommitted: (block) => this.#chain.committed(block), onFinal: (height) => this.#chain.final(height),
@@ -140,6 +148,7 @@ export class SteleNode {
     clocks.start()
     this.#expiryTimer = setInterval(() => { if (execution.releaseExpired()) driver.kick() }, EXPIRY_LOOK_MS).unref()
     if (this.#stopping.signal.aborted) return
+    this.#scrub.start(world, this.#mode.failed)
     this.#mode.enter('normal')
     logger.info({ height: world.height, peer: network.host.peerId, listen: network.host.addresses() }, 'node started')
   }
@@ -154,7 +163,10 @@ export class SteleNode {
     const verifier = new VerifierPool({ ...DEFAULT_VERIFIER, threads: config.verifier.threads })
     const reader = new TransactionReader(rules.chain, (items, atDoor) => verifier.verifyUnseen(items, atDoor))
     // Until the node takes part, damage is what opening itself looks for.
-    const onDamaged = (error: unknown): void => { if (this.#parts !== undefined) this.#mode.failed(error) }
+    const onDamaged = (error: unknown): void => {
+      this.#scrub.suspect(error)
+      if (this.#parts !== undefined) this.#mode.failed(error)
+    }
     const { ledger, world, ground: stores } = await ground.open({ executorClass: this.#executorClass, signer, verifier, reader, archives }, justJoined, onDamaged).catch(async (error: unknown) => {
       await verifier.stop()
       throw error
@@ -230,6 +242,7 @@ export class SteleNode {
       ['applier', () => applier.settled()],
       ['snapshots', () => maker.stop()],
       ['verifier', () => verifier.stop()],
+      ['scrub', () => this.#scrub.stopped()],
       ['ledger', () => ledger.close()],
       ['state', () => world.close()],
       ['archives', () => this.#archives?.close()],

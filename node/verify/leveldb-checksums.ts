@@ -19,13 +19,13 @@ const TABLE_MAGIC = 0xdb4775248b80fb57n
 interface Fault { readonly offset: number; readonly bytes: number; readonly rule: string; readonly torn?: boolean }
 
 /** Checks all files of the database in `directory`; returns how many. Nothing is opened for writing. */
-export async function checkDatabaseFiles(directory: string, journal: VerifyJournal): Promise<number> {
+export async function checkDatabaseFiles(directory: string, journal: VerifyJournal, { tables } = { tables: true }): Promise<number> {
   let files = 0
   const names = (await readdir(directory)).sort()
   const newestLog = names.findLast((name) => name.endsWith('.log'))
   for (const name of names) {
     const faultsOf = checkerOf(name, names)
-    if (faultsOf === undefined) continue
+    if (faultsOf === undefined || (!tables && faultsOf === tableFaults)) continue
     files++
     const file = join(directory, name)
     // Before a newer log was begun, this one was durable to its end.

@@ -23,6 +23,8 @@ export interface FileSystem {
   /** `create` fails with `EEXIST` on an existing file; the name itself is durable only after `syncDirectory`. */
   open(path: string, mode: 'read' | 'write' | 'create'): Promise<OpenFile>
   openSync(path: string): SyncReader
+  /** Changes when a program writes to the file, but not when the disk decays. */
+  stamp(path: string): Promise<string>
   /** Replaces `to` atomically; durable after `syncDirectory`. */
   rename(from: string, to: string): Promise<void>
   remove(path: string): Promise<void>

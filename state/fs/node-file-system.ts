@@ -1,5 +1,5 @@
 import { close, closeSync, fdatasync, fstat, open, openSync, read, readSync, write, writev, writevSync } from 'node:fs'
-import { mkdir, open as openHandle, readdir, rename, rm } from 'node:fs/promises'
+import { mkdir, open as openHandle, readdir, rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { promisify } from 'node:util'
 import type { FileSystem, OpenFile, Timers } from './file-system.ts'
@@ -31,6 +31,10 @@ export const nodeFileSystem: FileSystem = {
   openSync(path) {
     const fd = openSync(path, 'r')
     return { readSync: (offset, length) => readUpToSync(fd, offset, length), closeSync: () => closeSync(fd) }
+  },
+  async stamp(path) {
+    const { size, mtimeNs } = await stat(path, { bigint: true })
+    return `${size} ${mtimeNs}`
   },
   rename: (from, to) => rename(from, to),
   remove: (path) => rm(path),

@@ -14,6 +14,7 @@ import type { SegmentPreface } from './scan.ts'
 import { newestBegun, segmentPath, segmentsAmong } from './segment.ts'
 import type { LedgerIdentity } from './segment.ts'
 import type { LedgerState } from './state.ts'
+import type { SummaryFiles } from './summary-files.ts'
 import { readAround } from '../fs/unreadable.ts'
 import type { Unreadable } from '../fs/unreadable.ts'
 
@@ -55,9 +56,10 @@ export async function hasLedger(fileSystem: FileSystem, directory: string): Prom
 /**
  * Reads the ledger in `directory` from its first byte to its last. Undefined when there never was one, or nothing is left of it. Nothing is written.
  * `visit` sees every intact record in order; entry data is a view of a buffer that is not kept.
+ * With `summaries`, the records of segments that have a valid one are neither read nor visited, and invalid summaries are deleted.
  * Throws `LEDGER_WRONG_CHAIN`, `LEDGER_VERSION_UNSUPPORTED`, and `LEDGER_UNREPAIRABLE` when no header is left to read the records with.
  */
-export async function readLedger(fileSystem: FileSystem, directory: string, chainId: Uint8Array | undefined, visit?: RecordVisitor): Promise<LedgerImage | undefined> {
+export async function readLedger(fileSystem: FileSystem, directory: string, chainId: Uint8Array | undefined, visit?: RecordVisitor, summaries?: SummaryFiles): Promise<LedgerImage | undefined> {
   const names = await fileSystem.list(directory)
   const all = segmentsAmong(names)
   const newest = newestBegun(names)
@@ -81,6 +83,10 @@ export async function readLedger(fileSystem: FileSystem, directory: string, chai
     if (file.missing) {
       replay.gap({ segment: file.sequence, offset: DATA_OFFSET, bytes: 0, missing: true, openEnded: true })
       continue
+    }
+    if (summaries !== undefined && file.sequence < newest - 1 && file.preface.stains.length === 0) {
+      const summary = await summaries.load(file.sequence, header.salt)
+      if (summary !== undefined && replay.takeSummary(file.sequence, summary)) continue
     }
     const bytes = await readWhole(fileSystem, segmentPath(directory, file.sequence), file.preface.header?.segmentBytes ?? header.segmentBytes)
     damaged.push(...stainsOf(file, file.sequence === newest))
@@ -191,7 +197,7 @@ function unfinishedRepair(state: LedgerState, damaged: readonly Damage[]): Damag
   }]
 }
 
-async function readWhole(fileSystem: FileSystem, path: string, expectedBytes: number, limit?: number): Promise<{ whole: Uint8Array; short: number; unreadable: readonly Unreadable[] }> {
+export async function readWhole(fileSystem: FileSystem, path: string, expectedBytes: number, limit?: number): Promise<{ whole: Uint8Array; short: number; unreadable: readonly Unreadable[] }> {
   const file = await fileSystem.open(path, 'read')
   try {
     const { bytes, unreadable } = await readAround(file, 0, limit ?? Math.max(expectedBytes, await file.size()))

@@ -11,6 +11,7 @@ import type { LedgerCollaborators, LedgerOptions, LedgerSettings } from './optio
 import { LedgerRepair } from './repair.ts'
 import { guardWrites, heal, startLedger } from './start.ts'
 import { lockPath, removeLeftovers, segmentPath, sparePath, writeEmptySegment } from './segment.ts'
+import { SummaryFiles } from './summary-files.ts'
 
 export type OpenedLedger =
   | { readonly status: 'normal'; readonly ledger: Ledger; readonly healed: readonly Damage[] }
@@ -18,7 +19,7 @@ export type OpenedLedger =
   | { readonly status: 'repair'; readonly damaged: readonly Damage[]; readonly repair: LedgerRepair }
 
 /**
- * Opens the ledger of `options.directory`, or makes one. Takes the lock, reads every byte, cuts what a crash left after the last
+ * Opens the ledger of `options.directory`, or makes one. Takes the lock, reads every byte (see `useSummaries`), cuts what a crash left after the last
  * durable record, counts the start. Damage at or before what was durable gives `repair`.
  * Throws `LEDGER_LOCKED`, `LEDGER_MISSING`, `LEDGER_WRONG_CHAIN`, `LEDGER_VERSION_UNSUPPORTED`, `LEDGER_UNREPAIRABLE`, `LEDGER_WRITE_FAILED`.
  */
@@ -40,9 +41,13 @@ export async function openLedger(options: LedgerOptions, collaborators: LedgerCo
 async function openLocked(settings: LedgerSettings, collaborators: LedgerCollaborators, release: () => Promise<void>): Promise<OpenedLedger> {
   const { fileSystem, logger } = collaborators
   const reopen = (): Promise<OpenedLedger> => openLocked(settings, collaborators, release)
-  const image = await readLedger(fileSystem, settings.directory, settings.chainId) ?? await createLedger(settings, collaborators)
-  const damaged = image.damaged.filter((damage) => damage.durable && !healsItself(damage))
+  const summaries = new SummaryFiles(fileSystem, settings.directory)
+  const summarized = settings.useSummaries ? await readSummarized(settings, collaborators, summaries) : undefined
+  const image = summarized ?? await readLedger(fileSystem, settings.directory, settings.chainId) ?? await createLedger(settings, collaborators)
+  const damaged = image.damaged.filter(needsRepair)
   if (damaged.length > 0) {
+    // No later start may overlook this damage.
+    await guardWrites(() => summaries.clear())
     mustBeRepairable(damaged)
     logger.error({ damaged: damaged.map(({ segment, offset, bytes, index, height, fix }) => ({ segment, offset, bytes, index, height, fix })) }, 'ledger damaged, repair mode')
     return { status: 'repair', damaged, repair: new LedgerRepair(settings, collaborators, image, { reopen, release }) }
@@ -52,6 +57,18 @@ async function openLocked(settings: LedgerSettings, collaborators: LedgerCollabo
   if (healed.length > 0) logger.warn({ healed }, 'damage outside the records was mended')
   const ledger = await guardWrites(() => startLedger(settings, collaborators, image, release))
   return { status: 'normal', ledger, healed }
+}
+
+/** Undefined when the ledger must be read in full: it needs a repair, or its last entry, which opening reads, may not have been checked. */
+async function readSummarized({ directory, chainId }: LedgerSettings, { fileSystem }: LedgerCollaborators, summaries: SummaryFiles): Promise<LedgerImage | undefined> {
+  const image = await readLedger(fileSystem, directory, chainId, undefined, summaries)
+  if (image === undefined || image.damaged.some(needsRepair)) return undefined
+  const { index } = image.state
+  return index.location(index.lastIndex).segment >= image.newestSegment - 1 ? image : undefined
+}
+
+function needsRepair(damage: Damage): boolean {
+  return damage.durable && !healsItself(damage)
 }
 
 /** Copies of the header, old slots and bytes between records hold nothing that is not known otherwise. */

@@ -8,6 +8,8 @@ export interface LedgerOptions {
   readonly chainId: Uint8Array
   /** False: an absent ledger is `LEDGER_MISSING` instead of a new one. */
   readonly create?: boolean
+  /** True: opening reads the summaries of old segments in place of their records. The caller runs a `LedgerScrub`, and opens with false after `damaged`. */
+  readonly useSummaries?: boolean
   /** Bytes of a new ledger's segments (a multiple of 4096). Too small: no room for a block, many files. Too large: long repairs, much preallocated. */
   readonly segmentBytes?: number
   /** Milliseconds without an append after which the newest slot is synced. Too small: more syncs under light load. Too large: a longer time in which a torn last batch cannot be told from a damaged one. */
@@ -22,6 +24,7 @@ export interface LedgerOptions {
 
 export const LEDGER_DEFAULTS = {
   create: true,
+  useSummaries: false,
   segmentBytes: 16 * 1024 * 1024,
   idleSyncMs: 10,
   groupBytesMax: 4 * 1024 * 1024,

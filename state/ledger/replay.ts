@@ -8,6 +8,8 @@ import { decodePayload } from './record.ts'
 import type { LedgerRecord, PreviousEntry } from './record.ts'
 import type { RecordPlace } from './state.ts'
 import { LedgerState } from './state.ts'
+import { applySummary } from './summary.ts'
+import type { Summary } from './summary.ts'
 
 /** A record with a trustworthy header; `payload` is undefined when the payload is damaged. */
 export interface ReplayItem extends RecordPlace {
@@ -104,6 +106,24 @@ export class LedgerReplay {
     const slot = this.#slot
     const exchanged = slot?.ordinal === header.ordinal && slot.checksum !== endOf(item).checksum
     this.#held = exchanged ? { ...item, payload: undefined, header: { ...header, checksum: slot.checksum, bridge: slot.checksum } } : item
+  }
+
+  /**
+   * Takes a summary in place of its segment's records. False, with nothing changed, unless it continues an undamaged chain and the slot
+   * is newer: term, vote and attested height never rest on a summary alone.
+   */
+  takeSummary(segment: number, summary: Summary): boolean {
+    const held = this.#held
+    const last = held === undefined ? this.end : endOf(held)
+    if (this.#gap !== undefined || this.#losses.length > 0) return false
+    if (held !== undefined && (held.payload === undefined || held.header.type === RECORD_TYPES.fill)) return false
+    if (Number(summary.previous.ordinal) !== last.ordinal || summary.previous.checksum !== last.checksum) return false
+    if (this.#slot === undefined || this.#slot.ordinal <= summary.end.ordinal) return false
+    this.#settleHeld()
+    if (summary.firstIndex > 0) this.#mustBegin(Number(summary.firstIndex))
+    applySummary(this.state, segment, summary)
+    this.end = { ...summary.end, segment, ordinal: Number(summary.end.ordinal) }
+    return true
   }
 
   /** Bytes that are no record, in file order. */

@@ -2,6 +2,7 @@ import { invariant } from '../../primitives/assert.ts'
 import { CertificateIndex } from './certificate-index.ts'
 import type { LedgerStart, LogBase } from './base.ts'
 import { LedgerIndex } from './entry-index.ts'
+import type { IndexedEntry } from './entry-index.ts'
 import type { HardState, LedgerRecord, Refusal, StoredAttestation, StoredCertificate } from './record.ts'
 
 /** Place of a record: segment sequence and byte offset in it. */
@@ -51,8 +52,7 @@ export class LedgerState {
       case 'entry': {
         const { index, term, height, data } = record.entry
         invariant(index === this.index.lastIndex + 1, 'entries follow each other', { index, lastIndex: this.index.lastIndex })
-        this.index.push({ term, height, segment: place.segment, offset: place.offset, dataBytes: data.length })
-        if (index >= this.repairFloor) this.repairFloor = 0
+        this.addEntry({ term, height, segment: place.segment, offset: place.offset, dataBytes: data.length })
         break
       }
       case 'hardState': this.hardState = record.hardState; break
@@ -63,6 +63,11 @@ export class LedgerState {
       case 'boot': this.bootCounter = record.counter; break
       case 'fill': this.#doubt(record.doubtFrom); break
     }
+  }
+
+  addEntry(entry: IndexedEntry): void {
+    this.index.push(entry)
+    if (this.index.lastIndex >= this.repairFloor) this.repairFloor = 0
   }
 
   /** The segments before `segment` are going: forgets what stands in them. */

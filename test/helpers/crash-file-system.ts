@@ -97,6 +97,12 @@ export class CrashFileSystem implements FileSystem {
     return { readSync, closeSync: () => undefined }
   }
 
+  /** Without a time of modification, so that every change in place looks like decay. */
+  async stamp(path: string): Promise<string> {
+    this.#mustLive()
+    return String(this.#find(path).bytes.length)
+  }
+
   async rename(from: string, to: string): Promise<void> {
     this.#step()
     await this.fault('rename', from)

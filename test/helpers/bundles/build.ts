@@ -46,6 +46,7 @@ const PROGRAMS = [
   'cli/main.ts',
   'cli/demo/actor-desk.ts',
   'cli/demo/actor-person.ts',
+  'node/repair/table-worker.ts',
   'node/signatures/worker.ts',
   'node/signatures/presentation-worker.ts',
 ]
