@@ -211,6 +211,7 @@ export class Custodian {
     await this.#follower.stop()
     await this.#transport.close()
     await this.#building
+    await this.#indexer.close()
     this.#keys.stop()
     await this.#unlock?.()
     this.#unlock = undefined
