@@ -37,7 +37,7 @@ async function filled(t, count = 100) {
 }
 
 t.setTimeout(0)
-t.test('a start reads no more at ten times the objects', { timeout: 1_800_000 }, async (t) => {
+t.test('a start reads a bounded amount at two sizes', { timeout: 1_800_000 }, async (t) => {
   // A million patients have two million packs.
   const { batch, batches, options } = bySize({
     usual: { batch: 16, batches: 20, options: { segmentBytes: 2048 } },
