@@ -115,12 +115,20 @@ async function postingList(
   const list = new Uint8Array(positions.length * BYTES.posting)
   const view = viewOf(list)
   const tagOf = memoize((bucket: string) => dateTag(dateKey, bucket))
-  for (const [i, position] of positions.entries()) {
-    const { flagged, date } = items[position]!
-    view.setUint32(i * BYTES.posting, position + (flagged === true ? FLAG : 0))
-    const buckets = bucketsOn(date)
-    for (let n = 0; n < 3; n++)
-      list.set(tagOf(buckets[n] ?? `none ${n}`), i * BYTES.posting + 4 + n * DATE_TAG_BYTES)
+  /** Date → where the list already has its tags. */
+  const tagged = new Map<string | undefined, number>()
+  for (let i = 0; i < positions.length; i++) {
+    const { flagged, date } = items[positions[i]!]!
+    const at = i * BYTES.posting + 4
+    view.setUint32(at - 4, positions[i]! + (flagged === true ? FLAG : 0))
+    const earlier = tagged.get(date)
+    if (earlier !== undefined) list.copyWithin(at, earlier, earlier + 3 * DATE_TAG_BYTES)
+    else {
+      const buckets = bucketsOn(date)
+      for (let n = 0; n < 3; n++)
+        list.set(tagOf(buckets[n] ?? `none ${n}`), at + n * DATE_TAG_BYTES)
+      tagged.set(date, at)
+    }
     if ((i + 1) % ITEMS_PER_PAUSE === 0) await pause?.()
   }
   return list
@@ -162,20 +170,24 @@ export async function buildSegment(
   const items = [...given].sort(
     (a, b) => compareBytes(a.subject, b.subject) || compareBytes(a.key, b.key),
   )
-  const byTerm = new Map<string, Term & { positions: number[] }>()
+  const byField = new Map(SEARCH_FIELDS.map((field) => [field, new Map<string, number[]>()]))
+  const distinct: (Term & { positions: number[] })[] = []
   for (const [position, { terms }] of items.entries()) {
-    for (const term of terms) {
-      const name = `${term.field} ${term.value}`
-      const found = byTerm.get(name) ?? { ...term, positions: [] }
-      byTerm.set(name, found)
-      if (found.positions.at(-1) !== position) found.positions.push(position)
+    for (const { field, value } of terms) {
+      const byValue = byField.get(field)!
+      let positions = byValue.get(value)
+      if (positions === undefined) {
+        byValue.set(value, (positions = []))
+        distinct.push({ field, value, positions })
+      }
+      if (positions.at(-1) !== position) positions.push(position)
     }
     if ((position + 1) % ITEMS_PER_PAUSE === 0) await pause?.()
   }
 
   const helpers = { bucketsOn: memoize(bucketsOf), ...(pause && { pause }) }
   const sealed: { mask: Uint8Array; list: Uint8Array }[] = []
-  for (const { field, value, positions } of byTerm.values()) {
+  for (const { field, value, positions } of distinct) {
     const output = outputOf(field, termInput(id, value))
     const { mask, list } = keysOf(field, output.subarray(0, 32))
     sealed.push({
