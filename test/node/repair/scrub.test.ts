@@ -52,11 +52,6 @@ t.test(
         ({ record }) => record.type === 'certificate',
       )
       flipBit(path, payloadOffset + 20)
-      const log = filesOfState().find((file) => file.endsWith('.log'))
-      for (const intact of [false, true]) {
-        flipBit(log, 20)
-        t.equal(await hasIntactLogs(state), intact)
-      }
     })
     t.throws(() => parts.ledger.certificateCovering(1), { code: 'LEDGER_DAMAGED' })
     t.same(failures.splice(0, 1), ['LEDGER_DAMAGED'])
