@@ -55,8 +55,21 @@ export class BlobUses {
 
   add(reader: Reader, user: BlobUser): void {
     const query = 'INSERT OR IGNORE INTO uses VALUES (?, ?, ?)'
-    for (const blob of namedBy(reader, user))
-      this.#db.sql.run(query, blob.subarray(0, PREFIX_BYTES), user.kind, user.key)
+    for (const blob of namedBy(reader, user)) {
+      const added = this.#db.sql.run(query, blob.subarray(0, PREFIX_BYTES), user.kind, user.key)
+      if (added > 0 && user.kind === 'segment')
+        this.#db.sql.run('INSERT OR IGNORE INTO segments VALUES (?)', user.key)
+    }
+  }
+
+  /** The keys of the segments whose blobs have not been deleted yet. */
+  segmentsAfter(key: Uint8Array, limit: number): Uint8Array[] {
+    const query = 'SELECT key FROM segments WHERE key > ? ORDER BY key LIMIT ?'
+    return this.#db.sql.all<BlobUser>(query, key, limit).map((row) => row.key)
+  }
+
+  forgetSegment(key: Uint8Array): void {
+    this.#db.sql.run('DELETE FROM segments WHERE key = ?', key)
   }
 
   /** `isKept` can vouch for a pack's own blob, which saves reading its chart. */

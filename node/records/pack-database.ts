@@ -10,6 +10,7 @@ const schema = `
   CREATE TABLE lost (pack BLOB PRIMARY KEY, enroller INTEGER, number INTEGER) WITHOUT ROWID;
   CREATE INDEX losses ON lost (enroller, pack, number);
   CREATE TABLE uses (blob BLOB, kind TEXT, key BLOB, PRIMARY KEY (blob, kind, key)) WITHOUT ROWID;
+  CREATE TABLE segments (key BLOB PRIMARY KEY) WITHOUT ROWID;
   CREATE TABLE small (subject BLOB, position INTEGER, entries INTEGER, fromMs INTEGER,
     PRIMARY KEY (subject, position)) WITHOUT ROWID;
   CREATE TABLE gathered (subject BLOB PRIMARY KEY, enroller INTEGER, quietMs INTEGER, lookMs INTEGER)
@@ -49,7 +50,7 @@ export class PackDatabase {
   }
 
   get sql(): IndexDb {
-    return (this.#sql ??= IndexDb.open(this.#path, { version: 1, schema }))
+    return (this.#sql ??= IndexDb.open(this.#path, { version: 2, schema }))
   }
 
   cursor<Name extends keyof Cursors>(name: Name): Cursors[Name] | undefined {

@@ -51,7 +51,7 @@ t.test('a retired segment goes after its last permit, and a live one stays', asy
   const blobs = new RecordCopies({ ...ports, inventory })
   const dropped = []
   const cleanup = new IndexCleanup({
-    ...{ world, blobs, clock, logger },
+    ...{ world, inventory, blobs, clock, logger },
     ledger: { reader: () => readerOf(world.view()), whenFinal: async () => {} },
     keys: { dropBefore: async (...args) => dropped.push(args) },
   })
@@ -65,6 +65,13 @@ t.test('a retired segment goes after its last permit, and a live one stays', asy
   clock.advance(parameters.permitMsMax + 60_000)
   await cleanup.pass()
   t.same([await held(), dropped], [[true, false], [[1, 1]]])
+  const removals = t.capture(blobs, 'removeErased')
+  await cleanup.pass()
+  t.same(
+    removals().flatMap(({ args }) => args[0]),
+    [],
+    'a later pass does not come back to it',
+  )
   clock.advance(3 * 86_400_000)
   t.equal(await blobs.removeUnnamed(signal, pause), 0)
 })
