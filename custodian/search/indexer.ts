@@ -188,7 +188,7 @@ export class Indexer {
       busy: !this.#isSynced || this.#isScanning || isMergeDue || this.#isReportDue,
       waiting: this.#progress.waiting,
       unreadable: this.#progress.recordsMissing('unreadable'),
-      formatOne: this.#progress.recordsMissing('formatOne'),
+      formatOne: this.#isScanning ? null : this.#progress.recordsMissing('formatOne'),
       failure: this.#failure,
     }
   }

@@ -25,7 +25,7 @@ export const indexStatus = struct({
   waiting: u32,
   /** Records whose key or blob is missing. */
   unreadable: u32,
-  /** Format 1 records that were not repacked. New ones are counted by the next scan. */
+  /** Format 1 records that were not repacked. Null during a scan, which counts new ones. */
   formatOne: optional(u32),
   /** The error code of the last attempt, if it failed. */
   failure: optional(text({ max: 64 })),
