@@ -192,7 +192,7 @@ function* reading(world) {
   yield change('search.stage', { draft: segment.id, part })
   yield change('search.assemble', { segment, retires: [], asOf: 0 })
   yield change('search.amend', { segment, former, part: null, drops: part.id })
-  yield ['search.report', { gap: null }]
+  yield ['search.report', { gap: null }, { at: [1, 2, 3, 4] }]
   const asked = argsOf(world, () => world.search())
   const search = yield ['search.request', asked, permitIn(searchedEvent, 'outcome')]
   const hit = { ...world.handle({ search }, ['lab']), readerKey: hash, detailsHash: hash }

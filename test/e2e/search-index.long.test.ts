@@ -2,6 +2,7 @@
 // with the custodian's keys, so it also sees postings that a search would hide.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import t from 'tap'
 import * as stele from '../../client/index.ts'
 import { indexes, segments } from '../../contracts/search/tables.ts'
@@ -285,6 +286,31 @@ t.test('a start scans nothing, and searchers hear of a rebuild', async (t) => {
     release()
     await idle()
     t.same(await found('late'), [1, true])
+  })
+})
+
+t.test('searchers hear of a change that waits long, and of no other', async (t) => {
+  const { promise: released, resolve: release } = Promise.withResolvers()
+  const onCall = (method) => method === 'index_charts' && released
+  await settled()
+  await put(ben, 'slow', 'slow', { flush: false })
+  await withIndexer(onCall, async (indexer, idle) => {
+    await eventually(
+      () => indexer.carryOut('status'),
+      ({ waiting }) => waiting > 0,
+    )
+    t.same(await found('late'), [1, true])
+    const queue = new DatabaseSync(join(config.dataDir, 'search', 'progress.db'))
+    queue.exec('UPDATE due SET sinceMs = sinceMs - 60000')
+    queue.close()
+    await eventually(
+      () => client.callSigned('index_state', {}),
+      ({ details }) => details.gap,
+    )
+    t.same(await found('slow'), [0, false, 'SEARCH_INDEX_INCOMPLETE'])
+    release()
+    await idle()
+    t.same(await found('slow'), [1, true])
   })
 })
 

@@ -131,3 +131,31 @@ t.test('a claim needs an enrolment search, and only the patient answers it', asy
   t.same([answer(clinic), answer(world.patient)], ['CLAIM_UNKNOWN', 'OK'])
   t.equal(claim(clinic, hit).code, 'OK')
 })
+
+t.test('parts need receipts and new ids, and belong to one segment', async (t) => {
+  const world = new SearchWorld()
+  const send = (call, args) =>
+    world.send(world.hospital, 'search', call, { revision: world.index.revision, ...args }).code
+  const [segment, part, other] = [world.stored(), world.stored(), world.index.segments[0]]
+  const unstored = world.stored(undefined, { nodes: [1] })
+  const assemble = (asOf) => send('assemble', { segment, retires: [], asOf })
+  t.equal(assemble(0), 'INDEX_CHANGED', 'no draft')
+  t.equal(send('stage', { draft: segment.id, part: unstored }), 'SEGMENT_NOT_STORED')
+  for (const draft of [other, part.id]) t.equal(send('stage', { draft, part }), 'INDEX_CHANGED')
+  t.equal(send('stage', { draft: segment.id, part }), 'OK')
+  t.same([assemble(99), assemble(0)], ['INDEX_CHANGED', 'OK'])
+  t.same(world.index.segments, [segment.id, other])
+  const amend = (changes) =>
+    send('amend', { segment, former: world.fresh(16), part: null, drops: part.id, ...changes })
+  for (const changes of [
+    { segment: world.stored(other) },
+    { former: other },
+    { drops: other },
+    { part },
+  ])
+    t.equal(amend(changes), 'INDEX_CHANGED')
+  t.same(
+    [amend({ part: unstored }), amend(), amend()],
+    ['SEGMENT_NOT_STORED', 'OK', 'INDEX_CHANGED'],
+  )
+})

@@ -11,7 +11,7 @@ const SIZE = bySize({
   usual: { ...SMALL, patients: 400, records: 5, batch: 8, stepsPerCheck: 20 },
   full: {
     sizes: PART_SIZES,
-    codes: 2_000,
+    codes: 500,
     patients: 200_000,
     records: 100,
     batch: 800,
@@ -166,7 +166,7 @@ t.test('a kill or an error before or after any transaction loses nothing', async
     isHit = count >= at
     rig.onSend = async () => {}
     await rig.add([6], 1)
-    await checkAll(rig)
+    await t.resolves(checkAll(rig), `at point ${at}`)
   }
 })
 

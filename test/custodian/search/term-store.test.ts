@@ -1,7 +1,10 @@
 // The terms that a custodian derives, keeps and destroys.
+import { copyFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
 import t from 'tap'
 import { recordTerms } from '../../../custodian/search/item-terms.ts'
 import { blockOf, itemsIn } from '../../../custodian/search/patient-block.ts'
+import { TermCatalog } from '../../../custodian/search/term-catalog.ts'
 import { TermStore } from '../../../custodian/search/term-store.ts'
 import { concatBytes, utf8Bytes } from '../../../primitives/bytes.ts'
 import { PATIENT_KEY } from '../../../privacy/search/segment.ts'
@@ -77,4 +80,24 @@ t.test('a record has the terms of its type, codes, components, drug and category
   ])
   for (const content of [resource, '%PDF', 'null'])
     t.same(termsOf('Binary', content), ['date any', 'type Binary', 'code urn:s|a'])
+})
+
+t.test('a start reads only the files that its catalog does not know as they are', async (t) => {
+  const directory = testDirectory(t)
+  const [catalog, copy] = [join(directory, 'terms.db'), join(directory, 'copy')]
+  let store = await open(directory)
+  await store.add(id, blocks())
+  await store.add(filled(16, 8), [blockOf(ben, 1, [other])])
+  const entered = t.capture(TermCatalog.prototype, 'put', TermCatalog.prototype.put)
+  async function restart(meanwhile) {
+    await store.close()
+    meanwhile()
+    entered()
+    store = await open(directory)
+    return [entered().length, (await store.held(ana, 'versions')).length]
+  }
+  t.same(await restart(() => rmSync(catalog)), [2, 1], 'a folder of release 0.2.0')
+  t.same(await restart(() => copyFileSync(catalog, copy)), [0, 1])
+  await store.erase([{ subject: ana, all: true, records: [] }])
+  t.same(await restart(() => copyFileSync(copy, catalog)), [1, 0], 'a kill after the file')
 })

@@ -143,3 +143,22 @@ t.test('a cursor serves only its requester and its query', async (t) => {
   world.wait(3_600_000n)
   t.throws(() => resume(node, permitOf(), 'a', cursor), refused, 'once its segments are gone')
 })
+
+t.test('a page names an index with a gap, and one that fails half way', async (t) => {
+  const world = new SearchWorld()
+  world.store(['lab'])
+  world.grant()
+  const event = world.search()
+  const items = [{ key: world.recordId('lab').subarray(0, 16), version: 1 }]
+  const match = { subject: world.patient.account, items, flagged: false }
+  async function page(...matches) {
+    const sources = sourcesAt(world.reader, world.timeMs)
+    const permit = { ...event, open: openSearchOf(sources, event.requester, event.search) }
+    const { handles, skipped } = await pageOf(sources, permit, { limit: 9 }, () => matches, pacer())
+    return [handles.length, skipped]
+  }
+  t.same(await page(match), [1, []])
+  t.same(await page(match, undefined), [0, [1]])
+  world.send(world.hospital, 'search', 'report', { gap: 'backlog' })
+  t.same(await page(match), [1, [1]])
+})

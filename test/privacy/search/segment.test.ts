@@ -1,9 +1,11 @@
 // Segments, terms and date ranges.
+import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { concatBytes, utf8Bytes } from '../../../primitives/bytes.ts'
 import { sha256 } from '../../../primitives/hash.ts'
 import { bucketsOf, coverOf, RANGE_TAGS } from '../../../privacy/search/dates.ts'
+import { buildHead, buildPart, Head, partKey } from '../../../privacy/search/parts.ts'
 import { buildSegment, Segment, termInput, tokenOf } from '../../../privacy/search/segment.ts'
 import { codingTerms, identifierTerms, parseTerm } from '../../../privacy/search/terms.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
@@ -115,4 +117,36 @@ t.test('terms are found however they are spelled, and malformed ones are refused
       JSON.stringify([field, text]),
     )
   }
+})
+
+t.test('a head finds just the parts with a term, and equal parts share no keys', async (t) => {
+  const values = ['a', 'b', 'c', 'd']
+  const property = fc.asyncProperty(
+    fc.array(fc.subarray(values), { maxLength: 6 }),
+    async (lists) => {
+      const id = random.bytes(16)
+      const built = await Promise.all(
+        lists.map((list) => buildPart(id, [itemOf(1, list)], { outputOf, random })),
+      )
+      const bytes = buildHead(built.map(({ part }) => part))
+      const head = await Head.open(async ({ at, length }) => bytes.subarray(at, at + length))
+      assert.deepEqual(buildHead(await head.withFilters()), bytes)
+      for (const value of values) {
+        const { key } = token(id, value)
+        assert.deepEqual(
+          await head.mayHave(key),
+          lists.map((list) => list.includes(value)),
+        )
+        assert.ok(!(await head.mayHave(token(random.bytes(16), value).key)).includes(true))
+        for (const [i, { part }] of built.entries()) {
+          const own = { key: partKey(part.id, key), dates: null }
+          assert.deepEqual(
+            built.map((each) => new Segment(each.bytes).find('code', own).size === 1),
+            lists.map((list, n) => n === i && list.includes(value)),
+          )
+        }
+      }
+    },
+  )
+  await t.resolves(fc.assert(property, { seed: 45, numRuns: 30 }))
 })
