@@ -6,6 +6,7 @@ import { pipeline } from 'node:stream/promises'
 import type { FastifyInstance } from 'fastify'
 import { readHeader } from '../../interop/hl7v2/ack.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { allowLongBody } from '../core/long-body.ts'
 import { Refusal, refusalOf } from '../core/refusal.ts'
 import { sendRefusal } from '../fhir/http.ts'
 import { acknowledgementsOf } from '../mllp/acknowledge.ts'
@@ -37,7 +38,13 @@ export function forwardHttp(
     if (headers['transfer-encoding'] === undefined) headers['content-length'] ??= '0'
     const gone = new AbortController()
     reply.raw.once('close', () => reply.raw.writableFinished || gone.abort())
-    const response = await relay.send(service, { method, path, headers, body, signal: gone.signal })
+    // The active gateway refuses a stranger at once, and cuts off a sender who falls silent.
+    const isImport =
+      service === 'fhir' && method === 'POST' && /^\/fhir\/\$import(?:\?|$)/.test(path)
+    const end = isImport ? allowLongBody(body) : undefined
+    const response = await relay
+      .send(service, { method, path, headers, body, signal: gone.signal })
+      .finally(end)
     const { 'transfer-encoding': _, ...answered } = endToEnd(response.headers)
     reply.hijack().raw.writeHead(response.statusCode!, answered)
     // A cut connection tells the caller that the body is incomplete.

@@ -5,6 +5,7 @@ import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Tokens } from '../auth/tokens.ts'
 import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { hasLongBody } from '../core/long-body.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 
 export interface OutcomeIssue {
@@ -131,6 +132,7 @@ export const EARLY_ERRORS: Pick<FastifyServerOptions, 'frameworkErrors' | 'clien
   frameworkErrors: ({ statusCode }, _request, reply) =>
     void sendRefusal(reply as FastifyReply, unreadable(statusCode)),
   clientErrorHandler({ code }, socket) {
+    if (code === 'ERR_HTTP_REQUEST_TIMEOUT' && hasLongBody(socket)) return
     const status = { HPE_HEADER_OVERFLOW: 431, ERR_HTTP_REQUEST_TIMEOUT: 408 }[code] ?? 400
     const body = JSON.stringify(outcomeOfRefusal(unreadable(status)))
     const head = `Content-Type: application/fhir+json\r\nContent-Length: ${body.length}`

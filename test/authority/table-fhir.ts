@@ -129,6 +129,15 @@ async function* records(scene) {
       if (error) throw failure(error.code, report)
     },
   }
+  const inBackground = write(
+    { ...resource, id: 'imported' },
+    { ...ndjson, prefer: 'respond-async' },
+  )
+  const { location } = await route('POST /fhir/$import', undefined, inBackground).send(
+    scene.fhirCallers[0],
+  )
+  yield route('GET /fhir/_import/:id', new URL(location).pathname)
+  yield route('DELETE /fhir/_import/:id', new URL(location).pathname)
   const parameter = []
   for (const name of ['source-patient', 'target-patient']) {
     const own = [{ system: 'urn:test:duplicates', value: randomUUID() }]

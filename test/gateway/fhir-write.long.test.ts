@@ -429,6 +429,20 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
   const errors = first.outcome.issue.filter(({ severity }) => severity === 'error')
   t.same(errors.map(({ diagnostics }) => diagnostics.split(':')[0]).sort(), ['line 10', 'line 4'])
   t.has(await run(text), { created: 0, updated: 0, unchanged: 7, refused: 2, enrolled: 0 })
+  const inBackground = { 'content-type': 'application/fhir+ndjson', prefer: 'respond-async' }
+  const started = await send('POST', '$import', text, inBackground)
+  t.equal(started.status, 202)
+  const job = started.headers.get('content-location').split('/fhir/')[1]
+  const ended = await eventually(
+    () => send('GET', job),
+    ({ status }) => status !== 202,
+  )
+  t.same(
+    ended.json.parameter.slice(0, 4).map((each) => each.valueInteger),
+    [0, 0, 7, 2],
+  )
+  t.equal((await send('DELETE', job)).status, 202)
+  t.equal((await send('GET', job)).status, 404)
   t.match(await run(gzipSync(text).subarray(0, 200)), /gzip file is damaged/)
   const [account] = await accountsWith(JSON.parse(lines[6]).identifier)
   t.same((await versionsIn(toHex(account))).map(levelOf).sort(), ['N', 'V', 'V'])

@@ -6,8 +6,9 @@ import { Scopes } from '../../gateway/auth/scopes.ts'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
 import { findHomes } from '../../gateway/fhir/write/homes.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { groupLines, hashOf, readLines } from '../../gateway/fhir/write/import-lines.ts'
+import { hashOf, linesOf, readLines } from '../../gateway/fhir/write/import-lines.ts'
 import { divideLines } from '../../gateway/fhir/write/import-parts.ts'
+import { SortedExport } from '../../institution/load/sorted-export.ts'
 import { LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/load.ts'
 import { withLocks } from '../../gateway/core/locks.ts'
 import { rewrite } from '../../gateway/fhir/write/rewrite.ts'
@@ -138,31 +139,36 @@ t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) 
       .map(({ resource }) => `${JSON.stringify(resource)}\r\n`)
       .join('') + '\n[]',
   )
-  const limits = { bytesMax: 1000, lineBytesMax: 200, linesMax: 8 }
+  const chunks = async function* (bytes, size) {
+    for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
+  }
   const read = async (bytes, size, changes) => {
-    const chunks = async function* () {
-      for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size)
-    }
     const refused = []
-    const scratch = { append: () => 0 }
-    const lines = await readLines(
-      chunks(),
-      scratch,
-      { ...limits, ...changes, labeller: createLabeller() },
-      (n) => refused.push(n),
-    )
-    const { directory, patients, rest } = groupLines(lines)
-    return JSON.stringify([
-      refused,
-      ...[directory, ...patients, rest].map((all) => all.map((l) => l.number)),
-    ])
+    const sorted = new SortedExport()
+    try {
+      const options = { lineBytesMax: 200, ...changes, labeller: createLabeller() }
+      await readLines(chunks(bytes, size), sorted, options, (n) => refused.push(n))
+      const groups = []
+      for (const { parts } = await sorted.finish(); groups.length < parts;)
+        groups.push(linesOf(sorted, await sorted.part(groups.length)).map((l) => l.number))
+      return JSON.stringify([refused, ...groups])
+    } finally {
+      await sorted.close()
+    }
+  }
+  t.equal(await read(body, 500), '[[8],[5],[4],[2,1,3],[6]]')
+  const linesIn = async (bytes, size) => {
+    const [found, options] = [[], { lineBytesMax: 200, labeller: createLabeller() }]
+    const note = (...args) => void found.push(args)
+    await readLines(chunks(bytes, size), { add: note }, options, (n) => note(n))
+    return JSON.stringify(found)
   }
   const isGrouped = async (size, isZipped) =>
-    (await read(isZipped ? gzipSync(body) : body, size)) === '[[8],[5],[2,3,1],[4],[6]]'
+    (await linesIn(isZipped ? gzipSync(body) : body, size)) === (await linesIn(body, 10_000))
   const property = fc.asyncProperty(fc.integer({ min: 1, max: 500 }), fc.boolean(), isGrouped)
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 30 }))
-  for (const changes of [{ bytesMax: 300 }, { lineBytesMax: 50 }, { linesMax: 7 }])
-    await t.rejects(read(gzipSync(body), 64, changes), { status: 413 })
+  await t.rejects(read(gzipSync(body), 64, { lineBytesMax: 50 }), { status: 413 })
+  await t.rejects(linesIn(gzipSync(Buffer.alloc(2 ** 20, '\n')), 64), { status: 413 })
 })
 
 t.test("a record id stands for its sender's names, but not for an identifier", async (t) => {

@@ -1,32 +1,44 @@
 /** `POST $import`: stores an NDJSON body patient by patient, and reports the lines refused. */
-import type { Readable } from 'node:stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { ScratchStore } from '../../../host/scratch-store.ts'
 import { flushIndex } from '../../../institution/flush-index.ts'
+import { throughOutage } from '../../../institution/load/pace.ts'
+import { SortedExport } from '../../../institution/load/sorted-export.ts'
+import { progressText, storeParts, type Counts } from '../../../institution/load/store-parts.ts'
 import { faultWarning } from '../../../interop/fhir/imperfect.ts'
 import { asText } from '../../../interop/fhir/json.ts'
 import { WarningList } from '../../../interop/fhir/warnings.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
-import { forEachBounded } from '../../../primitives/bounded.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { badRequest, forbidden, tooLarge, type Refusal } from '../../core/refusal.ts'
-import { authenticate, outcomeOf, outcomeOfRefusal, sendFhir, type OutcomeIssue } from '../http.ts'
+import { longBody } from '../../core/long-body.ts'
+import { badRequest, forbidden, Refusal, refusalOf, tooLarge } from '../../core/refusal.ts'
+import {
+  authenticate,
+  baseUrlOf,
+  outcomeOf,
+  outcomeOfRefusal,
+  sendFhir,
+  type OutcomeIssue,
+} from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import { labellerOf } from '../../core/labeller.ts'
-import { groupLines, readLines, type Line } from './import-lines.ts'
+import { ImportJobs, type ImportJob } from './import-jobs.ts'
+import { linesOf, readLines, type Line, type LineNote } from './import-lines.ts'
 import { divideLines } from './import-parts.ts'
 import { importedWrite, uuidFrom, type Imported } from './imported.ts'
 import { asRefusal } from './refusals.ts'
 import { groupedWarnings, warningOf, writeWarning } from './responses.ts'
-import { BODY_BYTES_MAX, IMPORT_BYTES_MAX } from './routes.ts'
+import { BODY_BYTES_MAX } from './routes.ts'
 import { transact } from './transact.ts'
 import { ENTRIES_MAX, mayWriteSomething, writeOf } from './write.ts'
 
-const LIMITS = { bytesMax: IMPORT_BYTES_MAX, lineBytesMax: BODY_BYTES_MAX, linesMax: 1_000_000 }
 const PART_LIMITS = { linesMax: ENTRIES_MAX, bytesMax: BODY_BYTES_MAX }
-const PATIENTS_AT_ONCE = 4
+const PATIENTS_AT_ONCE = 16
 const ISSUES_MAX = 1000
+/** A smaller import that a caller waits for starts again, so that its report lists every issue. */
+const RESUMED_LINES_MIN = 100_000
+const OUTCOMES = ['created', 'updated', 'unchanged', 'refused'] as const
+const PAGE_LINES = 65_536
 
 export async function bulkImport(
   context: GatewayContext,
@@ -36,69 +48,133 @@ export async function bulkImport(
   const caller = await authenticate(context, request)
   // Otherwise a client that only reads could fill the disk with lines that are all refused.
   if (!mayWriteSomething(caller)) throw forbidden('the token has no scope to write a record')
-  const scratch = new ScratchStore()
-  const run = new BulkImport(context, caller, scratch)
+  const isAsync = /\brespond-async\b/i.test(String(request.headers['prefer']))
+  const jobs = context.service(ImportJobs)
+  const job = jobs.start(caller)
+  const run = new BulkImport(context, caller, job, isAsync)
   try {
-    // A refusal must leave the connection open for its response.
-    const body = (request.raw as Readable).iterator({ destroyOnReturn: false })
-    const options = { ...LIMITS, labeller: labellerOf(context) }
-    const lines = await readLines(body, scratch, options, run.refuse).catch((error: unknown) => {
-      reply.header('connection', 'close')
-      throw asRefusal(error) ?? error
-    })
-    if (lines.length === 0) throw badRequest('the body has no line with a JSON resource')
-    const { directory, patients, rest } = groupLines(lines)
-    const hasPatient = (group: readonly Line[]): boolean =>
-      group.some(({ name, patient }) => name === patient)
-    await run.store(directory)
-    // The others may name these patients by an identifier.
-    for (const groups of [
-      patients.filter(hasPatient),
-      patients.filter((each) => !hasPatient(each)),
-    ])
-      await forEachBounded(groups, PATIENTS_AT_ONCE, (group) => run.store(group))
-    // Stored together, they could be taken for the resources of one patient.
-    await forEachBounded(rest, PATIENTS_AT_ONCE, (line) => run.store([line]))
-  } finally {
-    scratch.close()
+    await run.read(longBody(request.raw))
+  } catch (error) {
+    jobs.remove(job)
+    await run.close()
+    reply.header('connection', 'close')
+    throw asRefusal(error) ?? error
   }
-  return sendFhir(reply, 200, run.report(await flushIndex(context.institution.door)))
+  const report = run.store().finally(() => run.close())
+  if (!isAsync) return sendFhir(reply, 200, await report.finally(() => jobs.remove(job)))
+  context.spawn('import', async () => {
+    const result = await report.catch((error: unknown) => refusalOf(error, context.logger))
+    job.end = { result, timeMs: Date.now() }
+  })
+  return reply
+    .code(202)
+    .header('content-location', `${baseUrlOf(context)}/_import/${job.id}`)
+    .send()
 }
 
 class BulkImport {
   readonly #context: GatewayContext
   readonly #caller: Caller
-  readonly #scratch: ScratchStore
-  /** By line number. A line that goes to several patients counts once, and a refusal wins. */
-  readonly #outcomes = new Map<number, 'created' | 'updated' | 'unchanged' | 'refused'>()
+  readonly #job: ImportJob
+  readonly #isAsync: boolean
+  readonly #sorted = new SortedExport<LineNote>()
+  /** A byte for each line, as its place in `OUTCOMES` plus one. */
+  readonly #outcomes: Uint8Array[] = []
   readonly #errors: OutcomeIssue[] = []
   readonly #warnings = new WarningList()
-  #enrolled = 0
+  #unreadable = 0
 
-  constructor(context: GatewayContext, caller: Caller, scratch: ScratchStore) {
+  constructor(context: GatewayContext, caller: Caller, job: ImportJob, isAsync: boolean) {
     this.#context = context
     this.#caller = caller
-    this.#scratch = scratch
+    this.#job = job
+    this.#isAsync = isAsync
   }
 
-  readonly refuse = (line: number, refusal: Refusal): void => {
-    this.#outcomes.set(line, 'refused')
+  async read(body: AsyncIterable<Uint8Array>): Promise<void> {
+    const options = { lineBytesMax: BODY_BYTES_MAX, labeller: labellerOf(this.#context) }
+    const count = await readLines(body, this.#sorted, options, (line, refusal) => {
+      this.#unreadable++
+      this.#refuse({}, line, refusal)
+    })
+    if (count === 0) throw badRequest('the body has no line with a JSON resource')
+  }
+
+  /** Returns the report. */
+  async store(): Promise<object> {
+    const [{ institution }, sorted, job] = [this.#context, this.#sorted, this.#job]
+    const size = await sorted.finish()
+    const checkpoints = await this.#context.service(ImportJobs).checkpoints()
+    const key = JSON.stringify([job.owner, this.#caller.grant.scope, size])
+    const isResumable = this.#isAsync || size.lines >= RESUMED_LINES_MIN
+    const saved = isResumable ? await checkpoints.get(key) : undefined
+    const counts = await storeParts(institution, {
+      sorted,
+      size,
+      saved,
+      lanesMax: PATIENTS_AT_ONCE,
+      async save(checkpoint) {
+        if (isResumable) await checkpoints.put(key, { ...checkpoint, timeMs: Date.now() })
+      },
+      store: (part) => this.#storeLines(linesOf(sorted, part)),
+      onProgress: (progress) => (job.progress = progressText(progress)),
+    })
+    const warnings = await flushIndex(institution.door)
+    if (saved)
+      warnings.push(
+        'this continued an earlier import, whose issues are not listed; send the body again to list all',
+      )
+    if (isResumable) await checkpoints.delete(key)
+    return this.#report(
+      { ...counts, refused: (counts['refused'] ?? 0) + this.#unreadable },
+      warnings,
+    )
+  }
+
+  close(): Promise<void> {
+    return this.#sorted.close()
+  }
+
+  /** A line that goes to several patients counts once, and a refusal wins. False for a repeat. */
+  #count(counts: Counts, line: number, outcome: (typeof OUTCOMES)[number]): boolean {
+    const page = (this.#outcomes[Math.floor(line / PAGE_LINES)] ??= new Uint8Array(PAGE_LINES))
+    const earlier = OUTCOMES[page[line % PAGE_LINES]! - 1]
+    if (earlier !== undefined && outcome !== 'refused') return false
+    if (earlier !== undefined) counts[earlier] = (counts[earlier] ?? 0) - 1
+    counts[outcome] = (counts[outcome] ?? 0) + 1
+    page[line % PAGE_LINES] = OUTCOMES.indexOf(outcome) + 1
+    return true
+  }
+
+  #refuse(counts: Counts, line: number, refusal: Refusal): void {
+    this.#count(counts, line, 'refused')
     if (this.#errors.length >= ISSUES_MAX) return
     const [first] = (outcomeOfRefusal(refusal) as { issue: OutcomeIssue[] }).issue
     this.#errors.push({ ...first!, diagnostics: `line ${line}: ${first!.diagnostics}` })
   }
 
-  async store(lines: readonly Line[]): Promise<void> {
+  async #storeLines(lines: readonly Line[]): Promise<Counts> {
+    const counts: Counts = {}
     const divided = divideLines(lines, PART_LIMITS)
     for (const { number } of divided.tooLarge) {
       const limit = `${ENTRIES_MAX} resources and ${BODY_BYTES_MAX / 2 ** 20} MiB`
-      this.refuse(number, tooLarge(`resources that refer to each other may be at most ${limit}`))
+      this.#refuse(
+        counts,
+        number,
+        tooLarge(`resources that refer to each other may be at most ${limit}`),
+      )
     }
-    for (const part of divided.parts) await this.#storePart(part)
+    for (const part of divided.parts) {
+      const attempt = (): Promise<void> => this.#storePart(counts, part)
+      await (this.#isAsync ? throughOutage(attempt, this.#context.signal) : attempt())
+    }
+    return counts
   }
 
-  async #storePart(lines: readonly Line[]): Promise<void> {
-    this.#context.signal.throwIfAborted()
+  async #storePart(counts: Counts, lines: readonly Line[]): Promise<void> {
+    if (this.#context.signal.aborted)
+      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the gateway is stopping; try again')
+    this.#job.cancel.signal.throwIfAborted()
     await this.#caller.recheck()
     const imported: Imported[] = []
     for (const line of lines) imported.push(await this.#writeOf(line))
@@ -107,29 +183,27 @@ class BulkImport {
     const written = await transact(this.#context, this.#caller, writes, options)
     imported.forEach(({ write, fault }, at) => {
       const { number } = lines[at]!
-      if (write.enrolled?.isNew === true) this.#enrolled++
-      if (write.refusal !== undefined) return this.refuse(number, write.refusal)
+      if (write.enrolled?.isNew === true) counts['enrolled'] = (counts['enrolled'] ?? 0) + 1
+      if (write.refusal !== undefined) return this.#refuse(counts, number, write.refusal)
       const { status, isChanged, warnings } = written.get(write)!
-      if (this.#outcomes.has(number)) return
-      this.#outcomes.set(number, status === 201 ? 'created' : isChanged ? 'updated' : 'unchanged')
+      const outcome = status === 201 ? 'created' : isChanged ? 'updated' : 'unchanged'
+      if (!this.#count(counts, number, outcome)) return
       if (fault !== undefined) this.#warnings.add(faultWarning(`line ${number}: it`, fault))
       for (const each of warnings) this.#warnings.add(writeWarning(`line ${number}`, each))
     })
   }
 
-  report(warnings: readonly string[]): object {
-    const counts = { created: 0, updated: 0, unchanged: 0, refused: 0, enrolled: this.#enrolled }
-    for (const outcome of this.#outcomes.values()) counts[outcome]++
+  #report(counts: Counts, warnings: readonly string[]): object {
     const issues = [...this.#errors, ...warnings.map(warningOf), ...groupedWarnings(this.#warnings)]
     const parameter = [
-      ...Object.entries(counts).map(([name, valueInteger]) => ({ name, valueInteger })),
+      ...[...OUTCOMES, 'enrolled'].map((name) => ({ name, valueInteger: counts[name] ?? 0 })),
       ...(issues.length === 0 ? [] : [{ name: 'outcome', resource: outcomeOf(issues) }]),
     ]
     return { resourceType: 'Parameters', parameter }
   }
 
-  async #writeOf({ position, length }: Line): Promise<Imported> {
-    const bytes = this.#scratch.read(position, length)
+  async #writeOf(line: Line): Promise<Imported> {
+    const { bytes } = this.#sorted.read(line)
     return importedWrite(bytes, await loadValidator(), (type, resource) => {
       const id = asText(resource['id']) ?? ''
       const request = isFhirId(id)

@@ -1,79 +1,69 @@
 /** Reads an NDJSON stream into encrypted scratch space, and sorts its lines by patient. */
 import { createHash } from 'node:crypto'
-import type { ScratchStore } from '../../../host/scratch-store.ts'
+import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
+import type { SortedExport } from '../../../institution/load/sorted-export.ts'
+import type { Ties } from '../../../interop/fhir/export-ties.ts'
 import { hashText } from '../../../interop/fhir/hash-index.ts'
 import { gunzipped } from '../../../interop/fhir/input.ts'
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf } from '../../../interop/fhir/links.ts'
 import { localName, saysPatient } from '../../../interop/fhir/references.ts'
 import { DIRECTORY_TYPES } from '../../../interop/labels/elements.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { parseFhirJson } from '../json.ts'
 import { subjectsOf } from './homes.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 
-export interface ImportLimits {
-  /** After unpacking. */
-  readonly bytesMax: number
-  readonly lineBytesMax: number
-  readonly linesMax: number
-}
+const USELESS_LINES_MAX = 1_000_000
 
-export interface Line {
+export interface LineNote {
   /** From 1. */
   readonly number: number
-  readonly position: number
-  readonly length: number
   /** `Type/id`, if it has an id. */
   readonly name: string | undefined
   /** How it names its patient. */
   readonly patient: string | undefined
-  readonly isForDirectory: boolean
-  /** Hashed, because a million lines must fit in memory. */
+  /** Hashed, because all lines of a chart must fit in memory. */
   readonly cites: readonly number[]
 }
 
+export type Line = LineNote & IndexedPart['lines'][number]
+
+/** Returns the number of lines that it has added to `sorted`. */
 export async function readLines(
   body: AsyncIterable<Uint8Array>,
-  scratch: Pick<ScratchStore, 'append'>,
-  { labeller, ...limits }: ImportLimits & { readonly labeller: Labeller },
+  sorted: SortedExport<LineNote>,
+  { labeller, lineBytesMax }: { readonly labeller: Labeller; readonly lineBytesMax: number },
   onRefused: (line: number, refusal: Refusal) => void,
-): Promise<Line[]> {
-  const lines: Line[] = []
-  let number = 0
-  for await (const bytes of split(gunzipped(body, 'the body'), limits)) {
-    if (++number > limits.linesMax) throw tooLarge(`an import has at most ${limits.linesMax} lines`)
+): Promise<number> {
+  let [number, added] = [0, 0]
+  for await (const bytes of split(gunzipped(body, 'the body'), lineBytesMax)) {
+    // Otherwise a small gzip file could keep the gateway busy for days, and never fill its disk.
+    if (++number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
     if (bytes.every((byte) => byte <= 0x20)) continue
     try {
-      const json = parseFhirJson(bytes)
-      lines.push({
-        number,
-        length: bytes.length,
-        ...describe(json, labeller),
-        position: scratch.append(bytes),
-      })
+      const { ties, ...note } = describe(parseFhirJson(bytes), labeller)
+      await sorted.add(bytes, { number, ...note }, ties)
+      added++
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
       onRefused(number, error)
     }
   }
-  return lines
+  return added
 }
 
 async function* split(
   chunks: AsyncIterable<Uint8Array>,
-  { bytesMax, lineBytesMax }: ImportLimits,
+  lineBytesMax: number,
 ): AsyncGenerator<Uint8Array> {
-  let [parts, length, total] = [[] as Uint8Array[], 0, 0]
+  let [parts, length] = [[] as Uint8Array[], 0]
   const add = (part: Uint8Array): void => {
     parts.push(part)
     if ((length += part.length) > lineBytesMax)
       throw tooLarge(`a line may have at most ${lineBytesMax} bytes`)
   }
   for await (const chunk of chunks) {
-    if ((total += chunk.length) > bytesMax)
-      throw tooLarge(`an import may have at most ${bytesMax} bytes after unpacking`)
     let start = 0
     for (let end = chunk.indexOf(10); end >= 0; end = chunk.indexOf(10, (start = end + 1))) {
       add(chunk.subarray(start, end))
@@ -89,7 +79,7 @@ async function* split(
 function describe(
   json: JsonObject,
   labeller: Labeller,
-): Omit<Line, 'number' | 'position' | 'length'> {
+): Omit<LineNote, 'number'> & { readonly ties: Ties } {
   const [type = '', id] = [asText(json['resourceType']), asText(json['id'])]
   const name = id && `${type}/${id}`
   const references = linksOf(json).flatMap(({ target }) => asText(target['reference']) ?? [])
@@ -107,40 +97,38 @@ function describe(
     patient === undefined &&
     DIRECTORY_TYPES.has(type) &&
     labeller.judge(type, json).confidentiality === 'U'
-  return { name, patient, isForDirectory, cites: [...new Set(references.map(hashOf))] }
+  const [own, cited] = [name ? [plainName(name)] : [], [...new Set(references.map(plainName))]]
+  const note = { name, patient, cites: cited.map(hashText) }
+  if (isForDirectory) {
+    // Its page of the directory brings what it refers to there. No chart does.
+    const listed = (each: string): string => `listed ${each}`
+    return {
+      ...note,
+      ties: { kind: 'directory', people: [], offers: own.map(listed), needs: cited.map(listed) },
+    }
+  }
+  // A line that names nobody goes to each patient who cites it, or whose line it cites.
+  const citing = (each: string): string => `citing ${each}`
+  const ties: Ties = patient
+    ? {
+        kind: name === patient ? 'patient' : 'clinical',
+        people: [patient],
+        offers: [],
+        needs: [...cited, ...own.map(citing)],
+      }
+    : { kind: 'shared', people: [], offers: [...own, ...cited.map(citing)], needs: cited }
+  return { ...note, ties }
 }
 
 /** Exporters write a reference as `Type/id` or as `urn:uuid:id`, so a UUID counts alone. */
-export const hashOf = (reference: string): number =>
-  hashText(
-    /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.exec(reference)?.[0] ?? localName(reference),
-  )
+const plainName = (reference: string): string =>
+  /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.exec(reference)?.[0] ?? localName(reference)
 
-export interface LineGroups {
-  readonly directory: readonly Line[]
-  /** Each patient's lines, with those that name nobody but are linked with them. */
-  readonly patients: readonly (readonly Line[])[]
-  readonly rest: readonly Line[]
-}
+export const hashOf = (reference: string): number => hashText(plainName(reference))
 
-export function groupLines(lines: readonly Line[]): LineGroups {
-  const loose = lines.filter(({ patient, isForDirectory }) => !patient && !isForDirectory)
-  const byName = groupBy(loose, ({ name }) => hashOf(name ?? ''))
-  const citations = loose.flatMap((line) => line.cites.map((cited) => ({ cited, line })))
-  const citers = groupBy(citations, ({ cited }) => cited)
-  const placed = new Set<Line>()
-  const own = lines.filter(({ patient }) => patient)
-  const patients = [...groupBy(own, ({ patient }) => patient).values()].map((list) => {
-    const group = new Set(list)
-    // The iteration also visits what it adds, so it follows chains of references.
-    for (const line of loose.length > 0 ? group : []) {
-      placed.add(line)
-      for (const cited of line.cites) byName.get(cited)?.forEach((each) => group.add(each))
-      if (line.patient && line.name)
-        citers.get(hashOf(line.name))?.forEach((each) => group.add(each.line))
-    }
-    return [...group]
-  })
-  const directory = lines.filter(({ isForDirectory }) => isForDirectory)
-  return { directory, patients, rest: loose.filter((line) => !placed.has(line)) }
-}
+/** What no patient takes is stored line by line, or it could pass for one patient's resources. */
+export const linesOf = (sorted: SortedExport<LineNote>, { stage, lines }: IndexedPart): Line[] =>
+  lines
+    .filter(({ role }) => stage !== 'rest' || role === 'own')
+    .map((line) => ({ ...sorted.read(line).note, ...line }))
+    .sort((a, b) => Number(b.role === 'own') - Number(a.role === 'own'))

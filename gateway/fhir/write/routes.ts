@@ -2,15 +2,15 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { Refusal, tooLarge } from '../../core/refusal.ts'
-import { authenticate, refuseApplications } from '../http.ts'
+import { notFound, Refusal, tooLarge } from '../../core/refusal.ts'
+import { authenticate, refuseApplications, sendFhir } from '../http.ts'
 import { Unfiled } from '../unfiled.ts'
+import { ImportJobs } from './import-jobs.ts'
 import { Journal } from './journal.ts'
 import { WriteLoad } from './load.ts'
 import { dropOldMismatches } from './mismatches.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
-export const IMPORT_BYTES_MAX = 2 ** 30
 const JOURNAL_PAUSE_MS = 2000
 const SWEEP_MS = 3_600_000
 
@@ -39,7 +39,7 @@ const FILE: Accepted = { types: /^/, wanted: 'any type', bytesMax: (BODY_BYTES_M
 const NDJSON: Accepted = {
   types: /^application\/(?:fhir\+ndjson|(?:x-)?ndjson|(?:x-)?gzip)$/,
   wanted: 'the resources themselves as application/fhir+ndjson; no URL is fetched',
-  bytesMax: IMPORT_BYTES_MAX,
+  bytesMax: Number.MAX_SAFE_INTEGER,
   takesGzip: true,
 }
 const CONVERTED: Accepted = {
@@ -71,6 +71,7 @@ export async function serveWrites(
   context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
   context.every('mismatches', SWEEP_MS, () => dropOldMismatches(context))
   context.every('uploads', SWEEP_MS, () => context.service(Unfiled).dropOldUploads())
+  context.every('imports', SWEEP_MS, () => context.service(ImportJobs).dropOld())
   const load = new WriteLoad()
   const route = (
     server: FastifyInstance,
@@ -124,6 +125,25 @@ export async function serveWrites(
   app.get('/fhir/Patient/:id/$conflicts', async (request, reply) => {
     await authenticate(context, request)
     return (await import('./conflicts.ts')).reportConflicts(context, request, reply)
+  })
+  app.route<{ Params: { id: string } }>({
+    method: ['GET', 'DELETE'],
+    url: '/fhir/_import/:id',
+    exposeHeadRoute: false,
+    async handler(request, reply) {
+      const caller = await authenticate(context, request)
+      refuseApplications(caller)
+      const { cancel, progress, end } = context.service(ImportJobs).get(caller, request.params.id)
+      if (request.method === 'DELETE') {
+        cancel.abort(notFound('the import was cancelled'))
+        return reply.code(202).send()
+      }
+      if (end === undefined)
+        return reply.code(202).headers({ 'x-progress': progress, 'retry-after': '5' }).send()
+      // Not 503, which would tell the caller to ask again.
+      if (end.result instanceof Refusal) throw new Refusal(500, end.result.code, end.result.message)
+      return sendFhir(reply, 200, end.result)
+    },
   })
   // In a scope of its own, where the body stays a stream.
   await app.register(async (scope) => {
