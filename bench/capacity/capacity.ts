@@ -87,8 +87,8 @@ async function grow(people: Population, wanted: number, budgetMs: number, say: S
   for (let next = LOAD.firstPatients; people.count < wanted && next >= LOAD.firstPatients;) {
     const [first, added] = [people.count, Math.min(next, wanted - people.count)]
     people.planted.set(first, RARE).set(first + added - 1, RARE)
-    for (let at = 0; first === 0 && at < Math.min(STEADY_HITS, added / 3); at++)
-      people.planted.set(at, STEADY)
+    const steady = first === 0 ? Math.min(STEADY_HITS, added / 3) : 0
+    for (let at = 0; at < steady; at++) people.planted.set(at, STEADY)
     const ms = await timeMs(() => people.load(added))
     say(`${people.count} of ${wanted} patients, ${((1000 * added) / ms).toFixed(1)} a second`)
     next = Math.floor((added / ms) * Math.min(endMs - performance.now(), LOAD.msMax))

@@ -207,7 +207,8 @@ t.test('a resume stores what is missing, and all again after a rollback', async 
       async store({ number }) {
         await sleep(number % 3)
         if (number !== failing) return stored.push(number) && { stored: 1 }
-        while (!stored.includes(49) || !(saved?.next >= failing)) await sleep(1)
+        const isOvertaken = () => stored.includes(49) && saved?.next >= failing
+        while (!isOvertaken()) await sleep(1)
         throw new Error('stopped')
       },
     }).catch(({ message }) => message)
