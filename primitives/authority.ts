@@ -525,6 +525,8 @@ const fhir: Rows = {
   'POST /fhir/:type/$validate': ['client'],
   'POST /fhir/:type/:id/$validate': READ,
   'POST /fhir/$import': ['client'],
+  'GET /fhir/_import/:id': ['author'],
+  'DELETE /fhir/_import/:id': ['author'],
   'POST /fhir/$ingest': ['client'],
   'POST /fhir/Patient/$merge': ['client', '(if trusted to merge, with `Patient.u` and `.d`)'],
   'DELETE /fhir/:type': ['client', '(for a record that it can read)'],
