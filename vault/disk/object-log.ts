@@ -101,16 +101,13 @@ export class ObjectLog {
 
   /** In byte order, starting at `from`. A key that exists throughout comes exactly once. */
   async *keys(from: Uint8Array = new Uint8Array(0)): AsyncGenerator<Uint8Array> {
-    if (this.#writer === undefined) {
-      // Starting over drops the hints to objects that the owner has erased or moved.
-      this.#use(undefined)
-      this.#catalog.follow()
-    }
-    let prefix = this.#catalog.nextPrefix(prefixOf(from))
+    // Starting over drops the hints to objects that the owner has erased or moved.
+    if (this.#writer === undefined) this.#use(undefined)
+    let prefix = this.#nextPrefix(prefixOf(from))
     for (let count = 1; prefix !== undefined; count++) {
       yield* this.#keysAt(prefix).filter((key) => Buffer.compare(key, from) >= 0)
       if (count % LISTED_PER_TURN === 0) await nextTurn()
-      prefix = this.#catalog.nextPrefix(prefix + 1)
+      prefix = this.#nextPrefix(prefix + 1)
     }
   }
 
@@ -147,6 +144,15 @@ export class ObjectLog {
   get #owner(): ObjectWriter {
     if (this.#writer !== undefined) return this.#writer
     throw new SteleError({ code: 'VAULT_STOPPED', message: 'the store is open only for reading' })
+  }
+
+  /** The owner appends a moved object before it drops the old hint, so a reader looks there last. */
+  #nextPrefix(from: number): number | undefined {
+    const known = this.#catalog.nextPrefix(from)
+    if (this.#writer !== undefined) return known
+    this.#catalog.follow()
+    const next = Math.min(known ?? Infinity, this.#catalog.nextPrefix(from) ?? Infinity)
+    return next === Infinity ? undefined : next
   }
 
   #keysAt(prefix: number): Uint8Array[] {

@@ -148,3 +148,16 @@ t.test('an indexed record that has lost both headers can still be erased', async
   await (await open(directory)).delete(keyOf(41))
   t.same(filesWith(directory, '<41>'), [])
 })
+
+t.test('a listing beside the owner misses no object that moves just before its turn', async (t) => {
+  const { directory, log } = await filled(t)
+  const order = range(100).sort((a, b) => Buffer.compare(keyOf(a), keyOf(b)))
+  const listed = []
+  for await (const key of new ObjectLog({ directory }).keys()) {
+    if (listed.push(Buffer.from(key)) > 5) continue
+    await put(log, order[listed.length])
+    // Any deletion takes the old hint out of the index.
+    await log.delete(keyOf('absent'))
+  }
+  t.equal(listed.length, order.length)
+})
