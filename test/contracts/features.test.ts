@@ -5,7 +5,15 @@ import t from 'tap'
 import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
 import { readFeatureFile } from '../../cli/commands/feature/feature-file.ts'
 import { features, settingsOf, votes } from '../../contracts/features/tables.ts'
-import { changeId, FEATURE_VOTE_MS, featureKeys } from '../../primitives/calls/features.ts'
+import {
+  changeId,
+  FEATURE_VOTE_MS,
+  featureKeys,
+  featuresCalls,
+} from '../../primitives/calls/features.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+import { periodRows } from '../../node/chain/trail-periods.ts'
+import { PERIOD_MS, periodEnd } from '../../state/db/trail-catalog.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
 import { ballotBy, setFeature, voteBy } from '../helpers/features.ts'
 
@@ -68,3 +76,25 @@ t.test('a bad file is refused with its cause', async (t) => {
     await t.rejects(readFeatureFile(path), { code: 'FEATURE_FILE_INVALID', message })
   }
 })
+
+t.test(
+  'audit entries are deleted only by vote, after six years unless it says otherwise',
+  async (t) => {
+    const world = new ChartWorld()
+    const file = join(t.testdir({ 'vote.yaml': 'feature: trailDeletion' }), 'vote.yaml')
+    const change = { ...(await readFeatureFile(file)), revision: 1 }
+    const timeMs = 300n * PERIOD_MS
+    const rowsAfter = (parentTimeMs) =>
+      periodRows({ header: { height: 99n, timeMs }, parentTimeMs }, world.reader)
+    const ending = (deleteUpToMs) => [periodEnd(99, { endMs: timeMs, deleteUpToMs })]
+    t.same(rowsAfter(timeMs), [])
+    for (const member of [1, 2, 3]) {
+      t.same(rowsAfter(timeMs - 1n), ending(0n))
+      const args = { change, signature: ballotBy(world, member, changeId(change)) }
+      t.equal(world.call(world.institution(member), 'features', 'voteOnSwitch', args).code, 'OK')
+    }
+    t.same(rowsAfter(timeMs - 1n), ending(timeMs - 6n * 366n * 86_400_000n))
+    const args = encode(featuresCalls.voteOnSwitch, { change, signature: new Uint8Array(64) })
+    t.throws(() => decode(featuresCalls.vote, args), 'the released call takes no new settings')
+  },
+)

@@ -186,9 +186,9 @@ function declared(s, d, args = {}) {
   return { by: s.custodian(account), args: { account: account.id, version, attribute: 0, ...args } }
 }
 
-export function featureVote(s, by, kind, on = true) {
+export function featureVote(s, by, kind, on = true, value = FEATURE_SETTINGS[kind]) {
   const revision = (s.reader.get(features, kind)?.revision ?? 0) + 1
-  const change = { revision, on, settings: { kind, value: FEATURE_SETTINGS[kind] } }
+  const change = { revision, on, settings: { kind, value } }
   const signature = s.governanceKey(by.member).sign(yesBallot(s.chain, changeId(change)))
   return { call: 'features.vote', by, args: { change, signature } }
 }
@@ -207,6 +207,10 @@ export const policy = {
   },
   'policy.certify': (s, d) => declared(s, d, { value: d.below(2), until: until(s, d) }),
   'policy.decertify': (s, d) => declared(s, d),
+  'features.voteOnSwitch': (s, d) => ({
+    ...featureVote(s, institution(s, d), 'trailDeletion', d.chance(0.5), { years: 6 }),
+    call: 'features.voteOnSwitch',
+  }),
   'features.vote': (s, d) =>
     featureVote(s, institution(s, d), d.of(...Object.keys(FEATURE_SETTINGS)), d.chance(0.5)),
 }

@@ -17,6 +17,7 @@ import { Clinic } from '../../helpers/clinic.ts'
 import { until } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { liveTrail } from '../../helpers/live-trail.ts'
+import { archiveOnNodes } from '../trail/on-nodes.ts'
 
 t.setTimeout(290_000)
 
@@ -87,4 +88,5 @@ t.test('lists reach below what was pruned, without what only the blocks told', a
   call.abort()
   await new Promise((resolve) => setImmediate(resolve))
   t.equal(parts.store.floor, 16, 'the process goes on')
+  await t.test('half a year later, the trail is archived', { timeout: 200_000 }, (t) => archiveOnNodes(t, clinic, caller, [early, late]))
 })
