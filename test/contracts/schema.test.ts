@@ -20,6 +20,7 @@ const MACHINE_TEXT: ReadonlySet<string> = new Set([
   'membership.announce.record.node', 'membership.announce.record.portal',
   'features.vote.change.settings|drugs.manufacturers[].prefixes[]',
   'features.vote.change.settings|drugs.wholesalers[].prefixes[]', 'features.vote.change.settings|drugs.pharmacies[].prefixes[]',
+  ...['manufacturers', 'wholesalers', 'pharmacies'].map((role) => `features.voteOnSwitch.change.settings|drugs.${role}[].prefixes[]`),
   'policy.propose.policy.attributes[].name', 'policy.propose.policy.attributes[].values[]',
 ])
 
