@@ -170,3 +170,14 @@ t.test('shares that vanish later are found, and a new dealing clears the report'
   await check.round(signal)
   t.same([lost().includes(packs[1]), check.lostCount], [false, 2])
 })
+
+t.test('a short report of losses has packs of every institution', async (t) => {
+  const { world, disk, check, call } = await scene()
+  for (const name of 'abcde') disk.missing.add(call('registerPack', world.packArgs([name])))
+  const args = world.packArgs(['a'], { subject: world.enroll(2, 'patient', 'other').account })
+  t.equal(world.call(world.institution(2), 'charts', 'registerPack', args).code, 'OK')
+  disk.missing.add(toHex(args.pack))
+  await check.round(signal)
+  const report = check.lost(4).map(({ pack }) => toHex(pack))
+  t.same([check.lostCount, report.length, report.includes(toHex(args.pack))], [6, 4, true])
+})

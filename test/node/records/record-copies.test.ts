@@ -61,6 +61,12 @@ t.test('a member\'s new node fetches the records its custodian holds keys of, an
   t.equal(await remove(), 1)
   t.same(await store.has(ours.ref.blob), true)
 
+  await putAll(store, abandoned)
+  const keeping = new RecordCopies({ world, inventory, store, timeMs: () => timeMs + 9 * DAY_MS, isKept: () => true })
+  await keeping.removeErased([abandoned.ref.blob], new AbortController().signal)
+  await keeping.removeUnnamed(new AbortController().signal, async () => undefined)
+  t.ok(await store.has(abandoned.ref.blob), 'what another part of the node keeps stays')
+
   for (const pass of ['complete', 'removeUnnamed']) {
     const pausesOf = async (stopAt) => {
       let pauses = 0
