@@ -8,6 +8,7 @@ import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import { isRegisteredBy, readAccount, readVersion, readerOf, takesPart } from '../../contracts/index.ts'
 import { aggregateSites, answers, releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
+import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { driverOf } from '../../vault/s3/placement.ts'
 import { vaultPlaceOf } from '../config/vault-place.ts'
 import { LocalBlobStore } from '../../vault/blobs/local-store.ts'
@@ -36,6 +37,8 @@ import { Trail } from '../trail/trail.ts'
 
 const METHOD = 'vault'
 const TRAIL = { method: 'trail', timeoutMs: 2_000 }
+/** Before it, a node may go back to a release that neither reads nor erases the groups of a bucket. */
+const GROUPING_PROTOCOL = 3
 const RETRY_MS = 5_000
 /** How long the messages of a question that links persons wait for the other sites, ms; by so much may the clocks of members differ, too. */
 const JOINT_KEPT_MS = 86_400_000
@@ -87,7 +90,7 @@ export class VaultService {
       nowMs: () => clock.nowMs(),
       whenFinal: (signal) => whenFinal(node.parts, signal),
     })
-    this.blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubPath: join(directory, 'scrub') }, { metrics, tidy: (signal) => this.store.tidy(signal), store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, clock, logger })
+    this.blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubPath: join(directory, 'scrub') }, { metrics, tidy: (signal) => this.tidy(signal), store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, clock, logger })
     this.trail = new Trail(config, {
       world, store: node.parts.store, rules, blobs: this.store, reader: this.blobs, mailbox: this.mailbox, office: this.office, clock, logger,
       askAll: (question) => client.nodes().map((peer) => network.sync.request(peer.node, TRAIL.method, question, { timeoutMs: TRAIL.timeoutMs })),
@@ -113,6 +116,12 @@ export class VaultService {
       return this.trail.answer(body)
     })
     network.sync.handle(METHOD, async (from, body) => this.peers.handle(voter(from), body))
+  }
+
+  /** Groups the small blobs of a bucket. */
+  async tidy(signal: AbortSignal): Promise<void> {
+    const { world } = this.#node.parts
+    if (protocolAt(readerOf(world.view()), BigInt(world.height)) >= GROUPING_PROTOCOL) await this.store.tidy(signal)
   }
 
   async stop(): Promise<void> {

@@ -28,7 +28,7 @@ import { decodeAnswer, decodeRequest, encodeAnswer, encodeRequest } from '../../
 import type { MailboxAddress } from '../../../vault/mailbox/mailbox.ts'
 import type { VaultAnswer, VaultRequest } from '../../../vault/replication/messages.ts'
 import { Assembly, DAY } from '../../helpers/assembly.ts'
-import { bytes32, decisionOf, sectionOf, signerOf } from '../../helpers/contract-world.ts'
+import { bytes32, ContractWorld, decisionOf, sectionOf, signerOf } from '../../helpers/contract-world.ts'
 import type { Actor } from '../../helpers/contract-world.ts'
 import { DATASET, Scene as DatasetScene, TERMS } from '../../helpers/dataset-scene.ts'
 import { testDirectory } from '../../helpers/directory.ts'
@@ -265,4 +265,15 @@ t.test('a copy is taken whose decision is committed here and not flushed yet', a
     store: { locate: () => undefined }, book: { get: () => ({ status: 'committed', height: 1 }) }, applier: { reached: async () => { Object.assign(node.parts, { store }) } },
   })
   t.match(await tell(2, { kind: 'post', value: { request, section: 0, kind: 'details', sealed: new Uint8Array(9), until: null } }), { kind: 'done' })
+})
+
+t.test('blobs are grouped only once no node can go back to a release without groups', async (t) => {
+  const { node, vault } = await scene(t)
+  const grouped: number[] = []
+  for (const protocol of [1, 2, 3]) {
+    Object.assign(node.parts.world, { height: 1, view: () => new ContractWorld(4, DEFAULT_PARAMETERS, protocol).state })
+    vault.store.tidy = async () => void grouped.push(protocol)
+    await vault.tidy(new AbortController().signal)
+  }
+  t.same(grouped, [3])
 })
