@@ -75,7 +75,7 @@ export async function measureCapacity(sizes: Sizes, cleanup: Cleanup, say: Say):
   const compared = larger.map((row, at) => ({
     ...row,
     figure: `${people.count} patients: ${row.figure}`,
-    reference: { name, values: smaller[at]!.values },
+    ...(median(smaller[at]!.values) > 0 && { reference: { name, values: smaller[at]!.values } }),
   }))
   return [...compared, ...units]
 }
@@ -157,6 +157,9 @@ async function* measureWork(
 async function measureUnits(patients: number, cleanup: Cleanup): Promise<Row[]> {
   const site = await openSite(cleanup)
   const people = new Population(SMALL, site, cleanup)
+  // The first use of each store makes files that later patients do not need.
+  await people.load(patients + 1)
+  await people.readChart(patients)
   let bytes = await storedBytes(site)
   async function costOf(work: () => Promise<unknown>): Promise<Usage> {
     const before = { ...cpuOf(site), ...bytes }

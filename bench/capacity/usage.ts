@@ -40,9 +40,10 @@ export async function untilQuiet(
   }
 }
 
-/** By folder. Restarts the node, so that its state is on disk and can be copied. */
+/** By folder. Restarts both processes, so that their databases are closed while they are measured. */
 export async function storedBytes({ network, custodian }: Site): Promise<Usage> {
   const { data } = network.nodes[0]!.process
+  await custodian.stop()
   await network.end(0, 'SIGTERM')
   const bytes: Record<string, number> = {
     ledger: contentBytes(join(data, 'ledger')),
@@ -56,9 +57,11 @@ export async function storedBytes({ network, custodian }: Site): Promise<Usage> 
     bytes[part] ??= size
     rest -= size
   }
+  const all = { ...bytes, "node's other files": rest, custodian: sizeOf(custodian.data) }
   await network.restart(0)
   await network.leader()
-  return { ...bytes, "node's other files": rest, custodian: sizeOf(custodian.data) }
+  await custodian.start()
+  return all
 }
 
 /** The size of a live LevelDB depends on when it last compacted, so a copy is compacted first. */
@@ -76,10 +79,7 @@ async function compactedBytes(state: string, copy: string): Promise<number> {
   return bytes
 }
 
-/** The custodian runs meanwhile, so a file may vanish. */
 const filesIn = (folder: string) =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
-    .flatMap(
-      ({ parentPath, name }) => statSync(join(parentPath, name), { throwIfNoEntry: false }) ?? [],
-    )
+    .map(({ parentPath, name }) => statSync(join(parentPath, name)))
