@@ -13,11 +13,12 @@ export const ANONYMOUS_KINDS = ['search', 'read', 'study'] as const
 export type AnonymousKind = (typeof ANONYMOUS_KINDS)[number]
 
 /** `requests`: for one pseudonym. `lastsMs`: how long the request's account works. */
-export const ANONYMOUS_LIMITS = {
-  search: { requests: 50, lastsMs: 900_000n },
-  read: { requests: 20, lastsMs: 900_000n },
-  study: { requests: 5, lastsMs: 30n * BLOCK_DAY_MS },
-} as const
+export const ANONYMOUS_LIMITS = /* @__PURE__ */ (() =>
+  ({
+    search: { requests: 50, lastsMs: 900_000n },
+    read: { requests: 20, lastsMs: 900_000n },
+    study: { requests: 5, lastsMs: 30n * BLOCK_DAY_MS },
+  }) as const)()
 
 /** Search terms for one pseudonym. */
 export const ANONYMOUS_TERMS = 100

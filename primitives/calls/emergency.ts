@@ -5,16 +5,17 @@ import { accountId, memberId, transactionId } from '../ids.ts'
 
 const HOUR_MS = 3_600_000n
 
-export const EMERGENCY_LIMITS = {
-  /** How long one declaration opens the chart. The second step does not lengthen it. */
-  accessMs: 4n * HOUR_MS,
-  /** A declaration that has no review after this time blocks the clinician's next one. */
-  reviewMs: 72n * HOUR_MS,
-  /** After a review finds one unjustified, the clinician cannot declare for that patient again. */
-  barredMs: 24n * HOUR_MS,
-  /** Declarations of one clinician that may wait for review at once. */
-  unreviewedMax: 32,
-} as const
+export const EMERGENCY_LIMITS = /* @__PURE__ */ (() =>
+  ({
+    /** How long one declaration opens the chart. The second step does not lengthen it. */
+    accessMs: 4n * HOUR_MS,
+    /** A declaration that has no review after this time blocks the clinician's next one. */
+    reviewMs: 72n * HOUR_MS,
+    /** After a review finds one unjustified, the clinician cannot declare for that patient again. */
+    barredMs: 24n * HOUR_MS,
+    /** Declarations of one clinician that may wait for review at once. */
+    unreviewedMax: 32,
+  }) as const)()
 
 export const REVIEW_OUTCOMES = ['justified', 'unjustified'] as const
 export type ReviewOutcome = (typeof REVIEW_OUTCOMES)[number]

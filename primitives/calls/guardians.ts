@@ -14,24 +14,25 @@ export const GUARDIANS_MAX = FAMILY_MAX
 export const REPRESENTATIVES_MAX = FAMILY_MAX
 
 /** No vote can change these, because they protect patients from the members. */
-export const PETITION_TIMES = {
-  accessDelayMinMs: 5n * MINUTE_MS,
-  recoveryDelayMinMs: BLOCK_DAY_MS,
-  delayMaxMs: 90n * BLOCK_DAY_MS,
-  /** The delay of a recovery by officers, and of a hand-over. */
-  fixedDelayMs: 7n * BLOCK_DAY_MS,
-  /** On a development network: the shortest delay of either kind, and the fixed delay. */
-  developmentDelayMinMs: 1_000n,
-  developmentFixedDelayMs: 10_000n,
-  /** Time to collect the approvals. */
-  approvalMs: 7n * BLOCK_DAY_MS,
-  /** Time to complete a petition after its delay. */
-  completionMs: 30n * BLOCK_DAY_MS,
-  /** How long guardians can read after the delay. */
-  accessMs: 3n * BLOCK_DAY_MS,
-  /** After a veto, officers cannot start a recovery for this long. */
-  officersBarredMs: 30n * BLOCK_DAY_MS,
-} as const
+export const PETITION_TIMES = /* @__PURE__ */ (() =>
+  ({
+    accessDelayMinMs: 5n * MINUTE_MS,
+    recoveryDelayMinMs: BLOCK_DAY_MS,
+    delayMaxMs: 90n * BLOCK_DAY_MS,
+    /** The delay of a recovery by officers, and of a hand-over. */
+    fixedDelayMs: 7n * BLOCK_DAY_MS,
+    /** On a development network: the shortest delay of either kind, and the fixed delay. */
+    developmentDelayMinMs: 1_000n,
+    developmentFixedDelayMs: 10_000n,
+    /** Time to collect the approvals. */
+    approvalMs: 7n * BLOCK_DAY_MS,
+    /** Time to complete a petition after its delay. */
+    completionMs: 30n * BLOCK_DAY_MS,
+    /** How long guardians can read after the delay. */
+    accessMs: 3n * BLOCK_DAY_MS,
+    /** After a veto, officers cannot start a recovery for this long. */
+    officersBarredMs: 30n * BLOCK_DAY_MS,
+  }) as const)()
 
 export const circle = struct({
   guardians: array(accountId, { min: 1, max: GUARDIANS_MAX }),

@@ -21,15 +21,16 @@ const change = {
 }
 
 /** The newest change. Until the patient confirms, it also carries what earlier ones ended. */
-export const keyChangeRow = struct({
-  ...change,
-  height: u64,
-  timeMs: u64,
-  /** The patient has reviewed it. Other kinds of account have nothing to review. */
-  confirmed: boolean,
-  /** Consents written up to this height permit nothing, and neither does the implicit policy. */
-  pausedUpTo: optional(u64),
-})
+export const keyChangeRow = /* @__PURE__ */ (() =>
+  struct({
+    ...change,
+    height: u64,
+    timeMs: u64,
+    /** The patient has reviewed it. Other kinds of account have nothing to review. */
+    confirmed: boolean,
+    /** Consents written up to this height permit nothing, and neither does the implicit policy. */
+    pausedUpTo: optional(u64),
+  }))()
 export type KeyChange = Infer<typeof keyChangeRow>
 
 /** Both `identity` and `guardians` emit it. */

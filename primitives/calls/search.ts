@@ -119,12 +119,13 @@ export const foundEvent = struct({
 export const CLAIM_ANSWERS = ['confirmed', 'disputed'] as const
 
 /** Another institution has enrolled somebody under an identifier of `subject`. */
-export const claimRow = struct({
-  subject: accountId,
-  claimant: memberId,
-  timeMs: u64,
-  answer: optional(oneOf(...CLAIM_ANSWERS)),
-})
+export const claimRow = /* @__PURE__ */ (() =>
+  struct({
+    subject: accountId,
+    claimant: memberId,
+    timeMs: u64,
+    answer: optional(oneOf(...CLAIM_ANSWERS)),
+  }))()
 export type IdentityClaim = Infer<typeof claimRow>
 
 /** `backlog`: anything may be missing. `records`: some records cannot be indexed. */

@@ -44,25 +44,27 @@ export const trialVersionRow = struct({ ...hashes, participants: u32, timeMs: u6
 export type TrialVersionRow = Infer<typeof trialVersionRow>
 
 /** `version` and `consent` are those of the newest consent. */
-export const participantRow = struct({
-  site: memberId,
-  number: u32,
-  version: u32,
-  consent: hash32,
-  enrolledMs: u64,
-  withdrawnMs: optional(u64),
-})
+export const participantRow = /* @__PURE__ */ (() =>
+  struct({
+    site: memberId,
+    number: u32,
+    version: u32,
+    consent: hash32,
+    enrolledMs: u64,
+    withdrawnMs: optional(u64),
+  }))()
 export type ParticipantRow = Infer<typeof participantRow>
 
 /** `participant` is the participant's number. */
-export const trialEntryRow = struct({
-  site: memberId,
-  participant: u32,
-  slot: hash32,
-  revision: u32,
-  commitment: hash32,
-  timeMs: u64,
-})
+export const trialEntryRow = /* @__PURE__ */ (() =>
+  struct({
+    site: memberId,
+    participant: u32,
+    slot: hash32,
+    revision: u32,
+    commitment: hash32,
+    timeMs: u64,
+  }))()
 export type TrialEntryRow = Infer<typeof trialEntryRow>
 
 export const slotRow = struct({ revision: u32, commitment: hash32 })
