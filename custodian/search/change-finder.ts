@@ -2,7 +2,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Client } from '../../client/create-client.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { CustodianKeys } from '../master-key.ts'
 import { countFormatOne } from './format-one.ts'
@@ -19,6 +21,7 @@ export interface FinderParts {
 export class ChangeFinder {
   readonly #parts: FinderParts
   readonly #lock = new KeyedLock()
+  #scannedAtMs = -Infinity
   /** Since when `follow` has been trying to reach the newest block. */
   behindSinceMs: number | undefined
 
@@ -28,6 +31,20 @@ export class ChangeFinder {
 
   /** Marks every chart that changed before this call, or starts a scan if the node cannot tell. */
   follow(): Promise<void> {
+    return this.#readChanges().catch((error: unknown) => {
+      if (errorCode(error) !== 'RPC_METHOD_UNKNOWN') throw error
+      // A node of release 0.2.0 lists no changes, so scan after a start and every hour.
+      const { progress } = this.#parts.writer
+      const isFirst = this.#scannedAtMs === -Infinity
+      const isIdle = progress.noted('scan')!.kind === 'sweep'
+      this.behindSinceMs = undefined
+      if (!isFirst && (!isIdle || performance.now() < this.#scannedAtMs + HOUR_MS)) return
+      progress.startScan(isFirst ? 'needed' : 'asked')
+      this.#scannedAtMs = performance.now()
+    })
+  }
+
+  #readChanges(): Promise<void> {
     const { client, writer, signal } = this.#parts
     const { progress } = writer
     return this.#lock.run('', async () => {

@@ -1,4 +1,5 @@
 /** How far each chart is indexed, and which are due. If it is lost, a scan finds all that again. */
+import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
@@ -43,14 +44,24 @@ export interface Due {
   readonly marks: number
 }
 
+/** Call it before changing the keys or patient files of a stopped custodian. */
+export function scanAtNextStart(dataDir: string, masterKey: Uint8Array): void {
+  const progress = new IndexProgress(dataDir, masterKey)
+  try {
+    progress.startScan('needed')
+  } finally {
+    progress.close()
+  }
+}
+
 /** Accounts are named in hex. */
 export class IndexProgress {
   readonly #path: string
   readonly #cipher: ReturnType<typeof fileCipher>
   #opened: IndexDb | undefined
 
-  constructor(path: string, masterKey: Uint8Array) {
-    this.#path = path
+  constructor(dataDir: string, masterKey: Uint8Array) {
+    this.#path = join(dataDir, 'search', 'progress.db')
     this.#cipher = fileCipher(masterKey, 1)
   }
 

@@ -86,7 +86,7 @@ export class IndexWriter {
     const [{ client, signal }, folder] = [parts, join(directory, 'search')]
     this.#parts = parts
     this.ledger = new IndexLedger(client, member, signal)
-    this.progress = new IndexProgress(join(folder, 'progress.db'), masterKey)
+    this.progress = new IndexProgress(directory, masterKey)
     this.#files = new IndexFiles(folder, masterKey)
     this.#set = new SegmentSet(folder, masterKey, this.ledger)
     this.#segments = new SegmentWriter(sizes, {

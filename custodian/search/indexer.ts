@@ -21,10 +21,8 @@ const TIMES = {
   pollMs: 500,
   retryMs: 5_000,
   surveyMs: 10_000,
-  /** An importer flushes at its end. The background task steps in after this much silence. */
+  /** An importer flushes at its end. The background task steps in after this long. */
   quietMs: 20_000,
-  /** It steps in after this long even if there is no silence. */
-  overdueMs: 120_000,
   /** A gateway's writes gather this long for one segment. */
   gatherMs: 500,
   gatherMaxMs: 10_000,
@@ -133,10 +131,11 @@ export class Indexer {
 
   /** An importer has handed over the keys of a pack, which it is about to register. */
   packKept(subject: Uint8Array, records: number): void {
-    // Its commit may come before the first height that is followed.
-    if (this.#progress.noted('feed') === undefined) this.#progress.mark([toHex(subject)], true)
+    // The node may not list the change: it is old, or a recovery has made it use a height again.
+    this.#progress.mark([toHex(subject)], true)
     this.#imports = { atMs: performance.now(), records: this.#imports.records + records }
-    this.#flushWithin(TIMES.overdueMs)
+    // Sooner than searchers would be warned of it.
+    this.#flushWithin(TIMES.quietMs)
   }
 
   /** A write is about to be acknowledged. With `isSoon`, its writer will not flush. */
@@ -150,10 +149,7 @@ export class Indexer {
   }
 
   identityChanged(subject: Uint8Array): void {
-    this.#progress.mark([toHex(subject)], true)
-    this.#imports.atMs = performance.now()
-    // Sooner than searchers would be warned of it.
-    this.#flushWithin(TIMES.quietMs)
+    this.packKept(subject, 0)
   }
 
   /** When this returns, the terms are destroyed. The segments are rewritten in the background. */

@@ -6,6 +6,7 @@ import { readStatus } from '../../cli/commands/custody/repair-status.ts'
 import { startChild } from '../../cli/devnet/children.ts'
 import { getChartLog, sendAndWait } from '../../client/actions/index.ts'
 import { copiesOf, OLD_COPIES_MAX } from '../../custodian/backup-copy.ts'
+import { IndexProgress } from '../../custodian/search/index-progress.ts'
 import { Backups } from '../../custodian/backups.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { itemsOf, textOf } from '../../custodian/labels/items.ts'
@@ -447,6 +448,9 @@ t.test(
       charts: 4,
       packs: 3,
     })
+    const progress = new IndexProgress(configOf(1).dataDir, new Uint8Array(32))
+    t.match(progress.noted('scan'), { kind: 'needed' }, 'the index gets the recovered patients')
+    progress.close()
     await startCustodian(1)
     await heldBy([1, 4, 5, 6], 3)
     const [{ record }] = await put(1, 'bo', ['b1', 'b2'])

@@ -141,12 +141,14 @@ async function recover(options: GovernanceOptions): Promise<void> {
     }
     const { restoreCustodian } = await import('../../../custodian/restore-custodian.ts')
     const { lacksPatients } = await import('../../../custodian/health/lost-patients.ts')
+    const { scanAtNextStart } = await import('../../../custodian/search/index-progress.ts')
     const directory = config.dataDir
     const report = await withKeys(config, masterKey, async (keys) => {
       await sleep(Math.max(0, from + CLOCK_MARGIN_MS - Date.now()))
       // The custodian compares only a sample, which a folder that is half restored could pass.
       if (await lacksPatients({ directory, member, client, packs: keys.packs }))
         await writeMark(directory, 'unfinished')
+      scanAtNextStart(directory, masterKey)
       const height = await heightNow(desk)
       const restored = await restoreCustodian({ client, member, keys, recoveryKeys }, progress())
       if (restored.failed.length === 0) await writeMark(directory, height)
