@@ -57,10 +57,13 @@ async function positionsIn(
 async function hasPatient(
   segments: readonly LoadedSegment[],
   subject: Uint8Array,
+  pause: Pause,
 ): Promise<boolean> {
+  await pause()
   for (const { first, last, open } of segments.flatMap(({ segment }) => segment.parts)) {
     if (compareBytes(first, subject) > 0 || compareBytes(last, subject) < 0) continue
     if ((await open()).tables.has(subject, PATIENT_KEY)) return true
+    await pause()
   }
   return false
 }
@@ -108,7 +111,7 @@ export async function* matchesIn(
         const item = tables.item(position)
         const { subject, key } = item
         if (compareBytes(subject, from) < 0) continue
-        if (equalBytes(key, PATIENT_KEY) && (await hasPatient(newer, subject))) continue
+        if (equalBytes(key, PATIENT_KEY) && (await hasPatient(newer, subject, pause))) continue
         if (match === undefined || !equalBytes(match.subject, subject)) {
           if (match !== undefined) yield match
           match = { subject, items: [], flagged: false }
