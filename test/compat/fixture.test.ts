@@ -102,7 +102,7 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
     )
   })
 
-  const nodes = await stele.startNetwork()
+  const nodes = await stele.startNetwork({ interrupted: true })
   const transport = sdk.fallback(nodes.map(({ rpc }) => sdk.http(rpc)))
   t.teardown(() => transport.close())
   async function clientOf(walletFile: string): Promise<sdk.Client> {

@@ -49,14 +49,14 @@ export class Stele {
   }
 
   /** Starts the four nodes and the custodian on free ports, and waits until all are ready. */
-  async startNetwork(): Promise<{ rpc: string; metrics: string }[]> {
+  async startNetwork({ interrupted = false } = {}): Promise<{ rpc: string; metrics: string }[]> {
     // A restarted node keeps its RPC port. With port 0, any other socket could get it meanwhile.
     const rpcPorts = await freePorts(MEMBERS.length)
     // Genesis fixes the peer addresses, so each node gets a route to every peer's real port.
     const addresses = (await freePorts(MEMBERS.length)).map((port) => `/ip4/127.0.0.1/tcp/${port}`)
     const routes = addresses.map((address, i) => `${i + 1}=${address}`)
     const nodes = await Promise.all(
-      MEMBERS.map((member, i) => {
+      MEMBERS.map(async (member, i) => {
         const config = `${member}/config.yaml`
         this.configure(config, {
           'p2p.listen': [addresses[i]],
@@ -64,10 +64,12 @@ export class Stele {
           'rpc.port': rpcPorts[i],
           'admin.port': 0,
         })
+        if (interrupted && i === 0) await this.killWhileIndexing('start', config, 'uses')
         return this.start<{ rpc: string; metrics: string }>('start', config)
       }),
     )
     this.configure(CUSTODIAN_CONFIG, { rpc: nodes[0]!.rpc })
+    if (interrupted) await this.killWhileIndexing('custodian', CUSTODIAN_CONFIG, 'rows')
     await Promise.all([
       this.start('custodian', CUSTODIAN_CONFIG),
       ...nodes.map(({ metrics }) =>
@@ -79,6 +81,20 @@ export class Stele {
       ),
     ])
     return nodes
+  }
+
+  /** Starts a server on released data, and kills it in the middle of filling a table of its index. */
+  async killWhileIndexing(command: string, config: string, table: string): Promise<void> {
+    const preload = `--import=${new URL('die-at-write.ts', import.meta.url)}`
+    const flags = `${process.env['STELE_NODE_FLAGS']} ${preload}`
+    const env = { ...process.env, STELE_NODE_FLAGS: flags, COMPAT_FATAL_TABLE: table }
+    const options = { cwd: this.#folder, timeout: WAIT_MS_MAX, env }
+    await new Promise<void>((resolve, reject) => {
+      execFile(this.#launcher, [command, '--config', config], options, (error, _, log) => {
+        if (error?.signal === 'SIGKILL') resolve()
+        else reject(new Error(`stele ${command} did not fill ${table}:\n${log}`))
+      })
+    })
   }
 
   /** Stops these processes, or all that this object started. Throws unless all exit with 0. */

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { folderOf, THIS_CHECKOUT } from '../release.ts'
-import { openFixture, RELEASE } from './open.ts'
+import { MEMBERS, openFixture, RELEASE } from './open.ts'
 import { OFFLINE, ONLINE, take, type Readings } from './readings.ts'
 import { switchProtocol } from './switch-protocol.ts'
 
@@ -35,7 +35,14 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
     }
   }
   await compare(OFFLINE)
-  await fixture.resume()
+  await fixture.resume(async () => {
+    const { stele } = fixture
+    // Two nodes, because a chart opens with the shares of any three.
+    await stele.killWhileIndexing('start', `${MEMBERS[0]}/config.yaml`, 'packs')
+    await stele.killWhileIndexing('start', `${MEMBERS[1]}/config.yaml`, 'held')
+    await stele.killWhileIndexing('custodian', `${MEMBERS[0]}/custodian.yaml`, 'rows')
+    await stele.killWhileIndexing('custodian', `${MEMBERS[0]}/custodian.yaml`, 'held')
+  })
   await compare(ONLINE)
   await t.test('it switches to protocol 3, and its systems keep working', TIMEOUT, (t) =>
     switchProtocol(t, fixture),

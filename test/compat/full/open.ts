@@ -59,17 +59,18 @@ export class Fixture {
   }
 
   /** Moves every listener to a free port, and starts the twelve processes. */
-  async start(): Promise<void> {
+  async start(beforeUp = async () => {}): Promise<void> {
     await this.#relocate()
+    await beforeUp()
     this.running = await this.stele.up()
     const { fallback, http } = this.sdk
     this.#transport = fallback(this.running.nodes.map(({ rpc }) => http(rpc)))
   }
 
   /** The first start after `openFixture`. The time that was spent offline does not count. */
-  resume(): Promise<void> {
+  resume(beforeUp?: () => Promise<void>): Promise<void> {
     setClock(this.notes.stoppedMs)
-    return this.start()
+    return this.start(beforeUp)
   }
 
   async stop(): Promise<void> {
