@@ -20,6 +20,7 @@ import { spawnStele } from '../helpers/stele.ts'
 import { startSeaweed } from '../outside/seaweed.ts'
 import { filesBelow } from '../vault/fixtures.ts'
 import { objectsIn } from '../vault/object-files.ts'
+import { archivedTrail } from './trail-case.ts'
 
 const MIB = 1024 * 1024
 const FILE_MIB = bySize({ usual: 512, full: 1024 })
@@ -141,4 +142,6 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
   for (const { key } of stored.slice(1)) await client.delete(key)
   const codes = new Set((await verify()).findings.map(({ code }) => code))
   t.strictSame([...codes].sort(), ['VAULT_DAMAGED', 'VAULT_NOT_FOUND'])
+
+  await archivedTrail(t, { site, seaweed, commands, config })
 })
