@@ -117,15 +117,16 @@ export class Population {
     return ms
   }
 
-  /** A patient's own erasure is due at once. Returns the time until all have confirmed it. */
+  /** Returns the time from when it is due until all have confirmed it. A new wallet's must wait. */
   async erase(patient: number): Promise<number> {
     const client = await this.clientOf(patient)
     this.erased.add(patient)
-    return timeMs(async () => {
-      const { erasures } = await stele.erasePatient(client)
-      const status = await stele.getErasureStatus(client, erasures[0]!.id, { waitMs: 900_000 })
-      assert.ok(status.complete, 'the erasure was not confirmed')
-    })
+    const askedMs = Date.now()
+    const { id } = (await stele.erasePatient(client)).erasures[0]!
+    const { dueMs } = await stele.getErasureStatus(client, id)
+    const { complete } = await stele.getErasureStatus(client, id, { waitMs: 900_000 })
+    assert.ok(complete, 'the erasure was not confirmed')
+    return Date.now() - (dueMs ?? askedMs)
   }
 
   /** Up to `size` patients, spread from the last to the first. */
