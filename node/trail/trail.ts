@@ -9,7 +9,7 @@ import type { Clock, Logger } from '../../primitives/ports.ts'
 import { receiptBundle, verifyReceipt } from '../../primitives/receipt.ts'
 import type { Row } from '../../state/db/database.ts'
 import { rowKey } from '../../state/db/keyspace.ts'
-import { sealedRef } from '../../state/db/trail-catalog.ts'
+import { heightOf, sealedRef } from '../../state/db/trail-catalog.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import { DETAILS_BYTES_MAX } from '../../vault/mailbox/mailbox.ts'
 import type { Erasure, Mailbox, MailboxAddress } from '../../vault/mailbox/mailbox.ts'
@@ -137,6 +137,12 @@ export class Trail {
   /** Erases details from this node's archive and mailbox. False if it had none. */
   async erase(erasure: Erasure): Promise<boolean> {
     const key = rowKey('auditBySubject', erasure.trail)
+    const { horizon, periods } = await this.rows.catalog()
+    // After a rebuild of the state, an annex may hold the details although no part leads to it yet.
+    if (heightOf(key) >= horizon && heightOf(key) < (periods.at(-2)?.end ?? 0)) {
+      const message = 'this entry of the audit trail is moving to its archive; ask again later'
+      throw new SteleError({ code: 'VAULT_BUSY', message, retryable: true })
+    }
     const part = await this.rows.partOf(key)
     const finish = () => this.#ports.mailbox.delete(erasure)
     return part ? this.#annexes.details.erase(part, key, finish) : finish()

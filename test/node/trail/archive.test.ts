@@ -235,6 +235,17 @@ t.test('an erasure rewrites the archive, and a backup has proofs but no details'
   t.equal(await served(node, made), expected(made.map((each) => ({ ...each, sealed: undefined }))))
 })
 
+t.test('a rebuilt state confirms no erasure until it finds the archived details', async (t) => {
+  const { node, made } = await due(t)
+  await node.trail.archiver.run()
+  for (const space of ['trailBuilt', 'trailPart', 'trailBlob', 'meta'])
+    await node.world.amend((await rowsIn(node.world.rows(), space)).map(({ key }) => ({ key })))
+  await node.world.amend(made.flatMap(({ rows }) => rows))
+  await t.rejects(node.trail.erase(made[0]), { code: 'VAULT_BUSY', retryable: true })
+  await node.trail.archiver.run()
+  t.equal(await node.trail.erase(made[0]), true)
+})
+
 t.test('a deleted period leaves nothing, also on a node that had not archived it', async (t) => {
   const { node, nodes, made, endPeriod } = await due(t, 2)
   await node.trail.archiver.run()
