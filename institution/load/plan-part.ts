@@ -6,7 +6,7 @@ import type { JsonObject } from '../../interop/fhir/json.ts'
 import { ImportPlan } from '../../interop/fhir/plan.ts'
 import { Planner } from '../../interop/fhir/planner.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
-import { placeOf, type RawResource } from '../../interop/fhir/source.ts'
+import { placeOf, type Place, type RawResource } from '../../interop/fhir/source.ts'
 import type { Warn } from '../../interop/fhir/warnings.ts'
 import { DIRECTORY_TYPES } from '../../interop/labels/elements.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
@@ -45,13 +45,21 @@ export const readPart = (sorted: SortedExport<Origin>, part: IndexedPart): Part 
   lines: part.lines.map((line) => ({ ...sorted.read(line), role: line.role })),
 })
 
+/** Where the part's own Patients are, or else its first line. A shared number can join strangers. */
+export function placesOf({ lines }: Part): Place[] {
+  const own = lines.filter(({ role }) => role === 'own').map(({ note }) => note)
+  const patients = own.filter(({ resourceType }) => resourceType === 'Patient')
+  return (patients.length > 0 ? patients : own.slice(0, 1)).map(placeOf)
+}
+
 /** The plan also lists the patients whom the part only cites; they have no resources in it. */
 export function planPart(
   { lines, isCutShort }: Part,
   { labeller, validator, warn }: { labeller: Labeller; validator: Validator; warn: Warn },
 ): ImportPlan {
   if (isCutShort) {
-    const message = "the patient's resources cite too many of other patients; are the ids unique?"
+    const message =
+      'the patient has too many resources, or cites too many of others; are the ids unique?'
     throw new SteleError({ code: 'FHIR_TOO_LARGE', message })
   }
   const planner = new Planner({ labeller, spool: memorySpool(), warn, isPart: true })

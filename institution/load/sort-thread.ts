@@ -19,7 +19,7 @@ export type Role = 'own' | 'shared' | 'foreign'
 export interface IndexedPart {
   readonly stage: (typeof STAGES)[number]
   readonly lines: readonly (Location & { readonly role: Role })[]
-  /** It cites more of other patients' resources than `lines` lists. */
+  /** It has too many lines, or cites too many of other patients, so `lines` lacks some. */
   readonly isCutShort: boolean
 }
 
@@ -148,27 +148,32 @@ const index = {
   },
 
   /** Its own lines and all that they cite, through any chain, in the order of the input. */
-  part(number: number): IndexedPart {
+  part(number: number, linesMax: number): IndexedPart {
     const part = first('SELECT * FROM part WHERE id = ?', number + 1)!
     const found = new Map<bigint, Row & { role: Role }>()
-    for (const row of ownLines(part)) found.set(row.id, { ...row, role: 'own' })
+    for (const row of ownLines(part))
+      if (found.set(row.id, { ...row, role: 'own' }).size > linesMax) break
+    const stage = STAGES[Number(part.kind)]!
     let foreign = 0
+    const isCutShort = (): boolean => foreign > FOREIGN_MAX || found.size > linesMax
     const take = (cited: Iterable<Row>): void => {
       for (const row of cited) {
         if (found.has(row.id)) continue
         const role = row.kind >= KIND.shared ? 'shared' : 'foreign'
-        if (role === 'foreign' && ++foreign > FOREIGN_MAX) return
+        if (role === 'foreign') foreign++
+        if (isCutShort()) return
         found.set(row.id, { ...row, role })
       }
     }
-    // The iteration also visits what it adds.
-    for (const { id, chart, role } of found.values()) {
+    // The iteration also visits what it adds. What no patient takes goes line by line, or it could
+    // pass for one patient's resources.
+    for (const { id, chart, role } of stage === 'rest' ? [] : found.values()) {
       take(rows(`SELECT line.* FROM ${CITED} WHERE need.line = ?`, id))
       take(rows('SELECT line.* FROM witness JOIN line ON id = other WHERE witness.line = ?', id))
       // The label of a Patient holds for all her resources.
       if (role === 'foreign')
         take(rows(`SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`, chart))
-      if (foreign > FOREIGN_MAX) break
+      if (isCutShort()) break
     }
     const lines = [...found.values()]
       .sort((a, b) => Number(a.id - b.id))
@@ -177,7 +182,7 @@ const index = {
         length: Number(length),
         role,
       }))
-    return { stage: STAGES[Number(part.kind)]!, lines, isCutShort: foreign > FOREIGN_MAX }
+    return { stage, lines, isCutShort: isCutShort() }
   },
 }
 

@@ -9,6 +9,8 @@ import type { Ties } from '../../interop/fhir/export-ties.ts'
 import type { IndexedPart, Location, SortIndex } from './sort-thread.ts'
 
 const LINES_PER_CALL = 1000
+/** A part is held in memory. */
+const PART_LINES_MAX = 1_000_000
 /** An export beyond this size must leave as much free, because others may share the disk. */
 const RESERVE_BYTES = 2 ** 30
 
@@ -52,8 +54,8 @@ export class SortedExport<Note> {
   }
 
   /** From 0. The same input gives the same parts. */
-  part(number: number): Promise<IndexedPart> {
-    return this.#index.call('part', number)
+  part(number: number, linesMax: number = PART_LINES_MAX): Promise<IndexedPart> {
+    return this.#index.call('part', number, linesMax)
   }
 
   read({ position, length }: Location): { readonly note: Note; readonly bytes: Uint8Array } {

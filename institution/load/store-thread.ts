@@ -5,7 +5,7 @@ import { loadCustodianConfig } from '../../custodian/config.ts'
 import { serveThread } from '../../host/thread.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedPatient } from '../../interop/fhir/plan.ts'
-import { placeOf, type Place } from '../../interop/fhir/source.ts'
+import type { Place } from '../../interop/fhir/source.ts'
 import { isClosed } from '../../interop/fhir/tally.ts'
 import type { ImportWarning } from '../../interop/fhir/warnings.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
@@ -19,7 +19,7 @@ import { openInstitution } from '../institution.ts'
 import { enrolUnclaimed } from '../unclaimed.ts'
 import { storeExport } from '../updates/store-fhir.ts'
 import { throughOutage } from './pace.ts'
-import { planPart, type Part } from './plan-part.ts'
+import { placesOf, planPart, type Part } from './plan-part.ts'
 import type { Counts } from './store-parts.ts'
 
 export interface StoreSettings {
@@ -78,17 +78,13 @@ class PartImport {
 
   skip(error: unknown, patient?: PlannedPatient): void {
     if (!(error instanceof SteleError) || !OF_ONE_PATIENT.test(error.code)) throw error
-    const own = this.#part.lines.filter(({ role }) => role === 'own').map(({ note }) => note)
-    const place = placeOf(own.find(({ resourceType }) => resourceType === 'Patient') ?? own[0]!)
     const { code, message, details } = error
-    this.outcome.skipped.push({
-      ...place,
-      ...(patient && { patient: patient.reference }),
-      code,
-      message,
-      details,
-    })
-    this.#count('skipped', 1)
+    const places = placesOf(this.#part)
+    for (const place of patient ? places.slice(0, 1) : places) {
+      const named = patient && { patient: patient.reference }
+      this.outcome.skipped.push({ ...place, ...named, code, message, details })
+      this.#count('skipped', 1)
+    }
   }
 
   async #routeOf(patient: PlannedPatient): Promise<Route> {

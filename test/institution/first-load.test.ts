@@ -4,9 +4,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
+import { linesOf } from '../../gateway/fhir/write/import-lines.ts'
 import { resourceSelector } from '../../institution/import-routing.ts'
 import { Pace, throughOutage } from '../../institution/load/pace.ts'
-import { planPart, readPart, sortFiles } from '../../institution/load/plan-part.ts'
+import { placesOf, planPart, readPart, sortFiles } from '../../institution/load/plan-part.ts'
 import { SortedExport } from '../../institution/load/sorted-export.ts'
 import { progressText, storeParts } from '../../institution/load/store-parts.ts'
 import { planImport } from '../../interop/fhir/plan.ts'
@@ -180,6 +181,36 @@ t.test('a part stays small, though all share a placeholder and a practitioner', 
   )
   t.equal(size.lines, 11 * patients + 1)
   t.equal((await sorted.part(size.parts - 1)).lines.length, 12)
+})
+
+t.test('a part has a limit, and one that fails names each of its patients', async (t) => {
+  const identifier = [{ system: 'urn:family', value: 'F-4711' }]
+  const all = [
+    ...['1950', '1980'].map((id) => ({ resourceType: 'Patient', id, birthDate: id, identifier })),
+    ...['a', 'b'].map((text) => ({
+      resourceType: 'Condition',
+      id: '1',
+      code: { text },
+      subject: to('Patient/1980'),
+    })),
+    ...[0, 1, 2].map((n) => ({
+      resourceType: 'Medication',
+      id: `${n}`,
+      ingredient: [{ itemReference: to(`Medication/${n + 1}`) }],
+    })),
+  ]
+  const { sorted } = await sort(t, [fileOf('all.ndjson', () => all.map(lineOf))])
+  const family = readPart(sorted, await sorted.part(0))
+  t.throws(() => planPart(family, options), { code: /^FHIR_/ })
+  t.same(
+    placesOf(family).map(({ line }) => line),
+    [1, 2],
+  )
+  t.equal((await sorted.part(1)).lines.length, 1, 'a chain is not read once for each link')
+  const cut = await sorted.part(0, 2)
+  t.equal(cut.lines.length, 3)
+  t.throws(() => planPart(readPart(sorted, cut), options), { code: 'FHIR_TOO_LARGE' })
+  t.throws(() => linesOf(sorted, cut), { status: 413 })
 })
 
 t.test('a resume stores what is missing, and all again after a rollback', async (t) => {

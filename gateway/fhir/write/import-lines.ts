@@ -126,9 +126,9 @@ const plainName = (reference: string): string =>
 
 export const hashOf = (reference: string): number => hashText(plainName(reference))
 
-/** What no patient takes is stored line by line, or it could pass for one patient's resources. */
-export const linesOf = (sorted: SortedExport<LineNote>, { stage, lines }: IndexedPart): Line[] =>
-  lines
-    .filter(({ role }) => stage !== 'rest' || role === 'own')
+export function linesOf(sorted: SortedExport<LineNote>, part: IndexedPart): Line[] {
+  if (part.isCutShort) throw tooLarge('one patient may have at most a million lines in an import')
+  return part.lines
     .map((line) => ({ ...sorted.read(line).note, ...line }))
     .sort((a, b) => Number(b.role === 'own') - Number(a.role === 'own'))
+}
