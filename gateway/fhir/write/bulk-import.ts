@@ -21,10 +21,12 @@ import {
   type OutcomeIssue,
 } from '../http.ts'
 import { isFhirId } from '../ids.ts'
+import { parseFhirJson } from '../json.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { ImportJobs, type ImportJob } from './import-jobs.ts'
 import { linesOf, readLines, type Line, type LineNote } from './import-lines.ts'
 import { divideLines } from './import-parts.ts'
+import { refusedRepeats } from './import-repeats.ts'
 import { importedWrite, uuidFrom, type Imported } from './imported.ts'
 import { asRefusal } from './refusals.ts'
 import { groupedWarnings, warningOf, writeWarning } from './responses.ts'
@@ -155,7 +157,13 @@ class BulkImport {
 
   async #storeLines(lines: readonly Line[]): Promise<Counts> {
     const counts: Counts = {}
-    const divided = divideLines(lines, PART_LIMITS)
+    const repeats = refusedRepeats(lines, (line) => parseFhirJson(this.#sorted.read(line).bytes))
+    for (const [{ number }, refusal] of repeats) this.#refuse(counts, number, refusal)
+    if (repeats.size === lines.length) return counts
+    const divided = divideLines(
+      lines.filter((line) => !repeats.has(line)),
+      PART_LIMITS,
+    )
     for (const { number } of divided.tooLarge) {
       const limit = `${ENTRIES_MAX} resources and ${BODY_BYTES_MAX / 2 ** 20} MiB`
       this.#refuse(

@@ -1,0 +1,41 @@
+/** Decides between the lines of one chart that have the same type and id. */
+import { asList, asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { badRequest, Refusal } from '../../core/refusal.ts'
+import type { Line } from './import-lines.ts'
+
+function factsOf(json: JsonObject): { timeMs: number; birth: string; family: string } {
+  return {
+    timeMs: Date.parse(asText(asObject(json['meta'])?.['lastUpdated']) ?? ''),
+    birth: asText(json['birthDate']) ?? '',
+    family: asText(asObject(asList(json['name'])[0])?.['family'])?.toLowerCase() ?? '',
+  }
+}
+
+const differ = (texts: readonly string[]): boolean => new Set(texts.filter(Boolean)).size > 1
+
+/** The lines that must not be stored. Of repeats that have no order, the write takes the first. */
+export function refusedRepeats(
+  lines: readonly Line[],
+  read: (line: Line) => JsonObject,
+): Map<Line, Refusal> {
+  const refused = new Map<Line, Refusal>()
+  for (const [name, same] of groupBy(lines, (line) => line.name)) {
+    if (name === undefined || same.length === 1) continue
+    const all = same.map((line) => ({ line, ...factsOf(read(line)) }))
+    const areStrangers =
+      name === same[0]!.patient &&
+      differ(all.map(({ birth }) => birth)) &&
+      differ(all.map(({ family }) => family))
+    if (areStrangers) {
+      const message = `different people have the id of the Patient in line ${same[0]!.number}`
+      const refusal = new Refusal(409, 'PATIENT_MISMATCH', message)
+      return new Map(lines.map((line) => [line, refusal]))
+    }
+    const newestMs = all.reduce((most, { timeMs }) => (timeMs > most ? timeMs : most), -Infinity)
+    for (const { line, timeMs } of all)
+      if (timeMs < newestMs)
+        refused.set(line, badRequest('another line has a newer version of this resource'))
+  }
+  return refused
+}
