@@ -4,7 +4,7 @@ import { getStateProofs } from '../client/actions/get-state-proofs.ts'
 import type { Client, SignedOptions } from '../client/create-client.ts'
 import { erasedPositions, KeptSlots, packAt } from '../contracts/charts/kept-packs.ts'
 import type { KeptPack } from '../contracts/charts/kept-packs.ts'
-import { rows as logRows } from '../contracts/charts/tables.ts'
+import { heads, rows as logRows } from '../contracts/charts/tables.ts'
 import { remoteState } from '../datasets/remote-state.ts'
 import type { RemoteState } from '../datasets/remote-state.ts'
 import { toHex } from '../primitives/bytes.ts'
@@ -20,6 +20,7 @@ const recordRow = struct({ subject: fixedBytes(32), latest: u32, current: u32 })
 
 /** Rows of a log that are in memory at once. */
 const ROWS_AT_ONCE = 512
+const ERASURES_AT_ONCE = 16
 
 export interface ProvenErasure extends ErasureScope {
   readonly id: Uint8Array
@@ -113,6 +114,21 @@ export async function proveErasures(
   for (const [i, row] of rows.entries())
     proven.push({ ...(await proveScope(state.rows(), row)), id: ids[i]! })
   return proven
+}
+
+/** Every patient whose whole chart is erased. It reads the erasures, and no other chart. */
+export async function* erasedPatients(state: ProvenState): AsyncGenerator<Uint8Array> {
+  for (let from = 0; ; from += ERASURES_AT_ONCE) {
+    const keys = Array.from({ length: ERASURES_AT_ONCE }, (_, i) => erasureKeys.listed(from + i))
+    const ids = (await state.values(keys)).flatMap((id) => (id ? [decode(fixedBytes(32), id)] : []))
+    if (ids.length === 0) return
+    const rows = await required(state.values, erasureRow, ids.map(erasureKeys.erasure))
+    const charts = state.rows()
+    const found = await charts.read((reader) =>
+      charts.map(rows, ({ subject }) => reader.get(heads, subject)),
+    )
+    yield* rows.filter((_, i) => found[i]?.erased).map(({ subject }) => subject)
+  }
 }
 
 /** The highest format 1 version of each record; 0 if it has none. */

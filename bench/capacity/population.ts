@@ -41,6 +41,7 @@ export class Population {
     const folder = join(network.directory, 'export')
     writeExport(folder, patients, (i) => this.#chartOf(this.count + i, resources))
     const args = ['record', 'put', '--first-load', '--json', '--config', custodian.config]
+    if (this.erased.size > 0) args.push('--without-erased')
     const env = { ...process.env, XDG_STATE_HOME: network.directory }
     const child = spawn(LAUNCHER, [...args, '--fhir', folder], {
       env,

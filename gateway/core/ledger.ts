@@ -4,9 +4,9 @@ import { resultOf } from '../../client/failed-call.ts'
 import { remoteState, type Freshness } from '../../datasets/remote-state.ts'
 import { concatBytes, fromHex } from '../../primitives/bytes.ts'
 import { chartHead } from '../../primitives/calls/chart-log.ts'
+import { erasureKeys } from '../../primitives/calls/erasures.ts'
 import type { CallArgs, CallName, ContractName } from '../../primitives/calls/index.ts'
-import { erasureKeys, erasureRow } from '../../primitives/calls/erasures.ts'
-import { decode, fixedBytes, type Schema } from '../../primitives/codec.ts'
+import { decode, type Schema } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { transactionId } from '../../primitives/ids.ts'
 import type { GatewayContext } from './context.ts'
@@ -14,7 +14,6 @@ import type { Refusal } from './refusal.ts'
 
 /** The table `heads` of the `charts` contract. */
 const CHART_HEADS = Uint8Array.of(7, 1)
-const ERASURES_AT_ONCE = 32
 
 export const oneTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
 
@@ -40,17 +39,6 @@ export async function proveAll<T>(
   if (rows.every((row) => row !== undefined)) return rows
   const message = 'a node is behind'
   throw new SteleError({ code: 'GATEWAY_UNAVAILABLE', message, retryable: true })
-}
-
-/** The subject of each final erasure. There are far fewer of these than patients. */
-export async function* subjectsOfErasures(context: GatewayContext): AsyncGenerator<Uint8Array> {
-  for (let from = 0; ; from += ERASURES_AT_ONCE) {
-    const keys = Array.from({ length: ERASURES_AT_ONCE }, (_, i) => erasureKeys.listed(from + i))
-    const ids = (await prove(context, fixedBytes(32), keys, 'final')).filter((id) => !!id)
-    for (const row of await proveAll(context, erasureRow, ids.map(erasureKeys.erasure)))
-      yield row.subject
-    if (ids.length < keys.length) return
-  }
 }
 
 /** Patients are account ids in hex. */

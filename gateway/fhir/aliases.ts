@@ -4,18 +4,17 @@
  *
  * `SPACE Type/alias` holds the id. `AliasLists` has the way back, for each chart.
  */
-import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { erasedPatients, provenStateOf } from '../../custodian/proven-erasures.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import { callersOf } from '../auth/enrolled.ts'
 import { clientIdOf, Clients, privateSpaceOf } from '../clients/clients.ts'
 import { CachedStore } from '../core/cached-store.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { subjectsOfErasures } from '../core/ledger.ts'
 import type { Store } from '../core/store.ts'
 import { AliasLists, type AliasList, type AliasPage, type AliasStore } from './alias-lists.ts'
 import { isFhirId, isLedgerId, prefixOf } from './ids.ts'
-import { chartHeadOf, subjectOfPrefix } from './ledger.ts'
 
 export interface Alias {
   readonly type: string
@@ -133,12 +132,10 @@ export class Aliases {
   /** An alias may be a patient number, so it must not outlive the chart. */
   async dropErased(): Promise<void> {
     const store = await this.#store()
-    for await (const subject of subjectsOfErasures(this.#context)) {
+    const { institution, signal } = this.#context
+    for await (const subject of erasedPatients(provenStateOf(institution.client, { signal }))) {
       const prefix = prefixOf('Patient', toHex(subject))
       if ((await store.get(prefix)) === undefined) continue
-      // Only the account that owns the prefix decides.
-      const owner = await subjectOfPrefix(this.#context, fromHex(prefix))
-      if (owner === undefined || !(await chartHeadOf(this.#context, owner))?.erased) continue
       await this.#context.locks.run(`aliases ${prefix}`, async () => {
         for (const [name, alias] of (await this.#lists.read(prefix)).all()) {
           const [type, id] = name.split('/')

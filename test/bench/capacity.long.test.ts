@@ -94,5 +94,10 @@ t.test(
       'a missed record fails the check',
     )
     await t.rejects(people.readChart(1), /differs from its source/)
+
+    await people.erase(0)
+    const third = start()
+    t.same(await third.ended, [2, null], 'the same export does not bring an erased patient back')
+    t.match(third.stdout + third.stderr, '--without-erased')
   },
 )

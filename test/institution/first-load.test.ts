@@ -152,8 +152,7 @@ t.test('the parts of an export give the charts and labels of the whole', async (
 })
 
 const folder = corpusPath('fhir-bulk')
-const skip =
-  folder === undefined ? CORPUS_ABSENT : bySize({ usual: 'only at full size', full: false })
+const skip = folder === undefined && CORPUS_ABSENT
 t.test('so do those of a published export', { skip }, async (t) => {
   await compare(
     t,

@@ -1,6 +1,8 @@
 /** `stele record put --first-load`: runs the load, and shows its progress and result. */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { provenAccount } from '../../../client/charts/sources.ts'
+import { erasedPatients, provenStateOf } from '../../../custodian/proven-erasures.ts'
 import type { Institution } from '../../../institution/institution.ts'
 import { firstLoad } from '../../../institution/load/first-load.ts'
 import { progressText, remainingText } from '../../../institution/load/store-parts.ts'
@@ -32,7 +34,18 @@ interface Options extends ImportOptions {
   readonly rpc: readonly string[]
   readonly source?: string
   readonly threads?: number
+  readonly withoutErased?: boolean
   readonly json?: boolean
+}
+
+/** An erasure leaves nothing to recognize a patient by, so only the operator can keep her out. */
+async function requireNoneErased({ client, member }: Institution): Promise<void> {
+  for await (const patient of erasedPatients(provenStateOf(client, {}))) {
+    if ((await provenAccount(client, patient, {})).member !== member) continue
+    const message =
+      'patients were erased here, and an older export would bring them back; take them out of it, and add --without-erased'
+    throw new SteleError({ code: 'USAGE_CHOICE', message })
+  }
 }
 
 export async function putFirstLoad(
@@ -41,6 +54,7 @@ export async function putFirstLoad(
   options: Options,
 ): Promise<void> {
   const { config, rpc, threads, json, source: value = IMPORTER.value } = options
+  if (options.withoutErased !== true) await requireNoneErased(desk)
   const startedMs = performance.now()
   let [shownMs, isStoring] = [startedMs, false]
   const show = (text: string, isDue = false): void => {
@@ -68,7 +82,7 @@ export async function putFirstLoad(
       isStoring = true
     },
     onSkipped(skipped) {
-      const { file, line, patient = 'a part' } = skipped
+      const { file, line, patient = 'this line and all of its patient' } = skipped
       if (json) printJson(skipped)
       else print(plain(`${file}:${line}: skipped ${patient}: ${explain(new SteleError(skipped))}`))
     },
