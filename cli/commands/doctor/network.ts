@@ -82,7 +82,7 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
   const status = '`stele custody status` names the holders.'
   const problems = [
     [found.fail, 'packs_unreadable', 'with too few share holders to be read', 'Bring nodes back.'],
-    [found.fail, 'packs_at_risk', 'waiting for repair', 'Start the custodian, or read its log.'],
+    [found.fail, 'packs_at_risk', 'waiting for repair', 'A running custodian deals them again.'],
     [found.warn, 'shares_lost', 'whose shares this node has lost', 'Custodians deal them again.'],
   ] as const
   const findings = problems
