@@ -45,7 +45,7 @@ class Fuzzer {
   value(shape: SchemaShape, name: string): unknown {
     switch (shape.kind) {
       case 'boolean': return this.below(2) === 0
-      case 'u32': return this.pick([0, 1, 1, 2, 2, 3, 9])
+      case 'u32': return Math.max(name === 'years' ? 1 : 0, this.pick([0, 1, 1, 2, 2, 3, 9]))
       case 'u64': return name === 'seq' ? this.lastSeq + this.pick([0n, 1n, 1n, 1n, 1n, 2n, 70_000n]) : this.world.timeMs + this.pick([-1000n, 0n, 1n, 50n, 100_000n, 86_400_000n])
       case 'i64': return 0n
       case 'oneOf': return this.pick(shape.values)

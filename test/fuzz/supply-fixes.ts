@@ -17,7 +17,7 @@ export const SUPPLY_FIXES = {
   'taken-hash': {
     bug: "An event is not recorded because a partner has used the event's hash.",
     check: 'capture',
-    seed: 817,
+    seed: 820,
     edits: [{ file: STEPS, find: 'first.by !== by', put: 'false' }],
   },
   'false-report': {

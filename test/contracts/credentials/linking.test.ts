@@ -28,7 +28,7 @@ class RecordingWorld extends CredentialWorld {
         return registry.contract(event.contract, height).indexRows?.(indexed, reader) ?? []
       }),
     ])
-    this.stored?.push(
+    this.written?.push(
       ...transactions.map(({ bytes }) => bytes),
       ...outcome.receipts.flatMap(({ events }) => events.map(({ data }) => data)),
       ...rows.flatMap(({ owner, value }) => [owner, value]),
@@ -40,9 +40,9 @@ class RecordingWorld extends CredentialWorld {
   }
 
   record(work) {
-    this.stored = []
+    this.written = []
     work()
-    return this.stored.map(toHex)
+    return this.written.map(toHex)
   }
 }
 

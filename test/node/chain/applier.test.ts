@@ -7,6 +7,7 @@ const blockAt = (height) => ({
   index: height,
   hash: new Uint8Array(32),
   header: { timeMs: 0n },
+  parentTimeMs: 0n,
   layer: { entryCount: 100 },
   window: { flush: () => undefined },
   transactions: [],
