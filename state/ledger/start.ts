@@ -51,7 +51,8 @@ export async function startLedger(settings: LedgerSettings, collaborators: Ledge
   await writeAgain(file, image)
   const own = { ...settings, segmentBytes, fileSystem }
   const writer = new LedgerWriter({ ...own, identity }, { fileSystem, timers, file, onFailed: failed }, image.end, image.slot?.sequence ?? 0)
-  const commit = Math.min(state.hardState.commit, state.index.lastIndex)
+  // What was pruned was committed, even if a crash took the record that said so.
+  const commit = Math.max(state.index.base.index, Math.min(state.hardState.commit, state.index.lastIndex))
   state.hardState = { ...state.hardState, commit }
   state.bootCounter += 1
   const recovered: RecoveredState = {

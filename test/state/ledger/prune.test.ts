@@ -45,6 +45,18 @@ t.test('what is not committed cannot be pruned, and what is pruned cannot be rea
   await ledger.close()
 })
 
+t.test('what was pruned stays committed, even if a crash takes the record of that', async (t) => {
+  const disk = new CrashFileSystem()
+  const ledger = await openNormal(disk)
+  for (let index = 1; index <= COUNT; index++) await ledger.append({ entries: [testEntry(index)], hardState: { term: 1, vote: 0, commit: 0 } })
+  ledger.appendLazy({ hardState: { term: 1, vote: 0, commit: COUNT } })
+  t.ok(await ledger.prune(40) > 0)
+  disk.options = { unsynced: 'lost' }
+  const opened = await openNormal(disk.crash())
+  t.equal(opened.hardState().commit, opened.firstIndex() - 1)
+  await opened.close()
+})
+
 t.test('a pruned ledger opens with its promises, goes on, and is pruned again', async (t) => {
   const disk = new CrashFileSystem()
   let ledger = await fill(disk)
