@@ -129,6 +129,7 @@ export function authorityFor(
   return isAuthority(outcome) ? outcome : reasonOf(outcome.overall)
 }
 
+/** A new ground that needs no consent must also be known to node/search/candidates.ts. */
 function judgementFor(
   sources: UseSources,
   use: ChartUse,

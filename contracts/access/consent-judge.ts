@@ -276,7 +276,10 @@ function allergyJudge(
 }
 
 /** The base policies of IHE PCF. None of them opens restricted data. */
-function implicitJudge({ reader, timeMs }: UseSources, use: ConsentUse): ConsentJudge | undefined {
+export function implicitJudge(
+  { reader, timeMs }: UseSources,
+  use: Omit<ConsentUse, 'subject'>,
+): ConsentJudge | undefined {
   const { implicit, emergency, requester } = use
   if (implicit === 'deny' || use.scope !== 'all' || !IMPLICIT_ACTIONS.includes(use.action))
     return undefined

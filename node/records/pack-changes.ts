@@ -1,4 +1,4 @@
-/** Writes what a block or a chart says about packs and blobs into the map. Each step can be repeated. */
+/** Writes what a block or a chart says about packs, blobs and consents into the map. Each step can be repeated. */
 import { origins } from '../../contracts/charts/compaction-tables.ts'
 import { erasedPositions, keptPages, packAt } from '../../contracts/charts/kept-packs.ts'
 import type { KeptPack } from '../../contracts/charts/kept-packs.ts'
@@ -8,35 +8,44 @@ import { readAccount } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { concatBytes, equalBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { chartsCalls, chartsEvents } from '../../primitives/calls/charts.ts'
+import { consentEvents } from '../../primitives/calls/consent.ts'
 import { recordsEvents } from '../../primitives/calls/records.ts'
 import { searchEvents } from '../../primitives/calls/search.ts'
 import { decode } from '../../primitives/codec.ts'
-import type { Infer } from '../../primitives/codec.ts'
+import type { Infer, Schema } from '../../primitives/codec.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { TransactionBody } from '../../primitives/transaction.ts'
 import { segmentIdsWrittenBy } from '../chain/stored-segments.ts'
 import { BlobUses } from './blob-uses.ts'
 import type { BlobUser } from './blob-uses.ts'
+import { Grantors } from './grantors.ts'
 import type { PackDatabase } from './pack-database.ts'
 import { PackIndex } from './pack-index.ts'
 import { SmallPacks } from './small-packs.ts'
+
+const CONSENT_CHANGES: Readonly<Record<string, Schema<{ consent: Uint8Array }>>> = consentEvents
 
 /** The state may be ahead of the block. What later blocks changed is put right in their turn. */
 export class PackChanges {
   readonly index: PackIndex
   readonly small: SmallPacks
   readonly uses: BlobUses
+  readonly grantors: Grantors
   /** Enroller → how many steps of compactions it has seen since the start. */
   readonly compactionSteps = new Map<number, number>()
   readonly #db: PackDatabase
   readonly #state: () => Reader
+  readonly #timeMs: () => bigint
 
-  constructor(db: PackDatabase, state: () => Reader) {
+  /** `timeMs` gives the time of the state's block. */
+  constructor(db: PackDatabase, state: () => Reader, timeMs: () => bigint) {
+    this.#timeMs = timeMs
     this.#db = db
     this.#state = state
     this.index = new PackIndex(db)
     this.small = new SmallPacks(db)
     this.uses = new BlobUses(db)
+    this.grantors = new Grantors(db)
   }
 
   /** Yields after each bounded piece of work. */
@@ -50,6 +59,8 @@ export class PackChanges {
     for (const { contract, name, data } of events) {
       if (contract === 'charts') {
         yield* this.#followChart(name, data)
+      } else if (contract === 'consent' && Object.hasOwn(CONSENT_CHANGES, name)) {
+        this.noteConsent(decode(CONSENT_CHANGES[name]!, data).consent)
       } else if (contract === 'records' && name === 'registered') {
         const { record, version } = decode(recordsEvents.registered, data)
         this.#use('version', concatBytes(record, u32Bytes(version)))
@@ -61,6 +72,10 @@ export class PackChanges {
       }
       yield
     }
+  }
+
+  noteConsent(id: Uint8Array): void {
+    this.grantors.note(this.#state(), id, this.#timeMs())
   }
 
   placePage(page: readonly KeptPack[], wasUndone = false): void {

@@ -15,12 +15,19 @@ const schema = `
     PRIMARY KEY (subject, position)) WITHOUT ROWID;
   CREATE TABLE gathered (subject BLOB PRIMARY KEY, enroller INTEGER, quietMs INTEGER, lookMs INTEGER)
     WITHOUT ROWID;
-  CREATE INDEX turns ON gathered (enroller, lookMs)`
+  CREATE INDEX turns ON gathered (enroller, lookMs);
+  CREATE TABLE grantors (name TEXT, patient BLOB, consent BLOB, untilMs REAL,
+    PRIMARY KEY (name, patient, consent)) WITHOUT ROWID;
+  CREATE INDEX consents ON grantors (consent);
+  CREATE INDEX ends ON grantors (untilMs)`
 
 /** Where a walk over the state stands: at a chart of a member's list, or at a key as hex. */
 export type WalkPlace =
   | { readonly kind: 'pack'; readonly member: number; readonly position: number }
   | { readonly kind: 'version' | 'segment'; readonly key: string }
+
+/** A build goes on through the consents. */
+export type BuildPlace = WalkPlace | { readonly kind: 'grant' | 'directive'; readonly key: string }
 
 interface Cursors {
   /** The last block whose changes are in the map. */
@@ -28,7 +35,7 @@ interface Cursors {
   /** The newest state that anything in the map was read from. */
   seen: { readonly height: number; readonly hash: string }
   /** Present until the map is complete. */
-  build: WalkPlace
+  build: BuildPlace
   /** Of the passes of `RecordCopies`. */
   copies: WalkPlace
   names: WalkPlace
@@ -50,7 +57,7 @@ export class PackDatabase {
   }
 
   get sql(): IndexDb {
-    return (this.#sql ??= IndexDb.open(this.#path, { version: 2, schema }))
+    return (this.#sql ??= IndexDb.open(this.#path, { version: 3, schema }))
   }
 
   cursor<Name extends keyof Cursors>(name: Name): Cursors[Name] | undefined {

@@ -13,8 +13,8 @@ import { inspectTransaction } from '../../primitives/transaction.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
-import { WALK_START, walkStored } from './stored-walk.ts'
-import type { WalkStep } from './stored-walk.ts'
+import { WALK_START, walkForBuild } from './stored-walk.ts'
+import type { BuildStep } from './stored-walk.ts'
 import { PackChanges } from './pack-changes.ts'
 import { PackDatabase } from './pack-database.ts'
 
@@ -41,13 +41,13 @@ export class PackInventory {
   readonly #stop = new AbortController()
   #map: PackChanges
   #isOfThisChain = false
-  #walk: AsyncGenerator<WalkStep> | undefined
+  #walk: AsyncGenerator<BuildStep> | undefined
   #running: Promise<void> | undefined
 
   constructor(path: string, parts: InventoryParts) {
     this.#parts = parts
     this.db = new PackDatabase(path)
-    this.#map = new PackChanges(this.db, () => this.reader)
+    this.#map = this.#newMap()
   }
 
   /** The committed state. */
@@ -56,7 +56,7 @@ export class PackInventory {
   }
 
   /** Call `catchUp` first. It is another object after the map was emptied. */
-  get map(): Pick<PackChanges, 'compactionSteps' | 'index' | 'small' | 'uses'> {
+  get map(): Pick<PackChanges, 'compactionSteps' | 'grantors' | 'index' | 'small' | 'uses'> {
     return this.#map
   }
 
@@ -105,6 +105,12 @@ export class PackInventory {
     })
   }
 
+  #newMap(): PackChanges {
+    const { world, store } = this.#parts
+    const timeMs = (): bigint => store.block(world.position.height)!.header.timeMs
+    return new PackChanges(this.db, () => this.reader, timeMs)
+  }
+
   #matchesChain(): boolean {
     const { world, store } = this.#parts
     const { height, blockHash } = world.position
@@ -118,7 +124,7 @@ export class PackInventory {
     const { height } = this.#parts.world.position
     this.#isOfThisChain = false
     this.#walk = undefined
-    this.#map = new PackChanges(this.db, () => this.reader)
+    this.#map = this.#newMap()
     this.db.empty()
     this.#write(() => {
       this.db.setCursor('followed', height)
@@ -138,7 +144,7 @@ export class PackInventory {
   }
 
   /** Adds the blobs of these steps of a walk. */
-  noteUses(steps: readonly WalkStep[]): void {
+  noteUses(steps: readonly BuildStep[]): void {
     const users = steps.flatMap((step) => step.users)
     this.#write(() => users.forEach((user) => this.#map.uses.add(this.reader, user)))
   }
@@ -178,12 +184,12 @@ export class PackInventory {
   async #buildSlice(): Promise<void> {
     const from = this.db.cursor('build')
     if (from === undefined) return
-    const walk = this.#walk ?? walkStored(this.#parts.world, from, this.#stop.signal)
+    const walk = this.#walk ?? walkForBuild(this.#parts.world, from, this.#stop.signal)
     // If this slice fails, the next one starts from the cursor.
     this.#walk = undefined
     const end = performance.now() + GENTLE.workMs / 2
-    const steps: WalkStep[] = []
-    let next: IteratorResult<WalkStep>
+    const steps: BuildStep[] = []
+    let next: IteratorResult<BuildStep>
     do {
       next = await walk.next()
       if (next.done !== true) steps.push(next.value)
@@ -191,6 +197,7 @@ export class PackInventory {
     this.#write(() => {
       this.noteUses(steps)
       this.#map.placePage(steps.flatMap(({ kept }) => kept ?? []))
+      for (const { consent } of steps) if (consent !== undefined) this.#map.noteConsent(consent)
       this.db.setCursor('build', next.done === true ? undefined : next.value.place)
     })
     this.#walk = walk

@@ -3,6 +3,8 @@ import { setImmediate } from 'node:timers/promises'
 import { keptPages } from '../../contracts/charts/kept-packs.ts'
 import type { KeptPack } from '../../contracts/charts/kept-packs.ts'
 import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
+import { directives } from '../../contracts/consent/directives.ts'
+import { consents } from '../../contracts/consent/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { governanceTable } from '../../contracts/membership/tables.ts'
@@ -10,12 +12,17 @@ import { versions } from '../../contracts/records/tables.ts'
 import { segments } from '../../contracts/search/tables.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
-import type { WalkPlace } from './pack-database.ts'
+import type { BuildPlace, WalkPlace } from './pack-database.ts'
 import type { BlobUser } from './blob-uses.ts'
 import { tableKeys } from './table-keys.ts'
 
 export const WALK_START: WalkPlace = { kind: 'pack', member: 1, position: 0 }
-const TABLES = { version: versions, segment: segments } as const
+const TABLES = {
+  version: versions,
+  segment: segments,
+  grant: consents,
+  directive: directives,
+} as const
 
 export interface WalkStep {
   /** A walk from here repeats this step. */
@@ -37,6 +44,28 @@ export async function* walkStored(
     const first = fromHex(from.kind === kind ? from.key : '')
     for await (const key of tableKeys(world, TABLES[kind], signal, setImmediate, first))
       yield { place: { kind, key: toHex(key) }, users: [{ kind, key }] }
+  }
+}
+
+export interface BuildStep extends Omit<WalkStep, 'place'> {
+  readonly place: BuildPlace
+  /** The id of a grant or a directive. */
+  readonly consent?: Uint8Array
+}
+
+/** As `walkStored`, and then every grant and every directive. */
+export async function* walkForBuild(
+  world: Pick<WorldState, 'read' | 'view'>,
+  from: BuildPlace,
+  signal: AbortSignal,
+): AsyncGenerator<BuildStep> {
+  if (from.kind !== 'grant' && from.kind !== 'directive')
+    yield* walkStored(world, from as WalkPlace, signal)
+  for (const kind of ['grant', 'directive'] as const) {
+    if (kind === 'grant' && from.kind === 'directive') continue
+    const first = fromHex(from.kind === kind ? from.key : '')
+    for await (const consent of tableKeys(world, TABLES[kind], signal, setImmediate, first))
+      yield { place: { kind, key: toHex(consent) }, users: [], consent }
   }
 }
 

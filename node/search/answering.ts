@@ -8,7 +8,9 @@ import type { ResponderParts } from './responder.ts'
 import { SegmentCache } from './segment-cache.ts'
 
 type Collaborators = Omit<RelayParts, 'responder' | 'signer'> &
-  Pick<ResponderParts, 'keys' | 'reads'> & { readonly blobs: Pick<BlobRepair, 'chunk'> }
+  Pick<ResponderParts, 'inventory' | 'keys' | 'reads'> & {
+    readonly blobs: Pick<BlobRepair, 'chunk'>
+  }
 
 /** It runs nothing in the background, so there is nothing to stop. */
 export function startAnswering(attestationSeed: Uint8Array, given: Collaborators): SearchRelay {

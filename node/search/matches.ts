@@ -1,10 +1,12 @@
-/** Evaluates a query on one institution's segments. Consent is not considered here. */
+/** Evaluates a query on one institution's segments. It does not judge consent. */
 import { compareBytes, equalBytes } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { byAccount } from '../../privacy/search/by-account.ts'
 import type { SearchQuery } from '../../privacy/search/messages.ts'
 import { PATIENT_KEY } from '../../privacy/search/segment.ts'
 import type { Item, Token } from '../../privacy/search/segment.ts'
+import { EVERYONE } from './candidates.ts'
+import type { Candidates, HasCandidate } from './candidates.ts'
 import type { OpenPart, OpenSegment } from './open-segment.ts'
 import type { Pause } from './pacer.ts'
 
@@ -74,6 +76,7 @@ async function* matchingParts(
   terms: Terms,
   pause: Pause,
   from: Uint8Array,
+  hasCandidate: HasCandidate,
 ): AsyncGenerator<readonly [OpenPart, Map<number, boolean>]> {
   const byTerm: boolean[][] = []
   for (const { key } of tokens) {
@@ -81,36 +84,43 @@ async function* matchingParts(
     await pause()
   }
   const clauses = clausesOf(terms)
-  const left = segment.parts.filter(
-    ({ last }, n) =>
-      compareBytes(last, from) >= 0 && clauses.every((clause) => clause.some((i) => byTerm[i]![n])),
-  )
-  for (let count = 1; left.length > 0; count = Math.min(count + 1, PARTS_AT_ONCE_MAX)) {
-    const reading = left.splice(0, count).map(async ({ open }) => {
-      const part = await open()
-      return [part, await positionsIn(part, tokens, terms, pause)] as const
-    })
-    yield* await Promise.all(reading)
+  const read = async ({ open }: OpenSegment['parts'][number]) => {
+    const part = await open()
+    return [part, await positionsIn(part, tokens, terms, pause)] as const
   }
+  const wanted: OpenSegment['parts'][number][] = []
+  let count = 1
+  for (const [n, part] of segment.parts.entries()) {
+    if (compareBytes(part.last, from) < 0) continue
+    if (!clauses.every((clause) => clause.some((i) => byTerm[i]![n]))) continue
+    await pause()
+    if (!hasCandidate(part.first, part.last) || wanted.push(part) < count) continue
+    yield* await Promise.all(wanted.splice(0).map(read))
+    count = Math.min(count + 1, PARTS_AT_ONCE_MAX)
+  }
+  yield* await Promise.all(wanted.map(read))
 }
 
-/** Ascending by account, beginning with `from`. Throws as `openSegment`. */
+/** Ascending by account, beginning with `from`, and only of `candidates`. Throws as `openSegment`. */
 export async function* matchesIn(
   segments: readonly LoadedSegment[],
   terms: Terms,
   pause: Pause,
   from: Uint8Array = new Uint8Array(32),
+  candidates: Candidates = EVERYONE,
 ): AsyncGenerator<Match> {
   let count = 0
   async function* inSegment(loaded: LoadedSegment): AsyncGenerator<Match, undefined> {
     const newer = segments.filter(({ revision }) => revision > loaded.revision)
-    for await (const [{ tables }, found] of matchingParts(loaded, terms, pause, from)) {
+    const hasCandidate = candidates()
+    const parts = matchingParts(loaded, terms, pause, from, candidates())
+    for await (const [{ tables }, found] of parts) {
       let match: Match | undefined
       for (const position of Uint32Array.from(found.keys()).sort()) {
         if (++count % ITEMS_PER_PAUSE === 0) await pause()
         const item = tables.item(position)
         const { subject, key } = item
-        if (compareBytes(subject, from) < 0) continue
+        if (compareBytes(subject, from) < 0 || !hasCandidate(subject, subject)) continue
         if (equalBytes(key, PATIENT_KEY) && (await hasPatient(newer, subject, pause))) continue
         if (match === undefined || !equalBytes(match.subject, subject)) {
           if (match !== undefined) yield match

@@ -6,7 +6,7 @@ import { indexes } from '../../contracts/search/tables.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { blindedHash } from '../../primitives/calls/search.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { verify } from '../../primitives/signature.ts'
 import { systemRandom } from '../../host/system.ts'
@@ -20,7 +20,10 @@ import { evaluateBlinded } from '../../privacy/search/oprf.ts'
 import type { Evaluation } from '../../privacy/search/oprf.ts'
 import type { ReadBarrier } from '../../rpc/ports.ts'
 import type { PermitParts } from '../charts/permits.ts'
+import type { PackInventory } from '../records/pack-inventory.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
+import { candidatesOf, EVERYONE } from './candidates.ts'
+import type { Candidates } from './candidates.ts'
 import { searchRefusal } from './codes.ts'
 import { SearchCursors } from './cursors.ts'
 import type { IndexQuery, Place } from './cursors.ts'
@@ -39,6 +42,7 @@ export interface ResponderParts {
   readonly parts: PermitParts & Pick<NodeParts, 'config'>
   readonly keys: Pick<SearchKeyStore, 'shares' | 'sharesByNumber'>
   readonly segments: SegmentCache
+  readonly inventory: Pick<PackInventory, 'catchUp' | 'isBuilt' | 'map'>
   readonly reads: ReadBarrier
   readonly logger: Logger
 }
@@ -114,7 +118,8 @@ export class SearchResponder {
 
   /** Throws `SEARCH_PERMIT_INVALID`, `SEARCH_PERMIT_USED`, `SEARCH_QUERY_INVALID` and `RPC_CURSOR_INVALID`. */
   async lookUp(permit: SearchPermit, question: LookUpQuestion): Promise<LookUpAnswer> {
-    const { world, store } = this.#with.parts
+    const { parts, inventory, logger } = this.#with
+    const { world, store } = parts
     this.#admit(permit, question)
     if (question.round > 0) await this.#with.reads.linearizable(AbortSignal.timeout(BARRIER_MS))
     const { height } = world
@@ -124,8 +129,15 @@ export class SearchResponder {
     const sources = sourcesAt(reader, timeMs)
     const pause = pacer()
     const { after, queries } = this.#cursors.resume(sources, permit, question.query, question.after)
+    const candidates = await candidatesOf(inventory, sources, permit).catch((error: unknown) => {
+      logger.warn(
+        { code: errorCode(error) },
+        'a search judges every match, without the map of packs',
+      )
+      return EVERYONE
+    })
     const matchesOf = (target: number): AsyncIterable<Match | undefined> =>
-      this.#matches(permit.targets[target]!.member, queries[target]!, after, pause)
+      this.#matches(permit.targets[target]!.member, queries[target]!, after, candidates, pause)
     const found = await pageOf(sources, permit, { after, limit: question.limit }, matchesOf, pause)
     const last = found.next
     const target = permit.targets.findIndex(({ member }) => member === last?.member)
@@ -162,6 +174,7 @@ export class SearchResponder {
     member: number,
     query: IndexQuery | null,
     after: Place | undefined,
+    candidates: Candidates,
     pause: Pause,
   ): AsyncGenerator<Match | undefined> {
     if (query === null) return
@@ -178,7 +191,7 @@ export class SearchResponder {
         tokens: byTerm.map((list) => list[i]!),
       }))
       const from = after?.member === member ? after.subject : undefined
-      yield* matchesIn(await Promise.all(loading), terms, pauseInTime, from)
+      yield* matchesIn(await Promise.all(loading), terms, pauseInTime, from, candidates)
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
       this.#with.logger.warn({ member, code: error.code }, 'a search index could not be read')

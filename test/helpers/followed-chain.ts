@@ -9,14 +9,14 @@ import { bytes32 } from './contract-world.ts'
 
 /** The blocks before this call count as pruned. */
 export function followedChain(chain) {
-  const blocks = new Map()
+  const blocks = new Map([[Number(chain.height), { header: { timeMs: chain.timeMs } }]])
   const work = { state: 0, blocks: 0 }
   let blockHash = bytes32(chain.state.dump())
   const execute = chain.block.bind(chain)
   chain.block = (transactions, stepMs) => {
     const outcome = execute(transactions, stepMs)
     blocks.set(Number(chain.height), {
-      header: { parent: blockHash },
+      header: { parent: blockHash, timeMs: chain.timeMs },
       envelope: { transactions: transactions.map(({ bytes }) => bytes) },
       receipts: outcome.receipts.map((each) => encode(receiptSchema, each)),
     })

@@ -147,7 +147,7 @@ export class IndexRig {
   }
 
   /** With an empty cache, and without the ledger's check that would hide what is erased. */
-  async *matches(clauses, { year, from, ids = this.world.index.segments } = {}) {
+  async *matches(clauses, { year, from, candidates, ids = this.world.index.segments } = {}) {
     const { chunkBytes } = BLOB_LIMITS
     const chunk = (blob, index) =>
       withFile(join(this.vault, toHex(blob)), 'r', async (file) => {
@@ -173,6 +173,7 @@ export class IndexRig {
       terms,
       pause,
       from,
+      candidates,
     ))
       yield { p: numberIn(subject), records: items.map(({ key }) => numberIn(key)) }
   }

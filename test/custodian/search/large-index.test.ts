@@ -103,6 +103,14 @@ t.test('it answers correctly during merges and erasures, at a cost that stays le
       const { value } = await rig.matches([['date', 'any']], { from: subjectOf(p) }).next()
       assert.equal(value.p, p)
     })
+    const hasCandidate = (first, last) =>
+      compareBytes(first, subjectOf(p)) <= 0 && compareBytes(subjectOf(p), last) <= 0
+    const common = await rig.workOf(async () =>
+      assert.deepEqual(
+        await rig.find([['date', 'any']], { candidates: () => hasCandidate }),
+        rig.expected((each) => each === p),
+      ),
+    )
     const erasure = await rig.workOf(() => rig.erase(p).then(() => rig.settle()))
     const { kept } = rig.set
     const figures = {
@@ -111,6 +119,7 @@ t.test('it answers correctly during merges and erasures, at a cost that stays le
       parts: rig.set.terms.all().length,
       searchChunks: search.chunks,
       pageChunks: page.chunks,
+      commonChunks: common.chunks,
       erasureBlobs: erasure.uploads,
       erasureBytes: erasure.uploadedBytes,
       peakMiB: process.resourceUsage().maxRSS >> 10,
@@ -125,6 +134,10 @@ t.test('it answers correctly during merges and erasures, at a cost that stays le
     t.ok(kept.length <= 10, 'evaluations for each term')
     t.ok(search.chunks <= opening + 3 * chunksPerPart, 'a search reads only parts with hits')
     t.ok(page.chunks <= opening + 3 * chunksPerPart * kept.length, 'a page starts at its cursor')
+    t.ok(
+      common.chunks <= opening + chunksPerPart * kept.length,
+      'a term of every record reads only the parts of patients who consent',
+    )
     t.ok(erasure.uploads <= 2, 'an erasure writes a part and a head')
     return figures
   }

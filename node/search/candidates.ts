@@ -1,0 +1,87 @@
+/**
+ * Narrows a search to the patients who could permit it, so that a common code costs no more than
+ * the searcher's consents. It decides nothing: each candidate is still judged.
+ */
+import { implicitJudge } from '../../contracts/access/consent-judge.ts'
+import type { UseSources } from '../../contracts/access/verdict.ts'
+import { personFacts } from '../../contracts/consent/person-facts.ts'
+import { READ_BACK } from '../../contracts/identity/read-back.ts'
+import { policyInForce } from '../../contracts/policy/in-force.ts'
+import { compareBytes, equalBytes } from '../../primitives/bytes.ts'
+import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { Actor } from '../../primitives/calls/directives.ts'
+import { isCustodyPurpose } from '../../primitives/calls/oversight.ts'
+import { actorName, ANYONE } from '../records/grantors.ts'
+import type { PackInventory } from '../records/pack-inventory.ts'
+import type { SearchPermit } from './permit.ts'
+
+/** Whether a candidate lies between two accounts, both included. Quickest in ascending order. */
+export type HasCandidate = (first: Uint8Array, last: Uint8Array) => boolean
+/** Each reader of accounts takes its own test, which remembers where it stands. */
+export type Candidates = () => HasCandidate
+
+export const EVERYONE: Candidates = () => () => true
+
+function actorsOf({ account, member, role, specialty, groups }: RuleUse['requester']): Actor[] {
+  const actors: Actor[] = [
+    { kind: 'account', value: account },
+    { kind: 'member', value: member },
+    ...groups.map((group): Actor => ({ kind: 'group', value: { member, group } })),
+  ]
+  if (role !== undefined)
+    actors.push({ kind: 'role', value: role }, { kind: 'anonymous', value: role })
+  if (specialty !== undefined) actors.push({ kind: 'specialty', value: specialty })
+  return actors
+}
+
+/** Undefined if the search can find patients who have given no consent. */
+function namesOf(
+  sources: UseSources,
+  { requester, open: { kind, purpose } }: Pick<SearchPermit, 'requester' | 'open'>,
+): string[] | undefined {
+  if (kind !== 'records' && kind !== 'patient') return undefined
+  const { implicit } = policyInForce(sources.reader, sources.parameters).policy
+  const emergency = purpose === 'BTG' ? { full: true, until: sources.timeMs } : undefined
+  const use = { requester, purpose, localPurpose: null, action: 'query', scope: 'all' } as const
+  if (implicitJudge(sources, { ...use, implicit, emergency }) !== undefined) return undefined
+  const facts = personFacts(sources, requester, [])
+  if (isCustodyPurpose(purpose) && facts.groups.some((id) => equalBytes(id, READ_BACK)))
+    return undefined
+  return [
+    ...new Set([ANYONE, ...[facts, ...(facts.others ?? [])].flatMap(actorsOf).map(actorName)]),
+  ]
+}
+
+/** They cover every block that was committed at the call. Everyone, while the map is being built. */
+export async function candidatesOf(
+  inventory: Pick<PackInventory, 'catchUp' | 'isBuilt' | 'map'>,
+  sources: UseSources,
+  permit: Pick<SearchPermit, 'requester' | 'open'>,
+): Promise<Candidates> {
+  const names = namesOf(sources, permit)
+  if (names === undefined) return EVERYONE
+  await inventory.catchUp()
+  if (!inventory.isBuilt) return EVERYONE
+  const { map } = inventory
+  const isBetween = (first: Uint8Array, account: Uint8Array, last: Uint8Array): boolean =>
+    compareBytes(first, account) <= 0 && compareBytes(account, last) <= 0
+
+  return () => {
+    /** For each name, no candidate lies from `from` up to `next`. */
+    const known: { from: Uint8Array; next: Uint8Array | undefined }[] = []
+    const nextOf = (name: string, at: number, from: Uint8Array): Uint8Array | undefined => {
+      const gap = known[at]
+      if (gap === undefined || !isBetween(gap.from, from, gap.next ?? from))
+        known[at] = { from, next: map.grantors.next(name, from, sources.timeMs) }
+      return known[at]!.next
+    }
+    return (first, last) =>
+      // A map that was emptied during the search knows nobody.
+      inventory.map !== map ||
+      isBetween(first, permit.requester, last) ||
+      names.some((name, at) => {
+        const next = nextOf(name, at, first)
+        return next !== undefined && compareBytes(next, last) <= 0
+      })
+  }
+}
