@@ -15,7 +15,7 @@ import type { Finality, Receipt, ReceiptBundle } from '../../primitives/receipt.
 import { verifyRecovery } from '../../primitives/recovery.ts'
 import { recoveryIn } from './block-check.ts'
 import { historySubtree } from './block-index.ts'
-import { findReceipt, findTransaction, receiptsOf } from '../../state/db/indexes.ts'
+import { findReceipt, findTransaction, receiptsAtOnce, receiptsOf } from '../../state/db/indexes.ts'
 import type { Location } from '../../state/db/keyspace.ts'
 import type { Ledger } from '../../state/ledger/ledger.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
@@ -120,6 +120,11 @@ export class ChainStore {
   receipts(height: number): Promise<readonly Uint8Array[]> {
     if (height < this.floor) return Promise.resolve(this.#archive?.block(height)?.receipts ?? [])
     return receiptsOf(this.#world.rows(), height)
+  }
+
+  /** As `receipts`, for a caller that reads many blocks and pauses by itself. */
+  receiptsAtOnce(height: number): readonly Uint8Array[] {
+    return height < this.floor ? this.#archive?.block(height)?.receipts ?? [] : receiptsAtOnce(this.#world.rows(), height)
   }
 
   /** Proof that the block at `height` is final: the oldest certificate at or above it, with the path from its header's history. Undefined until there is one. */

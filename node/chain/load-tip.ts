@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises'
 import { decode } from '../../primitives/codec.ts'
 import { leafHash, MerkleAccumulator } from '../../primitives/merkle.ts'
 import { receiptSchema } from '../../primitives/receipt.ts'
@@ -5,7 +6,7 @@ import { decodeTransaction } from '../../primitives/transaction.ts'
 import { chainIdOf } from '../../primitives/genesis.ts'
 import type { Genesis } from '../../primitives/genesis.ts'
 import { genesisState, readerOf } from '../../contracts/index.ts'
-import type { Registry, WindowBlock, WindowContent } from '../../contracts/index.ts'
+import type { Registry, WindowContent } from '../../contracts/index.ts'
 import { ReplayWindow } from '../../contracts/index.ts'
 import { worldError } from '../../state/db/errors.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
@@ -35,24 +36,30 @@ export function recoverTip(world: WorldState, store: ChainStore, genesis: Genesi
 
 /** The window forgets by whole minutes. */
 const MINUTE_MS = 60_000n
+const BLOCKS_PER_PAUSE = 256
 
 /** The ids and claims still in force at the durable height, from the blocks of the last lifetime; where these begin with a snapshot, from its window. */
 export async function recoverWindow(store: ChainStore, chain: Uint8Array, registry: Registry, tip: Tip, lifetimeMsMax: number, windowAt: (height: number) => Promise<WindowContent>): Promise<ReplayWindow> {
   const window = new ReplayWindow()
-  const blocks: WindowBlock[] = []
-  for (let height = tip.height; height > 0; height--) {
-    if (height === store.floor && height > 1) {
-      // The ledger began here with a snapshot, which brought the window along.
-      window.restore(await windowAt(height))
-      break
-    }
-    const block = store.block(height)!
-    if (block.header.timeMs + BigInt(lifetimeMsMax) + MINUTE_MS < tip.timeMs) break
-    const receipts = (await store.receipts(height)).map((bytes) => decode(receiptSchema, bytes))
-    if (recoveryIn(block.envelope, block.header) !== undefined) continue
-    if (receipts.length !== block.envelope.transactions.length) throw worldError('STATE_DAMAGED', { row: `receipts of height ${height}` })
-    blocks.push({ height: BigInt(height), timeMs: block.header.timeMs, transactions: block.envelope.transactions.map((bytes) => decodeTransaction(bytes, chain)), receipts })
+  const isInForce = (height: number): boolean => store.block(height)!.header.timeMs + BigInt(lifetimeMsMax) + MINUTE_MS >= tip.timeMs
+  const base = store.floor > 1 ? store.floor : 0
+  // Block time never goes back, so a binary search finds the oldest block in force.
+  let first = base + 1
+  for (let end = tip.height + 1; first < end;) {
+    const middle = Math.floor((first + end) / 2)
+    if (isInForce(middle)) end = middle
+    else first = middle + 1
   }
-  window.rebuild(registry.under(tip.rules.activations), blocks.reverse())
+  // The ledger began there with a snapshot, which brought the window along.
+  if (base > 0 && base <= tip.height && first === base + 1) window.restore(await windowAt(base))
+  const versions = registry.under(tip.rules.activations)
+  for (let height = first; height <= tip.height; height++) {
+    if (height % BLOCKS_PER_PAUSE === 0) await setImmediate()
+    const block = store.block(height)!
+    if (recoveryIn(block.envelope, block.header) !== undefined) continue
+    const receipts = store.receiptsAtOnce(height).map((bytes) => decode(receiptSchema, bytes))
+    if (receipts.length !== block.envelope.transactions.length) throw worldError('STATE_DAMAGED', { row: `receipts of height ${height}` })
+    window.rebuild(versions, [{ height: BigInt(height), timeMs: block.header.timeMs, transactions: block.envelope.transactions.map((bytes) => decodeTransaction(bytes, chain)), receipts }])
+  }
   return window
 }

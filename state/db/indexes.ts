@@ -111,6 +111,16 @@ export async function receiptsOf(view: DatabaseView, height: number): Promise<Ui
   return receipts
 }
 
+/** As `receiptsOf`, by point reads, which cost a fraction of a range. It ends at the first missing row. */
+export function receiptsAtOnce(view: DatabaseView, height: number): Uint8Array[] {
+  const receipts: Uint8Array[] = []
+  for (let position = 0; position === receipts.length; position += RECEIPTS_PER_ROW) {
+    const row = view.get(rowKey('receipts', locationBytes({ height, position })))
+    if (row !== undefined) receipts.push(...unpackReceipts(row))
+  }
+  return receipts
+}
+
 export const PAGE_LIMITS = { rowsMax: 500 } as const
 
 export interface PageQuery {
