@@ -4,9 +4,10 @@
  */
 import { createCipheriv, createDecipheriv, createSecretKey, randomBytes } from 'node:crypto'
 import type { Cipheriv, Decipheriv } from 'node:crypto'
+import { closeSync, fdatasync, openSync } from 'node:fs'
+import { promisify } from 'node:util'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
-import { withFile } from '../../vault/disk/disk.ts'
 import { IndexDb } from '../../vault/disk/index-db.ts'
 import { RowKeys } from './row-keys.ts'
 
@@ -61,8 +62,9 @@ export class Lookup<Note> {
   }
 
   /** Makes the transactions so far durable, without blocking the event loop. */
-  flush(): Promise<void> {
-    return withFile(`${this.#path}-wal`, 'r+', (file) => file.datasync())
+  async flush(): Promise<void> {
+    const file = openSync(`${this.#path}-wal`, 'r+')
+    await promisify(fdatasync)(file).finally(() => closeSync(file))
   }
 
   /** The id is among `changing()` until the next `set`. */

@@ -60,8 +60,8 @@ export class EncryptedFiles {
       // Both exist if a release without the log ran in between.
       await this.#log?.delete(logKeyOf(path))
       const folder = join(path, '..')
-      if ((await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(join(folder, '..'))
-      const old = await open(path, 'r+').catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
+      if (!fileExists(folder) && (await mkdir(folder, { recursive: true, mode: 0o700 })) !== undefined) await syncDirectory(join(folder, '..'))
+      const old = fileExists(path) ? await open(path, 'r+') : undefined
       try {
         await replaceFile(path, this.#temporaryPath(), this.#cipher.encrypt(id, value))
         if (old !== undefined) await overwrite(old)
@@ -136,8 +136,9 @@ export class EncryptedFiles {
   #temporaryPath(): string { return join(this.#directory, 'temporary', String(++this.#temporary)) }
 
   async #readFile(path: string): Promise<{ readonly id: Uint8Array; readonly value: Uint8Array } | undefined> {
-    const raw = this.#log !== undefined && !fileExists(path)
-      ? this.#log.get(logKeyOf(path))
+    // Asking first is far cheaper than an open that fails.
+    const raw = !fileExists(path)
+      ? this.#log?.get(logKeyOf(path))
       : await readFile(path).catch((error: unknown) => { if (isMissing(error)) return undefined; throw error })
     if (raw === undefined) return undefined
     return this.#cipher.decrypt(nameOf(path), raw)
