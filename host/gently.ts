@@ -1,15 +1,22 @@
 /** Paces long background work, so that it does not delay blocks. */
 import { setTimeout as sleep } from 'node:timers/promises'
 
-export const GENTLE = { workMs: 5, restMs: 20 } as const
+/** A slice of work, and the longest rest after it. */
+export const GENTLE = { workMs: 6, restMs: 15 } as const
 
-/** The returned function rests once a slice of work has passed. It throws when `signal` aborts. */
-export function gently(signal: AbortSignal): () => Promise<void> {
+/**
+ * The returned function rests once a slice has passed, so that the work takes about `share` of the
+ * time. It throws when `signal` aborts.
+ */
+export function gently(signal: AbortSignal, share: number = 0.3): () => Promise<void> {
   let start = performance.now()
   return async () => {
     signal.throwIfAborted()
-    if (performance.now() - start < GENTLE.workMs) return
-    await sleep(GENTLE.restMs, undefined, { signal })
+    const workedMs = performance.now() - start
+    if (workedMs < GENTLE.workMs) return
+    // On a busy event loop most of that time was others' work, so the rest must not grow with it.
+    await sleep(Math.min(GENTLE.restMs, workedMs * (1 / share - 1)))
+    signal.throwIfAborted()
     start = performance.now()
   }
 }

@@ -1,4 +1,5 @@
 import type { Logger } from '../../primitives/ports.ts'
+import { gently } from '../../host/gently.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { reach } from '../../primitives/member-history.ts'
@@ -43,14 +44,10 @@ export interface SnapshotMakerPorts {
 const KEPT = 2
 /** A node that asked for no part so long, in ms, fetches no more. */
 const FETCH_MS = 60_000
-/** Work between two pauses, in ms, and the share of time it may take: blocks come first. */
-const SLICE_MS = 6
 /** Between two looks for a certificate, in ms. */
 const RETRY_MS = 500
 /** The same, after what proves a snapshot was neither here nor to be had from others, in ms. */
 const UNPROVABLE_RETRY_MS = 30_000
-const SHARE = 0.3
-const PAUSE_MS_MAX = 15
 
 /** Makes snapshots beside the running node, one at a time, and keeps the newest of them. */
 export class SnapshotMaker {
@@ -157,7 +154,7 @@ export class SnapshotMaker {
 
   async #write(source: SnapshotSource): Promise<void> {
     const { folder, logger } = this.#ports
-    const options = { pace: createPace(this.#abort.signal) }
+    const options = { pace: gently(this.#abort.signal) }
     try {
       await writeSnapshot(folder, source, options)
     } catch (error) {
@@ -307,17 +304,4 @@ export class SnapshotMaker {
 function noneProved(error: unknown): readonly MemberSetLink[] {
   if (!isUnprovable(error)) throw error
   return []
-}
-
-/** Lets the event loop and the disk go on: after each slice of work a pause, so that work takes no more than its share. */
-export function createPace(signal: AbortSignal, share = SHARE): () => Promise<void> {
-  let sliceStartMs = performance.now()
-  return async () => {
-    const workedMs = performance.now() - sliceStartMs
-    if (workedMs < SLICE_MS) return
-    // On a busy loop most of that time was others' work; a long pause after it would never come to an end.
-    await new Promise((resolve) => setTimeout(resolve, Math.min(PAUSE_MS_MAX, workedMs * (1 / share - 1))))
-    signal.throwIfAborted()
-    sliceStartMs = performance.now()
-  }
 }

@@ -8,7 +8,7 @@ import type { ChainRules } from '../chain/chain-rules.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { saveProofs } from '../chain/saved-proofs.ts'
 import { archivesAt } from '../chain/trail-periods.ts'
-import { createPace } from './maker.ts'
+import { gently } from '../../host/gently.ts'
 import { isUnprovable } from './proof.ts'
 import { verifySnapshot } from './verify.ts'
 
@@ -54,7 +54,7 @@ export async function pruneBlocks({ keepBlocks, lifetimeMsMax }: PruneOptions, {
     }
     const index = ledger.indexOfHeight(height)
     if (index === undefined) return undefined
-    if (archivesAt(readerOf(world.view()), newest.header.height)) await saveProofs({ store, world }, height, createPace(signal))
+    if (archivesAt(readerOf(world.view()), newest.header.height)) await saveProofs({ store, world }, height, gently(signal))
     const receiptRows = await world.pruneReceipts(height, signal)
     const segments = await ledger.prune(index)
     logger.info({ below: height, receiptRows, segments, firstIndex: ledger.firstIndex() }, 'blocks pruned')

@@ -7,7 +7,7 @@ import type { TopSlot } from '../../state/snapshot/tree.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { invalidSnapshot } from '../../state/snapshot/format.ts'
 import type { MemberPeriod } from '../../primitives/member-history.ts'
-import { createPace } from './maker.ts'
+import { gently } from '../../host/gently.ts'
 import { checkProof } from './proof.ts'
 import { snapshotBlock } from './restore.ts'
 import { unpackWindow } from './window.ts'
@@ -30,7 +30,7 @@ export async function verifySnapshot(folder: SnapshotFolder, height: number, { c
   const proof = await folder.proof(height)
   if (proof === undefined) throw new SteleError({ code: 'SNAPSHOT_NOT_CERTIFIED', message: 'nothing here proves that the snapshot\'s block is final', details: { height } })
   const { finality } = checkProof(read, proof, chain, trusted)
-  const pace = createPace(signal, share)
+  const pace = gently(signal, share)
   const { chunks } = read.manifest
   const tops: TopSlot[] = []
   const rows = { state: 0, index: 0, window: 0, block: 0 }

@@ -18,7 +18,7 @@ import type { PostOffice } from '../../vault/replication/mailbox-delivery.ts'
 import type { ChainRules } from '../chain/chain-rules.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import { locationOf, proofAt } from '../chain/saved-proofs.ts'
-import { createPace } from '../snapshot/maker.ts'
+import { gently } from '../../host/gently.ts'
 import { AnnexKeys } from './annex-keys.ts'
 import type { AnnexKind } from './annex-keys.ts'
 import { Annexes } from './annexes.ts'
@@ -87,7 +87,7 @@ export class Trail {
     const { signal } = this.#stop
     const forget = (row: Row) => mailbox.forget(addressOf(row))
     const own = { rows: this.rows, sealed, annexes: Object.values(this.#annexes), forget, signal }
-    this.archiver = new Archiver({ ...ports, ...own, pace: createPace(signal) }, options.partBytes)
+    this.archiver = new Archiver({ ...ports, ...own, pace: gently(signal) }, options.partBytes)
   }
 
   async start(schedule = SCHEDULE): Promise<void> {
