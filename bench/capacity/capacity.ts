@@ -1,17 +1,20 @@
 // Whether ten times the patients slow anything down, and what a patient, a resource and a read cost
 // (docs/reference/performance.md#capacity).
 import type { Cleanup } from '../cleanup.ts'
-import { median, residentMiB, timeMs } from '../measure.ts'
+import { median, timeMs } from '../measure.ts'
 import type { Sizes } from '../options.ts'
 import type { Goal, Row, Unit } from '../report.ts'
+import { chartOf, loincOf } from './export.ts'
 import { Population } from './population.ts'
 import { openSite, type Site } from './site.ts'
-import { cpuOf, minus, storedBytes, untilQuiet, type Usage } from './usage.ts'
+import { cpuOf, minus, ownMiB, storedBytes, untilQuiet, type Usage } from './usage.ts'
 
 /** Resources in a chart. */
 const [SMALL, FULL] = [3, 155]
 /** The first code is only in the first load, so its hits stay the same. The second is in every load. */
 const [STEADY, RARE] = ['4548-4', '2951-2']
+/** Only the sampled patients consent, so they alone are its hits. */
+const COMMON = loincOf(chartOf(0, SMALL)[2]!)!
 const STEADY_HITS = 10
 /** The first load shows the rate, from which the others are sized. */
 const LOAD = { firstPatients: 200, msMax: 600_000 }
@@ -58,7 +61,7 @@ export async function measureCapacity(sizes: Sizes, cleanup: Cleanup, say: Say):
       add({
         figure: `${name} memory after the load`,
         unit: 'MiB',
-        values: [residentMiB(pid)],
+        values: [ownMiB(pid)],
         goal: LEVEL,
       })
     const stored = await storedBytes(site)
@@ -131,6 +134,10 @@ async function* measureWork(
   yield row('search with the same hits', 'ms', await each(turns, () => people.search(STEADY)), SAME)
 
   const leaving = people.sample(runs, (patient) => !people.planted.has(patient))
+  for (const patient of leaving) await people.clientOf(patient)
+  const common = await each(turns.slice(0, runs), () => people.search(COMMON))
+  yield row('search for a code that nearly all patients have', 'ms', common)
+
   const write = async (turn: number): Promise<number> =>
     site.write((await people.clientOf(leaving[turn % leaving.length]!)).signer().id)
   yield row('write of one resource', 'ms', await each(turns, write), SAME)
@@ -145,7 +152,7 @@ async function* measureWork(
       await stop()
       ready.push(await timeMs(start))
       cpu.push(await untilQuiet(pid(), capacity.quietMs, say))
-      memory.push(residentMiB(pid()))
+      memory.push(ownMiB(pid()))
     }
     yield row(`${name} restart, until ready`, 'ms', ready, SAME)
     yield row(`${name} restart, CPU until quiet`, 'ms', cpu, SAME)

@@ -13,7 +13,11 @@ export interface Resource {
   readonly resourceType: string
   readonly id: string
   readonly identifier?: readonly { readonly system: string; readonly value: string }[]
+  readonly code?: { readonly coding: readonly { readonly system: string; readonly code: string }[] }
 }
+
+export const loincOf = ({ code }: Resource): string | undefined =>
+  code?.coding.find(({ system }) => system === 'http://loinc.org')?.code
 
 /** The Patient, an Encounter, an Observation with the LOINC code `planted` if given, and so on. */
 export function chartOf(patient: number, resources: number, planted?: string): Resource[] {

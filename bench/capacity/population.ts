@@ -13,9 +13,10 @@ import { claimAccount } from '../../institution/unclaimed.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { ASKED } from '../chart-hospital.ts'
 import type { Cleanup } from '../cleanup.ts'
-import { residentMiB, timeMs } from '../measure.ts'
-import { chartOf, writeExport, type Resource } from './export.ts'
+import { timeMs } from '../measure.ts'
+import { chartOf, loincOf, writeExport, type Resource } from './export.ts'
 import type { Site } from './site.ts'
+import { ownMiB } from './usage.ts'
 
 export class Population {
   count = 0
@@ -49,7 +50,7 @@ export class Population {
     })
     this.#cleanup.add(async () => void child.kill())
     const watch = setInterval(() => {
-      this.importerMiB = Math.max(this.importerMiB, residentMiB(child.pid!) || 0)
+      this.importerMiB = Math.max(this.importerMiB, ownMiB(child.pid!) || 0)
     }, 200)
     child.once('exit', () => clearInterval(watch))
     const said: string[] = []
@@ -101,19 +102,22 @@ export class Population {
     return ms
   }
 
-  /** Returns the time of the search. Throws unless it finds exactly the planted records. */
+  /** Returns the time of the search. Throws unless it finds exactly the consenting patients' records. */
   async search(code: string): Promise<number> {
     const holders = [...this.planted.keys()].filter((each) => this.planted.get(each) === code)
-    assert.notEqual(holders.length, 0)
     for (const patient of holders) await this.clientOf(patient)
     let found: unknown[] = []
     const ms = await timeMs(async () => {
       const where = [{ code: `http://loinc.org|${code}` }]
-      const { hits, failed, faults } = await stele.search(this.#site.physician, { ...ASKED, where })
+      const asked = { ...ASKED, where, limit: 5000 }
+      const { hits, failed, faults } = await stele.search(this.#site.physician, asked)
       assert.deepEqual([...failed, ...faults], [])
       found = hits.map(({ descriptor }) => descriptor?.id)
     })
-    const source = holders.map((patient) => this.#chartOf(patient)[2]!.id)
+    const source = [...this.#clients.keys()]
+      .flatMap((patient) => (this.erased.has(patient) ? [] : this.#chartOf(patient)))
+      .flatMap((each) => (loincOf(each) === code ? each.id : []))
+    assert.notEqual(source.length, 0)
     assert.deepEqual(found.sort(), source.sort())
     return ms
   }

@@ -19,6 +19,12 @@ export function cpuOf({ network, custodian }: Site): Usage {
   }
 }
 
+/** Leaves out mapped files, such as LevelDB's tables: they count as resident, but are page cache. */
+export function ownMiB(pid: number): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'utf8')
+  return Number(/^RssAnon:\s+(\d+) kB/m.exec(status)?.[1]) / 1024
+}
+
 export const minus = (after: Usage, before: Usage): Usage =>
   Object.fromEntries(
     Object.entries(after).map(([part, value]) => [part, value - (before[part] ?? 0)]),
