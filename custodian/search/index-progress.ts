@@ -34,8 +34,8 @@ interface Notes {
   readonly revision: number
 }
 
-/** Why records of a chart are not in the index. */
-type GapKind = 'unreadable' | 'formatOne'
+/** Why records of a chart are not in the index. With `identity`, her identifiers are not. */
+type GapKind = 'unreadable' | 'formatOne' | 'identity'
 type Sealed = Readonly<Record<'patient' | 'account', Uint8Array>>
 
 export interface Due {
@@ -127,13 +127,17 @@ export class IndexProgress {
     return this.#db.get('SELECT 1 FROM gaps') !== undefined
   }
 
+  get lacksIdentities(): boolean {
+    return this.#db.get("SELECT 1 FROM gaps WHERE kind = 'identity'") !== undefined
+  }
+
   recordsMissing(kind: GapKind): number {
     return this.#db.get<{ n: number }>('SELECT total(count) AS n FROM gaps WHERE kind = ?', kind)!.n
   }
 
   /** Those that were tried longest ago. */
   unreadable(limit: number): string[] {
-    const sql = "SELECT * FROM gaps WHERE kind = 'unreadable' ORDER BY rowid LIMIT ?"
+    const sql = "SELECT * FROM gaps WHERE kind <> 'formatOne' ORDER BY rowid LIMIT ?"
     return this.#db.all<Sealed>(sql, limit).flatMap((row) => this.#open(row) ?? [])
   }
 

@@ -201,7 +201,10 @@ export class IndexWriter {
         const state = states.get(name)
         if (weight >= this.#segments.blobWeight * FILL) return void left.push(name)
         await this.#countFormatOne(name, state)
-        if (!state) return this.progress.setGap(name, 'unreadable', 0)
+        if (!state) {
+          this.progress.setGap(name, 'identity', 0)
+          return this.progress.setGap(name, 'unreadable', 0)
+        }
         const missing = await this.#missing(name, state.revision)
         const items = missing.items.filter((item) => (weight += weightOf(item)) <= WEIGHT_MAX)
         if (items.length > 0) added.push({ ...missing, items })
@@ -227,16 +230,17 @@ export class IndexWriter {
     await this.#segments.merge()
   }
 
-  /** The patient item, if it differs from the newest one in the index. */
+  /** The patient item, if it differs from the newest one in the index. Notes if there can be none. */
   async changedIdentity(name: string): Promise<IndexedItem | undefined> {
     const subject = fromHex(name)
     const identity = await this.#parts.keys.patients.identity(subject).catch((error: unknown) => {
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       this.#parts.logger.error({ error }, 'a damaged patient file is not indexed')
     })
+    const held = (await this.#set.identityOf(subject))?.value
+    this.progress.setGap(name, 'identity', +(identity === undefined && held === undefined))
     if (identity === undefined) return undefined
     const terms = patientTerms(identity)
-    const held = (await this.#set.identityOf(subject))?.value
     const isSame = held ? equalBytes(held, identityDigest(terms)) : terms.terms.length === 0
     return isSame ? undefined : { subject, key: PATIENT_KEY, version: 0, ...terms }
   }

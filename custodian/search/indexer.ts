@@ -318,7 +318,9 @@ export class Indexer {
       this.#reported === 'backlog' &&
       (!this.#isSynced || kind === 'needed' || isLongAgo(this.#flushedAsOfMs))
     if (goesOn || this.#isLate || (kind === 'needed' && isLongAgo(sinceMs))) return 'backlog'
-    return this.#progress.hasGaps ? 'records' : null
+    if (!this.#progress.hasGaps) return null
+    // Only a backlog warns those who search by identifier.
+    return this.#progress.lacksIdentities ? 'backlog' : 'records'
   }
 
   get #isReportDue(): boolean {

@@ -19,6 +19,7 @@ import { IMPORTER } from '../../institution/record-lookup.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { evaluate } from '../../privacy/search/oprf.ts'
@@ -264,7 +265,7 @@ function withIndexer(onCall, work) {
         (s) => !s.busy && s.waiting === 0,
       )
     try {
-      await work(indexer, idle)
+      await work(indexer, idle, keys)
     } finally {
       await indexer.stop()
       await indexer.close()
@@ -287,6 +288,26 @@ t.test('a start scans nothing, and searchers hear of a rebuild', async (t) => {
     await idle()
     t.same(await found('late'), [1, true])
   })
+})
+
+t.test('those who search by identifier hear of a patient file that cannot be read', async (t) => {
+  const gap = async () => (await client.callSigned('index_state', {})).details.gap
+  await withIndexer(
+    () => {},
+    async (indexer, idle, { patients }) => {
+      await idle()
+      const damage = new SteleError({ code: 'KEY_STORE_DAMAGED', message: 'damaged' })
+      const reading = t.capture(patients, 'identity', () => Promise.reject(damage))
+      await indexer.carryOut('rebuild')
+      await idle()
+      t.equal(await gap(), 'backlog')
+      t.same(await found('late'), [1, false, 'SEARCH_INDEX_INCOMPLETE'])
+      reading.restore()
+      await indexer.carryOut('scan')
+      await idle()
+      t.equal(await gap(), null)
+    },
+  )
 })
 
 t.test('searchers hear of a change that waits long, and of no other', async (t) => {
