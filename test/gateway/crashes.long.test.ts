@@ -2,10 +2,11 @@
 // The seed fixes the writes and the delays of the kills, though not the machine's timing.
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import { readFileSync, rmSync } from 'node:fs'
+import { globSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
+import { chartOf } from '../../bench/capacity/export.ts'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { startNode } from '../../cli/devnet/dev-network.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
@@ -17,12 +18,14 @@ import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { itemsOf, textOf } from '../../custodian/labels/items.ts'
 import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
+import { toIdentity } from '../../custodian/patient-identity.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { LOAD_LIMITS } from '../../gateway/fhir/write/load.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { awaitIndex } from '../../institution/flush-index.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { isBackupCopy } from '../../primitives/calls/chart-log.ts'
+import { isBackupCopy, isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
+import { poll } from '../../primitives/retry.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { newClerk, newNumber, pid, resultOf, sendAll, settledQueue } from '../helpers/feed.ts'
@@ -235,6 +238,47 @@ await t.test(
     t.same(rows.sort(), ['no,yes,no', 'no,yes,no', 'yes,yes,yes'])
   },
 )
+
+await t.test('a bulk import continues after a kill of the gateway', LONG, async (t) => {
+  const count = bySize({ usual: 20, full: 1000 })
+  const charts = range(count).map((n) => chartOf(n, 3))
+  const body = range(3)
+    .flatMap((at) => charts.map((chart) => JSON.stringify(chart[at])))
+    .join('\n')
+  const start = async () => {
+    const headers = { 'content-type': 'application/fhir+ndjson', prefer: 'respond-async' }
+    const started = await net.fhir(MEMBER, 'POST', '$import', body, headers)
+    assert.equal(started.status, 202, started.text)
+    return started.headers.get('content-location')
+  }
+  const until = (ask) => poll(ask, { until: Boolean, pauseMs: 10 })
+  const checkpoints = () => globSync(join(folder, 'gateway/import-checkpoints/files/*/*'))
+
+  const job = await start()
+  await until(async () => checkpoints().length > 0)
+  await net.restartGateway(MEMBER)
+  t.equal((await net.fhir(MEMBER, 'GET', job)).status, 404)
+  const again = await start()
+  const { status, json, text } = await until(async () => {
+    const answer = await net.fhir(MEMBER, 'GET', again)
+    return answer.status !== 202 && answer
+  })
+  t.equal(status, 200, text)
+  t.match(text, 'this continued an earlier import')
+  const [created, updated, unchanged, refused] = json.parameter.map((each) => each.valueInteger)
+  t.same([created + unchanged, updated, refused], [3 * count, 0, 0])
+  t.same(checkpoints(), [])
+
+  const stored = async ([{ identifier }, , { id }]) => {
+    const accounts = await door.findAccounts(toIdentity({ identifiers: identifier }))
+    const { entries } = (await getChartLog(client, accounts[0])).chart
+    const { status: byAlias } = await net.fhir(MEMBER, 'GET', `Observation/${id}`)
+    return [accounts.length, entries.filter((entry) => !isStoredAsInternal(entry)).length, byAlias]
+  }
+  const found = []
+  for (const chart of charts) found.push(await stored(chart))
+  t.strictSame(found, Array(count).fill([1, 3, 200]), 'each patient and each record once')
+})
 
 await t.test('the custodian recovers right after acknowledged writes', LONG, async (t) => {
   const path = join(folder, 'custodian.yaml')
