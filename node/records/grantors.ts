@@ -10,6 +10,8 @@ import type { PackDatabase } from './pack-database.ts'
 export const ANYONE = 'anyone'
 /** Ended rows that are dropped with each change. More than a change adds, as a rule. */
 const DROPS_PER_CHANGE = 16
+/** A consent with more counts for anyone. Searches wait for the map, so no change may cost much. */
+const NAMES_MAX = 32
 
 export function actorName(actor: Actor): string {
   if (actor.kind === 'account') return `account ${toHex(actor.value)}`
@@ -59,7 +61,8 @@ export class Grantors {
     const reach = reachOf(reader, consent)
     if (reach === undefined || reach.until <= timeMs) return
     const { patient, names, until } = reach
-    for (const name of new Set(names))
+    const distinct = new Set(names)
+    for (const name of distinct.size > NAMES_MAX ? [ANYONE] : distinct)
       sql.run('INSERT INTO grantors VALUES (?, ?, ?, ?)', name, patient, consent, Number(until))
   }
 

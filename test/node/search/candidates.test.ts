@@ -163,3 +163,15 @@ t.test('ended consents leave the map, and a map that is emptied hides nobody', a
   await inventory.catchUp()
   t.ok(has(account, account))
 })
+
+t.test('a directive with very many actors costs one row, and is still found', async (t) => {
+  const world = new ConsentWorld()
+  const inventory = await built(followedChain(world))
+  const roles = (rule) => range(32).map((n) => ({ kind: 'role', value: 1000 + 32 * rule + n }))
+  const rules = range(31).map((rule) => ruleOf('permit', { actors: roles(rule) }))
+  const last = ruleOf('permit', { actors: [person(world.doctor)] })
+  t.equal(world.direct([ruleOf('deny'), ...rules.slice(1), last]).code, 'OK')
+  const { account } = world.patient
+  t.ok((await candidatesIn(world, inventory, permitOf(world.doctor)))()(account, account))
+  t.equal(inventory.db.sql.all('SELECT name FROM grantors').length, 1)
+})
