@@ -27,7 +27,8 @@ export interface LoadedSegment {
 
 type Terms = SearchQuery['terms']
 
-const ITEMS_PER_PAUSE = 1024
+/** Out of order, each item costs a query for every name of the searcher. */
+const ITEMS_PER_PAUSE = 16
 /** Parts of one segment that are read at once, because each may be a round trip away. */
 const PARTS_AT_ONCE_MAX = 8
 

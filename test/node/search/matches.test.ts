@@ -17,3 +17,22 @@ t.test('it pauses between parts that all claim the same accounts', async (t) => 
   t.equal((await Array.fromAsync(matches)).length, 1)
   t.equal(most, 1)
 })
+
+t.test('it pauses while it tests accounts that come in the wrong order', async (t) => {
+  const positions = Array.from({ length: 200 }, (_, position) => position)
+  const segment = asOnePart({
+    find: () => new Map(positions.map((position) => [position, false])),
+    item: (position) => ({ subject: new Uint8Array(32).fill(255 - position), key: PATIENT_KEY }),
+  })
+  let [tested, most] = [0, 0]
+  const hasCandidate = (first, last) => ((most = Math.max(most, ++tested)), first !== last)
+  const matches = matchesIn(
+    [{ segment, revision: 0, tokens: [{}] }],
+    [{ field: 'identifier', clause: 0 }],
+    async () => (tested = 0),
+    undefined,
+    () => hasCandidate,
+  )
+  t.same(await Array.fromAsync(matches), [])
+  t.ok(most <= 16, `${most} tests between two pauses`)
+})
