@@ -18,6 +18,7 @@ import {
 import type { Catalog, Part, Period } from '../../state/db/trail-catalog.ts'
 import { rowBytes } from '../../state/snapshot/format.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
+import type { ChainRules } from '../chain/chain-rules.ts'
 import { locationOf, savedProofKey } from '../chain/saved-proofs.ts'
 import type { Annexes } from './annexes.ts'
 import { isLost } from './sealed-rows.ts'
@@ -31,12 +32,16 @@ const SCAN_ROWS = 1_000
 const NEXT_ROUND_MS = { complete: 7 * DAY_MS, incomplete: 6 * HOUR_MS }
 
 const ROUND_KEY = rowKey('meta', utf8Bytes('trail-round'))
-/** A round visits all parts, newest first. It goes on below the catalog key `below`, at `atMs`. */
+/**
+ * A round visits all parts, newest first. It goes on below the catalog key `below`, at `atMs`.
+ * Between rounds, `isComplete` is the result of the last one.
+ */
 const roundRow = struct({ horizon: u64, below: bytes({ max: 80 }), isComplete: boolean, atMs: u64 })
 
 export interface ArchiverPorts {
   readonly world: Pick<WorldState, 'amend' | 'rows' | 'whenReleased'>
   readonly store: { readonly finalHeight: number }
+  readonly rules: Pick<ChainRules, 'periods'>
   readonly rows: TrailRows
   readonly sealed: SealedRows
   readonly annexes: readonly Annexes[]
@@ -55,6 +60,8 @@ const removal = (key: Uint8Array): WriteOperation => ({ key, value: undefined })
 export class Archiver {
   readonly #ports: ArchiverPorts
   readonly #partBytes: number
+  /** How many sets of voters the chain had had when this process last began a round. */
+  #voterSets: number | undefined
 
   constructor(ports: ArchiverPorts, partBytes = PART_BYTES) {
     this.#ports = ports
@@ -101,7 +108,7 @@ export class Archiver {
 
   /** The same round clears the database, fills a new node's vault, and replaces what was lost. */
   async #round({ periods, horizon, deleted }: Catalog): Promise<void> {
-    const { world, rows, annexes, clock, pace, logger } = this.#ports
+    const { world, rules, rows, annexes, clock, pace, logger } = this.#ports
     const fresh = {
       horizon: BigInt(horizon),
       below: partKey(horizon + 1),
@@ -113,7 +120,13 @@ export class Archiver {
     const stored = world.rows().get(ROUND_KEY)
     const last = stored && decode(roundRow, stored)
     const round = { ...(last?.horizon === fresh.horizon ? last : fresh) }
-    if (round.atMs > clock.nowMs()) return
+    // Members serve only voters, so a new node must try again as soon as it has become one.
+    const mayGetMore = !round.isComplete && this.#voterSets !== rules.periods.length
+    if (round.atMs > clock.nowMs() && !mayGetMore) return
+    if (equalBytes(round.below, fresh.below)) {
+      Object.assign(round, fresh)
+      this.#voterSets = rules.periods.length
+    }
     for (let count = 1; ; count++) {
       const part = await rows.partIn({ from: partKey(0), to: round.below, reverse: true })
       if (part === undefined) break
@@ -135,7 +148,7 @@ export class Archiver {
     }
     if (deleted) for (const each of annexes) await each.deleteUpTo(deleted.end, pace)
     const waitMs = NEXT_ROUND_MS[round.isComplete ? 'complete' : 'incomplete']
-    await save({ ...fresh, atMs: BigInt(clock.nowMs() + waitMs) })
+    await save({ ...fresh, isComplete: round.isComplete, atMs: BigInt(clock.nowMs() + waitMs) })
     const level = round.isComplete ? 'info' : 'warn'
     logger[level]({ below: horizon, complete: round.isComplete }, 'audit archive checked')
   }

@@ -194,6 +194,29 @@ t.test('a node that joins reads the archives of others, then keeps its own', asy
   t.equal(await served(joiner, made), expected(unproven))
 })
 
+t.test('a learner copies the archives once it votes, or restarts, without waiting', async (t) => {
+  const { node, nodes, cluster } = await due(t, 3, 1)
+  await node.trail.archiver.run()
+  const [promoted, restarted] = nodes.slice(1)
+  cluster.down.add(1)
+  for (const learner of [promoted, restarted]) {
+    await learner.world.amend(await snapshotRows(node))
+    await learner.trail.archiver.run()
+  }
+  cluster.down.clear()
+  const { reads } = promoted
+  await promoted.trail.archiver.run()
+  t.equal(promoted.reads, reads, 'while nothing changes, it waits')
+  promoted.rules.periods.push({ from: 2n ** 40n })
+  await restarted.restart()
+  for (const { trail } of [promoted, restarted]) await trail.archiver.run()
+  cluster.down.add(1).add(2).add(3)
+  for (const each of [promoted, restarted]) {
+    await each.restart()
+    t.equal(text(await trailOf(each, 1)), text(await trailOf(node, 1)))
+  }
+})
+
 t.test('a lost archive is an error until another member replaces it', async (t) => {
   const { node, nodes, made, cluster, clock } = await due(t, 2)
   for (const { trail } of nodes) await trail.archiver.run()

@@ -40,7 +40,8 @@ export async function openScene(
   for (const vault of cluster.vaults) {
     const world = openWorldState(await database(join(vault.directory, 'state')), cluster)
     const chain = { finalHeight: Infinity, keeps: () => false }
-    const node = { ...vault, world, chain, reads: 0, fault: undefined }
+    const rules = { chain: cluster.chain, periods: [] }
+    const node = { ...vault, world, chain, rules, reads: 0, fault: undefined }
     const chunk = async (blob, index) => {
       node.reads++
       if (node.fault) throw new SteleError({ code: node.fault, message: 'planted' })
@@ -62,7 +63,7 @@ export async function openScene(
           blobs: vault.store,
           reader: { chunk },
           logger: silentLogger,
-          rules: { chain: cluster.chain, periods: [] },
+          rules,
           askAll: (question) =>
             nodes.flatMap((other) => (other === node ? [] : ask(other, question))),
         },
