@@ -2,6 +2,7 @@
  * Narrows a search to the patients who could permit it, so that a common code costs no more than
  * the searcher's consents. It decides nothing: each candidate is still judged.
  */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { implicitJudge } from '../../contracts/access/consent-judge.ts'
 import type { UseSources } from '../../contracts/access/verdict.ts'
 import { personFacts } from '../../contracts/consent/person-facts.ts'
@@ -19,6 +20,9 @@ import type { SearchPermit } from './permit.ts'
 export type HasCandidate = (first: Uint8Array, last: Uint8Array) => boolean
 /** Each reader of accounts takes its own test, which remembers where it stands. */
 export type Candidates = () => HasCandidate
+
+/** How long a search waits for a map that is behind the state. */
+const WAIT_MS = 2_000
 
 export const EVERYONE: Candidates = () => () => true
 
@@ -52,7 +56,7 @@ function namesOf(
   ]
 }
 
-/** They cover every block that was committed at the call. Everyone, while the map is being built. */
+/** They cover every block that was committed at the call. Everyone, without a current map. */
 export async function candidatesOf(
   inventory: Pick<PackInventory, 'catchUp' | 'isBuilt' | 'map'>,
   sources: UseSources,
@@ -60,8 +64,8 @@ export async function candidatesOf(
 ): Promise<Candidates> {
   const names = namesOf(sources, permit)
   if (names === undefined) return EVERYONE
-  await inventory.catchUp()
-  if (!inventory.isBuilt) return EVERYONE
+  const late = await Promise.race([inventory.catchUp(), sleep(WAIT_MS, 'late', { ref: false })])
+  if (late !== undefined || !inventory.isBuilt) return EVERYONE
   const { map } = inventory
   const isBetween = (first: Uint8Array, account: Uint8Array, last: Uint8Array): boolean =>
     compareBytes(first, account) <= 0 && compareBytes(account, last) <= 0

@@ -1,5 +1,6 @@
 // The patients that a search looks at must include everyone whose hits the ledger would disclose.
 import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { sourcesAt } from '../../../contracts/access/sources.ts'
 import { disclosureOf } from '../../../contracts/search/hits.ts'
@@ -130,6 +131,13 @@ t.test('a search that needs no consent, or has no complete map, looks at everyon
     (await candidatesIn(world, map, permit)) !== EVERYONE
   t.ok(await isNarrowed(permitOf(world.doctor, 'TREAT', 'records')))
   t.notOk(await isNarrowed(permitOf(world.doctor), chain.open()), 'during a build')
+  const stop = new AbortController()
+  const behind = {
+    isBuilt: true,
+    catchUp: () => sleep(600_000, undefined, { signal: stop.signal }),
+  }
+  t.notOk(await isNarrowed(permitOf(world.doctor), behind), 'with a map that stays behind')
+  stop.abort()
   t.notOk(await isNarrowed(permitOf(world.doctor, 'BTG', 'emergency')))
   t.notOk(await isNarrowed(permitOf(world.hospital, 'TREAT', 'enrolment')))
 
