@@ -4,7 +4,9 @@ import { getStateProofs } from '../client/actions/get-state-proofs.ts'
 import type { Client, SignedOptions } from '../client/create-client.ts'
 import { erasedPositions, KeptSlots, packAt } from '../contracts/charts/kept-packs.ts'
 import type { KeptPack } from '../contracts/charts/kept-packs.ts'
+import { custodianMember } from '../contracts/charts/read.ts'
 import { heads, rows as logRows } from '../contracts/charts/tables.ts'
+import { accounts } from '../contracts/identity/accounts.ts'
 import { remoteState } from '../datasets/remote-state.ts'
 import type { RemoteState } from '../datasets/remote-state.ts'
 import { toHex } from '../primitives/bytes.ts'
@@ -130,6 +132,10 @@ export async function* erasedPatients(state: ProvenState): AsyncGenerator<Uint8A
     yield* rows.filter((_, i) => found[i]?.erased).map(({ subject }) => subject)
   }
 }
+
+/** The member that keeps a chart now, which may have inherited it. */
+export const keeperOf = (state: ProvenState, subject: Uint8Array): Promise<number> =>
+  state.rows().read((reader) => custodianMember(reader, reader.get(accounts, subject)!.member))
 
 /** The highest format 1 version of each record; 0 if it has none. */
 export async function latestVersions(

@@ -1,8 +1,7 @@
 /** `stele record put --first-load`: runs the load, and shows its progress and result. */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { provenAccount } from '../../../client/charts/sources.ts'
-import { erasedPatients, provenStateOf } from '../../../custodian/proven-erasures.ts'
+import { erasedPatients, keeperOf, provenStateOf } from '../../../custodian/proven-erasures.ts'
 import type { Institution } from '../../../institution/institution.ts'
 import { firstLoad } from '../../../institution/load/first-load.ts'
 import { progressText, remainingText } from '../../../institution/load/store-parts.ts'
@@ -40,8 +39,9 @@ interface Options extends ImportOptions {
 
 /** An erasure leaves nothing to recognize a patient by, so only the operator can keep her out. */
 async function requireNoneErased({ client, member }: Institution): Promise<void> {
-  for await (const patient of erasedPatients(provenStateOf(client, {}))) {
-    if ((await provenAccount(client, patient, {})).member !== member) continue
+  const state = provenStateOf(client, {})
+  for await (const patient of erasedPatients(state)) {
+    if ((await keeperOf(state, patient)) !== member) continue
     const message =
       'patients were erased here, and an older export would bring them back; take them out of it, and add --without-erased'
     throw new SteleError({ code: 'USAGE_CHOICE', message })
