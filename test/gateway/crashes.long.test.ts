@@ -277,7 +277,11 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
   }
   const found = []
   for (const chart of charts) found.push(await stored(chart))
-  t.strictSame(found, Array(count).fill([1, 3, 200]), 'each patient and each record once')
+  t.strictSame(
+    found,
+    charts.map(() => [1, 3, 200]),
+    'each patient and each record once',
+  )
 })
 
 await t.test('the custodian recovers right after acknowledged writes', LONG, async (t) => {
