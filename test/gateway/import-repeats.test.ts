@@ -1,5 +1,5 @@
 import t from 'tap'
-import { refusedRepeats } from '../../gateway/fhir/write/import-repeats.ts'
+import { refusedRepeats } from '../../gateway/fhir/import/repeats.ts'
 
 function refused(...resources) {
   const lines = resources.map(([name], at) => ({ number: at + 1, name, patient: 'Patient/1' }))

@@ -5,7 +5,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { notFound, Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, refuseApplications, sendFhir } from '../http.ts'
 import { Unfiled } from '../unfiled.ts'
-import { ImportJobs } from './import-jobs.ts'
+import { ImportJobs } from '../import/jobs.ts'
 import { Journal } from './journal.ts'
 import { WriteLoad } from './load.ts'
 import { dropOldMismatches } from './mismatches.ts'
@@ -150,7 +150,7 @@ export async function serveWrites(
     scope.removeAllContentTypeParsers()
     scope.addContentTypeParser('*', (_request, stream, done) => done(null, stream))
     route(scope, ['POST', '/$import'], NDJSON, async (request, reply) =>
-      (await import('./bulk-import.ts')).bulkImport(context, request, reply),
+      (await import('../import/bulk-import.ts')).bulkImport(context, request, reply),
     )
   })
 }

@@ -1,6 +1,6 @@
 /** Divides the lines of one chart, if they are too many to hold in memory together. */
 import { groupBy } from '../../../primitives/group-by.ts'
-import { hashOf, type Line } from './import-lines.ts'
+import { hashOf, type Line } from './lines.ts'
 
 export interface PartLimits {
   readonly linesMax: number

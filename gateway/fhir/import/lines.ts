@@ -11,7 +11,7 @@ import { localName, saysPatient } from '../../../interop/fhir/references.ts'
 import { DIRECTORY_TYPES } from '../../../interop/labels/elements.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { parseFhirJson } from '../json.ts'
-import { subjectsOf } from './homes.ts'
+import { subjectsOf } from '../write/homes.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 
 const USELESS_LINES_MAX = 1_000_000

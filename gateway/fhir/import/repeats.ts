@@ -2,7 +2,7 @@
 import { asList, asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
-import type { Line } from './import-lines.ts'
+import type { Line } from './lines.ts'
 
 function factsOf(json: JsonObject): { timeMs: number; birth: string; family: string } {
   return {
