@@ -134,8 +134,14 @@ export async function* erasedPatients(state: ProvenState): AsyncGenerator<Uint8A
 }
 
 /** The member that keeps a chart now, which may have inherited it. */
-export const keeperOf = (state: ProvenState, subject: Uint8Array): Promise<number> =>
-  state.rows().read((reader) => custodianMember(reader, reader.get(accounts, subject)!.member))
+export async function keeperOf(state: ProvenState, subject: Uint8Array): Promise<number> {
+  const keeper = await state.rows().read((reader) => {
+    const account = reader.get(accounts, subject)
+    return account && custodianMember(reader, account.member)
+  })
+  if (keeper === undefined) throw unproven(accounts.keyOf(subject))
+  return keeper
+}
 
 /** The highest format 1 version of each record; 0 if it has none. */
 export async function latestVersions(
