@@ -4,8 +4,13 @@
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import type { ChartLog } from '../client/actions/get-chart-log.ts'
-import { concatBytes, u32Bytes } from '../primitives/bytes.ts'
-import { COPY_KEY_PREFIX, isBackupCopy, isCopyRecord } from '../primitives/calls/chart-log.ts'
+import { concatBytes, toHex, u32Bytes } from '../primitives/bytes.ts'
+import {
+  COPY_KEY_PREFIX,
+  isBackupCopy,
+  isCopyRecord,
+  recordIdOf,
+} from '../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../primitives/calls/chart-log.ts'
 import { idInChart } from '../primitives/calls/pack-labels.ts'
 import {
@@ -94,6 +99,15 @@ export const newCopyId = (subject: Uint8Array, random: Pick<Random, 'bytes'>): U
 /** The copies that are not erased, oldest first. */
 export const copiesOf = (chart: Chart): ChartEntry[] =>
   chart.entries.filter((entry) => entry.state !== 'erased' && isBackupCopy(entry))
+
+/** The copies that no later one replaces, oldest first. Usually one, with any increments. */
+export function copiesToApply(chart: Chart, opened: ReadonlyMap<string, BackupCopy>): BackupCopy[] {
+  const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
+  return copiesOf(chart).flatMap((entry) => {
+    const record = toHex(recordIdOf(chart, entry))
+    return replaced.has(record) ? [] : (opened.get(record) ?? [])
+  })
+}
 
 /** The records of the subject that were erased one by one. */
 export const erasedRecords = ({ chart, rows }: ChartLog): Uint8Array[] =>

@@ -31,6 +31,7 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
+import { copiedIdentity } from './copied-identity.ts'
 import type { AccountLabels, Mark } from './labels/account-labels.ts'
 import { labelsOf } from './labels/items.ts'
 import type { CustodianKeys } from './master-key.ts'
@@ -252,11 +253,15 @@ export class Backups {
     const log = await followChartLog(client, subject, { signal })
     if (log.head.erased || log.chart.isClosed) return true
     if (!mayInterrupt && this.#isImporting(log)) return false
-    const identity = await keys.patients.identity(subject)
-    const digest = markDigest(tagKey, identity)
+    const known = await keys.patients.identity(subject)
+    const digest = markDigest(tagKey, known)
     const plan = await keys.patients.labels.read(subject, (state) => planBackup(state, digest, log))
     if (plan === undefined) return true
     const { base, labels, snapshot } = plan
+    // The copies that this one replaces may be all that is left of a lost file.
+    const { identity } = (await keys.patients.hasFile(subject))
+      ? { identity: known }
+      : await copiedIdentity({ client, packs: keys.packs, signal }, log.chart)
     // The copy is stored at the log's revision, so it reflects every erasure below it.
     const files = divideFile({ identity, labels: withoutErased(labels, log) })
     const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))

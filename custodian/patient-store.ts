@@ -152,6 +152,11 @@ export class PatientStore {
     return withSplitNumbers((await this.#file(account)).identity)
   }
 
+  /** False if the custodian never knew anything about the owner, or has lost the file. */
+  async hasFile(account: Uint8Array): Promise<boolean> {
+    return (await this.#files.get(account)) !== undefined
+  }
+
   /** As `identity`, after a change that is under way. */
   settledIdentity(account: Uint8Array): Promise<PatientIdentity> {
     return this.#locks.run(toHex(account), () => this.identity(account))

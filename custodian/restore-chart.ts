@@ -12,7 +12,13 @@ import { PAGE_LIMITS } from '../primitives/calls/chart-requests.ts'
 import { errorCode } from '../primitives/error.ts'
 import { groupBy } from '../primitives/group-by.ts'
 import type { SealKeyPair } from '../privacy/seal.ts'
-import { copiesOf, COPY_BYTES_MAX, decodeCopy, withoutErased } from './backup-copy.ts'
+import {
+  copiesOf,
+  copiesToApply,
+  COPY_BYTES_MAX,
+  decodeCopy,
+  withoutErased,
+} from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { firstDirectoryKey } from './directory-key.ts'
 import { itemsOf, labelsOf } from './labels/items.ts'
@@ -256,13 +262,4 @@ async function* openRecords(
       after = decision.next
     } while (after !== null)
   }
-}
-
-/** The copies that no later one replaces, oldest first. Usually one, with any increments. */
-export function copiesToApply(chart: Chart, opened: ReadonlyMap<string, BackupCopy>): BackupCopy[] {
-  const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
-  return copiesOf(chart).flatMap((entry) => {
-    const record = toHex(recordIdOf(chart, entry))
-    return replaced.has(record) ? [] : (opened.get(record) ?? [])
-  })
 }

@@ -1,8 +1,7 @@
 // Which backup copies a recovery uses, and which format 1 records it reports as at stake.
 import t from 'tap'
 import { readChart } from '../../contracts/charts/read.ts'
-import { decodeCopy, encodeCopy, newCopyId } from '../../custodian/backup-copy.ts'
-import { copiesToApply } from '../../custodian/restore-chart.ts'
+import { copiesToApply, decodeCopy, encodeCopy, newCopyId } from '../../custodian/backup-copy.ts'
 import { formatOneOnly } from '../../custodian/restore-custodian.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'

@@ -11,6 +11,7 @@ import { Backups } from '../../custodian/backups.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { itemsOf, textOf } from '../../custodian/labels/items.ts'
 import { CustodianKeys, masterKeyOf } from '../../custodian/master-key.ts'
+import { keeperOf, provenStateOf } from '../../custodian/proven-erasures.ts'
 import { Town } from '../../examples/reconfigure/town.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importChart } from '../../institution/fhir-import.ts'
@@ -442,6 +443,19 @@ t.test(
       [false, false, true],
     )
 
+    const state = provenStateOf(hospital.client, {})
+    t.equal(await keeperOf(state, fromHex(bo)), 1)
+    await t.rejects(keeperOf(state, new Uint8Array(32)), { code: 'CUSTODIAN_ERASURE_UNPROVEN' })
+    const settledGap = async () => {
+      await hospital.door.index('flush')
+      await eventually(
+        () => hospital.door.index('status'),
+        ({ busy, waiting }) => !busy && waiting === 0,
+      )
+      return (await hospital.client.callSigned('index_state', {})).details.gap
+    }
+    t.equal(await settledGap(), 'backlog', 'a search by identifier is told that it may miss bo')
+
     await custodians.get(1).stop()
     t.match(await stele('custody', 'recover', ...governing(1)), {
       state: 'complete',
@@ -455,6 +469,7 @@ t.test(
     await heldBy([1, 4, 5, 6], 3)
     const [{ record }] = await put(1, 'bo', ['b1', 'b2'])
     t.same(await chartOf('bo', bo), ['b1', 'b2', 'bo'])
+    t.not(await settledGap(), 'backlog')
     await stele('record', 'erase', ...as(1), '--subject', bo, '--record', record, '--yes')
     t.same(await chartOf('bo', bo), ['b1', 'bo'])
   },

@@ -6,7 +6,10 @@ import { DatabaseSync } from 'node:sqlite'
 import t from 'tap'
 import * as stele from '../../client/index.ts'
 import { indexes, segments } from '../../contracts/search/tables.ts'
+import { copiesOf } from '../../custodian/backup-copy.ts'
+import { Backups } from '../../custodian/backups.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
+import { writeMark } from '../../custodian/health/recovery-mark.ts'
 import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
 import { IndexFiles } from '../../custodian/search/index-files.ts'
 import { Indexer } from '../../custodian/search/indexer.ts'
@@ -306,6 +309,37 @@ t.test('those who search by identifier hear of a patient file that cannot be rea
       await indexer.carryOut('scan')
       await idle()
       t.equal(await gap(), null)
+    },
+  )
+})
+
+t.test('a lost patient file makes no search short without a warning', async (t) => {
+  const cy = await scene.newPatient()
+  await run('identity', 'patient', '--account', cy.id, '--identifier', 'urn:mrn|cy')
+  await door.backUp(cy.account)
+  const gap = async () => (await client.callSigned('index_state', {})).details.gap
+  const outcome = async () => [(await postings('identifier', 'urn:mrn|cy')).length, await gap()]
+  const copies = async () => copiesOf((await stele.getChartLog(client, cy.account)).chart)
+  await withIndexer(
+    () => {},
+    async (indexer, idle, keys) => {
+      const after = (command) => indexer.carryOut(command).then(idle).then(outcome)
+      await idle()
+      await keys.start()
+      await keys.patients.erase([cy.account], t.fail)
+      t.same(await after('scan'), [1, null], 'the index keeps what it has')
+
+      const before = (await copies()).length
+      const verdicts = [{ name: 'later', confidentiality: 'R', sensitivities: [] }]
+      await keys.patients.rememberLabels(cy.account, { verdicts, resources: [] })
+      await new Backups({ member: 1 }, { client, keys, logger }).backUp(cy.account)
+      t.equal((await copies()).length, before + 1)
+      t.same(await after('rebuild'), [1, null], 'a newer copy still says who she is')
+
+      for (const { pack } of await copies()) await keys.packs.keepOnly(pack.pack, new Set())
+      t.same(await after('rebuild'), [0, 'backlog'], 'without the keys of the copies')
+      await writeMark(config.dataDir, (await copies()).at(-1).changedAt)
+      t.same(await after('scan'), [0, null], 'after the loss is accepted')
     },
   )
 })
