@@ -14,6 +14,7 @@ t.test('the newest version wins, in any order', async (t) => {
   t.same(refused(older, newer), [1])
   t.same(refused(newer, older), [2])
   t.same(refused(result(), result()), [])
+  t.same([refused(result(), older), refused(older, result())], [[1], [2]], 'an undated one loses')
 })
 
 t.test('two people under one id get none of the records', async (t) => {

@@ -34,7 +34,7 @@ export function refusedRepeats(
     }
     const newestMs = all.reduce((most, { timeMs }) => (timeMs > most ? timeMs : most), -Infinity)
     for (const { line, timeMs } of all)
-      if (timeMs < newestMs)
+      if (newestMs > (Number.isNaN(timeMs) ? -Infinity : timeMs))
         refused.set(line, badRequest('another line has a newer version of this resource'))
   }
   return refused
