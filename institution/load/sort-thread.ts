@@ -188,7 +188,9 @@ const index = {
 
 export type SortIndex = typeof index
 
-serveThread(index, (error) => {
-  const code = Number((error as { errcode?: number }).errcode) & 0xff
-  return SQLITE_DISK_ERRORS.includes(code) ? noScratchSpace(error) : error
+serveThread(index, {
+  explain(error) {
+    const code = Number((error as { errcode?: number }).errcode) & 0xff
+    return SQLITE_DISK_ERRORS.includes(code) ? noScratchSpace(error) : error
+  },
 })

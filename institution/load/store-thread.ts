@@ -1,8 +1,7 @@
 /** A thread of a first load: it labels the parts that it is given, enrols their patients and stores. */
-import { constants, getPriority, setPriority } from 'node:os'
 import { workerData } from 'node:worker_threads'
 import { loadCustodianConfig } from '../../custodian/config.ts'
-import { serveThread } from '../../host/thread.ts'
+import { lowerThreadPriority, serveThread } from '../../host/thread.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedPatient } from '../../interop/fhir/plan.ts'
 import type { Place } from '../../interop/fhir/source.ts'
@@ -45,8 +44,7 @@ interface Outcome {
 /** Faults of one patient's data or account, which say nothing about the next patient. */
 const OF_ONE_PATIENT = /^(?:FHIR_|PATIENT_|IMPORT_CHART_|IMPORT_RESOURCE_TOO_LARGE$|USAGE_SUBJECT$)/
 
-// On Linux this holds for the thread alone. A node on the same machine then comes first.
-setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL))
+lowerThreadPriority()
 
 const { config, passphrase, rpc, source, labelling } = workerData as StoreSettings
 const institution = await openInstitution(loadCustodianConfig(config), passphrase, rpc)
