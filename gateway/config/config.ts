@@ -90,6 +90,14 @@ export const gatewayConfigSchema = Type.Object(
       default: 512,
       description: 'Memory for records that FHIR callers have open, in MiB. 0 keeps none.',
     }),
+    importThreads: Type.Optional(
+      Type.Integer({
+        minimum: 0,
+        maximum: 256,
+        description:
+          'The most threads for all `$import` requests together. Default: one for each core, up to 8.',
+      }),
+    ),
     cohortCounts: cohortCountsSchema,
     studyRewardMax: Type.Integer({
       minimum: 0,

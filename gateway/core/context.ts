@@ -3,7 +3,7 @@ import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
 import { failureOf } from '../../client/failed-call.ts'
 import { repeat } from '../../host/repeat.ts'
-import type { Institution } from '../../institution/institution.ts'
+import type { Institution, openInstitution } from '../../institution/institution.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
@@ -13,8 +13,14 @@ import type { Term } from '../database/lease.ts'
 import { folderStorage, type Storage } from '../database/storage.ts'
 import { Store, type Migration } from './store.ts'
 
+export type Opening = Parameters<typeof openInstitution>
+export type Locks = Pick<KeyedLock, 'run'>
+
 export interface ContextParts {
   readonly institution: Institution
+  /** How another thread opens the same institution. A function, so that no dump shows the passphrase. */
+  readonly opening?: () => Opening
+  readonly locks?: Locks
   /** The URL of the institution's own node. */
   readonly rpc: string
   readonly masterKey: Uint8Array
@@ -38,10 +44,11 @@ export { deriveSecret }
 export class GatewayContext {
   readonly config: GatewayConfig
   readonly institution: Institution
+  readonly opening: ContextParts['opening']
   readonly rpc: string
   readonly logger: Logger
   /** For work that must not overlap, such as the enrolment of patients. */
-  readonly locks = new KeyedLock()
+  readonly locks: Locks
   /** Set if another gateway can take over. Require it just before an effect outside the network. */
   readonly term: Term | undefined
   readonly #storage: Storage | undefined
@@ -57,6 +64,8 @@ export class GatewayContext {
     this.#storage = parts.storage
     this.config = config
     this.institution = institution
+    this.opening = parts.opening
+    this.locks = parts.locks ?? new KeyedLock()
     this.rpc = rpc
     this.logger = logger
     this.#masterKey = masterKey

@@ -2,16 +2,16 @@
 import { readFileSync } from 'node:fs'
 import { labelListOf } from '../../institution/label-list.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
+import type { LabelLists } from '../../interop/labels/lists.ts'
 import type { GatewayContext } from './context.ts'
 
-class Labels {
+export class Labels {
+  readonly lists: readonly LabelLists[]
   readonly labeller: Labeller
 
   constructor({ config }: GatewayContext) {
-    const lists = config.labelLists.map((path) =>
-      labelListOf(path, readFileSync(config.file(path))),
-    )
-    this.labeller = createLabeller({ lists })
+    this.lists = config.labelLists.map((path) => labelListOf(path, readFileSync(config.file(path))))
+    this.labeller = createLabeller({ lists: this.lists })
   }
 }
 

@@ -1,7 +1,7 @@
 /** Holds several of the gateway's locks at once. */
 import { identifierKey, identityTerms, sourceIdKey } from '../../custodian/patient-identity.ts'
 import type { PatientIdentity } from '../../custodian/patient-identity.ts'
-import type { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import type { Locks } from './context.ts'
 
 export const chartLock = (account: string): string => `chart ${account}`
 
@@ -15,7 +15,7 @@ export const enrolmentLocks = (identity: PatientIdentity): string[] =>
 
 /** Takes them in sorted order, so two requests never deadlock. `release` frees one early. */
 export async function withLocks<T>(
-  locks: KeyedLock,
+  locks: Locks,
   keys: Iterable<string>,
   task: (release: (key: string) => void) => Promise<T>,
 ): Promise<T> {

@@ -241,8 +241,13 @@ await t.test(
 
 await t.test('a bulk import continues after a kill of the gateway', LONG, async (t) => {
   const count = bySize({ usual: 20, full: 1000 })
-  const charts = range(count).map((n) => chartOf(n, 3))
-  const body = range(3)
+  // Enough lines for a thread.
+  const size = 50
+  const charts = range(count).map((n) => {
+    const chart = chartOf(n, 3)
+    return [...chart, ...range(size - 3).map(() => ({ ...chart[2], id: randomUUID() }))]
+  })
+  const body = range(size)
     .flatMap((at) => charts.map((chart) => JSON.stringify(chart[at])))
     .join('\n')
   const start = async () => {
@@ -266,7 +271,7 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
   t.equal(status, 200, text)
   t.match(text, 'this continued an earlier import')
   const [created, updated, unchanged, refused] = json.parameter.map((each) => each.valueInteger)
-  t.same([created + unchanged, updated, refused], [3 * count, 0, 0])
+  t.same([created + unchanged, updated, refused], [size * count, 0, 0])
   t.same(checkpoints(), [])
 
   const stored = async ([{ identifier }, , { id }]) => {
@@ -279,7 +284,7 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
   for (const chart of charts) found.push(await stored(chart))
   t.strictSame(
     found,
-    charts.map(() => [1, 3, 200]),
+    charts.map(() => [1, size, 200]),
     'each patient and each record once',
   )
 })

@@ -1,6 +1,6 @@
 // Two gateways on one PostgreSQL serve one client in turn, while each and the database fail.
 import { randomBytes } from 'node:crypto'
-import { copyFileSync, mkdtempSync, rmSync } from 'node:fs'
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
@@ -260,6 +260,30 @@ t.test('a gateway that froze during a write comes back as the standby', LONG, as
     heard().filter((mark) => mark === whileFrozen),
     [whileFrozen],
   )
+})
+
+t.test('the active gateway stores an import on a thread', LONG, async (t) => {
+  const linesOf = (id) => [
+    { resourceType: 'Patient', id, identifier: [{ system: 'urn:example:import', value: id }] },
+    ...Array.from({ length: 999 }, (_, valueInteger) => ({
+      ...{ resourceType: 'Observation', status: 'final', code: { text: 'Steps' }, valueInteger },
+      subject: { reference: `Patient/${id}` },
+    })),
+  ]
+  const [active, standby] = await roles()
+  const { json } = await succeed(standby, '$import', {
+    method: 'POST',
+    headers: { 'content-type': 'application/fhir+ndjson' },
+    body: linesOf('imported')
+      .map((each) => JSON.stringify(each))
+      .join('\n'),
+  })
+  t.same(
+    json.parameter.slice(0, 5).map(({ valueInteger }) => valueInteger),
+    [1000, 0, 0, 0, 1],
+  )
+  const log = () => readFileSync(join(site.folder, `${active.name}.log`), 'utf8')
+  t.match(await eventually(() => /"lines":1000,.*/.exec(log())?.[0], Boolean), '"onThreads":1,')
 })
 
 t.test('both outlive a crash of the database', LONG, async (t) => {

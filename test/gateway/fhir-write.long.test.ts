@@ -474,6 +474,62 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
   t.match(diagnosis(await ingest()), /^stored 0 /)
 })
 
+await t.test('threads store an import as the main thread does', LONG, async (t) => {
+  async function outcomeWith(filling) {
+    const [a, b, c, hiv, drug, weight] = Array.from({ length: 6 }, () => randomUUID())
+    const [known, doctor] = [patient(), { resourceType: 'Practitioner', identifier: mrn() }]
+    await create(known)
+    const { id: doctorId } = await create({ ...doctor, name: [{ family: `Rao${a.slice(0, 8)}` }] })
+    await send('PUT', `Medication/${drug}`, { resourceType: 'Medication', id: drug, code: HIV })
+    const performer = [{ reference: `Practitioner?family=Rao${a.slice(0, 8)}` }]
+    const [ada, bea] = [patient({ id: a }), patient({ id: b })]
+    const lines = [
+      ada,
+      condition(`Patient/${a}`, { id: hiv }),
+      procedure(`Patient/${a}`, `Condition/${hiv}`),
+      observation(`Patient/${a}`, { id: weight, performer, valueQuantity: { value: 1234.5 } }),
+      observation(`Patient/${a}`, { status: 'done' }),
+      bea,
+      {
+        resourceType: 'MedicationStatement',
+        status: 'active',
+        subject: { reference: `Patient/${b}` },
+        medicationReference: { reference: `Medication/${drug}` },
+      },
+      { ...known, id: c, birthDate: '1955-05-05' },
+      observation(`Patient/${c}`),
+    ]
+    for (const id of [randomUUID(), randomUUID()]) {
+      const result = (_, n) => observation(`Patient/${id}`, { valueInteger: n })
+      lines.push(patient({ id }), ...Array.from({ length: filling }, result))
+    }
+    const body = lines.map((each) => JSON.stringify(each).replace('1234.5', '1234.50')).join('\n')
+    const headers = { 'content-type': 'application/fhir+ndjson' }
+    const { parameter } = (await send('POST', '$import', body, headers)).json
+    const [created, ...counts] = parameter.slice(0, 5).map(({ valueInteger }) => valueInteger)
+    const levelsOf = async ({ identifier }) =>
+      (await versionsIn(toHex((await accountsWith(identifier))[0]))).map(levelOf).sort()
+    const stored = await send('GET', `Observation/${weight}`)
+    return {
+      counts: [created - 2 * filling, ...counts],
+      issues: parameter[5].resource.issue.map(({ code, diagnostics }) => code + diagnostics).sort(),
+      levels: await Promise.all([ada, bea, known].map(levelsOf)),
+      read: [
+        stored.text.includes('1234.50'),
+        stored.json.subject.reference === `Patient/${a}`,
+        stored.json.performer[0].reference === `Practitioner/${doctorId}`,
+      ],
+    }
+  }
+  const expected = await outcomeWith(1)
+  t.has(expected, { counts: [9, 0, 0, 2, 4], read: [true, true, true] })
+  t.match(expected.issues.join(), /line 8: .*birthDate/)
+  t.strictSame(await outcomeWith(500), expected)
+  const log = () => readFileSync(join(net.folderOf(1), 'gateway.log'), 'utf8')
+  const logged = await eventually(() => /"lines":1011,.*/.exec(log())?.[0], Boolean)
+  t.match(logged, '"threads":1,"onThreads":4,"onMainThread":1', 'the catalogue needs the main one')
+})
+
 await t.test('long ids and invalid resources', LONG, async (t) => {
   const [own, visit] = [0, 1].map(() => `e${randomBytes(60).toString('hex')}.3`)
   const me = `Patient/${own}`

@@ -5,37 +5,27 @@ import { throughOutage } from '../../../institution/load/pace.ts'
 import { SortedExport } from '../../../institution/load/sorted-export.ts'
 import { progressText, storeParts, type Counts } from '../../../institution/load/store-parts.ts'
 import { faultWarning } from '../../../interop/fhir/imperfect.ts'
-import { asText } from '../../../interop/fhir/json.ts'
 import { WarningList } from '../../../interop/fhir/warnings.ts'
-import { loadValidator } from '../../../interop/validation/validate.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { longBody } from '../../core/long-body.ts'
 import { badRequest, forbidden, Refusal, refusalOf, tooLarge } from '../../core/refusal.ts'
-import {
-  authenticate,
-  baseUrlOf,
-  outcomeOf,
-  outcomeOfRefusal,
-  sendFhir,
-  type OutcomeIssue,
-} from '../http.ts'
-import { isFhirId } from '../ids.ts'
+import { authenticate, baseUrlOf, outcomeOf, sendFhir, type OutcomeIssue } from '../http.ts'
 import { parseFhirJson } from '../json.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { ImportJobs, type ImportJob } from './jobs.ts'
 import { linesOf, readLines, type Line, type LineNote } from './lines.ts'
 import { divideLines } from './parts.ts'
 import { refusedRepeats } from './repeats.ts'
-import { importedWrite, uuidFrom, type Imported } from '../write/imported.ts'
+import { refusedLine, type LineResult } from './store-lines.ts'
+import { ImportThreads } from './threads.ts'
 import { asRefusal } from '../write/refusals.ts'
 import { groupedWarnings, warningOf, writeWarning } from '../write/responses.ts'
 import { BODY_BYTES_MAX } from '../write/routes.ts'
-import { transact } from '../write/transact.ts'
-import { ENTRIES_MAX, mayWriteSomething, writeOf } from '../write/write.ts'
+import { ENTRIES_MAX, mayWriteSomething } from '../write/write.ts'
 
 const PART_LIMITS = { linesMax: ENTRIES_MAX, bytesMax: BODY_BYTES_MAX }
-const PATIENTS_AT_ONCE = 16
+const PATIENTS_PER_THREAD = 16
 const ISSUES_MAX = 1000
 /** A smaller import that a caller waits for starts again, so that its report lists every issue. */
 const RESUMED_LINES_MIN = 100_000
@@ -79,6 +69,7 @@ class BulkImport {
   readonly #caller: Caller
   readonly #job: ImportJob
   readonly #isAsync: boolean
+  readonly #threads: ImportThreads
   readonly #sorted = new SortedExport<LineNote>()
   /** A byte for each line, as its place in `OUTCOMES` plus one. */
   readonly #outcomes: Uint8Array[] = []
@@ -91,6 +82,7 @@ class BulkImport {
     this.#caller = caller
     this.#job = job
     this.#isAsync = isAsync
+    this.#threads = new ImportThreads(context, caller)
   }
 
   async read(body: AsyncIterable<Uint8Array>): Promise<void> {
@@ -110,17 +102,21 @@ class BulkImport {
     const key = JSON.stringify([job.owner, this.#caller.grant.scope, size])
     const isResumable = this.#isAsync || size.lines >= RESUMED_LINES_MIN
     const saved = isResumable ? await checkpoints.get(key) : undefined
+    await this.#threads.start(size.lines)
+    const threads = this.#threads.count
     const counts = await storeParts(institution, {
       sorted,
       size,
       saved,
-      lanesMax: PATIENTS_AT_ONCE,
+      lanesMax: PATIENTS_PER_THREAD * Math.max(1, threads),
       async save(checkpoint) {
         if (isResumable) await checkpoints.put(key, { ...checkpoint, timeMs: Date.now() })
       },
       store: (part) => this.#storeLines(linesOf(sorted, part)),
       onProgress: (progress) => (job.progress = progressText(progress)),
     })
+    const fields = { lines: size.lines, threads, ...this.#threads.stored }
+    this.#context.logger.info(fields, 'a bulk import is stored')
     const warnings = await flushIndex(institution.door)
     if (saved)
       warnings.push(
@@ -133,8 +129,8 @@ class BulkImport {
     )
   }
 
-  close(): Promise<void> {
-    return this.#sorted.close()
+  async close(): Promise<void> {
+    await Promise.all([this.#sorted.close(), this.#threads.close()])
   }
 
   /** A line that goes to several patients counts once, and a refusal wins. False for a repeat. */
@@ -148,11 +144,20 @@ class BulkImport {
     return true
   }
 
+  #note(counts: Counts, line: number, result: LineResult): void {
+    if (!this.#count(counts, line, result.outcome)) return
+    if (result.outcome === 'refused') {
+      const { issue } = result
+      if (this.#errors.length < ISSUES_MAX)
+        this.#errors.push({ ...issue, diagnostics: `line ${line}: ${issue.diagnostics}` })
+      return
+    }
+    if (result.fault) this.#warnings.add(faultWarning(`line ${line}: it`, result.fault))
+    for (const each of result.warnings) this.#warnings.add(writeWarning(`line ${line}`, each))
+  }
+
   #refuse(counts: Counts, line: number, refusal: Refusal): void {
-    this.#count(counts, line, 'refused')
-    if (this.#errors.length >= ISSUES_MAX) return
-    const [first] = (outcomeOfRefusal(refusal) as { issue: OutcomeIssue[] }).issue
-    this.#errors.push({ ...first!, diagnostics: `line ${line}: ${first!.diagnostics}` })
+    this.#note(counts, line, refusedLine(refusal))
   }
 
   async #storeLines(lines: readonly Line[]): Promise<Counts> {
@@ -184,21 +189,12 @@ class BulkImport {
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the gateway is stopping; try again')
     this.#job.cancel.signal.throwIfAborted()
     await this.#caller.recheck()
-    const imported: Imported[] = []
-    for (const line of lines) imported.push(await this.#writeOf(line))
-    const writes = imported.map(({ write }) => write)
-    const options = { isAtomic: false, isImport: true }
-    const written = await transact(this.#context, this.#caller, writes, options)
-    imported.forEach(({ write, fault }, at) => {
-      const { number } = lines[at]!
-      if (write.enrolled?.isNew === true) counts['enrolled'] = (counts['enrolled'] ?? 0) + 1
-      if (write.refusal !== undefined) return this.#refuse(counts, number, write.refusal)
-      const { status, isChanged, warnings } = written.get(write)!
-      const outcome = status === 201 ? 'created' : isChanged ? 'updated' : 'unchanged'
-      if (!this.#count(counts, number, outcome)) return
-      if (fault !== undefined) this.#warnings.add(faultWarning(`line ${number}: it`, fault))
-      for (const each of warnings) this.#warnings.add(writeWarning(`line ${number}`, each))
-    })
+    const results = await this.#threads.store(
+      lines.map((line) => this.#sorted.read(line).bytes),
+      lines.some(({ patient }) => patient !== undefined),
+      (count) => (counts['enrolled'] = (counts['enrolled'] ?? 0) + count),
+    )
+    results.forEach((result, at) => this.#note(counts, lines[at]!.number, result))
   }
 
   #report(counts: Counts, warnings: readonly string[]): object {
@@ -208,16 +204,5 @@ class BulkImport {
       ...(issues.length === 0 ? [] : [{ name: 'outcome', resource: outcomeOf(issues) }]),
     ]
     return { resourceType: 'Parameters', parameter }
-  }
-
-  async #writeOf(line: Line): Promise<Imported> {
-    const { bytes } = this.#sorted.read(line)
-    return importedWrite(bytes, await loadValidator(), (type, resource) => {
-      const id = asText(resource['id']) ?? ''
-      const request = isFhirId(id)
-        ? { method: 'PUT', url: `${type}/${id}` }
-        : { method: 'POST', url: type, fullUrl: `urn:uuid:${uuidFrom(bytes)}` }
-      return writeOf(this.#caller, request, resource, [])
-    })
   }
 }

@@ -11,11 +11,10 @@ import { badRequest } from '../../core/refusal.ts'
 import { Aliases, type Alias } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
 import { subjectOf } from '../locate.ts'
-import { findResources } from '../interactions/interactions.ts'
 import { subjectOfPrefix, subjectOfRecord } from '../ledger.ts'
 import { allAccountsOf } from '../readable.ts'
 import { OpenChart } from './chart.ts'
-import { checkIdentity } from './mismatches.ts'
+import { Inquiries } from './inquiries.ts'
 import { severalMatches } from './refusals.ts'
 
 export class Lookups {
@@ -120,7 +119,7 @@ export class Lookups {
   }
 
   checkIdentity(account: Uint8Array, identity: PatientIdentity): Promise<void> {
-    return checkIdentity(this.#context, this.#caller, account, identity)
+    return this.#context.service(Inquiries).checkIdentity(this.#caller, account, identity)
   }
 
   /**
@@ -145,7 +144,9 @@ export class Lookups {
     const search = async (): Promise<string | undefined> => {
       if (chart !== undefined && isNew(chart)) return undefined
       if (chart?.isDirectory === false) parameters.append('patient', chart.account)
-      const found = await findResources(this.#context, this.#caller, type, parameters)
+      const found = await this.#context
+        .service(Inquiries)
+        .search(this.#caller, type, `${parameters}`)
       // A reference may lead into a merged account. A write has gone to its match already.
       const accounts =
         chart &&

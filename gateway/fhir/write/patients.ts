@@ -12,8 +12,8 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import { enrolmentLocks, withLocks } from '../../core/locks.ts'
+import { Inquiries } from './inquiries.ts'
 import type { Lookups } from './lookups.ts'
-import { countMismatch } from './mismatches.ts'
 import { preconditionFailed, unknownPatient } from './refusals.ts'
 import { identifierNames, isOwnIdentifier } from './siblings.ts'
 import { uuidOf, type Write } from './write.ts'
@@ -86,9 +86,8 @@ export async function findPatient(
       correctedFields(context.institution, accounts[0]!, identity, id === named),
     )
     if (fields !== undefined) {
-      await countMismatch(context, caller, accounts[0]!, identity, async () =>
-        fields.includes('birthDate'),
-      )
+      const differs = fields.includes('birthDate')
+      await context.service(Inquiries).countMismatch(caller, accounts[0]!, identity, differs)
       return { account: toHex(accounts[0]!), isProvisional: false, keeps: false, corrects: true }
     }
   }

@@ -4,10 +4,8 @@ import { latestVersion } from '../../../institution/stored-chart.ts'
 import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { findConflicts } from '../../../interop/validation/conflicts.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import type { Caller } from '../../auth/caller.ts'
-import type { GatewayContext } from '../../core/context.ts'
 import { Refusal } from '../../core/refusal.ts'
-import { Aliases } from '../aliases.ts'
+import type { Aliases } from '../aliases.ts'
 import { referencesIn } from '../read/references.ts'
 import type { Preparation } from './prepare.ts'
 import type { Write } from './write.ts'
@@ -28,9 +26,9 @@ export interface Written {
 export const sourceOf = (resource: JsonObject): string =>
   asText(asObject(resource['meta'])?.['source']) ?? ''
 
+/** `aliasOf` gives the id under which the caller knows a record. */
 export async function resultsOf(
-  context: GatewayContext,
-  caller: Caller,
+  aliasOf: ReturnType<Aliases['reader']>,
   writes: readonly Write[],
   preparation: Preparation,
   versions: ReadonlyMap<string, number>,
@@ -41,7 +39,6 @@ export async function resultsOf(
     const message = 'another program changed the chart or its consent meanwhile; try again'
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
   }
-  const aliasOf = context.service(Aliases).reader(caller)
   const shown = async (type: string, id: string): Promise<string> => (await aliasOf(type, id)) ?? id
   warnOfConflicts(preparation)
   const results = new Map<Write, Written>()

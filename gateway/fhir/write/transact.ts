@@ -184,7 +184,7 @@ class Run {
       const isLast = entries.length + deleted.length === 0
       const versions = await commit(context, preparation.changes, by, isLast ? release : () => {})
       const filed = homed.map(({ write }) => write)
-      const results = await resultsOf(context, caller, filed, preparation, versions)
+      const results = await resultsOf(this.#aliasReader(), filed, preparation, versions)
       for (const entry of entries) await unfiled.put(entry)
       for (const { unfiled: upload } of filed) if (upload?.owner) await unfiled.drop(upload)
       await withdraw(context, caller, deleted)
@@ -233,7 +233,13 @@ class Run {
       },
       beforeCommit: (preparation) => this.#rememberAliases(preparation),
     })
-    return done && resultsOf(this.#context, this.#caller, [write], done.preparation, done.versions)
+    return done && resultsOf(this.#aliasReader(), [write], done.preparation, done.versions)
+  }
+
+  /** The report of a bulk import shows no ids. */
+  #aliasReader(): ReturnType<Aliases['reader']> {
+    if (this.#options.isImport) return async () => undefined
+    return this.#context.service(Aliases).reader(this.#caller)
   }
 
   async #rememberPatients(
