@@ -31,12 +31,12 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
-import { copiedIdentity } from './copied-identity.ts'
 import type { AccountLabels, Mark } from './labels/account-labels.ts'
 import { labelsOf } from './labels/items.ts'
+import { restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { encodeIdentityFile } from './patient-file.ts'
-import type { PatientIdentity } from './patient-identity.ts'
+import { NO_IDENTITY, type PatientIdentity } from './patient-identity.ts'
 
 export const BACKUP_TIMES = {
   /** The background task waits until importers have been silent this long, in ms. */
@@ -61,6 +61,7 @@ const LASTING: ReadonlySet<unknown> = new Set([
   'CHART_FULL',
   'CHART_PREFIX_TAKEN',
   'KEY_STORE_DAMAGED',
+  'CHART_ERASED',
 ])
 
 export interface BackupParts {
@@ -168,6 +169,24 @@ export class Backups {
     )
   }
 
+  /** Call it before changing an identity, or a new file would take the place of a lost one. */
+  restoreFile(subject: Uint8Array): Promise<void> {
+    // An enrolment then needs no node.
+    return this.#restoreFile(subject, false)
+  }
+
+  /** `ifUnmarked`: whether to look also if the folder knows of no backup. */
+  async #restoreFile(subject: Uint8Array, ifUnmarked: boolean): Promise<void> {
+    const { keys } = this.#parts
+    const tagKey = (await keys.patients.hasFile(subject)) ? undefined : await keys.tagKey(subject)
+    if (tagKey === undefined) return
+    const mayBeLost = await keys.patients.labels.read(subject, ({ mark, recovery }) =>
+      mark ? mark.digest !== markDigest(tagKey, NO_IDENTITY) : ifUnmarked || recovery.isPartial,
+    )
+    const parts = { ...this.#parts, member: this.#member, signal: this.#stop.signal }
+    if (mayBeLost) await restoreLostFile(parts, subject)
+  }
+
   #unflagIfCurrent(subject: Uint8Array): Promise<boolean> {
     return this.#parts.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
   }
@@ -253,15 +272,12 @@ export class Backups {
     const log = await followChartLog(client, subject, { signal })
     if (log.head.erased || log.chart.isClosed) return true
     if (!mayInterrupt && this.#isImporting(log)) return false
-    const known = await keys.patients.identity(subject)
-    const digest = markDigest(tagKey, known)
+    await this.#restoreFile(subject, true)
+    const identity = await keys.patients.identity(subject)
+    const digest = markDigest(tagKey, identity)
     const plan = await keys.patients.labels.read(subject, (state) => planBackup(state, digest, log))
     if (plan === undefined) return true
     const { base, labels, snapshot } = plan
-    // The copies that this one replaces may be all that is left of a lost file.
-    const { identity } = (await keys.patients.hasFile(subject))
-      ? { identity: known }
-      : await copiedIdentity({ client, packs: keys.packs, signal }, log.chart)
     // The copy is stored at the log's revision, so it reflects every erasure below it.
     const files = divideFile({ identity, labels: withoutErased(labels, log) })
     const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))

@@ -81,10 +81,10 @@ export class CustodianKeys {
   /** The accounts of which everything was erased. The values are empty. */
   readonly #erased: EncryptedFiles
   readonly #relationLocks = new KeyedLock()
-  readonly #directory: string
+  readonly directory: string
 
   constructor(options: Folder, masterKey: Uint8Array) {
-    this.#directory = options.directory
+    this.directory = options.directory
     this.#sections = new IndexedFiles(options, SECTION_FILES, masterKey)
     this.sections = new KeyStore(this.#sections)
     const packs = new IndexedFiles(options, PACK_FILES, masterKey)
@@ -101,7 +101,7 @@ export class CustodianKeys {
 
   /** `KEY_STORE_WRONG_KEY` when the folder was made under another master key. */
   async start(): Promise<void> {
-    await mkdir(this.#directory, { recursive: true, mode: 0o700 })
+    await mkdir(this.directory, { recursive: true, mode: 0o700 })
     await this.sections.start()
     await this.packs.start()
     await this.#relations.start()

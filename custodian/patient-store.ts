@@ -284,6 +284,22 @@ export class PatientStore {
     )
   }
 
+  /** Returns whether it wrote the file. `check` runs in turn with an erasure of the account. */
+  putIfMissing(
+    account: Uint8Array,
+    identity: PatientIdentity,
+    check: () => Promise<void>,
+  ): Promise<boolean> {
+    return this.#locks.run('claims', () =>
+      this.#locks.run(toHex(account), async () => {
+        if (await this.hasFile(account)) return false
+        await check()
+        await this.#writeIdentity(account, EMPTY_PATIENT_FILE, identity)
+        return true
+      }),
+    )
+  }
+
   /** Forgets the names and labels of erased records. Returns as `dropDamaged` does. */
   async forgetRecords(
     account: Uint8Array,

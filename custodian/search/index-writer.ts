@@ -19,8 +19,8 @@ import type { Group } from '../../privacy/search/group.ts'
 import { evaluate } from '../../privacy/search/oprf.ts'
 import { PATIENT_KEY } from '../../privacy/search/segment.ts'
 import type { IndexedItem } from '../../privacy/search/segment.ts'
-import type { CustodianKeys } from '../master-key.ts'
-import { isEmptyIdentity, NO_IDENTITY, type PatientIdentity } from '../patient-identity.ts'
+import { restoreLostFile, type LostFileParts } from '../lost-file.ts'
+import type { PatientIdentity } from '../patient-identity.ts'
 import { countFormatOne } from './format-one.ts'
 import { IndexFiles } from './index-files.ts'
 import { areKeysOf, IndexLedger } from './index-ledger.ts'
@@ -36,7 +36,6 @@ import type { KeptSegment } from './segment-set.ts'
 import { SegmentWriter } from './segment-writer.ts'
 import type { PatientItems } from './segment-writer.ts'
 import type { Erasure } from './term-store.ts'
-import { identityWithoutFile } from './without-file.ts'
 
 const CHARTS_READ_AT_ONCE = 4
 /** A larger backlog of one chart takes several segments. */
@@ -53,7 +52,7 @@ export interface WriterOptions {
 
 export interface WriterParts {
   readonly client: Client
-  readonly keys: Pick<CustodianKeys, 'packs' | 'patients'>
+  readonly keys: LostFileParts['keys']
   readonly logger: Logger
   readonly signal: AbortSignal
   /** Called before the ledger forgets segments, so that searchers are told first. */
@@ -71,7 +70,7 @@ export class IndexWriter {
   readonly ledger: IndexLedger
   readonly progress: IndexProgress
   readonly #parts: WriterParts
-  readonly #folder: Pick<WriterOptions, 'directory' | 'member'>
+  readonly #member: number
   readonly #files: IndexFiles
   readonly #set: SegmentSet
   readonly #segments: SegmentWriter
@@ -88,7 +87,7 @@ export class IndexWriter {
   ) {
     const [{ client, signal }, folder] = [parts, join(directory, 'search')]
     this.#parts = parts
-    this.#folder = { directory, member }
+    this.#member = member
     this.ledger = new IndexLedger(client, member, signal)
     this.progress = new IndexProgress(directory, masterKey)
     this.#files = new IndexFiles(folder, masterKey)
@@ -234,33 +233,33 @@ export class IndexWriter {
     await this.#segments.merge()
   }
 
-  /** The patient item, if it differs from the newest one in the index. Notes if there can be none. */
+  /** The patient item, if it differs from the newest one in the index. Notes if it may lack something. */
   async changedIdentity(name: string): Promise<IndexedItem | undefined> {
     const subject = fromHex(name)
     const held = (await this.#set.identityOf(subject))?.value
     const identity = await this.#identityOf(name, held !== undefined).catch((error: unknown) => {
+      if (errorCode(error) === 'CHART_ERASED') return
       if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       this.#parts.logger.error({ error }, 'a damaged patient file is not indexed')
+      if (held === undefined) this.progress.setGap(name, 'identity', 1)
     })
-    this.progress.setGap(name, 'identity', +(identity === undefined && held === undefined))
-    if (identity === undefined) return undefined
+    if (!identity) return undefined
     const terms = patientTerms(identity)
     const isSame = held ? equalBytes(held, identityDigest(terms)) : terms.terms.length === 0
     return isSame ? undefined : { subject, key: PATIENT_KEY, version: 0, ...terms }
   }
 
-  /** Undefined if her file is lost, and the index must keep what it has or do without. */
+  /** Undefined without a file. The index then keeps what it has. */
   async #identityOf(name: string, isHeld: boolean): Promise<PatientIdentity | undefined> {
-    const [{ client, keys, signal, logger }, subject] = [this.#parts, fromHex(name)]
-    if (await keys.patients.hasFile(subject)) return keys.patients.identity(subject)
-    if (isHeld) return undefined
-    const wasChecked = this.progress.revisionOf(name) && !this.progress.hasGap(name, 'identity')
-    if (wasChecked) return NO_IDENTITY
-    const parts = { ...this.#folder, client, packs: keys.packs, signal }
-    const identity = await identityWithoutFile(parts, subject)
-    if (identity !== undefined && !isEmptyIdentity(identity))
-      logger.error({ account: name }, 'a patient file is missing; see stele custody recover')
-    return identity
+    const [{ patients }, subject] = [this.#parts.keys, fromHex(name)]
+    // An indexed chart without identifiers was looked at before.
+    const mayBeLost =
+      !(await patients.hasFile(subject)) && (isHeld || !this.progress.revisionOf(name))
+    if (mayBeLost || this.progress.hasGap(name, 'identity')) {
+      const isWhole = await restoreLostFile({ ...this.#parts, member: this.#member }, subject)
+      this.progress.setGap(name, 'identity', +!isWhole)
+    }
+    return (await patients.hasFile(subject)) ? patients.identity(subject) : undefined
   }
 
   async #missing(name: string, revision: number): Promise<Missing> {

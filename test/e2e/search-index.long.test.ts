@@ -314,9 +314,9 @@ t.test('those who search by identifier hear of a patient file that cannot be rea
 })
 
 t.test('a lost patient file makes no search short without a warning', async (t) => {
-  const cy = await scene.newPatient()
-  await run('identity', 'patient', '--account', cy.id, '--identifier', 'urn:mrn|cy')
-  await door.backUp(cy.account)
+  const [cy, di] = [await scene.newPatient(), await scene.newPatient()]
+  for (const [name, { id }] of Object.entries({ cy, di }))
+    await run('identity', 'patient', '--account', id, '--identifier', `urn:mrn|${name}`)
   const gap = async () => (await client.callSigned('index_state', {})).details.gap
   const outcome = async () => [(await postings('identifier', 'urn:mrn|cy')).length, await gap()]
   const copies = async () => copiesOf((await stele.getChartLog(client, cy.account)).chart)
@@ -324,23 +324,38 @@ t.test('a lost patient file makes no search short without a warning', async (t) 
     () => {},
     async (indexer, idle, keys) => {
       const after = (command) => indexer.carryOut(command).then(idle).then(outcome)
+      const lose = ({ account }) => keys.patients.stores[0].delete(account)
+      const backUp = () => new Backups({ member: 1 }, { client, keys, logger }).backUp(cy.account)
       await idle()
       await keys.start()
-      await keys.patients.erase([cy.account], t.fail)
-      t.same(await after('scan'), [1, null], 'the index keeps what it has')
+      await lose(cy)
+      t.same(await after('scan'), [1, null])
+      t.ok(await keys.patients.hasFile(cy.account), 'a scan restores it')
 
-      const before = (await copies()).length
-      const verdicts = [{ name: 'later', confidentiality: 'R', sensitivities: [] }]
-      await keys.patients.rememberLabels(cy.account, { verdicts, resources: [] })
-      await new Backups({ member: 1 }, { client, keys, logger }).backUp(cy.account)
-      t.equal((await copies()).length, before + 1)
-      t.same(await after('rebuild'), [1, null], 'a newer copy still says who she is')
+      await lose(cy)
+      const outage = t.capture(keys.packs, 'getIntact', async () => undefined)
+      await t.rejects(backUp(), { code: 'KEY_STORE_DAMAGED' }, 'no backup replaces an unread one')
+      t.same(await after('rebuild'), [0, 'backlog'], 'while its backup does not open')
+      outage.restore()
+      t.same(await after('scan'), [1, null], 'once it opens')
 
+      await lose(cy)
+      await backUp()
+      t.ok(await keys.patients.hasFile(cy.account), 'a backup restores it')
+
+      await lose(cy)
       for (const { pack } of await copies()) await keys.packs.keepOnly(pack.pack, new Set())
-      t.same(await after('rebuild'), [0, 'backlog'], 'without the keys of the copies')
+      t.same(await after('rebuild'), [0, 'backlog'], 'without the keys of its backup')
       await writeMark(config.dataDir, (await copies()).at(-1).changedAt)
       t.same(await after('scan'), [0, null], 'after the loss is accepted')
+      await lose(di)
     },
+  )
+  await put(di, 'd1', 'other')
+  t.match(
+    await door.identity(di.account),
+    { identifiers: [{ value: 'di' }] },
+    'a write restores it',
   )
 })
 
