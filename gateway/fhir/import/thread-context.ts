@@ -2,6 +2,7 @@
  * The gateway as a thread of a bulk import sees it. Locks, aliases, the journal and inquiries are
  * the main thread's. Any other shared state throws `NeedsMainThread`, so none can go stale here.
  */
+import { failureOf } from '../../../client/failed-call.ts'
 import type { Peer } from '../../../host/thread.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import type { LabelLists } from '../../../interop/labels/lists.ts'
@@ -50,8 +51,12 @@ export class ThreadContext extends GatewayContext {
     host: Host,
     lists: readonly LabelLists[],
   ) {
-    const log = (level: Parameters<ThreadHost['log']>[0]) => (fields: object, phrase: string) =>
-      void host.call('log', level, fields, phrase)
+    const log = (level: Parameters<ThreadHost['log']>[0]) => (fields: object, phrase: string) => {
+      const { error, ...rest } = fields as { readonly error?: unknown }
+      // An error would lose its code on the way, and the phrase must arrive whatever the fields are.
+      const sent = error === undefined ? rest : { ...rest, ...failureOf(error) }
+      void host.call('log', level, sent, phrase).catch(() => host.call('log', level, {}, phrase))
+    }
     super(config, {
       ...parts,
       masterKey: new Uint8Array(0),

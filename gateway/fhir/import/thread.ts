@@ -20,7 +20,6 @@ import { revive, type ThreadHost } from './thread-host.ts'
 export interface ThreadSettings {
   readonly config: Omit<GatewayConfig, 'file'>
   readonly opening: Opening
-  readonly addresses: string
   readonly lists: readonly LabelLists[]
   readonly term: Pick<Term, 'id' | 'deadline'> | undefined
   readonly caller: Pick<Caller, 'grant' | 'purpose' | 'details'> & { readonly id: Uint8Array }
@@ -29,6 +28,7 @@ export interface ThreadSettings {
 export interface Work {
   readonly lines: readonly Uint8Array[]
   readonly space: string
+  readonly addresses: string
   /** The public key with which the gateway signs now. */
   readonly operatorKey: Uint8Array
 }
@@ -41,10 +41,9 @@ interface Done {
 let opened: { readonly context: ThreadContext; readonly caller: Caller }
 
 const storer = {
-  async open({ config, opening, addresses, lists, ...settings }: ThreadSettings): Promise<void> {
+  async open({ config, opening, lists, ...settings }: ThreadSettings): Promise<void> {
     const [own] = await Promise.all([openInstitution(...opening), loadValidator()])
     own.addresses!.configured = config.institutions
-    own.addresses!.load(addresses)
     const term = settings.term && new Term(settings.term.id, settings.term.deadline)
     const institution = term ? fencedInstitution(own, term) : own
     const [custodian, passphrase] = opening
@@ -67,12 +66,13 @@ const storer = {
   },
 
   /** Without `results`, the main thread must store these lines. */
-  async store({ lines, space, operatorKey }: Work): Promise<Done> {
+  async store({ lines, space, addresses, operatorKey }: Work): Promise<Done> {
     const { context, caller } = opened
     const done: Done = { enrolled: 0 }
     // The key file holds the next key for a while before the gateway may use it.
     if (!equalBytes(operatorKey, context.institution.client.signer().signer.publicKey)) return done
     context.space = space
+    context.institution.addresses!.load(addresses)
     try {
       done.results = await storeLines(context, caller, lines, (count) => (done.enrolled = count))
     } catch (error) {

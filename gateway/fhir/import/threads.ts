@@ -64,6 +64,7 @@ export class ImportThreads {
       const { enrolled, results } = await idlest.call('store', {
         lines,
         space: context.service(Aliases).spaceOf(caller),
+        addresses: context.institution.addresses!.save(),
         operatorKey: context.institution.client.signer().signer.publicKey,
       })
       onEnrolled(enrolled)
@@ -107,14 +108,13 @@ export class ImportThreads {
   }
 
   #settings(): ThreadSettings {
-    const { config, opening, institution, term } = this.#context
+    const { config, opening, term } = this.#context
     const { file: _file, ...plain } = config
     const { grant, purpose, details, client } = this.#caller
     const { profile, scope } = grant
     return {
       config: plain,
       opening: opening!(),
-      addresses: institution.addresses!.save(),
       lists: this.#context.service(Labels).lists,
       term: term && { id: term.id, deadline: term.deadline },
       caller: { grant: { profile, scope }, purpose, details, id: client.signer().id },
