@@ -116,8 +116,10 @@ async function groundSnapshot(snapshots: SnapshotFolder, ledger: Ledger, logger:
   throw new SteleError({ code: 'SNAPSHOT_NOT_FOUND', message: 'the state is damaged, the first blocks were pruned, and no snapshot is left here to go on from', details: { firstHeight: ledger.firstHeight() } })
 }
 
-/** The stored state when it is whole; undefined when it was set aside. */
+/** The stored state when it is whole; undefined when it was set aside, or must come from a snapshot. */
 async function openChecked(directory: string, ports: StatePorts): Promise<WorldState | undefined> {
+  // A backup holds no state, so a missing one is no damage.
+  if (!existsSync(directory) && ports.ledger.firstHeight() > 1) return void ports.onRebuild(REBUILDING)
   let world: WorldState | undefined
   try {
     const leftToScrub = ports.isScrubbed() && isLarge(directory)

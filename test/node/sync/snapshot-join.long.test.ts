@@ -1,6 +1,6 @@
 // Goal: a node that comes late joins by a snapshot while the others go on, and is then as good as any.
 // Method: whole nodes in this process with a snapshot every few blocks; the last one starts when the others are far ahead.
-import { cpSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { exportOffline } from '../../../node/archive/offline.ts'
@@ -208,6 +208,7 @@ t.test('a folder that began with a snapshot verifies, and a damaged snapshot in 
   const again = await cluster.startNode(2)
   t.equal(again.parts.world.height, 22)
   t.same(again.parts.world.root, cluster.nodes[0]!.parts.world.root)
+  t.notOk(readdirSync(dataDir).some((name) => name.startsWith('state.damaged-')), 'a missing state is not a damaged one')
   // Also once there is a newer one, above which nothing older would be served.
   await grow(cluster, 26)
   await until(() => again.parts.maker.newestHeight === 24 && again.parts.store.finalHeight === 26)
