@@ -196,6 +196,8 @@ export class CustodianDoor {
 
   async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const body = await this.respond(readBody(request))
+    // A busy caller's connection would otherwise keep a closed server from ending.
+    if (this.#servers.length === 0) response.setHeader('connection', 'close')
     response.writeHead(200, { 'content-type': 'application/octet-stream', 'content-length': body.length }).end(body)
   }
 
@@ -205,6 +207,7 @@ export class CustodianDoor {
       this.#logger.warn({ error }, 'a request at the door was refused')
       // The node is down or behind. Clients of every release repeat a request after this code.
       if (error instanceof BaseError && error.retryable) return { kind: 'refused', value: { code: 'CUSTODIAN_CATCHING_UP', message: `the custodian is waiting for the network (${error.code})` } }
+      if (error instanceof Error && error.name === 'AbortError') return { kind: 'refused', value: { code: 'CUSTODIAN_CATCHING_UP', message: 'the custodian is stopping' } }
       // The text of foreign errors may hold paths; the code says enough to the caller.
       return { kind: 'refused', value: { code: errorCode(error) ?? 'INTERNAL', message: error instanceof SteleError ? error.message : 'the log of the custodian says more' } }
     })

@@ -264,6 +264,11 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
   await net.restartGateway(MEMBER)
   t.equal((await net.fhir(MEMBER, 'GET', job)).status, 404)
   const again = await start()
+  const progress = async () => (await net.fhir(MEMBER, 'GET', again)).headers.get('x-progress')
+  await until(async () => (await progress()) !== 'sorting by patient')
+  await custodian().stop()
+  t.equal(custodian().process.exitCode, 0, 'a custodian stops in the middle')
+  network.custodians[MEMBER - 1] = await startCustodian(folder)
   const { status, json, text } = await until(async () => {
     const answer = await net.fhir(MEMBER, 'GET', again)
     return answer.status !== 202 && answer
