@@ -27,8 +27,14 @@ import type { Infer } from '../primitives/codec.ts'
 import { sha256 } from '../primitives/hash.ts'
 import type { Random } from '../primitives/ports.ts'
 import { itemsOf, labelsOf, textOf, type Item } from './labels/items.ts'
-import { encodePatientFile, PATIENT_FILE_BYTES_MAX, withoutRecords } from './patient-file.ts'
+import {
+  encodeIdentityFile,
+  encodePatientFile,
+  PATIENT_FILE_BYTES_MAX,
+  withoutRecords,
+} from './patient-file.ts'
 import type { PatientFile, RememberedLabels } from './patient-file.ts'
+import type { PatientIdentity } from './patient-identity.ts'
 
 export const COPY_BYTES_MAX = PATIENT_FILE_BYTES_MAX + 1024 * 1024
 /** When a chart has this many replaced copies, one transaction erases them. */
@@ -91,6 +97,10 @@ export const digestOf = ({
   memosFrom = 0,
 }: Omit<BackupCopy, 'replaces'>): Uint8Array =>
   sha256(concatBytes(tagKey, file, ...(memosFrom === 0 ? [] : [u32Bytes(memosFrom)])))
+
+/** What the label log notes of the last backup. */
+export const markDigest = (tagKey: Uint8Array, identity: PatientIdentity): string =>
+  toHex(digestOf({ tagKey, file: encodeIdentityFile(identity) }))
 
 /** Each copy is a record of its own, so that an old one can be erased after the next is stored. */
 export const newCopyId = (subject: Uint8Array, random: Pick<Random, 'bytes'>): Uint8Array =>

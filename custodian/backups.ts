@@ -25,6 +25,7 @@ import {
   digestOf,
   divideFile,
   encodeCopy,
+  markDigest,
   newCopyId,
   OLD_COPIES_MAX,
   withoutErased,
@@ -33,10 +34,8 @@ import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
 import type { AccountLabels, Mark } from './labels/account-labels.ts'
 import { labelsOf } from './labels/items.ts'
-import { restoreLostFile } from './lost-file.ts'
+import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from './master-key.ts'
-import { encodeIdentityFile } from './patient-file.ts'
-import { NO_IDENTITY, type PatientIdentity } from './patient-identity.ts'
 
 export const BACKUP_TIMES = {
   /** The background task waits until importers have been silent this long, in ms. */
@@ -71,9 +70,6 @@ export interface BackupParts {
 }
 
 type Content = Omit<BackupCopy, 'replaces'>
-
-const markDigest = (tagKey: Uint8Array, identity: PatientIdentity): string =>
-  toHex(digestOf({ tagKey, file: encodeIdentityFile(identity) }))
 
 const isMarked = ({ mark, unsaved }: AccountLabels, digest: string): boolean =>
   mark?.digest === digest && unsaved.size === 0
@@ -169,22 +165,16 @@ export class Backups {
     )
   }
 
-  /** Call it before changing an identity, or a new file would take the place of a lost one. */
-  restoreFile(subject: Uint8Array): Promise<void> {
-    // An enrolment then needs no node.
-    return this.#restoreFile(subject, false)
+  /** For `PatientStore.restoreFile`. */
+  async restoreFile(subject: Uint8Array, isListed: boolean): Promise<void> {
+    // An enrolment is not listed yet, and so needs no node.
+    if (!(await this.#restoreFile(subject, isListed))) throw backupUnread()
   }
 
-  /** `ifUnmarked`: whether to look also if the folder knows of no backup. */
-  async #restoreFile(subject: Uint8Array, ifUnmarked: boolean): Promise<void> {
-    const { keys } = this.#parts
-    const tagKey = (await keys.patients.hasFile(subject)) ? undefined : await keys.tagKey(subject)
-    if (tagKey === undefined) return
-    const mayBeLost = await keys.patients.labels.read(subject, ({ mark, recovery }) =>
-      mark ? mark.digest !== markDigest(tagKey, NO_IDENTITY) : ifUnmarked || recovery.isPartial,
-    )
+  async #restoreFile(subject: Uint8Array, ifUnknown: boolean): Promise<boolean> {
+    if (!(await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) return true
     const parts = { ...this.#parts, member: this.#member, signal: this.#stop.signal }
-    if (mayBeLost) await restoreLostFile(parts, subject)
+    return restoreLostFile(parts, subject)
   }
 
   #unflagIfCurrent(subject: Uint8Array): Promise<boolean> {
@@ -272,6 +262,7 @@ export class Backups {
     const log = await followChartLog(client, subject, { signal })
     if (log.head.erased || log.chart.isClosed) return true
     if (!mayInterrupt && this.#isImporting(log)) return false
+    // Copies without keys are not replaced, so they need not hold this one up.
     await this.#restoreFile(subject, true)
     const identity = await keys.patients.identity(subject)
     const digest = markDigest(tagKey, identity)

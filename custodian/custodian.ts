@@ -112,6 +112,7 @@ export class Custodian {
     this.#patients = new PatientGuard({ directory: config.dataDir, member: config.member, client, packs: this.#keys.packs }, logger)
     this.#show = createCustodianMetrics(metrics)
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
+    this.#keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
     const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
     this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)

@@ -109,6 +109,11 @@ export class PatientStore {
   readonly stores: readonly IndexedFiles<unknown>[]
   /** An account is flagged until its identifiers are known to have been looked up elsewhere. */
   readonly unchecked: Flags
+  /**
+   * Awaited outside all locks before a lookup or claim, for an account that may have lost its file.
+   * `isListed`: the index still has it. Throws if the file is lost and cannot be restored.
+   */
+  restoreFile: ((account: Uint8Array, isListed: boolean) => Promise<void>) | undefined
   readonly #files: IndexedFiles<PatientNote>
   readonly #index: IndexedFiles
   readonly #locks = new KeyedLock()
@@ -177,6 +182,7 @@ export class PatientStore {
    * resource ids. A value that several accounts share counts only if none is unique.
    */
   async find(claim: PatientIdentity): Promise<Uint8Array[]> {
+    await this.#restoreListed(claim)
     const byIdentifier = identifierKeys(claim)
     const links = idKeys({ ...NO_IDENTITY, linkedIds: claim.linkedIds })
     const keys = byIdentifier.length > 0 ? byIdentifier : idKeys(claim)
@@ -188,6 +194,18 @@ export class PatientStore {
 
   /** The accounts that have a claim's numbers, or to which staff have assigned its details. */
   async match(claim: PatientIdentity): Promise<Candidate[]> {
+    await this.#restoreListed(claim)
+    return this.#match(claim)
+  }
+
+  /** A patient who has lost her file would be unknown, and be enrolled again. */
+  async #restoreListed(claim: PatientIdentity): Promise<void> {
+    if (this.restoreFile === undefined) return
+    const listed = await Promise.all(indexKeys(claim).map((key) => this.#listed(key)))
+    for (const account of distinctAccounts(listed.flat())) await this.restoreFile(account, true)
+  }
+
+  #match(claim: PatientIdentity): Promise<Candidate[]> {
     const main = mainNumber(claim)
     const keys = main
       ? identifierKeys({ ...claim, identifiers: [main, ...identifying(claim)] })
@@ -233,6 +251,11 @@ export class PatientStore {
 
   /** Compares a claim with what is known and, as `mode` says, remembers it in the same step. */
   async claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
+    await this.#restoreListed(claim)
+    await this.restoreFile?.(account, false).catch((error: unknown) => {
+      // The operator may say who she is in place of a backup that does not open.
+      if (mode !== 'replace' || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    })
     const takesBack = mode === 'replace' || mode === 'alive' || mode === 'correct'
     // Before, in case of a crash, and after, in case a backup ran in between.
     if (takesBack) await this.labels.outdateCopies(account)
@@ -249,7 +272,7 @@ export class PatientStore {
         const known = mode === 'replace' ? NO_IDENTITY : file.identity
         const others =
           sent.notes &&
-          (await this.match(sent)).filter((each) => !equalBytes(each.account, account))
+          (await this.#match(sent)).filter((each) => !equalBytes(each.account, account))
         const claim = others ? narrow(sent, others).claim : sent
         const compared = await this.#compare(account, known, claim)
         const owners = await Promise.all(compared.owners.map((owner) => this.#file(owner)))
@@ -295,7 +318,7 @@ export class PatientStore {
         if (await this.hasFile(account)) return false
         await check()
         await this.#writeIdentity(account, EMPTY_PATIENT_FILE, identity)
-        return true
+        return this.hasFile(account)
       }),
     )
   }

@@ -114,7 +114,7 @@ interface DoorParts {
   /** Resolves when the ledger's erasures are applied, or throws. */
   readonly erasuresApplied?: () => Promise<void>
   /** Absent where there is no ledger to back up to. */
-  readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed' | 'giveWay' | 'isCurrent' | 'restoreFile'>
+  readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed' | 'giveWay' | 'isCurrent'>
   readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept' | 'written'>
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   /** Leaves out the duplicates that the ledger has merged. */
@@ -327,7 +327,6 @@ export class CustodianDoor {
       case 'claimNoted':
       case 'claimIdentity': {
         const { subject, identity, mode } = asked.value
-        if (mode !== 'replace') await this.#backups?.restoreFile(subject)
         const result = await this.#keys.patients.claim(subject, asked.kind === 'claimNoted' ? { ...identity, notes: asked.value.notes } : identity, mode)
         for (const other of mode === 'check' || asked.kind !== 'claimNoted' ? [] : await this.#keys.patients.spreadShared(subject)) {
           this.#backups?.changed(other)

@@ -19,8 +19,9 @@ import type { Group } from '../../privacy/search/group.ts'
 import { evaluate } from '../../privacy/search/oprf.ts'
 import { PATIENT_KEY } from '../../privacy/search/segment.ts'
 import type { IndexedItem } from '../../privacy/search/segment.ts'
-import { restoreLostFile, type LostFileParts } from '../lost-file.ts'
+import { mayHaveLostFile, restoreLostFile, type LostFileParts } from '../lost-file.ts'
 import type { PatientIdentity } from '../patient-identity.ts'
+import { unlessDamaged } from '../read-entries.ts'
 import { countFormatOne } from './format-one.ts'
 import { IndexFiles } from './index-files.ts'
 import { areKeysOf, IndexLedger } from './index-ledger.ts'
@@ -239,8 +240,8 @@ export class IndexWriter {
     const held = (await this.#set.identityOf(subject))?.value
     const identity = await this.#identityOf(name, held !== undefined).catch((error: unknown) => {
       if (errorCode(error) === 'CHART_ERASED') return
-      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
-      this.#parts.logger.error({ error }, 'a damaged patient file is not indexed')
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') unlessDamaged(error)
+      this.#parts.logger.error({ error }, 'a damaged or lost patient file is not indexed')
       if (held === undefined) this.progress.setGap(name, 'identity', 1)
     })
     if (!identity) return undefined
@@ -253,9 +254,9 @@ export class IndexWriter {
   async #identityOf(name: string, isHeld: boolean): Promise<PatientIdentity | undefined> {
     const [{ patients }, subject] = [this.#parts.keys, fromHex(name)]
     // An indexed chart without identifiers was looked at before.
-    const mayBeLost =
-      !(await patients.hasFile(subject)) && (isHeld || !this.progress.revisionOf(name))
-    if (mayBeLost || this.progress.hasGap(name, 'identity')) {
+    const ifUnknown = isHeld || !this.progress.revisionOf(name)
+    const isInDoubt = this.progress.hasGap(name, 'identity')
+    if (isInDoubt || (await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) {
       const isWhole = await restoreLostFile({ ...this.#parts, member: this.#member }, subject)
       this.progress.setGap(name, 'identity', +!isWhole)
     }

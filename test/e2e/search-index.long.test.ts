@@ -11,6 +11,7 @@ import { Backups } from '../../custodian/backups.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { writeMark } from '../../custodian/health/recovery-mark.ts'
 import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
+import { toIdentity } from '../../custodian/patient-identity.ts'
 import { IndexFiles } from '../../custodian/search/index-files.ts'
 import { Indexer } from '../../custodian/search/indexer.ts'
 import { SMALL_SEGMENTS_MAX } from '../../custodian/search/merge-plan.ts'
@@ -244,7 +245,7 @@ t.test(
 )
 
 /** Runs an indexer with tiny parts in the custodian's place. `onCall` sees its requests. */
-function withIndexer(onCall, work) {
+function withIndexer(onCall, work, part = 2) {
   return scene.crashCustodian(async () => {
     const keys = new CustodianKeys({ directory: config.dataDir }, master)
     async function callSigned(method, ...rest) {
@@ -256,7 +257,7 @@ function withIndexer(onCall, work) {
         directory: config.dataDir,
         member: 1,
         masterKey: master,
-        sizes: { part: 2, segment: 1_000 },
+        sizes: { part, segment: 1_000 },
       },
       { client: { ...client, callSigned }, keys, logger, erasuresApplied: async () => {} },
     )
@@ -314,9 +315,12 @@ t.test('those who search by identifier hear of a patient file that cannot be rea
 })
 
 t.test('a lost patient file makes no search short without a warning', async (t) => {
-  const [cy, di] = [await scene.newPatient(), await scene.newPatient()]
-  for (const [name, { id }] of Object.entries({ cy, di }))
-    await run('identity', 'patient', '--account', id, '--identifier', `urn:mrn|${name}`)
+  const [cy, di, ed] = await Promise.all([1, 2, 3].map(() => scene.newPatient()))
+  const number = ({ id }, value, ...more) =>
+    run('identity', 'patient', '--account', id, '--identifier', `urn:mrn|${value}`, ...more)
+  await number(cy, 'wrong')
+  await number(cy, 'cy', '--replace')
+  await Promise.all([number(di, 'di'), number(ed, 'ed')])
   const gap = async () => (await client.callSigned('index_state', {})).details.gap
   const outcome = async () => [(await postings('identifier', 'urn:mrn|cy')).length, await gap()]
   const copies = async () => copiesOf((await stele.getChartLog(client, cy.account)).chart)
@@ -344,13 +348,18 @@ t.test('a lost patient file makes no search short without a warning', async (t) 
       t.ok(await keys.patients.hasFile(cy.account), 'a backup restores it')
 
       await lose(cy)
-      for (const { pack } of await copies()) await keys.packs.keepOnly(pack.pack, new Set())
+      await keys.packs.keepOnly((await copies()).at(-1).pack.pack, new Set())
       t.same(await after('rebuild'), [0, 'backlog'], 'without the keys of its backup')
       await writeMark(config.dataDir, (await copies()).at(-1).changedAt)
       t.same(await after('scan'), [0, null], 'after the loss is accepted')
-      await lose(di)
+      t.notOk(await keys.patients.hasFile(cy.account), 'a number that was replaced stays away')
+      await Promise.all([lose(di), lose(ed), keys.patients.labels.delete(ed.account)])
     },
+    // `postings` reads only segments of one part.
+    1_000,
   )
+  const asked = toIdentity({ identifiers: [{ system: 'urn:mrn', value: 'ed' }] })
+  t.same((await door.findAccounts(asked)).map(toHex), [ed.id], 'a lookup restores it')
   await put(di, 'd1', 'other')
   t.match(
     await door.identity(di.account),
