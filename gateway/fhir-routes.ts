@@ -8,6 +8,7 @@ import type { GatewayContext } from './core/context.ts'
 import { notFound, refusalOf } from './core/refusal.ts'
 import { serveExport } from './fhir/export/routes.ts'
 import { requireJson, sendRefusal } from './fhir/http.ts'
+import { serveImportJobs } from './fhir/import/routes.ts'
 import { serveMetadata } from './fhir/interactions/metadata.ts'
 import { serveReads } from './fhir/interactions/routes.ts'
 import { serveWrites } from './fhir/write/routes.ts'
@@ -22,9 +23,13 @@ const PARTS: readonly Part[] = [
   serveMetadata,
   serveReads,
   (app, context) =>
-    serveWrites(app, context, async (request, reply) =>
-      (await import('./feed/ingest.ts')).ingest(context, request, reply),
-    ),
+    serveWrites(app, context, {
+      ingest: async (request, reply) =>
+        (await import('./feed/ingest.ts')).ingest(context, request, reply),
+      bulkImport: async (request, reply) =>
+        (await import('./fhir/import/bulk-import.ts')).bulkImport(context, request, reply),
+    }),
+  serveImportJobs,
   serveExport,
   serveBeacon,
   serveSubscriptions,

@@ -14,7 +14,7 @@ import { createGatewayMetrics, createLeaseMetrics, gaugesUntil } from './metrics
 import { serveMllp } from './mllp/listener.ts'
 import { servicesOf, startWork, type WorkOptions } from './work.ts'
 import { startFailover, type Activate, type Handlers } from './failover/failover.ts'
-import { fencedInstitution } from './failover/fence.ts'
+import { fencedInstitution } from './core/fence.ts'
 import { answerFrames, forwardFrames, forwardHttp } from './failover/forward.ts'
 
 const STANDBY_CHECK_MS = 2_000

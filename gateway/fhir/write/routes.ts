@@ -2,10 +2,9 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { notFound, Refusal, tooLarge } from '../../core/refusal.ts'
-import { authenticate, refuseApplications, sendFhir } from '../http.ts'
+import { Refusal, tooLarge } from '../../core/refusal.ts'
+import { authenticate, refuseApplications } from '../http.ts'
 import { Unfiled } from '../unfiled.ts'
-import { ImportJobs } from '../import/jobs.ts'
 import { Journal } from './journal.ts'
 import { WriteLoad } from './load.ts'
 import { dropOldMismatches } from './mismatches.ts'
@@ -66,12 +65,11 @@ function checkHeaders({ headers, params, url }: FastifyRequest, usual: Accepted)
 export async function serveWrites(
   app: FastifyInstance,
   context: GatewayContext,
-  ingest: Handler,
+  { ingest, bulkImport }: Readonly<Record<'ingest' | 'bulkImport', Handler>>,
 ): Promise<void> {
   context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
   context.every('mismatches', SWEEP_MS, () => dropOldMismatches(context))
   context.every('uploads', SWEEP_MS, () => context.service(Unfiled).dropOldUploads())
-  context.every('imports', SWEEP_MS, () => context.service(ImportJobs).dropOld())
   const load = new WriteLoad()
   const route = (
     server: FastifyInstance,
@@ -126,31 +124,10 @@ export async function serveWrites(
     await authenticate(context, request)
     return (await import('./conflicts.ts')).reportConflicts(context, request, reply)
   })
-  app.route<{ Params: { id: string } }>({
-    method: ['GET', 'DELETE'],
-    url: '/fhir/_import/:id',
-    exposeHeadRoute: false,
-    async handler(request, reply) {
-      const caller = await authenticate(context, request)
-      refuseApplications(caller)
-      const { cancel, progress, end } = context.service(ImportJobs).get(caller, request.params.id)
-      if (request.method === 'DELETE') {
-        cancel.abort(notFound('the import was cancelled'))
-        return reply.code(202).send()
-      }
-      if (end === undefined)
-        return reply.code(202).headers({ 'x-progress': progress, 'retry-after': '5' }).send()
-      // Not 503, which would tell the caller to ask again.
-      if (end.result instanceof Refusal) throw new Refusal(500, end.result.code, end.result.message)
-      return sendFhir(reply, 200, end.result)
-    },
-  })
   // In a scope of its own, where the body stays a stream.
   await app.register(async (scope) => {
     scope.removeAllContentTypeParsers()
     scope.addContentTypeParser('*', (_request, stream, done) => done(null, stream))
-    route(scope, ['POST', '/$import'], NDJSON, async (request, reply) =>
-      (await import('../import/bulk-import.ts')).bulkImport(context, request, reply),
-    )
+    route(scope, ['POST', '/$import'], NDJSON, bulkImport)
   })
 }
