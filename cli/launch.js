@@ -2,6 +2,7 @@
 // tenth of a second, and does without when every TypeScript file comes out of the compile cache.
 import * as modules from 'node:module'
 import { compileCacheFolder } from '../host/compile-cache.js'
+import { findProgram } from './find-program.js'
 
 const [major] = process.versions.node.split('.').map(Number)
 if (major < 24) {
@@ -22,7 +23,7 @@ process.stdout.on('error', (error) => {
 })
 // A child of `stele up` must not outlive it. However the parent ends, the kernel closes this pipe.
 if (process.env.STELE_EXIT_WITH_STDIN === '1') process.stdin.on('close', () => process.exit(1)).resume().unref()
-import('./main.ts').then(async ({ runCli }) => { process.exitCode = await runCli(process.argv) }).catch((error) => {
+Promise.resolve().then(() => import(findProgram())).then(async ({ runCli }) => { process.exitCode = await runCli(process.argv) }).catch((error) => {
   process.stderr.write(`stele: ${error.message}\n`)
   process.exit(1)
 })

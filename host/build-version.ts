@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
+import { IS_CHECKOUT, PACKAGE_ROOT } from './package-root.ts'
 import { STELE_VERSION } from './version.ts'
 
 /** What the program is made of. Changes to tests and docs do not make another build. */
@@ -14,14 +15,13 @@ export const SOURCES: readonly string[] =
 
 /** The version of the running code. The build writes it to dist/VERSION. */
 export function buildVersion(): string {
-  const root = join(import.meta.dirname, '..')
-  if (import.meta.filename.endsWith('.ts')) return versionOfSources(root)
-  return readFileSync(join(root, 'VERSION'), 'utf8').trim()
+  if (IS_CHECKOUT) return versionOfSources(PACKAGE_ROOT)
+  return readFileSync(join(PACKAGE_ROOT, 'dist/VERSION'), 'utf8').trim()
 }
 
 /**
- * `0.2.0+g<commit>` for a clean checkout, `0.2.0+g<commit>.modified.<hash>` for a changed one,
- * and `0.2.0+src.<hash>` where git cannot tell, as in the container image.
+ * `<release>+g<commit>` for a clean checkout, `<release>+g<commit>.modified.<hash>` for a changed
+ * one, and `<release>+src.<hash>` where git cannot tell, as in the container image.
  */
 export function versionOfSources(root: string): string {
   const git = gitState(root)

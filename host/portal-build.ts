@@ -3,17 +3,14 @@ import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { SteleError } from '../primitives/error.ts'
+import { IS_CHECKOUT, PACKAGE_ROOT } from './package-root.ts'
 
-const ROOT = join(import.meta.dirname, '..')
-/** Compiled code lies in dist/ already. */
-const IS_SOURCE = import.meta.filename.endsWith('.ts')
-
-export const PORTAL_FOLDER: string = join(ROOT, IS_SOURCE ? 'dist/portal' : 'portal')
+export const PORTAL_FOLDER: string = join(PACKAGE_ROOT, 'dist/portal')
 
 export async function buildPortalIfChanged(): Promise<void> {
-  if (!IS_SOURCE) return
+  if (!IS_CHECKOUT) return
   const { NODE_OPTIONS: _preloads, ...env } = process.env
-  const args = [join(ROOT, 'scripts/build-portal.js')]
+  const args = [join(PACKAGE_ROOT, 'scripts/build-portal.js')]
   await promisify(execFile)(process.execPath, args, { env }).catch((cause: unknown) => {
     const said = String((cause as { stderr?: string }).stderr).slice(0, 2000)
     const message = 'the portal could not be built; run `npm install --include=dev`'

@@ -3,7 +3,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { bundleOf } from './helpers/bundles/bundle.ts'
+import { findProgram } from '../cli/find-program.js'
+import { librariesBundle } from './helpers/bundles/bundle.ts'
 import { filesOf, jobsOf, ROOT, strayFiles } from './helpers/runner/jobs.ts'
 import { reservePorts } from './helpers/runner/ports.ts'
 import { hangLimitMsOf, readTimes, secondsOf, timesFileOf } from './helpers/runner/times.ts'
@@ -42,8 +43,9 @@ const files = filesOf(TIER).filter((file) => ONLY.test(file))
 if (files.length === 0) throw new Error(`no test file of the tier "${TIER}" matches ${ONLY}`)
 mkdirSync(join(ROOT, '.tap'), { recursive: true })
 writeFileSync(TIMES, '')
-bundleOf('libraries')
-process.env['STELE_TEST_BUNDLE'] = bundleOf('commands')
+// Both are built here, so that the lanes do not build them at the same time.
+librariesBundle()
+findProgram()
 
 const lengthOf = (job) => job.reduce((sum, file) => sum + secondsOf(file), 0)
 const waiting = jobsOf(files).sort((a, b) => lengthOf(b) - lengthOf(a))

@@ -1,9 +1,10 @@
 import { fork } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { openSync } from 'node:fs'
-import { extname, join } from 'node:path'
+import { join } from 'node:path'
 import { compileCacheFolder } from '../../host/compile-cache.js'
 import { SteleError } from '../../primitives/error.ts'
+import { ACTOR_MODULES, type ActorName } from './actor-modules.ts'
 
 /** One line between the demo and a process of a person or an institution: a question, its answer, or how far it is. */
 export interface ActorQuestion { readonly id: number; readonly method: string; readonly input: unknown }
@@ -24,10 +25,10 @@ const STOP_MS = 5_000
 const COMPILE_CACHE = compileCacheFolder()
 
 /** Starts `script` (beside this file, named without its extension) in a process of its own; its complaints go to `folder/actor.log`. */
-export function startActor(script: string, folder: string, args: readonly string[]): Actor {
+export function startActor(script: ActorName, folder: string, args: readonly string[]): Actor {
   const { NODE_OPTIONS: _preloads, ...env } = process.env
   const log = openSync(join(folder, 'actor.log'), 'a', 0o600)
-  const child = fork(join(import.meta.dirname, script + extname(import.meta.filename)), [folder, ...args], { serialization: 'advanced', stdio: ['ignore', 'ignore', log, 'ipc'], env: { ...env, ...(COMPILE_CACHE === undefined ? {} : { NODE_COMPILE_CACHE: COMPILE_CACHE }) }, execArgv: ['--disable-sigusr1', '--disable-warning=ExperimentalWarning'] })
+  const child = fork(ACTOR_MODULES[script], [folder, ...args], { serialization: 'advanced', stdio: ['ignore', 'ignore', log, 'ipc'], env: { ...env, ...(COMPILE_CACHE === undefined ? {} : { NODE_COMPILE_CACHE: COMPILE_CACHE }) }, execArgv: ['--disable-sigusr1', '--disable-warning=ExperimentalWarning'] })
   const open = new Map<number, { readonly resolve: (value: unknown) => void; readonly reject: (error: unknown) => void; readonly onProgress: (done: number) => void }>()
   const exited = new Promise<void>((resolve) => child.once('exit', () => resolve()))
   let nextId = 1

@@ -12,6 +12,7 @@ import type { Child } from '../devnet/children.ts'
 import { startDevNetwork, startNode } from '../devnet/dev-network.ts'
 import type { DevNode } from '../devnet/dev-network.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
+import type { ActorName } from './actor-modules.ts'
 import { startActor } from './actor-process.ts'
 import type { Actor } from './actor-process.ts'
 import { INSTITUTIONS } from './people.ts'
@@ -119,7 +120,7 @@ export class Stage {
     return this.#started(startCustodian(folder))
   }
 
-  #actor(script: string, folder: string, args: readonly string[]): Actor {
+  #actor(script: ActorName, folder: string, args: readonly string[]): Actor {
     this.#mustGoOn()
     const actor = startActor(script, folder, args)
     this.#actors.push(actor)

@@ -1,11 +1,11 @@
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { openSync, readFileSync, statSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
+import { PACKAGE_ROOT } from '../../host/package-root.ts'
 import { SteleError } from '../../primitives/error.ts'
 
-/** Compiled code lies one folder deeper, in dist/. */
-export const LAUNCHER = resolve(import.meta.dirname, import.meta.filename.endsWith('.ts') ? '../..' : '../../..', 'node/stele')
+export const LAUNCHER = join(PACKAGE_ROOT, 'node/stele')
 /** A node on a busy machine takes its time; one that fails says so at once. */
 const START_MS_MAX = 120_000
 /** Characters of a log's last line that an error shows. */

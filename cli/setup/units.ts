@@ -1,6 +1,7 @@
 /** Writes an institution's systemd units and the list of its users. */
 import { mkdir, readFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { PACKAGE_ROOT } from '../../host/package-root.ts'
 import { LAUNCHER } from '../devnet/children.ts'
 import { argumentsOf, SERVICES, servicesOf, type Configs, type Service } from './services.ts'
 import { portOf, sitePaths, writeSiteFile, type Site } from './site.ts'
@@ -85,7 +86,7 @@ CapabilityBoundingSet=${capability}
 /** Returns the texts by file name. With `configs`, they follow the operator's edits. */
 export async function writeUnits(dir: string, site: Site, configs?: Configs) {
   // The limits and the sandbox are those of the unit for manual installations.
-  const manual = await readFile(resolve(LAUNCHER, '../../ops/systemd/stele.service'), 'utf8')
+  const manual = await readFile(join(PACKAGE_ROOT, 'ops/systemd/stele.service'), 'utf8')
   const shared = manual
     .slice(manual.indexOf('Restart='))
     .replaceAll(/^(StateDirectory\w*|CacheDirectory|Environment|CapabilityBoundingSet)=.*\n/gm, '')

@@ -8,6 +8,8 @@ import { isMainThread } from 'node:worker_threads'
 const { searchParams } = new URL(import.meta.url)
 
 if (isMainThread && process.argv.includes(searchParams.get('config')!)) {
+  // The bundle has its own copy of the class.
+  process.env['STELE_FROM_SOURCES'] = '1'
   const { prototype } = (await import('../../node/search/responder.ts')).SearchResponder
   const honest = prototype.lookUp
   prototype.lookUp = async function (permit, question) {

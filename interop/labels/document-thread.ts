@@ -1,7 +1,8 @@
 /** Judges a document's files in a thread of their own, with its own PDF reader, while the caller goes on. */
 import { once } from 'node:events'
-import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
-import { createLabeller, optionsOf, type Labeller } from './labeller.ts'
+import { extname } from 'node:path'
+import { Worker } from 'node:worker_threads'
+import { optionsOf, type Labeller } from './labeller.ts'
 import { joinVerdicts, type Verdict } from './verdict.ts'
 
 const TYPE = 'DocumentReference'
@@ -13,9 +14,10 @@ export async function judgeInThread(
   document: object,
   waitMs = 45_000,
 ): Promise<Labeller> {
-  const worker = new Worker(import.meta.filename, {
+  const module = new URL(`./document-worker${extname(import.meta.filename)}`, import.meta.url)
+  const worker = new Worker(module, {
     execArgv: [],
-    workerData: { document, labelling: optionsOf(labeller) },
+    workerData: { type: TYPE, document, labelling: optionsOf(labeller) },
   })
   const signal = AbortSignal.timeout(waitMs)
   const verdict = await once(worker, 'message', { signal })
@@ -33,6 +35,3 @@ export async function judgeInThread(
       joinVerdicts(verdict, labeller.judge(type, rest)),
   }
 }
-
-if (!isMainThread && workerData?.labelling)
-  parentPort!.postMessage(createLabeller(workerData.labelling).judge(TYPE, workerData.document))

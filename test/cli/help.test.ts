@@ -66,7 +66,7 @@ function runAndList(...args) {
   const hook = `--import=data:text/javascript,${encodeURIComponent(LIST_MODULES)}`
   const { status, stdout, stderr } = spawnSync(process.execPath, [hook, 'cli/launch.js', ...args], {
     cwd: new URL(ROOT),
-    env: { ...process.env, NODE_OPTIONS: '' },
+    env: { ...process.env, NODE_OPTIONS: '', STELE_FROM_SOURCES: '1' },
     encoding: 'utf8',
   })
   const modules = [...stderr.matchAll(/^loaded (file:.*)/gm)].map(([, url]) =>

@@ -1,9 +1,8 @@
 // Keeps tests, and the commands that they start, away from the developer's saved contexts and
-// compile cache, and has the commands load a bundle. Every helper that runs `stele` imports this.
+// compile cache. Every helper that runs `stele` imports this.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { bundleOf } from './bundles/bundle.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'stele-home-'))
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
@@ -14,11 +13,11 @@ process.env['NODE_COMPILE_CACHE'] ??= resolve(
   '../../node_modules/.cache/compiled',
 )
 
-const USE_BUNDLE = `--import=${new URL('bundles/use-commands.js', import.meta.url)}`
 /** These processes end too soon to gain from a small heap or from V8's slowest compiler. */
-export const V8_FLAGS = ['--min-semi-space-size=16', '--initial-old-space-size=256', '--max-opt=2']
-/** For each process that runs commands. */
-export const NODE_FLAGS = [USE_BUNDLE, ...V8_FLAGS]
+export const NODE_FLAGS = [
+  '--min-semi-space-size=16',
+  '--initial-old-space-size=256',
+  '--max-opt=2',
+]
 
-process.env['STELE_TEST_BUNDLE'] ??= bundleOf('commands')
 process.env['STELE_NODE_FLAGS'] ??= NODE_FLAGS.join(' ')

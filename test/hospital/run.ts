@@ -1,4 +1,6 @@
 // One run of the simulated hospital, on a network of its own.
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { startOwnNetwork } from '../helpers/sample-network.ts'
 import { compare } from './compare.ts'
@@ -34,9 +36,12 @@ export async function runHospital(stories, options, say) {
   // Unlike the processes of a test, those of a long run gain from V8's best compiler.
   if (messages > 2000)
     process.env['STELE_NODE_FLAGS'] = process.env['STELE_NODE_FLAGS'].replace('--max-opt=2', '')
-  if (options.without !== undefined)
+  const planted = join(options.folder, 'planted')
+  if (options.without !== undefined) {
+    const query = new URLSearchParams({ fix: options.without, planted })
     process.env['STELE_NODE_FLAGS'] +=
-      ` --import=${new URL(`without.ts?${options.without}`, import.meta.url)}`
+      ` --import=${new URL(`without.ts?${query}`, import.meta.url)}`
+  }
 
   const seconds = () => Math.round(process.uptime())
   const progress = setInterval(() => {
@@ -56,6 +61,8 @@ export async function runHospital(stories, options, say) {
       await net.restartGateway(HOSPITAL, { mllp: { port, client: 'development' } })
       await feed(run, { ...options, port })
     }
+    if (options.without !== undefined && !existsSync(planted))
+      throw new Error(`no process loaded the file of the fix "${options.without}"`)
     await compare(run)
     return { seed: options.seed, ...counts, seconds: seconds(), faults }
   } finally {

@@ -10,7 +10,7 @@ import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
-import { V8_FLAGS } from '../helpers/home.ts'
+import '../helpers/home.ts'
 import { bySize } from '../helpers/size.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
@@ -27,7 +27,6 @@ const env = Object.fromEntries(
     ([name]) => !/^(?:NODE_OPTIONS|npm_config_(?:local_)?prefix)$/.test(name),
   ),
 )
-env.STELE_NODE_FLAGS = V8_FLAGS.join(' ')
 env.PATH = env.PATH.split(':')
   .filter((path) => !path.includes('node_modules'))
   .join(':')
@@ -101,7 +100,7 @@ t.test('installed from a tarball', async (t) => {
   ])
   const compiled = new Set(paths.flatMap((path) => /^dist\/([^/]+)\//.exec(path)?.[1] ?? []))
   t.strictSame(
-    [...compiled].filter((name) => !SOURCES.includes(name)),
+    [...compiled].filter((name) => name !== 'program' && !SOURCES.includes(name)),
     [],
     'the version covers every folder',
   )
@@ -125,12 +124,6 @@ t.test('installed from a tarball', async (t) => {
   await t.test('the installation guide', (t) =>
     followGuide(t, guide, { restores: bySize({ usual: false, full: true }) }),
   )
-
-  await t.test('the signature worker and its WebAssembly are shipped', async (t) => {
-    const signatures = join(project, 'node_modules/stele/dist/node/signatures')
-    t.ok(existsSync(join(signatures, 'worker.js')))
-    t.ok(existsSync(join(signatures, 'ed25519-batch/ed25519-batch.wasm')))
-  })
 
   await t.test('the examples type-check and run on the system Node and on Node 24', async (t) => {
     const examples = ['first-consent.ts', 'first-record.ts']

@@ -1,22 +1,10 @@
-// Usage: build.ts commands|libraries FOLDER
-// Bundles the command line, or the libraries that consist of many files, into a new folder.
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { basename, dirname, join, relative, resolve } from 'node:path'
-import { pathToFileURL } from 'node:url'
+// Usage: build.ts FOLDER
+// Bundles the libraries that consist of many files into a new folder.
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { build } from 'esbuild'
 
 const ROOT = resolve(import.meta.dirname, '../../..')
-/** These find native code, workers or data beside their own files. */
-const EXTERNAL = [
-  '@medplum/definitions',
-  'classic-level',
-  'libsodium-wrappers-sumo',
-  'msgpackr',
-  // It names its records after its classes, which a bundle renames.
-  'oidc-provider',
-  'pino',
-  'sodium-native',
-]
 /** List all of a package's entry points that we import, or a process loads two copies of it. */
 const LIBRARIES = [
   '@chainsafe/libp2p-noise',
@@ -42,36 +30,6 @@ const LIBRARIES = [
   'yaml',
 ]
 
-const PROGRAMS = [
-  'cli/main.ts',
-  'cli/demo/actor-desk.ts',
-  'cli/demo/actor-person.ts',
-  'node/repair/table-worker.ts',
-  'node/signatures/worker.ts',
-  'node/signatures/presentation-worker.ts',
-]
-/** These start a program that is beside them, and it is in the bundle too. */
-const STARTERS = [
-  'cli/demo/actor-process.ts',
-  'node/signatures/verifier.ts',
-  'node/signatures/presentations.ts',
-]
-
-/** Any other source file still finds the files beside it. */
-const keepLocations = {
-  name: 'keep-locations',
-  setup: ({ onLoad }) =>
-    onLoad({ filter: /\.ts$/ }, ({ path }) => {
-      if (STARTERS.includes(relative(ROOT, path))) return undefined
-      const meta = { url: pathToFileURL(path), filename: path, dirname: dirname(path) }
-      const contents = readFileSync(path, 'utf8').replace(
-        /import\.meta\.(url|filename|dirname)/g,
-        (_, key) => JSON.stringify(meta[key]),
-      )
-      return { contents, loader: 'ts' }
-    }),
-}
-
 /** Without a list of names, a CommonJS package would have only a default export. */
 const nameExports = {
   name: 'name-exports',
@@ -85,28 +43,19 @@ const nameExports = {
   },
 }
 
-const KINDS = {
-  commands: {
-    entryPoints: Object.fromEntries(PROGRAMS.map((path) => [basename(path, '.ts'), path])),
-    plugins: [keepLocations],
-  },
-  libraries: {
-    entryPoints: Object.fromEntries(LIBRARIES.map((name) => [name, `library:${name}`])),
-    plugins: [nameExports],
-  },
-}
-
-const [kind, folder] = process.argv.slice(2)
+const [folder] = process.argv.slice(2)
 const outdir = `${folder}.${process.pid}`
 await build({
-  ...KINDS[kind],
+  entryPoints: Object.fromEntries(LIBRARIES.map((name) => [name, `library:${name}`])),
+  plugins: [nameExports],
   outdir,
   absWorkingDir: ROOT,
   bundle: true,
   splitting: true,
   format: 'esm',
   platform: 'node',
-  external: EXTERNAL,
+  // It finds its workers beside its own files.
+  external: ['pino'],
   // Errors are told apart by their names, which a clash between two modules would change.
   keepNames: true,
   banner: {
@@ -114,8 +63,7 @@ await build({
   },
   logLevel: 'error',
 })
-const entries = Object.keys(KINDS[kind].entryPoints)
-writeFileSync(join(outdir, 'package.json'), JSON.stringify({ type: 'module', entries }))
+writeFileSync(join(outdir, 'package.json'), JSON.stringify({ type: 'module', entries: LIBRARIES }))
 try {
   renameSync(outdir, folder)
 } catch (error) {

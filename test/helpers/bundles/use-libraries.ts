@@ -4,10 +4,10 @@ import { readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { bundleOf } from './bundle.ts'
+import { librariesBundle } from './bundle.ts'
 
 const ROOT = new URL('../../../', import.meta.url).href
-const folder = bundleOf('libraries')
+const folder = librariesBundle()
 const bundled = new Set(JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')).entries)
 const isOurs = (url) => url?.startsWith(ROOT) && !url.includes('node_modules/', ROOT.length)
 

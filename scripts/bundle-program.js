@@ -1,0 +1,93 @@
+// Bundles the `stele` program, because Node takes several times as long to load its thousands of
+// files one by one. The bundle has one entry for the command line, and one for each thread.
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+import { isAbsolute, join, relative } from 'node:path'
+import { build } from 'rolldown'
+import { licenceNotices } from './licence-notices.js'
+import { followLinks } from './source-links.js'
+
+const ROOT = join(import.meta.dirname, '..')
+const MAIN = 'cli/main.ts'
+const STACKS = join(ROOT, 'host/source-stacks.ts')
+/** These packages have native code, WebAssembly or data beside their own files. */
+const EXTERNAL =
+  /^(?:@medplum\/definitions|classic-level|libsodium-wrappers-sumo|msgpackr|sodium-native|unpdf)(?:\/|$)/
+/** Libraries that try to load one of these work without it. */
+const OPTIONAL = ['bufferutil', 'pg-native', 'supports-color', 'utf-8-validate']
+const COMMAND_IMPORT = 'import(`./commands/${path}.ts`)'
+
+/** A bundler cannot follow a computed import, so each listed command gets an import of its own. */
+function withCommandImports(text) {
+  if (!text.includes(COMMAND_IMPORT)) throw new Error(`${MAIN} must contain ${COMMAND_IMPORT}`)
+  const imports = [...text.matchAll(/'([a-z/-]+)'/g)]
+    .filter(([, path]) => existsSync(join(ROOT, `cli/commands/${path}.ts`)))
+    .map(([, path]) => `'${path}': () => import('./commands/${path}.ts')`)
+  return text.replace(COMMAND_IMPORT, `({ ${[...new Set(imports)]} })[path]()`)
+}
+
+/** Reads our own files. `onInput` gets the path of each before it is read. */
+function ownSources(onInput) {
+  const emitted = new Set()
+  function emit(context, kind, path) {
+    const fileName = path.replaceAll('/', '-').replace(/\.ts$/, '.js')
+    if (emitted.has(path)) return fileName
+    emitted.add(path)
+    if (kind === 'thread') context.emitFile({ type: 'chunk', id: `entry:${path}`, fileName })
+    else {
+      onInput(path)
+      context.emitFile({ type: 'asset', source: readFileSync(join(ROOT, path)), fileName })
+    }
+    return fileName
+  }
+  return {
+    name: 'own-sources',
+    resolveId: { filter: { id: /^entry:/ }, handler: (id) => `\0${id}` },
+    load(id) {
+      if (id.startsWith('\0entry:')) {
+        const module = join(ROOT, id.slice('\0entry:'.length))
+        return `import ${JSON.stringify(STACKS)}\nexport * from ${JSON.stringify(module)}`
+      }
+      const path = relative(ROOT, id)
+      if (!isAbsolute(id) || path.includes('node_modules/')) return null
+      onInput(path)
+      const text = readFileSync(id, 'utf8')
+      const linked = followLinks(path, text, (kind, target) => emit(this, kind, target))
+      return path === MAIN ? withCommandImports(linked) : linked
+    },
+  }
+}
+
+/** Writes the bundle into `folder`, with `main.js` as the command line. */
+export async function bundleProgram(folder, onInput) {
+  const { output } = await build({
+    cwd: ROOT,
+    input: { main: `entry:${MAIN}` },
+    platform: 'node',
+    external: [EXTERNAL, ...OPTIONAL],
+    plugins: [ownSources(onInput)],
+    onLog(level, log) {
+      if (log.code === 'UNRESOLVED_IMPORT') throw new Error(log.message)
+    },
+    output: {
+      dir: folder,
+      format: 'esm',
+      // Names without a hash let the compile cache keep what an edit did not change.
+      chunkFileNames: '[name].js',
+      // Errors are told apart by their names, which a clash between two modules would change.
+      keepNames: true,
+      comments: false,
+      // V8 keeps a file with one character beyond Latin-1 at two bytes for each character.
+      minify: {
+        compress: false,
+        mangle: false,
+        codegen: { removeWhitespace: false, asciiOnly: true },
+      },
+      sourcemap: 'hidden',
+      sourcemapExcludeSources: true,
+      sourcemapPathTransform: (source) => relative(ROOT, join(folder, source)),
+    },
+  })
+  const modules = output.flatMap((file) => file.moduleIds ?? [])
+  writeFileSync(join(folder, 'licenses.txt'), licenceNotices(modules))
+  writeFileSync(join(folder, 'package.json'), '{ "type": "module" }\n')
+}
