@@ -336,7 +336,7 @@ t.test('an option of a command that is called like one of the program is the com
   out.restore()
   t.equal(code, 1)
   t.match(said.join(''), /CONFIG_UNREADABLE/)
-  t.notMatch(said.join(''), /^\d+\.\d+\.\d+\n/)
+  t.notMatch(said.join(''), /^\d+\.\d+\.\d+/)
 })
 
 /** Runs a command in this process; what it says on both streams. */

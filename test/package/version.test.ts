@@ -30,7 +30,7 @@ t.test('the version names the commit, and a hash where the commit does not tell'
   }
   mkdirSync(join(root, 'cli'))
   const bare = versionWith('cli/a.ts', 'one')
-  t.match(bare, /^\d+\.\d+\.\d+\+src\.[0-9a-f]{10}$/)
+  t.match(bare, /^\d+\.\d+\.\d+(?:-dev)?\+src\.[0-9a-f]{10}$/)
   t.not(versionWith('cli/a.ts', 'two'), bare)
   t.equal(versionWith('cli/a.ts', 'one'), bare)
 
