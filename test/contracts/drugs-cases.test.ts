@@ -7,7 +7,6 @@ import { holdersFor, holdersOf } from '../../gateway/drugs/recalls.ts'
 import { readEpcis } from '../../interop/epcis/read.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
-import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { box, CLINIC, commission, DAY_MS, destroy, DrugWorld, gln } from '../helpers/drug-world.ts'
 import { lotOf, MAKER, pack, PHARMACY, receive, ship, unit, unpack } from '../helpers/drug-world.ts'
 
@@ -145,19 +144,15 @@ t.test('a container holds cases of at most 64 lots', async (t) => {
   t.same(holdersOf(world.reader, lotOf('C64', CASE_GTIN)), [holder(CLINIC, 1)])
 })
 
-const sample = corpusPath('../cases/add-ons/case-recall-a.jsonld')
+const sample = new URL('../cases/drugs/case-recall-a.jsonld', import.meta.url)
 
-t.test(
-  'a case from an EPCIS document is recalled',
-  { skip: !sample && CORPUS_ABSENT },
-  async (t) => {
-    const world = new DrugWorld()
-    world.block([], 365n * DAY_MS)
-    await world.capture(MAKER, ...readEpcis(readFileSync(sample)))
-    const item = unit('601', '19521004000417')
-    t.equal(recall(world, lotOf('R41', item.gtin)), 'OK')
-    t.equal(world.verdict(item), 'recalled')
-    t.same(holdersOf(world.reader, lotOf('R41', item.gtin)), [holder(MAKER, 1)])
-    await t.rejects(world.capture(MAKER, ship([item], CLINIC)), { code: 'DRUG_RECALLED' })
-  },
-)
+t.test('a case from an EPCIS document is recalled', async (t) => {
+  const world = new DrugWorld()
+  world.block([], 365n * DAY_MS)
+  await world.capture(MAKER, ...readEpcis(readFileSync(sample)))
+  const item = unit('601', '19521004000417')
+  t.equal(recall(world, lotOf('R41', item.gtin)), 'OK')
+  t.equal(world.verdict(item), 'recalled')
+  t.same(holdersOf(world.reader, lotOf('R41', item.gtin)), [holder(MAKER, 1)])
+  await t.rejects(world.capture(MAKER, ship([item], CLINIC)), { code: 'DRUG_RECALLED' })
+})

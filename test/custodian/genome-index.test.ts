@@ -11,7 +11,6 @@ import { trimAllele } from '../../interop/genomics/alleles.ts'
 import { changesOf } from '../../interop/genomics/changes.ts'
 import { sampleHeader } from '../../interop/genomics/split.ts'
 import { readVcf } from '../../interop/genomics/vcf.ts'
-import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 const { signal } = new AbortController()
 
@@ -103,8 +102,8 @@ t.test("an allele's changes turn REF into ALT, and each is found", async (t) => 
   await t.resolves(fc.assert(property, { seed: 44, numRuns: 400 }))
 })
 
-const cases = corpusPath('../cases/add-ons')
-t.test('the reported files', { skip: !cases && CORPUS_ABSENT }, async (t) => {
+const cases = join(import.meta.dirname, '../cases/genomes')
+t.test('the reported files', async (t) => {
   const file = (name) => readFileSync(join(cases, `${name}-a.vcf`))
   t.equal(copies(await GenomeIndex.of(file('plink-chromosome'), signal), 'X:31200400:C:T'), 1)
   t.equal(copies(await GenomeIndex.of(file('joined-snps'), signal), '11:6100200:A:G'), 1)

@@ -12,9 +12,9 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
-const CASES = corpusPath('../cases/feed')
+const CASES = join(import.meta.dirname, '../cases/feed')
 const HOSPITAL = corpusPath('hl7v2/simulated-hospital/messages.hl7')
-const needing = (path) => ({ timeout: 1_200_000, skip: path === undefined && CORPUS_ABSENT })
+const LONG = { timeout: 1_200_000 }
 
 const { fhir, folderOf, restartGateway } = await startSampleNetwork(t)
 const [port] = await freePorts(1)
@@ -106,7 +106,7 @@ async function checkCharts(t, member, charts) {
 }
 
 for (const [name, charts] of Object.entries(MESSAGES)) {
-  t.test(`HL7 v2: ${name}`, needing(CASES), async (t) => {
+  t.test(`HL7 v2: ${name}`, LONG, async (t) => {
     for (const message of messagesOf(caseText(`${name}-a.hl7`))) {
       const isTraining = message.split('|')[10] === 'T'
       const [{ status, text }, [ack]] = await Promise.all([
@@ -120,7 +120,7 @@ for (const [name, charts] of Object.entries(MESSAGES)) {
   })
 }
 
-t.test('C-CDA documents', needing(CASES), async (t) => {
+t.test('C-CDA documents', LONG, async (t) => {
   for (const name of [
     'current-drug-a',
     'later-document-a.1',
@@ -137,7 +137,7 @@ t.test('C-CDA documents', needing(CASES), async (t) => {
   ])
 })
 
-t.test('FHIR transactions', needing(CASES), async (t) => {
+t.test('FHIR transactions', LONG, async (t) => {
   for (const name of ['local-day', 'long-id', 'next-page', 'binary-read'])
     t.equal((await fhir(1, 'POST', '', caseText(`${name}-a.json`))).status, 200)
   t.equal((await search(1, 'Observation?patient=H4X411&date=2025-03-08')).length, 1)
@@ -186,7 +186,7 @@ function storedResult({
 
 t.test(
   "Simulated Hospital's results keep their patient, value, unit and range",
-  needing(HOSPITAL),
+  { ...LONG, skip: HOSPITAL === undefined && CORPUS_ABSENT },
   async (t) => {
     const all = messagesOf(readFileSync(HOSPITAL, 'utf8'))
     t.equal(all.flatMap((message) => segmentsOf(message, 'OBX')).length, 2316)

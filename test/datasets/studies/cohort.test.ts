@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import t from 'tap'
 import { stepsOf } from '../../../datasets/studies/criteria.ts'
 import { loadEngine } from '../../../datasets/studies/row.ts'
-import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import {
   cells,
   coding,
@@ -28,8 +27,8 @@ import {
 } from './one-patient.ts'
 import { factsOfBundle, TODAY } from './sources.ts'
 
-const cases = corpusPath('../cases/add-ons')
-t.test('the known wrong answers are right', { skip: !cases && CORPUS_ABSENT }, async (t) => {
+const cases = join(import.meta.dirname, '../../cases/studies')
+t.test('the known wrong answers are right', async (t) => {
   for (const [name, column, cell, reasons = []] of [
     ['newest-unit-a', VALUE, '7.0'],
     ['newest-limit-a', VALUE, '', ['comparator']],
