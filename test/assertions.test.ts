@@ -1,38 +1,53 @@
-// tap's loose assertions compare only what the pattern lists. An empty array or object in a pattern
-// therefore matches every array or object. Use `t.same`, or `{ length: 0 }` inside a pattern.
-import { readdirSync, readFileSync } from 'node:fs'
+// tap's loose assertions accept more than they seem to, so this file looks for two kinds of pattern:
+//
+// - They compare only what the pattern lists, so an empty array or object matches every array or
+//   object. Use `t.same`, or `{ length: 0 }` inside a pattern.
+// - Most of them take a string as a substring, so 'complete' matches 'incomplete'. Use `t.has`,
+//   which compares whole strings, or /^complete$/ inside a pattern.
+import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parsers } from 'prettier/plugins/babel'
 import t from 'tap'
+import { parseSync, Visitor } from 'vite'
+import { SOURCES } from '../host/build-version.ts'
+import { longerValuesIn } from './helpers/source-values.ts'
 
-const LOOSE = /^(match|matchStrict|has|hasStrict|resolveMatch|rejects|throws)$/
+const ROOT = join(import.meta.dirname, '..')
+const LOOSE = /^(match(Only)?(Strict)?|has|hasStrict|resolveMatch|rejects|throws)$/
+const WITH_WHOLE_STRINGS = /^has/
 
-/** Calls `visit` for each node of a syntax tree. */
-function walk(node, visit) {
-  if (typeof node !== 'object' || node === null) return
-  visit(node)
-  for (const [key, child] of Object.entries(node)) if (key !== 'loc') walk(child, visit)
+/** The values at the ends of a pattern, each with the name of the property that holds it. */
+function leavesOf(node, key) {
+  const parts = node?.elements ?? node?.properties
+  if (parts?.length > 0) return parts.flatMap((part) => leavesOf(part, key))
+  if (node?.type === 'Property') return leavesOf(node.value, node.key.name ?? node.key.value)
+  if (node?.type === 'TSAsExpression' || node?.type === 'ParenthesizedExpression')
+    return leavesOf(node.expression, key)
+  if (node?.type === 'ConditionalExpression')
+    return [node.consequent, node.alternate].flatMap((branch) => leavesOf(branch, key))
+  return node ? [{ node, key }] : []
 }
 
-/** The empty array and object literals that are part of a pattern. */
-function emptyLiterals(pattern) {
-  const parts = pattern?.elements ?? pattern?.properties
-  if (parts !== undefined) return parts.length === 0 ? [pattern] : parts.flatMap(emptyLiterals)
-  if (pattern?.type === 'ObjectProperty') return emptyLiterals(pattern.value)
-  if (pattern?.type === 'TSAsExpression') return emptyLiterals(pattern.expression)
-  if (pattern?.type !== 'ConditionalExpression') return []
-  return [pattern.consequent, pattern.alternate].flatMap(emptyLiterals)
-}
-
-/** The lines of `source` on which a loose assertion has an empty pattern. */
-async function emptyPatternLines(source) {
-  const lines = []
-  walk(await parsers['babel-ts'].parse(source, {}), ({ type, callee, arguments: args }) => {
-    if (type !== 'CallExpression' || !LOOSE.test(callee.property?.name)) return
-    if (callee.object.name === 'assert') return // Node's assertions compare arrays exactly.
-    lines.push(...emptyLiterals(args[1]).map(({ loc }) => loc.start.line))
-  })
-  return lines
+/** Describes each pattern in `source` that accepts too much, starting with its line number. */
+function weakPatterns(source, longerValues) {
+  const found = []
+  function report({ start }, problem) {
+    found.push(`${source.slice(0, start).split('\n').length}: ${problem}`)
+  }
+  function check({ callee, arguments: args }) {
+    const method = callee.property?.name
+    // Node's assertions compare arrays and strings exactly.
+    if (!LOOSE.test(method) || callee.object.name === 'assert') return
+    for (const { node, key } of leavesOf(args[1])) {
+      if ((node.elements ?? node.properties)?.length === 0) report(node, 'the pattern is empty')
+      if (typeof node.value !== 'string' || WITH_WHOLE_STRINGS.test(method)) continue
+      const [longer] = longerValues(node.value, key)
+      if (longer !== undefined) report(node, `'${node.value}' also accepts '${longer}'`)
+    }
+  }
+  const { program, errors } = parseSync('test.ts', source)
+  if (errors.length > 0) throw new Error(errors[0].codeframe)
+  new Visitor({ CallExpression: check }).visit(program)
+  return found
 }
 
 t.test('the scan finds empty patterns, also nested ones, and nothing else', async (t) => {
@@ -42,17 +57,48 @@ t.test('the scan finds empty patterns, also nested ones, and nothing else', asyn
     't.match([], { length: 0, list: [1, ...(more ? [2] : [])] })',
     't.rejects(call([]), { details: [{ more: {} }] })',
   ]
-  t.same(await emptyPatternLines(source.join('\n')), [1, 4])
+  t.same(weakPatterns(source.join('\n'), longerValuesIn([])), [
+    '1: the pattern is empty',
+    '4: the pattern is empty',
+  ])
 })
 
-t.test('no test has an empty array or object in a loose pattern', async (t) => {
-  const found = []
-  const files = readdirSync(import.meta.dirname, { recursive: true })
-  for (const file of files.filter((name) => name.endsWith('.ts'))) {
-    const source = readFileSync(join(import.meta.dirname, file), 'utf8')
+t.test('the scan finds a string that is part of another value of the same place', async (t) => {
+  const product = [
+    "type Door = 'locked' | 'unlocked'",
+    "const light = isOn ? 'lit' : 'unlit'",
+    "const first = { seat: 'taken', fare: 'paid' }",
+    "const second = { seat: 'retaken', debt: 'unpaid' }",
+    "fail('KEY_LOST')",
+    "const ERRORS = {\n  SPARE_KEY_LOST: 'No spare key is left.',\n}",
+  ]
+  const source = [
+    "t.match(car, { doors: [{ state: 'locked' }] })",
+    "t.resolveMatch(look(), isDay ? 'unlit' : 'lit')",
+    "t.match(ticket, { seat: 'taken', fare: 'paid' })",
+    "t.rejects(open(), { code: 'KEY_LOST' })",
+    "t.match(car, { state: /^locked$/, before: 'unlocked', note: 'lock' })",
+    "t.has(car, { state: 'locked' })",
+  ]
+  t.same(weakPatterns(source.join('\n'), longerValuesIn(product)), [
+    "1: 'locked' also accepts 'unlocked'",
+    "2: 'lit' also accepts 'unlit'",
+    "3: 'taken' also accepts 'retaken'",
+    "4: 'KEY_LOST' also accepts 'SPARE_KEY_LOST'",
+  ])
+})
+
+t.test('no test has a pattern of either kind', async (t) => {
+  const textOf = (file) => readFileSync(join(ROOT, file), 'utf8')
+  const product = globSync(`{${SOURCES}}/**/*.{ts,tsx}`, { cwd: ROOT })
+  const longerValues = longerValuesIn(product.map(textOf))
+  t.ok(longerValues('complete', 'state').includes('incomplete'), "the product's source was read")
+
+  const found = globSync('test/**/*.ts', { cwd: ROOT }).flatMap((file) => {
+    const source = textOf(file)
     // Parsing takes most of the time.
-    if (!/[:,[?]\s*(\[\s*\]|\{\s*\})/.test(source)) continue
-    for (const line of await emptyPatternLines(source)) found.push(`test/${file}:${line}`)
-  }
+    if (!/\.(match|has|resolveMatch|rejects|throws)/.test(source)) return []
+    return weakPatterns(source, longerValues).map((problem) => `${file}:${problem}`)
+  })
   t.same(found, [])
 })

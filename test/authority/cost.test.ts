@@ -258,7 +258,7 @@ for (const [name, defect] of Object.entries(DEFECTS)) {
     const [leader, follower, old] = [3, 3, 2].map((v) => worldWith(v, afterWriting(defect)))
     const list = [leader.send(1, 0), leader.send(1, 1)]
     const { receipts } = leader.propose(list)
-    t.match(receipts, [{ code: 'CALL_ABORTED', events: { length: 0 } }, { code: 'OK' }])
+    t.match(receipts, [{ code: 'CALL_ABORTED', events: { length: 0 } }, { code: /^OK$/ }])
     t.ok(abortCauseOf(receipts[0]) instanceof Error)
     t.same(follower.execute(list).receipts, receipts)
     t.equal(follower.world.state.dump(), leader.world.state.dump())

@@ -100,7 +100,7 @@ t.test(
     complete(started)
     t.same([world.reads(), world.reads(kin[2], FAMILY)], [ALL, 'deny'])
     t.equal(familyOf(world.reader, subject).circle.guardians.length, 3)
-    t.match(changeOf(scene), { cause: 'recovery', confirmed: false })
+    t.match(changeOf(scene), { cause: /^recovery$/, confirmed: false })
     t.same(keyChangeKey(subject), keyChanges.keyOf(subject))
   },
 )

@@ -233,7 +233,7 @@ await t.test('the runbook shuts the thief out, and the hospital works again', SL
   // Without a custodian nobody completes the erasure, however slow this machine is.
   await sdk.erasePatient(operator, { subject })
   const { accounts } = await follow(list)
-  t.match(accounts, [{ name: 'ehr', standing: 'approved', until: Date.UTC(9999, 11, 31) }])
+  t.match(accounts, [{ name: 'ehr', standing: /^approved$/, until: Date.UTC(9999, 11, 31) }])
   for (const { account } of accounts) await follow(withdraw, { ACCOUNT: account })
 
   await follow(card)

@@ -65,7 +65,7 @@ t.test('a receipt verifies offline, by its own certificate and by a later block\
   const own = evaluate(`stele.formatReceiptReport(${verifying(sample.bundle(3, 2)).replace(trusted, `{ genesis: ${trusted}.genesis }`)})`)
   t.match(own, /receipt valid[^]*3 of 4 voters attested \(3 needed\); the block itself is certified[^]*hospital-a \(node 1\)[^]*identity\.enrolled/)
   const report = evaluate(`JSON.stringify(${verifying(sample.bundle(2, 1, 5))}, (_, value) => typeof value === 'bigint' ? String(value) : value)`) as string
-  t.match(JSON.parse(report), { height: 2, position: 1, certifiedHeight: 5, code: 'OK', transaction: toHex(sample.block(2).transactions[1]!.id) })
+  t.match(JSON.parse(report), { height: 2, position: 1, certifiedHeight: 5, code: /^OK$/, transaction: toHex(sample.block(2).transactions[1]!.id) })
 })
 
 t.test('a state proof verifies offline, and one of another key is refused', async (t) => {

@@ -113,7 +113,7 @@ t.test('so is a file that is malformed or too large as a whole', async (t) => {
   ]) {
     t.throws(
       () => checkPolicy(source),
-      { code: 'POLICY_INVALID', details, message },
+      { code: /^POLICY_INVALID$/, details, message },
       String(message),
     )
   }

@@ -131,7 +131,7 @@ t.test('a card is read strictly, and what it holds stands in no refusal', async 
   t.same(await reading(JSON.stringify(card)), { signKey: new Uint8Array(33).fill(1), sealKey: new Uint8Array(32).fill(2), tagKey: Buffer.from(card.tagKey, 'hex') })
   for (const content of ['', 'null', '[]', '{}', `{"tagKey":"${card.tagKey}"`, JSON.stringify({ ...card, tagKey: `${card.tagKey}00` }), JSON.stringify({ ...card, signKey: 7 })]) {
     const error: unknown = await reading(content).catch((caught: unknown) => caught)
-    t.match(error, { code: 'CARD_INVALID', details: { path } }, content)
+    t.match(error, { code: /^CARD_INVALID$/, details: { path } }, content)
     t.notMatch(inspect(error, { depth: 8 }), /5ec4e7/)
   }
 })

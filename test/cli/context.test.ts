@@ -97,7 +97,7 @@ t.test('stele context saves a network with its people and institutions', async (
   }
   t.equal(statSync(file).mode & 0o777, 0o600)
   t.match(JSON.parse((await cli.run('context', 'show', '--json')).stdout), {
-    name: 'region',
+    name: /^region$/,
     chain: toHex(ours!.chain),
     person: 'ana',
     institution: 'lake',

@@ -150,7 +150,7 @@ t.test('thresholds of the disk, and versions', async (t) => {
   const node = { node: 1, reachable: true, version: STELE_VERSION, newestProtocol: NEWEST_PROTOCOL }
   const old = { ...node, node: 2, newestProtocol: 1 }
   const of = (protocol, ...nodes) => checkVersions({ value: { protocol, nodes } })
-  t.match(of(NEWEST_PROTOCOL, node, { node: 2, reachable: false }), [{ status: 'ok' }])
+  t.match(of(NEWEST_PROTOCOL, node, { node: 2, reachable: false }), [{ status: /^ok$/ }])
   t.match(of(1, node, old), [{ status: 'warn', text: /^node 2 runs/ }])
   t.match(of(1, node), [{ status: 'warn', next: /stele member upgrade/ }])
 })

@@ -112,7 +112,7 @@ t.test('a proposal that traffic overtakes is renewed, and the network switches',
   while ((await open())?.ballots.length !== 2) await new Promise((go) => setTimeout(go, 100))
 
   const last = await upgrade(3)
-  t.match(last, { state: 'active', protocol: 3 })
+  t.match(last, { state: /^active$/, protocol: 3 })
   t.ok(last.height > first.height)
   t.same(await Promise.all(waiting), [last, last])
   await allInStep()

@@ -46,7 +46,7 @@ t.test(
         length: 4,
         1: { member: 2, name: 'lakeside-clinic', custodian: /custodian\.yaml$/ },
       },
-      people: [{ name: 'ana', kind: 'patient', accounts: [{ member: 1 }, { member: 3 }] }],
+      people: [{ name: 'ana', kind: /^patient$/, accounts: [{ member: 1 }, { member: 3 }] }],
     })
     const accountOf = (name: string): string =>
       ready.people.find((each: { name: string }) => each.name === name).accounts[0].account

@@ -62,7 +62,7 @@ t.test('a read says who read what of whom, why, and on which consent', async (t)
     action: 'R',
     recorded: '2026-03-01T10:05:00.000Z',
     outcome: '0',
-    purposeOfEvent: [{ coding: [{ code: 'TREAT' }] }],
+    purposeOfEvent: [{ coding: [{ code: /^TREAT$/ }] }],
     agent: [
       {
         who: { identifier: { value: toHex(DOCTOR) } },

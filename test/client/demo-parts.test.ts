@@ -42,7 +42,7 @@ t.test('a resource becomes a record whose labels hold no content', async (t) => 
   const record = resourceToRecord(observation, { source: { system: 'urn:stele:member', value: 'city-hospital' }, importedAtMs: 5 })
   t.same(record.sections[0]?.plaintext, observation.bytes)
   t.match(JSON.parse(new TextDecoder().decode(record.descriptor)), { resourceType: 'Observation', codes: [observation.code], date: observation.date })
-  t.match(record.sections[0]?.meanings, [{ kind: 'type', value: 'Observation' }, { kind: 'code', value: observation.code?.code }])
+  t.match(record.sections[0]?.meanings, [{ kind: 'type', value: 'Observation' }, { kind: /^code$/, value: observation.code?.code }])
   t.equal(record.provenance.recordedAtMs, 5)
   t.equal(meaningsOf('X', Array.from({ length: 99 }, (_, i) => ({ system: 's', code: String(i) }))).length, 16, 'one padding step')
 })

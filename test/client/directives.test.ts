@@ -32,7 +32,7 @@ t.test('a directive is stored, amended and revoked, each at the first attempt', 
   transport.calls.length = 0
   const first = compile({ effect: 'deny', topics: ['hiv'] })
   const { consent } = await setDirective(patient, first)
-  t.match(await listDirectives(patient), [{ version: 1, status: 'active', terms: first }])
+  t.match(await listDirectives(patient), [{ version: 1, status: /^active$/, terms: first }])
   const second = compile({ effect: 'deny', actors: [{ member: 2 }] })
   const replaces = { consent, version: 1 }
   t.equal((await setDirective(patient, second, { replaces })).version, 2)

@@ -125,7 +125,7 @@ t.test('fallback goes to the next node when one cannot answer, stays there, and 
   const nodes = fallback([http('http://127.0.0.1:1', QUICK), http(noLeader, QUICK), http(good, QUICK)], QUICK)
   t.equal(await nodes.request('a', {}), 1)
   t.equal(await nodes.request('b', {}), 1)
-  await t.rejects(nodes.request('bad', {}), { code: 'TX_EXPIRED' })
+  await t.rejects(nodes.request('bad', {}), { code: /^TX_EXPIRED$/ })
   t.same(calls, ['none a', 'good a', 'good b', 'good bad'])
   t.match(nodes.nodes().map(({ name }) => name), [good])
   await t.rejects(fallback([http('http://127.0.0.1:1', QUICK), http('http://127.0.0.1:1', QUICK)], QUICK).request('x', {}), { code: 'CLIENT_UNREACHABLE' })

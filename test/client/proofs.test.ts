@@ -103,7 +103,7 @@ t.test('a whole node proves its state to the client, present and absent', async 
 
   const trust = { genesis: cluster.files.genesis }
   const both = await reader.bundle({ transaction: toHex(enrolment.id), key: toHex(none), checkpoint: null }, anyone)
-  t.match(verifyProof(both.bundle, trust, { transaction: enrolment.id, key: none }), { anchor: 'genesis', receipt: { code: 'OK', height: 1, events: [{ name: 'enrolled' }] }, state: { value: null } })
+  t.match(verifyProof(both.bundle, trust, { transaction: enrolment.id, key: none }), { anchor: /^genesis$/, receipt: { code: /^OK$/, height: 1, events: [{ name: 'enrolled' }] }, state: { value: null } })
   t.throws(() => verifyProof(both.bundle, trust, { key }), { code: 'CLIENT_PROOF_MISMATCH' })
   const checkpoint = node.parts.store.block(1)!.hash
   const pinned = await reader.bundle({ transaction: null, key: toHex(key), checkpoint: toHex(checkpoint) }, anyone)

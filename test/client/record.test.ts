@@ -98,7 +98,7 @@ t.test('a record goes in encrypted and comes out in clear; nothing of it reaches
   t.equal(Buffer.from(sections[0]!.plaintext).toString(), '{"type":"Observation"}')
   t.equal(access.decision.version, 1)
   const { entries: [entry] } = await listAudit(patient)
-  t.match(entry, { detailsState: 'open', details: DETAILS, decision: { decision: 'permit', purpose: 'TREAT' } })
+  t.match(entry, { detailsState: 'open', details: DETAILS, decision: { decision: 'permit', purpose: /^TREAT$/ } })
 })
 
 t.test('a node that alters an audit entry or its details is found out', async (t) => {

@@ -303,7 +303,7 @@ t.test('the heading', async (t) => {
     person('Ida Berg', { deceasedBoolean: false }),
     person('Ida Berg', { deceasedDateTime: '2020-07-01' }),
   )
-  t.match([dead.patient.text, kinds(dead)], ['DIED 1 Jul 2020, 70 years', ['details']])
+  t.match([dead.patient.text, kinds(dead)], ['DIED 1 Jul 2020, 70 years', [/^details$/]])
 })
 
 t.test('no command prints an order not to give a drug as an order', async (t) => {

@@ -29,7 +29,7 @@ const call = { contract: 'identity', call: 'suspend', args: { account: seed(3) }
 
 t.test('arguments that do not fit the call are refused by path, before anything is signed', async (t) => {
   const build = (more: object): unknown => buildTransaction({ chain: chain.id, account, ...call, ...more } as never)
-  t.throws(() => build({ args: { account: seed(3).subarray(1) } }), { code: 'CLIENT_CALL_INVALID', details: { path: 'account' } })
+  t.throws(() => build({ args: { account: seed(3).subarray(1) } }), { code: 'CLIENT_CALL_INVALID', details: { path: /^account$/ } })
   t.throws(() => build({ args: { account: seed(3), name: 'Priya' } }), { code: 'CLIENT_CALL_INVALID', details: { path: 'name' } })
   t.throws(() => build({ call: 'delete' }), { code: 'CLIENT_CALL_INVALID' })
   t.throws(() => build({ contract: '__proto__', call: 'toString' }), { code: 'CLIENT_CALL_INVALID' })
@@ -211,7 +211,7 @@ t.test('a revocation goes to every node, so that the first cannot hold it back',
   honest.calls.length = 0
   await t.resolves(revokeConsent(createClient({ transport: fallback([deaf, honest]), chain, account }), seed(8)), 'nor by refusing it')
   honest.intercept = deaf.intercept
-  await t.rejects(revokeConsent(createClient({ transport: fallback([deaf, honest]), chain, account }), seed(8)), { code: 'TX_EXPIRED' }, 'what all refuse is refused')
+  await t.rejects(revokeConsent(createClient({ transport: fallback([deaf, honest]), chain, account }), seed(8)), { code: /^TX_EXPIRED$/ }, 'what all refuse is refused')
 })
 
 t.test('a node that says final or failed and gives no proof, or a false one, is not believed', async (t) => {

@@ -53,7 +53,7 @@ t.test('no single flipped bit anywhere in the file passes', async (t) => {
 
 t.test('the report names block, result and who attested, and member sets work without a genesis', async (t) => {
   const report = verifyReceipt(decode(receiptBundle, encode(receiptBundle, good)), { genesis })
-  t.match(report, { height: 1, position: 3, code: 'OK', needed: 3, voters: 4, certifiedHeight: 1, attestedBy: [{ node: 1, member: 1, name: 'hospital-a' }, { node: 2 }, { node: 3 }] })
+  t.match(report, { height: 1, position: 3, code: /^OK$/, needed: 3, voters: 4, certifiedHeight: 1, attestedBy: [{ node: 1, member: 1, name: 'hospital-a' }, { node: 2 }, { node: 3 }] })
   const text = formatReceiptReport(report)
   t.match(text, /receipt valid[^]*3 of 4 voters attested \(3 needed\); the block itself is certified[^]*hospital-a \(node 1\)/)
   const bare = verifyReceipt(good, { id: chainIdOf(genesis), members: genesisMemberSet(genesis) })
@@ -78,7 +78,7 @@ t.test('with a proven history a receipt verifies over changes of members, and sa
   const recovered = (signed: typeof signatures): string => encodeProofText({ ...plain, links: [...plain.links, { kind: 'recovery', value: { statement, signatures: signed } }] })
   const history = recovered(signatures)
   const given = verifyReceipt(receiptAt(8, 8), { ...anchor, history })
-  t.match(given, { height: 8, code: 'OK', superseded: true })
+  t.match(given, { height: 8, code: /^OK$/, superseded: true })
   t.match(formatReceiptReport(given), /^receipt SUPERSEDED/)
   t.match([receiptAt(2, 2), receiptAt(7, 7), receiptAt(7, 9)].map((bundle) => verifyReceipt(bundle, { ...anchor, history }).superseded), [false, false, false], 'what the recovery kept stays, whichever certificate shows it')
   const beside = encodeProofText({ ...plain, links: [...plain.links, changing.recovery(7, 3, seed(7))] })

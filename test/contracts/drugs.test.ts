@@ -79,7 +79,7 @@ t.test('a refusal names the event and the field', async (t) => {
   await t.rejects(world.capture(MAKER, destroy([c]), ship([c], CLINIC)), { details: { event: 2 } })
   t.equal(world.item(c).state, 'held', 'the good event of a refused document is not recorded')
   await world.capture(MAKER, receive([b], gln(MAKER)))
-  t.match(world.item(b), { state: 'held', holder: MAKER }, 'a shipper can take a shipment back')
+  t.match(world.item(b), { state: /^held$/, holder: MAKER }, 'a shipper can take a shipment back')
 })
 
 t.test('the contract itself refuses a whole call, and ignores a repeat', async (t) => {

@@ -70,7 +70,7 @@ t.test('a failed call leaves no write behind, also when it follows one that took
   const caller = world.institution(1)
   const enrol = world.transaction(caller, 'identity', 'enroll', { kind: 'patient', signKey: new Uint8Array(33).fill(1), sealKey: bytes32('s') })
   const outcome = world.block([enrol, world.transaction(caller, 'identity', 'enroll', { kind: 'patient', signKey: new Uint8Array(33), sealKey: bytes32('s') })])
-  t.match(outcome, { receipts: [{ code: 'OK', position: 0 }, { code: 'KEY_ALGORITHM_UNKNOWN', position: 1, events: { length: 0 } }] })
+  t.match(outcome, { receipts: [{ code: /^OK$/, position: 0 }, { code: 'KEY_ALGORITHM_UNKNOWN', position: 1, events: { length: 0 } }] })
   t.ok(readerOf(world.state).get(accounts, enrol.id))
 })
 

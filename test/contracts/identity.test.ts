@@ -101,7 +101,7 @@ t.test('a new key does not count as the last one in the block that adds it', asy
   const outcome = world.block([
     world.transaction(patient, 'identity', 'addKey', { seq: 1n, key: signKey('new') }), world.transaction(patient, 'identity', 'removeKey', { seq: 2n, key: signKey('p') }),
   ])
-  t.match(outcome, { receipts: [{ code: 'OK' }, { code: 'KEY_LAST' }] })
+  t.match(outcome, { receipts: [{ code: /^OK$/ }, { code: 'KEY_LAST' }] })
   t.equal(world.call(patient, 'identity', 'removeKey', { seq: 2n, key: signKey('p') }).code, 'OK', 'in the next block it does')
 })
 

@@ -74,7 +74,7 @@ t.test(
     t.equal(send(world.doctor, 'enrollUnclaimed', { sealKey }).code, 'CALLER_NOT_INSTITUTION')
     const { id: account } = send(world.hospital, 'enrollUnclaimed', { sealKey })
     const row = () => world.reader.get(accounts, account)
-    t.match(row(), { kind: 'patient', member: 1 })
+    t.match(row(), { kind: /^patient$/, member: 1 })
     t.strictSame(row().signKeys, [])
     t.equal(send(world.hospital, 'suspend', { account }).code, 'OK')
     t.equal(send(world.hospital, 'resume', { account, without: [] }).code, 'OK')

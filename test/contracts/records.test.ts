@@ -120,7 +120,7 @@ t.test('a receipt is checked through the port the node fills, and a no from it i
     { state: world.state, window: world.window.layer(), registry: world.registry, verified: ({ signature }) => { asked.push(signature.length); return false } },
     { height: 9n, timeMs: world.timeMs, parentTimeMs: world.timeMs, chainId: world.chain }, [transaction],
   )
-  t.match(outcome, { receipts: [{ code: 'RECEIPT_INVALID' }] })
+  t.match(outcome, { receipts: [{ code: /^RECEIPT_INVALID$/ }] })
   t.same(asked, [64])
   t.ok('cost' in outcome && outcome.cost > COST.refusedProof, 'the block pays what finding out takes every member: no is not remembered')
 })

@@ -142,7 +142,7 @@ t.test('the settings are checked, and only certificates are published', async (t
   const [pem, key] = [ours.ca, join(folder, 'ours.key')].map((path) => readFileSync(path, 'utf8'))
   const of = (text) => record({}, written('file.pem', text)).authorities
   t.same(of(`\ufeff${key}a note\n${pem}`.replaceAll('\n', '\r\n')), of(pem))
-  for (const text of ['', key, pem.repeat(5)]) t.throws(() => of(text), { code: 'TLS_INVALID' })
+  for (const text of ['', key, pem.repeat(5)]) t.throws(() => of(text), { code: /^TLS_INVALID$/ })
 })
 
 t.test('the SDK says why a certificate cannot be verified', async (t) => {

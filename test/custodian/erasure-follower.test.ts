@@ -146,7 +146,7 @@ t.test('erasing a patient takes everything of theirs, and nothing of another', a
   t.same([await keys.tagKey(subject), await keys.tagKey(twin)], [undefined, bytes32('tags')])
   t.same((await keys.patients.read(subject)).identity, NO_IDENTITY)
   t.same(await keys.patients.find(identity), [twin])
-  await t.rejects(keys.requireNotErased(subject), { code: 'CHART_ERASED' })
+  await t.rejects(keys.requireNotErased(subject), { code: /^CHART_ERASED$/ })
   await t.resolves(keys.requireNotErased(twin))
 })
 

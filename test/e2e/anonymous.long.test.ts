@@ -53,7 +53,7 @@ await t.test('a study is requested, approved and fetched without a name', LONG, 
     ])
     await api.decideStudy(steward, at(i + 1), { study: id, approve: true })
   }
-  t.match(await study('status', 'blood-sugar', '--wait'), { state: 'done' })
+  t.match(await study('status', 'blood-sugar', '--wait'), { state: /^done$/ })
   const { files } = await study('fetch', 'blood-sugar')
   t.equal(readFileSync(stele.at(files[0]), 'utf8').trim().split('\n').length, 1 + 18)
   await t.rejects(request({ title: 'Something else' }), { code: 'STUDY_NAME_TAKEN' })
@@ -78,7 +78,7 @@ await t.test('bad proofs get typed refusals', LONG, async (t) => {
   const invalid = { code: 'PRESENTATION_INVALID' }
   await t.rejects(api.callPortal(at(3), 'credential_present', { presentation: '00' }), invalid)
   await t.rejects(send(3, { pseudonym: new Uint8Array(48).fill(7) }), invalid)
-  await t.rejects(send(3, { issuer: 9 }), { code: 'ISSUER_UNKNOWN' })
+  await t.rejects(send(3, { issuer: 9 }), { code: /^ISSUER_UNKNOWN$/ })
   await t.rejects(send(3, { day: held.day - 2 }), { code: 'CREDENTIAL_EXPIRED' })
   const flood = Array.from({ length: 16 }, (_, i) =>
     send(3, { signKey: keysOf(`flood ${i}`).signKey }).catch(({ code }) => code),

@@ -68,7 +68,7 @@ t.test('a running network: status, a transaction from the shell, its receipt, an
   const sent = await stele(['tx', 'send', '-', '--wait', 'final', '--json', ...rpc(0)], { input: `${hex}\n` })
   t.match(sent, { code: 0 })
   const id = toHex(transaction.id)
-  t.match(json(sent), { id, code: 'OK', final: true, height: 1 })
+  t.match(json(sent), { id, code: /^OK$/, final: true, height: 1 })
   // Two of three nodes make a block final, so the third may not have it yet.
   for (const i of [1, 2]) t.match(await stele(['tx', 'wait', id, ...rpc(i)]), { code: 0 })
   const [status, text, state, waited, unknown, here] = await Promise.all([
@@ -106,7 +106,7 @@ t.test('a running network: status, a transaction from the shell, its receipt, an
 
   const proof = join(directory, 'proof.json')
   const fetched = await stele(['proof', '--transaction', id, '--genesis', network.genesis, '--out', proof, '--json', ...rpc(2)])
-  t.match(json(fetched), { receipt: { transaction: id, code: 'OK' }, certified: { hash: /^[0-9a-f]{64}$/ } })
+  t.match(json(fetched), { receipt: { transaction: id, code: /^OK$/ }, certified: { hash: /^[0-9a-f]{64}$/ } })
   const bent = join(directory, 'bent.json')
   writeFileSync(bent, readFileSync(proof, 'utf8').replace('"position":0', '"position":2'))
   const judge = (path: string, ...more: string[]): Promise<Outcome> => stele(['verify', 'proof', path, ...more])

@@ -329,7 +329,7 @@ t.test('a recovery brings back the keys and labels of a compacted chart of volum
   const governance = ['--governance', join(dirname(path), 'governance.json')]
   const recover = ['custody', 'recover', '--config', path, ...governance, '--json']
   const recovers = async (what) => {
-    t.match(JSON.parse((await line.run(...recover)).stdout), { state: 'complete' })
+    t.match(JSON.parse((await line.run(...recover)).stdout), { state: /^complete$/ })
     t.same(await knowledge(), before, what)
   }
   await recovers('a lost folder')
@@ -371,7 +371,7 @@ t.test('a successor takes over a final compaction, and undoes an open one', asyn
   const own = fileOf(2, 'custodian.yaml')
   await masterKeyOf(loadCustodianConfig(own), passphraseOf(cluster.nodes[1]), KEYSTORE_TEST_COST)
   const report = await govern(2, 'custody', 'recover')
-  t.match(report, { state: 'complete' })
+  t.match(report, { state: /^complete$/ })
 
   custodian = await startCustodian(own)
   await eventually(byHand.compaction, ({ state }) => state === 'undone')

@@ -341,7 +341,7 @@ t.test("a custodian's whole folder is recovered, without what was erased", async
   t.match(await cli.run('custodian', ...as(1)), { code: 1, stderr: /stele custody recover/ })
 
   const report = await stele('custody', 'recover', ...governing(1))
-  t.match(report, { state: 'complete', number: 2, charts: 3 })
+  t.match(report, { state: /^complete$/, number: 2, charts: 3 })
   t.same([report.lostRecords, report.withoutTagKey], [[{ subject: cy, record: unpacked }], []])
   t.equal((await statusNow()).members[0].recovery.until, 0)
   const after = await knowledge(1, subjects)
@@ -458,7 +458,7 @@ t.test(
 
     await custodians.get(1).stop()
     t.match(await stele('custody', 'recover', ...governing(1)), {
-      state: 'complete',
+      state: /^complete$/,
       charts: 4,
       packs: 3,
     })

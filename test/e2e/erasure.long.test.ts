@@ -293,7 +293,7 @@ t.test('with a node and the custodian down, the status names who is missing', as
   await cluster.kill(3)
   const args = ['record', 'erase', '--yes', '--json', '--record', ...erased.map(toHex)]
   const first = JSON.parse((await asPatient(...args)).stdout)
-  t.match(first, { isNew: true, complete: false, erasures: [{ by: 'patient' }] })
+  t.match(first, { isNew: true, complete: false, erasures: [{ by: /^patient$/ }] })
   erasure = Buffer.from(first.erasures[0].id, 'hex')
   await eventually(
     () => getErasureStatus(patient, erasure),
@@ -521,7 +521,7 @@ t.test('erasing a patient leaves nothing of them, and all of another patient', a
   t.same(await objectsIn(join(own.dataDir, 'patient-index')), [])
   t.same(readdirSync(join(own.dataDir, 'labels', 'files')), [])
   await t.rejects(own.door.keepRelation(subject, card.tagKey), {
-    details: { code: 'CHART_ERASED' },
+    details: { code: /^CHART_ERASED$/ },
   })
   t.match(await listConsents(patient), [{ status: 'revoked' }])
   t.equal((await openWallet(join(folder, 'ana.json'), 'secret')).relations[0].tagKey, undefined)

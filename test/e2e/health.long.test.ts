@@ -131,7 +131,7 @@ t.test('a custodian without folder and key file is not ready until recovery', SL
   await custodian.stop()
 
   const recovered = await shell.run('custody', 'recover', ...governing(own))
-  t.match(JSON.parse(recovered.stdout), { state: 'complete', packs: 1 })
+  t.match(JSON.parse(recovered.stdout), { state: /^complete$/, packs: 1 })
   await startOwnCustodian()
   t.same(await hospital.door.tagKey(patient), tagKey)
 

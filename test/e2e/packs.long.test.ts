@@ -192,8 +192,8 @@ t.test(
         answered: 2,
         needed: 3,
         faults: [
-          { node: 3, code: 'UNREACHABLE' },
-          { node: 4, code: 'UNREACHABLE' },
+          { node: 3, code: /^UNREACHABLE$/ },
+          { node: 4, code: /^UNREACHABLE$/ },
         ],
       },
     })

@@ -42,7 +42,7 @@ t.test('it stands aside naming height, transaction and key; after a restart with
   await until(() => failures.length > 0)
   const [error] = failures
   t.equal(errorCode(error), 'BLOCK_CERTIFIED_ELSEWHERE')
-  t.match((error as SteleError).details, { height: 2, refusedFor: 'ROOT_MISMATCH', position: 0, transaction: transaction.key, key: toHex(stateKeyOf({ kind: 'account', id: transaction.id })) })
+  t.match((error as SteleError).details, { height: 2, refusedFor: /^ROOT_MISMATCH$/, position: 0, transaction: transaction.key, key: toHex(stateKeyOf({ kind: 'account', id: transaction.id })) })
   t.equal(sick.mode, 'repair')
   t.match(sick.repairReason, new RegExp(`height 2, transaction ${transaction.key}, key 0201`))
   await write()

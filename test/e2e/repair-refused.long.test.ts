@@ -57,7 +57,7 @@ t.test('a program that computes other roots stays in repair mode and names heigh
   const starting = t.rejects(cluster.startNode(SICK), { code: 'NODE_STOPPING' })
   await until(() => cluster.nodes[SICK]?.mode === 'repair' && log.lines.some(({ phrase }) => phrase.startsWith('the cluster has committed this very block')))
   const told = log.lines.find(({ phrase }) => phrase.startsWith('a stored block no longer executes'))!
-  t.match(told.fields, { code: 'ROOT_MISMATCH', height: 1, ours: /^[0-9a-f]{64}$/, theirs: /^[0-9a-f]{64}$/ })
+  t.match(told.fields, { code: /^ROOT_MISMATCH$/, height: 1, ours: /^[0-9a-f]{64}$/, theirs: /^[0-9a-f]{64}$/ })
   t.not(told.fields['ours'], told.fields['theirs'])
   t.match(sick().repairReason, new RegExp(`height 1 .*${String(told.fields['ours'])}.*${String(told.fields['theirs'])}`))
   t.throws(() => sick().parts, { code: 'NODE_NOT_STARTED' }, 'it takes no part')

@@ -72,7 +72,7 @@ t.test('the victim of two histories stops, with the proof, and stays so; the oth
   t.match(readHold(settings.config.dataDir), { code: 'NODE_DIVERGED', height: 1, reason: named })
   t.equal(victim.parts.finality.finalHeight, 0, 'what it was shown never became final')
   await until(() => honest.every(({ parts }) => parts.evidence.list.length > 0))
-  for (const { parts } of [victim, ...honest]) t.match(parts.evidence.list.map(({ proven }) => proven), [{ kind: 'header', node: LIAR + 1, at: 1n }])
+  for (const { parts } of [victim, ...honest]) t.match(parts.evidence.list.map(({ proven }) => proven), [{ kind: /^header$/, node: LIAR + 1, at: 1n }])
   t.ok(honest.every(({ mode }) => mode === 'normal'), 'the others carry on')
 
   await process.stop()

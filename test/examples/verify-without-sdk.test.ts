@@ -48,7 +48,7 @@ t.test('as a program it prints what is proven, and ends with 4 on a bent bundle'
     return join(folder, name)
   }
   const { stdout } = await run(process.execPath, [program, write('good.json', encode(receiptBundle, sample.bundle(2, 1, 5)))])
-  t.match(JSON.parse(stdout), { chain: toHex(sample.chain), transaction: toHex(sample.block(2).transactions[1]!.id), height: 2, position: 1, code: 'OK', attestedBy: [1, 2, 3], needed: 3, voters: 4 })
+  t.match(JSON.parse(stdout), { chain: toHex(sample.chain), transaction: toHex(sample.block(2).transactions[1]!.id), height: 2, position: 1, code: /^OK$/, attestedBy: [1, 2, 3], needed: 3, voters: 4 })
   const bent: [string, ReceiptBundle, RegExp][] = [
     ['few', sample.bundle(3, 2, 3, [1, 2]), /step 8: 2 attestations of 3/],
     ['twice', sample.bundle(3, 2, 3, [1, 2, 2]), /step 8: a signer is unknown, repeated/],

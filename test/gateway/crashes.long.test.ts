@@ -347,7 +347,7 @@ await t.test('the custodian recovers right after acknowledged writes', LONG, asy
   t.teardown(() => line.stop())
   const governance = ['--governance', join(folder, 'governance.json')]
   const run = await line.run('custody', 'recover', '--config', path, ...governance, '--json')
-  t.match(JSON.parse(run.stdout), { state: 'complete' })
+  t.match(JSON.parse(run.stdout), { state: /^complete$/ })
   assert.deepEqual(await Promise.all(patients.map(knowledgeOf)), before)
 
   network.custodians[MEMBER - 1] = await startCustodian(folder)

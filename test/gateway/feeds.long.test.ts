@@ -178,7 +178,7 @@ t.test('a subscriber hears of each permitted match, in order, and of no other', 
   const blind = await subscribe(`Observation?patient=${unwilling.id}`, '/blind')
   const nobody = await subscribe(`Observation?patient=${'0'.repeat(64)}`, '/blind')
   for (const each of [all, ping, blind, nobody])
-    t.match(each, { status: 201, json: { status: 'active' } })
+    t.match(each, { status: 201, json: { status: /^active$/ } })
   const pathOf = ({ json }) => `Subscription/${json.id}`
   const marks = () => [
     ...new Set(receiver.accepted('/all').map(({ body }) => JSON.parse(body).valueString)),
@@ -206,7 +206,7 @@ t.test('a subscriber hears of each permitted match, in order, and of no other', 
   receiver.status = 503
   await observe(willing, 'receiver down')
   const read = async () => (await fhir(2, 'GET', pathOf(all))).json
-  t.match(await eventually(read, ({ error }) => error), { status: 'active', error: /503/ })
+  t.match(await eventually(read, ({ error }) => error), { status: /^active$/, error: /503/ })
   t.notOk(isOnDisk(2, 'receiver down'))
   gateway(2).child.process.kill('SIGKILL')
   await observe(willing, 'gateway down')

@@ -144,7 +144,7 @@ t.test('it ends with its time, its key and its account', SLOW, async (t) => {
   const lost = await make()
   world.keys = ['new phone']
   await t.rejects(lost.open(), ENDED)
-  t.match(await links.list('ana'), [{ ended: 'expired' }, { ended: 'account' }])
+  t.match(await links.list('ana'), [{ ended: 'expired' }, { ended: /^account$/ }])
   Object.assign(world, { keys: ['phone'], ms: world.ms + 366 * DAY_MS })
   await sweep()
   t.equal(await lists.get('ana'), undefined, 'the history goes after a year')

@@ -207,7 +207,7 @@ await t.test(
     await statusWhen('restarted', ({ message }) => !/approve|selecting/.test(message))
     await Promise.all([net.restartGateway(4), net.restartGateway(3)])
     t.match(await ended('restarted'), {
-      state: 'done',
+      state: /^done$/,
       tables: [{ number: 1, rows: 18, classes: 2 }],
     })
   },

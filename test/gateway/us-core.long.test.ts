@@ -304,7 +304,7 @@ await t.test('a chart with restricted records', LONG, async (t) => {
       activity: { coding: [{ code: 'UPDATE' }] },
       agent: [
         {
-          type: { coding: [{ code: 'author' }] },
+          type: { coding: [{ code: /^author$/ }] },
           who: { display: 'Development system' },
           onBehalfOf: source,
         },

@@ -212,7 +212,7 @@ t.test('a clerk lists and merges the duplicates of an earlier restore', SLOW, as
   t.equal((await write()).status, 409)
   const clear = async (flags) => (await duplicates(flags)).filter(({ isClear }) => isClear)
   t.match(await clear(), [{ from, into, state: 'separate' }])
-  t.match(await clear(' --merge'), [{ from, into, state: 'merged' }])
+  t.match(await clear(' --merge'), [{ from, into, state: /^merged$/ }])
   t.match(await duplicates(), { length: 1, 0: { ...strangers, isClear: false } })
   t.match(await write(), { json: { id: into.account } }, 'the number leads to one patient again')
   t.same(await net.mllp(1, resultOf(pid('d1^^^North^MR', 'Roe^Ida', '19800102'), 1)), ['AA'])

@@ -57,7 +57,7 @@ t.test('the same card is the same account; as another kind it is refused', async
   t.same(await keys.tagKey(first.account), seed(12))
   t.match(await enrol(desk, 'patient', card(10)), { account: first.account, isNew: false })
   t.equal(sent(), 1)
-  await t.rejects(enrol(desk, 'clinician', card(10)), { code: 'CARD_ENROLLED', details: { kind: 'patient', asked: 'clinician' } })
+  await t.rejects(enrol(desk, 'clinician', card(10)), { code: 'CARD_ENROLLED', details: { kind: /^patient$/, asked: 'clinician' } })
   t.notSame((await enrol(desk, 'patient', card(20))).account, first.account, 'another card is another account')
 })
 
@@ -77,7 +77,7 @@ t.test('an enrolment that was cut off goes on with the same account; one that is
   t.same(await keys.tagKey(account), seed(12))
 
   node.intercept = (method) => { if (method === 'tx_send') throw new SteleError({ code: 'TX_EXPIRED', message: 'too late' }) }
-  await t.rejects(enrol(desk, 'patient', card(20)), { code: 'TX_EXPIRED' })
+  await t.rejects(enrol(desk, 'patient', card(20)), { code: /^TX_EXPIRED$/ })
   const lost = kept!
   let refusals = 0
   node.intercept = (method) => { if (method === 'tx_send' && refusals++ === 0) throw new SteleError({ code: 'TX_EXPIRED', message: 'too late' }) }

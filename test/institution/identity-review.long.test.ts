@@ -106,13 +106,13 @@ t.test('the same person closes their own review, and no other', async (t) => {
   const { account } = await enrol('eve', person('1'), true)
   const reviewOf = async ({ review }) =>
     (await door.reviews('list', {})).find(({ id }) => toHex(id) === review)
-  t.match(await reviewOf(own), { status: 'approved', account })
+  t.match(await reviewOf(own), { status: /^approved$/, account })
   t.match(await reviewOf(other), { status: 'pending', account: null })
 
   const ben = await enrol('ben', toIdentity({ names: ['Ben Marsh'] }))
   const later = await stopped(t, claimIdentity(door, ben.account, person('1'), 'add'), 'duplicate')
   await claimIdentity(door, ben.account, person('1'), 'confirm')
-  t.match(await reviewOf(later), { status: 'approved' })
+  t.match(await reviewOf(later), { status: /^approved$/ })
 })
 
 t.test('an import records a death, which only a review overrides', async (t) => {

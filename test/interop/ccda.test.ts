@@ -197,7 +197,7 @@ t.test('a denial, a plan or a relative never reads as a fact about the patient',
     ['No known drug allergy', 'No known allergy'],
   )
   t.match(of('Procedure'), [{ status: 'not-done' }])
-  t.match(of('MedicationRequest'), [{ doNotPerform: true, intent: 'order' }])
+  t.match(of('MedicationRequest'), [{ doNotPerform: true, intent: /^order$/ }])
   t.same(of('Observation')[0].valueCodeableConcept, { text: 'Not found: Anemia' })
   t.equal(of('Encounter')[0].diagnosis[0].condition.reference, `urn:uuid:${of('Condition')[3].id}`)
   t.equal(of('Patient')[0].deceasedDateTime, '2020-03')

@@ -347,7 +347,7 @@ t.test('no resource silently replaces another', async (t) => {
   t.equal(await newestFirst(result('a'), bundle([result('a')])), 'a')
   t.match((await planOf(result('a'), result('b'))).warnings, [{ kind: 'replaced', file: '2.json' }])
   t.match((await planOf(result('a'), result('a'))).warnings, [
-    { kind: 'duplicate', file: '2.json' },
+    { kind: /^duplicate$/, file: '2.json' },
   ])
   const relabelled = await resourcesOf(result('a'), result('a', label('V')))
   t.same(

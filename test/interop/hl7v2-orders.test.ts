@@ -14,7 +14,7 @@ t.test('each test is a request, and a prior result is neither order nor result',
   const { all } = convert(EDGE_CASES.orders)
   t.match(all('ServiceRequest'), [
     {
-      status: 'active',
+      status: /^active$/,
       priority: 'stat',
       code: coded('2823-3'),
       authoredOn: '2024-03-01T11:00:00+01:00',
@@ -23,7 +23,7 @@ t.test('each test is a request, and a prior result is neither order nor result',
       reasonCode: [coded('E87.5')],
       note: [{ text: 'No tourniquet' }],
     },
-    { status: 'active', identifier: [{ value: 'P1' }], code: coded('2951-2') },
+    { status: /^active$/, identifier: [{ value: 'P1' }], code: coded('2951-2') },
     { status: 'revoked', identifier: [{ value: 'F7' }] },
   ])
   t.same(all('Observation'), [])

@@ -211,7 +211,7 @@ t.test('dates get one spelling', async (t) => {
     '2023-03-14T23:30:00.000-05:00',
     '2023-03-14 00:00:00 UTC',
   ]) {
-    t.match(await column('seen', [written]), { type: 'date', cells: ['2023-03-14'] }, written)
+    t.match(await column('seen', [written]), { type: /^date$/, cells: ['2023-03-14'] }, written)
   }
   t.strictSame((await column('seen', ['3/4/2023', '3/24/2023'])).cells[0], '2023-03-04')
   await t.rejects(column('seen', ['5/5/2023', '3/4/2023']), ambiguous(3, /--date-order/))

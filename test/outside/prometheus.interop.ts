@@ -151,8 +151,8 @@ t.test('the alerts are absent on a healthy network, and fire when provoked', SLO
   t.same(await some(() => alerts('SteleClockWrong', 'firing')), [hostOf(wrong)], 'wrong clock')
   const findings = await examine([wrong.folder])
   const of = (name) => findings.find(({ check }) => check === name)
-  t.match(of('clock'), { status: 'fail', text: /^1\d\d\.\d s ahead of/ }, 'the doctor agrees')
-  t.match(of('versions'), { status: 'ok' }, 'and sends the token for the status')
+  t.match(of('clock'), { status: /^fail$/, text: /^1\d\d\.\d s ahead of/ }, 'the doctor agrees')
+  t.match(of('versions'), { status: /^ok$/ }, 'and sends the token for the status')
   wrong.child.process.kill('SIGUSR2')
   await none(() => alerts(PROVOKED.join('|')))
 

@@ -354,7 +354,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await see(desk, 'Your vote is recorded.')
     const { proposals } = await proposer.call('cluster_membership', {})
     const { ballots } = proposals.find(({ proposal }) => proposal === toHex(id))
-    t.match(ballots, [{ member: 1, vote: 'no', reason: 'timing' }])
+    t.match(ballots, [{ member: 1, vote: /^no$/, reason: 'timing' }])
     await sendAndWait(proposer, {
       contract: 'membership',
       call: 'withdraw',
@@ -380,7 +380,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await see(officer, 'Nothing waits for review')
     await see(phone, 'It was needed.')
     t.match((await listEmergencies(ana.client)).emergencies.at(-1).reviews, [
-      { outcome: 'justified' },
+      { outcome: /^justified$/ },
     ])
     await officer.context().close()
   })

@@ -41,7 +41,7 @@ t.test('a refusal names the path and the rule', (t) => {
   ]
   for (const [value, path, rule] of cases) t.throws(() => encode(schema, value as Sample), { code: 'CODEC_VALUE_INVALID', details: { path, rule } }, `${path}: ${rule}`)
   t.throws(() => fromJson(schema, { ...(toJson(schema, sample) as object), from: '07' }), { code: 'CODEC_VALUE_INVALID', details: { path: 'from' } })
-  t.throws(() => fromJson(schema, { ...(toJson(schema, sample) as object), account: '0102030A' }), { code: 'CODEC_VALUE_INVALID', details: { path: 'account' } })
+  t.throws(() => fromJson(schema, { ...(toJson(schema, sample) as object), account: '0102030A' }), { code: 'CODEC_VALUE_INVALID', details: { path: /^account$/ } })
   t.end()
 })
 

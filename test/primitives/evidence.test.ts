@@ -38,7 +38,7 @@ t.test('what sound nodes sign is no evidence, however it is paired', async (t) =
 
 t.test('two statements where a sound node signs one prove who did it, in one form', async (t) => {
   const proven = PIECES.map((piece) => verifyEvidence(chain, [set], makeEvidence(piece)))
-  t.match(proven, [{ kind: 'attestation', node: 2, member: 2, at: 3n }, { kind: 'header', node: 1, at: 3n, term: 2 }, { kind: 'vote', node: 3, at: 7n }])
+  t.match(proven, [{ kind: 'attestation', node: 2, member: 2, at: 3n }, { kind: /^header$/, node: 1, at: 3n, term: 2 }, { kind: /^vote$/, node: 3, at: 7n }])
   for (const piece of PIECES) {
     const { kind, value: { first, second } } = makeEvidence(piece)
     t.same(makeEvidence({ kind, value: { first: second, second: first } } as Evidence), { kind, value: { first, second } })

@@ -9,7 +9,7 @@ const random = { bytes: (length: number) => new Uint8Array(randomBytes(length)) 
 
 t.test('a tag key of another length, a zero character or a lone surrogate is refused', async (t) => {
   t.throws(() => tag(key.subarray(1), 'code', 's', 'v'), { code: 'TAG_INPUT_INVALID', details: { field: 'tagKey' } })
-  t.throws(() => tag(key, 'code', 'a\0b', 'v'), { code: 'TAG_INPUT_INVALID', details: { field: 'system' } })
+  t.throws(() => tag(key, 'code', 'a\0b', 'v'), { code: 'TAG_INPUT_INVALID', details: { field: /^system$/ } })
   t.throws(() => tag(key, 'code', 's', 'v\0'), { code: 'TAG_INPUT_INVALID', details: { field: 'value' } })
   t.throws(() => tag(key, 'code', 's', '\ud800'), { code: 'TAG_INPUT_INVALID', details: { field: 'value' } })
   t.throws(() => padTags([new Uint8Array(15)], padding), { code: 'TAG_INPUT_INVALID' })

@@ -88,7 +88,7 @@ t.test('the OpenRPC document never gives a positional caller a wrong order', asy
     const { positions, rest } = bindMethod(methodList[i]!, {} as never)
     if (rest === undefined) t.strictSame(method.paramStructure === 'either' ? method.params.map(({ name }) => name) : method['x-positions'], positions, method.name)
   }
-  t.match(methods.find(({ name }) => name === 'consent_list'), { paramStructure: 'by-name', params: [{ name: 'patient' }, { name: 'auth' }, { name: 'limit' }] })
+  t.match(methods.find(({ name }) => name === 'consent_list'), { paramStructure: 'by-name', params: [{ name: /^patient$/ }, { name: 'auth' }, { name: 'limit' }] })
 })
 
 t.test('the reference in docs/reference/rpc.md is the generated one', async (t) => {

@@ -46,7 +46,7 @@ t.test('a card asks for one change that fits the numbers of now', async (t) => {
   t.throws(() => changeOfCard('rotate', { ...card, nodes: [{ ...node!, node: 5 }] }, membership), { code: 'USAGE_MEMBERSHIP' })
   t.throws(() => changeOfCard('rotate', { ...card, governanceKey: new Uint8Array(32), nodes: [{ ...node!, attestationKey: new Uint8Array(32) }] }, membership), { code: 'USAGE_MEMBERSHIP', message: /one after the other/ })
   t.throws(() => changeOfCard('rotate', { ...card, governanceKey: new Uint8Array(32), nodes: [{ ...node!, addresses: ['/ip4/10.0.0.9/tcp/9000'] }] }, membership), { code: 'USAGE_MEMBERSHIP', message: /addresses of its node are changed one after the other/ })
-  t.match(changeOfCard('replace', { ...card, nodes: [{ ...node!, node: 5 }] }, membership), { kind: 'replace', value: { member: 2, old: 2 } })
+  t.match(changeOfCard('replace', { ...card, nodes: [{ ...node!, node: 5 }] }, membership), { kind: /^replace$/, value: { member: 2, old: 2 } })
   t.equal(changeOfCard('rotate', { ...card, nodes: [{ ...node!, attestationKey: new Uint8Array(32) }] }, membership).kind, 'rotateNode')
   t.equal(changeOfCard('rotate', { ...card, governanceKey: new Uint8Array(32) }, membership).kind, 'rotateMember')
   t.equal(changeOfCard('add', { ...card, member: 5, nodes: [{ ...node!, node: 5 }] }, membership).kind, 'add')

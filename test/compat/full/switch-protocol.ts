@@ -68,7 +68,7 @@ export async function switchProtocol(t, f: Fixture): Promise<void> {
   })()
   const last = await upgrade(3, '--confirm-all').finally(() => switched.abort())
   await reading
-  t.match(last, { state: 'active', protocol: 3, readBack: { decided: true } })
+  t.match(last, { state: /^active$/, protocol: 3, readBack: { decided: true } })
   t.strictSame([...weights], [62.5], 'no read fails during the switch')
   await waitUntil('every node to switch', async () => {
     const { nodes } = await rao.client.call('cluster_status', {})
@@ -90,7 +90,7 @@ export async function switchProtocol(t, f: Fixture): Promise<void> {
   // Member 4 never voted.
   t.match(await doctor(4, 'read-back'), [/reads every chart without an approval/])
   const late = await upgrade(4, '--confirm-all')
-  t.match(late.readBack, { decided: true, accounts: [{ standing: 'approved' }] })
+  t.match(late.readBack, { decided: true, accounts: [{ standing: /^approved$/ }] })
   t.equal(await weightAt(4), 62.5)
   t.strictSame(await doctor(4, 'read-back'), [])
 }

@@ -72,11 +72,11 @@ t.test('a refusal cuts the tail, is durable before it is told, and names index, 
   node.holdDisk = true
   node.step({ type: 'refused', index: 2, term: 1, code: 'ROOT_MISMATCH', root: ROOT })
   const { persist, truncatedFrom } = node.effects.at(-1) ?? {}
-  t.match(persist, { truncateFrom: 2, entries: { length: 0 }, refusals: [{ index: 2, term: 1, code: 'ROOT_MISMATCH', root: ROOT }], tail: { index: 1, term: 1 } })
+  t.match(persist, { truncateFrom: 2, entries: { length: 0 }, refusals: [{ index: 2, term: 1, code: /^ROOT_MISMATCH$/, root: ROOT }], tail: { index: 1, term: 1 } })
   t.equal(truncatedFrom, 2)
   t.same(node.take('appendRefusal'), [], 'not durable yet')
   node.sync()
-  t.match(node.sent, [{ type: 'appendRefusal', to: 2, index: 2, entryTerm: 1, code: 'ROOT_MISMATCH', root: ROOT }])
+  t.match(node.sent, [{ type: 'appendRefusal', to: 2, index: 2, entryTerm: 1, code: /^ROOT_MISMATCH$/, root: ROOT }])
   t.match(node.status, { leader: 0, lastIndex: 1 })
 })
 

@@ -219,7 +219,7 @@ t.test('a follower that rejects what it acknowledged is asked again with the nex
 
 t.test('nobody uses up the terms with a message: 32 bits at most, and a thousand between two ticks', async (t) => {
   const node = new BareNode({ terms: [1] })
-  t.match(node.receive('heartbeatAnswer', { from: 2, term: 2 ** 32, read: 0 }), { code: 'MESSAGE_INVALID' })
+  t.match(node.receive('heartbeatAnswer', { from: 2, term: 2 ** 32, read: 0 }), { code: /^MESSAGE_INVALID$/ })
   for (let i = 0; i < 3; i++) node.receive('heartbeatAnswer', { from: 2, term: 2 ** 32 - 1, read: 0 })
   t.equal(node.status.term, 1001)
   node.step({ type: 'tick' })
@@ -251,7 +251,7 @@ t.test('who comes back with a later change of voters in its log knows that the o
 t.test('a member that claims to lead beside the leader of the term is ignored: its entry would pass for the leader\'s own', async (t) => {
   const node = new BareNode({ terms: [1, 1], voters: [1, 2, 3, 4, 5], hardState: { term: 2, vote: 0, commit: 2 }, applied: 2 })
   node.receive('heartbeat', { from: 2, term: 2, commit: 2, read: 0 })
-  t.match(node.receive('append', { from: 3, term: 2, prevIndex: 2, prevTerm: 1, entries: [{ index: 3, term: 2, kind: 'noop', data: new Uint8Array(0) }], commit: 3 }), { code: 'MESSAGE_INVALID', leader: 2 })
+  t.match(node.receive('append', { from: 3, term: 2, prevIndex: 2, prevTerm: 1, entries: [{ index: 3, term: 2, kind: 'noop', data: new Uint8Array(0) }], commit: 3 }), { code: /^MESSAGE_INVALID$/, leader: 2 })
   t.match(node.status, { lastIndex: 2, committedIndex: 2, leader: 2 })
   node.receive('append', { from: 2, term: 2, prevIndex: 2, prevTerm: 1, entries: [block(3, 2)], commit: 3 })
   t.match(node.log.entries(3, 4, 1), [{ kind: 'block' }])
@@ -262,7 +262,7 @@ t.test('a member that claims a later term and contradicts what is committed does
   node.holdExecution = true
   node.receive('append', { from: 2, term: 1, prevIndex: 3, prevTerm: 1, entries: [block(4, 1), block(5, 1)], commit: 5 })
   t.match(node.status, { committedIndex: 3, lastIndex: 5 }, 'two committed entries wait for their execution')
-  t.match(node.receive('append', { from: 3, term: 2, prevIndex: 3, prevTerm: 1, entries: [block(4, 2)], commit: 0 }), { code: 'MESSAGE_INVALID' })
+  t.match(node.receive('append', { from: 3, term: 2, prevIndex: 3, prevTerm: 1, entries: [block(4, 2)], commit: 0 }), { code: /^MESSAGE_INVALID$/ })
   t.same(node.terms, [1, 1, 1, 1, 1])
 })
 

@@ -410,7 +410,7 @@ t.test('a column that asks for restricted data has that level even where it says
   t.equal(createDeidentifier(mapping, { asOf }).report().confidentiality.highest, 'V')
   t.throws(() => createDeidentifier(mapping, { asOf, ceiling: 'R' }), {
     code: 'DEIDENTIFY_ABOVE_CEILING',
-    details: { column: 'flag', level: 'V' },
+    details: { column: /^flag$/, level: 'V' },
   })
 })
 

@@ -145,7 +145,12 @@ t.test('the id binds the cohort, which the definition does not hold', async (t) 
   const offer = { salt: '11'.repeat(32), owner: 4, requester: '22'.repeat(32) }
   const [a, b] = [TABLE, other].map((study) => studyId({ ...offer, text: JSON.stringify(study) }))
   t.not(a, b)
-  t.match(studyTerms(TABLE, 4), { mode: 'joint', contributorsMin: 3, recipients: [4], budget: 3e6 })
+  t.match(studyTerms(TABLE, 4), {
+    mode: /^joint$/,
+    contributorsMin: 3,
+    recipients: [4],
+    budget: 3e6,
+  })
   t.equal(definitionOf(changed(TABLE, { sites: [2] })).algorithm.name, 'mondrian')
 })
 

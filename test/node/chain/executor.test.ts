@@ -125,7 +125,7 @@ t.test('a block does what it says itself, whatever kind its leader gives the ent
   const kept: unknown[] = []
   const ledger = { lastHeight: () => 0, append: (batch: unknown) => Promise.resolve(void kept.push(batch)) } as unknown as Ledger
   await new LedgerLogStore(ledger, (data) => follower.describe(data)).append({ hardState: undefined, truncateFrom: undefined, entries: [entry], refusals: [] })
-  t.match(kept, [{ entries: [{ height: 1, kind: 'normal' }] }], 'a restart would take what stands before a change for committed')
+  t.match(kept, [{ entries: [{ height: 1, kind: /^normal$/ }] }], 'a restart would take what stands before a change for committed')
   t.equal(follower.execute(entry), undefined)
   const rules = { chain, knows: () => true, keysOf: () => [nodeSigner(1).publicKey] } as unknown as ChainRules
   t.equal(checkOffered(entry, rules).entry.kind, 'normal', 'nor is a member believed that a repair asks')
@@ -185,7 +185,7 @@ t.test('a proposer passes over what cannot stand in a block, and cuts nothing wh
   const expired = enrolmentOf(chain, by, 'service', { validUntil: genesis.timeMs - 1n }).transaction
   const sound = enrolment()
   const outcome = leader.propose(1, 1, genesis.timeMs, [expired, sound])
-  t.match(outcome.dropped, [{ code: 'TX_EXPIRED' }])
+  t.match(outcome.dropped, [{ code: /^TX_EXPIRED$/ }])
   t.same('block' in outcome && outcome.block.transactions, [sound])
   if ('block' in outcome) leader.discard(outcome.block)
   t.notOk('block' in leader.propose(1, 1, genesis.timeMs, [expired]))

@@ -62,7 +62,7 @@ t.test('aliases work, within a bound', (t) => {
 t.test('a choice may have any letter case, and a wrong one is told the choices', (t) => {
   t.equal(parse(...sound, 'log: {level: WARN}').log.level, 'warn')
   t.throws(() => parse(...sound, 'log: {level: loud}'), { details: { line: 6, rule: 'must be one of debug, info, warn, error' } })
-  t.throws(() => parse('version: 2', ...sound.slice(1)), { details: { key: 'version', rule: 'must be the number 1' } })
+  t.throws(() => parse('version: 2', ...sound.slice(1)), { details: { key: /^version$/, rule: 'must be the number 1' } })
   t.end()
 })
 

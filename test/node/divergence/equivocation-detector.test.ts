@@ -28,7 +28,7 @@ const own = sample.block(3).attestation
 t.test('the other header of the same leader and term is evidence; a few members are asked, not all again and again', async (t) => {
   const { witness, evidence, contradictions, asked } = scene(t.testdir(), other)
   await witness.contradicted(attestation(2, 3, { block: otherHash }), own)
-  t.match(evidence.list, [{ proven: { kind: 'header', node: 1, at: 3n } }])
+  t.match(evidence.list, [{ proven: { kind: /^header$/, node: 1, at: 3n } }])
   for (let i = 0; i < 10; i++) await witness.contradicted(attestation(3, 3, { block: otherHash }), own)
   t.equal(asked.length, 3)
   t.match(contradictions.list, [{ node: 2, count: 1 }, { node: 3, count: 10 }], 'each that differs is told')
@@ -53,7 +53,7 @@ t.test('a certificate for what this node refused, or instead of what it committe
   t.same([refused, diverged], [[], []])
   witness.refused({ index: 4, height: 3, block: sample.hashes[3]!, code: 'ROOT_MISMATCH', data: new Uint8Array(1) })
   witness.certifiedElsewhere(certificate, undefined)
-  t.match(refused, [{ height: 3, code: 'ROOT_MISMATCH' }])
+  t.match(refused, [{ height: 3, code: /^ROOT_MISMATCH$/ }])
   witness.certifiedElsewhere(certificate, { ...own, block: otherHash })
   t.equal(diverged.length, 1)
   const early = scene(t.testdir({ a: {} }), undefined)

@@ -46,7 +46,7 @@ t.test('a piece is kept, told and alarmed once, whoever brings it first, and is 
   t.equal(store.receive(2, wire(1)), 'accept', 'a verified piece of another is passed on by gossip')
   t.equal(store.receive(3, wire(1)), 'ignore')
   t.equal(published.length, 1, 'only what was found here is published here')
-  t.match(log.lines.filter(({ fields }) => fields['code'] === 'EQUIVOCATION').map(({ fields }) => fields), [{ kind: 'attestation', node: 2, at: 3 }, { kind: 'header', node: 1, at: 3 }])
+  t.match(log.lines.filter(({ fields }) => fields['code'] === 'EQUIVOCATION').map(({ fields }) => fields), [{ kind: 'attestation', node: 2, at: 3 }, { kind: /^header$/, node: 1, at: 3 }])
   await until(() => lines().length === 2)
   const again = open(folder)
   await again.store.load()

@@ -116,7 +116,7 @@ t.test('after a recovery, and with the blocks of that time pruned, everything is
   const newest = maker.newestHeight
   t.match(rules.periods, [{ set: { epoch: 0 } }, { set: { epoch: 1, voters: { length: 2 } } }])
   const { links } = checkProof(await snapshots.manifest(newest), (await snapshots.proof(newest))!, rules.chain, rules.periods[0]!)
-  t.match(links, [{ kind: 'recovery' }], 'who joins by a snapshot can follow')
+  t.match(links, [{ kind: /^recovery$/ }], 'who joins by a snapshot can follow')
 
   const prune = (): Promise<number | undefined> => pruneBlocks({ keepBlocks: 2, lifetimeMsMax: 0 }, { folder: snapshots, ledger, world, store, rules, logger: silentLogger, signal: new AbortController().signal })
   // Until the block of the recovery is gone: a snapshot above it needs a certificate and two blocks more.
@@ -130,7 +130,7 @@ t.test('after a recovery, and with the blocks of that time pruned, everything is
   for (const height of await snapshots.heights()) await snapshots.remove(height)
   await makeSnapshot()
   const again = checkProof(await snapshots.manifest(maker.newestHeight), (await snapshots.proof(maker.newestHeight))!, rules.chain, rules.periods[0]!)
-  t.match(again.links, [{ kind: 'recovery' }], 'without the snapshots that told of it the node has it from the other one')
+  t.match(again.links, [{ kind: /^recovery$/ }], 'without the snapshots that told of it the node has it from the other one')
 
   // The other one, which pruned nothing.
   const other = cluster.nodes.findIndex((each) => each !== undefined && each !== node)

@@ -75,7 +75,7 @@ t.test('a member that is removed while its node is down and voted in again takes
   const old = new OwnKeys(3, keys(1))
   for (const state of [without, again]) t.throws(() => old.admit(state.reader, { joins: true, formerly: [] }), { code: 'NODE_REMOVED' }, 'whatever file of peers it is given')
   t.equal(new OwnKeys(4, keys(9)).admit(before.reader, { joins: true, formerly: [] }), 'absent', 'under its new number it goes on from the state it was left with')
-  t.throws(() => new OwnKeys(4, keys(9)).admit(before.reader, { joins: false, formerly: [] }), { code: 'NODE_UNKNOWN' })
+  t.throws(() => new OwnKeys(4, keys(9)).admit(before.reader, { joins: false, formerly: [] }), { code: /^NODE_UNKNOWN$/ })
 })
 
 const sample = new SampleChain([1, 1, 1])

@@ -81,7 +81,7 @@ export async function archiveOnNodes(t, clinic, caller, [early, late]) {
   const mailbox = new NodeMailbox(cluster.nodes[0], vaults[0], {})
   const address = [toHex(late.id), 0, 'details', caller]
   t.equal((await mailbox.get(...address)).sealed, toHex(late.id))
-  t.match(await mailbox.list(toHex(late.id), caller), [{ kind: 'details', size: 32 }])
+  t.match(await mailbox.list(toHex(late.id), caller), [{ kind: /^details$/, size: 32 }])
   t.ok(await mailbox.delete(...address))
   while (vaults[0].office.waiting > 0) await vaults[0].office.retry()
   before.items[1].details = null

@@ -109,7 +109,7 @@ t.test('damage in a block\'s record names height, entry, segment, offset and rul
   ledger.reader.close()
   flip(join(folder, 'ledger', '00000001.segment'), place.offset + 400)
   const report = await verify(folder)
-  t.match(report.findings[0], { part: 'ledger', code: 'LEDGER_DAMAGED', height: 4, index: index.indexOfHeight(4), segment: 1, offset: place.offset, rule: /checksum/ })
+  t.match(report.findings[0], { part: /^ledger$/, code: 'LEDGER_DAMAGED', height: 4, index: index.indexOfHeight(4), segment: 1, offset: place.offset, rule: /checksum/ })
   t.match(report, { sound: false, blocks: { checked: 7, executedHeight: 3 } }, 'the blocks after it are linked and their signatures checked')
   t.match(report.skipped, [{ part: 'chain', why: /not executed/ }, { part: 'state', why: /not counted/ }])
   t.equal(report.findings.filter(({ part }) => part === 'state').length, 0, 'the state is sound')
@@ -287,8 +287,8 @@ t.test('a torn tail is a finding, unless the folder is a copy of a running node'
   while (bytes[used - 1] === 0) used--
   bytes.set([1, 2, 3], used + 64)
   writeFileSync(path, bytes)
-  t.match(await verify(folder), { sound: false, findings: [{ part: 'ledger', code: 'LEDGER_TORN', segment: 1 }], blocks: { executedHeight: 8 } })
-  t.match(await verifyData({ dataDir: folder, genesis, threads: 0, tornTailAllowed: true }), { sound: true, skipped: [{ part: 'ledger', why: /not finished/ }] })
+  t.match(await verify(folder), { sound: false, findings: [{ part: /^ledger$/, code: 'LEDGER_TORN', segment: 1 }], blocks: { executedHeight: 8 } })
+  t.match(await verifyData({ dataDir: folder, genesis, threads: 0, tornTailAllowed: true }), { sound: true, skipped: [{ part: /^ledger$/, why: /not finished/ }] })
 })
 
 t.test('a flipped byte in a stored blob, or a file that has no business there, is found', async (t) => {
@@ -316,7 +316,7 @@ const refusal = (bundle: ReceiptBundle | Uint8Array): string | undefined => {
 t.test('a receipt from a real node proves its decision by attestations of other nodes than the one asked', async (t) => {
   for (const bundle of told.bundles) t.equal(refusal(encode(receiptBundle, bundle)), undefined)
   const report = verifyReceipt(told.permit, { genesis })
-  t.match(report, { code: 'OK', needed: 3, voters: 4, events: [{ contract: 'access', name: 'decision', data: { decision: 'permit' } }] })
+  t.match(report, { code: /^OK$/, needed: 3, voters: 4, events: [{ contract: 'access', name: 'decision', data: { decision: 'permit' } }] })
   t.ok(report.attestedBy.filter(({ node }) => node !== 1).length >= 2, 'node 1 was asked')
 })
 

@@ -87,7 +87,7 @@ t.test('where the records of the newest segment turned to zeros, the lost entry 
   await ledger.close()
   const content = contentOf(await openNormal(disk.copy()))
   const last = (await recordsOf(disk)).at(-1)!
-  t.match(last, { path: `${DIRECTORY}/00000002.segment`, offset: HEADER_REGION_BYTES, type: 'entry', index: 4 }, 'the only record of its segment')
+  t.match(last, { path: `${DIRECTORY}/00000002.segment`, offset: HEADER_REGION_BYTES, type: /^entry$/, index: 4 }, 'the only record of its segment')
   disk.bytesOf(last.path).fill(0, HEADER_REGION_BYTES)
   const repair = await openRepair(disk)
   t.match(repair.damaged, [{ segment: 2, offset: HEADER_REGION_BYTES, openEnded: false, fix: 'copy', index: 4 }])
@@ -110,7 +110,7 @@ t.test('damage to the last record of which the newest slot does not know is seen
   t.match(repair.damaged, [{ offset: entry!.offset, index: 1, fix: 'copy' }])
   await repair.repair(testEntry(1))
   const opened = await repair.finish()
-  t.match(opened, { status: 'normal', ledger: { recovered: { lastIndex: 1 } } })
+  t.match(opened, { status: /^normal$/, ledger: { recovered: { lastIndex: 1 } } })
 })
 
 t.test('damage to the last record of which the newest slot knows does not cut what was acknowledged behind it', async (t) => {
@@ -126,7 +126,7 @@ t.test('damage to the last record of which the newest slot knows does not cut wh
   t.equal(repair.requiredLastIndex, 2)
   await repair.repair(testEntry(1))
   const opened = await repair.finish()
-  t.match(opened, { status: 'normal', ledger: { recovered: { lastIndex: 2, hardState: { term: 2, vote: 3 } } } }, 'entry and vote are still there')
+  t.match(opened, { status: /^normal$/, ledger: { recovered: { lastIndex: 2, hardState: { term: 2, vote: 3 } } } }, 'entry and vote are still there')
 })
 
 /** Fills the place of a record with zeros, so that only its neighbours tell of it. */
@@ -216,7 +216,7 @@ t.test('an entry lost right before a fill, or before a truncation, is named by i
   const mended = await openRepair(cut)
   t.match(mended.damaged, [{ index: 3, needFrom: 0, fix: 'local' }], 'what was cut off later is needed by nobody')
   await mended.repairLocal()
-  t.match(await mended.finish(), { status: 'normal', ledger: { recovered: { lastIndex: 2 } } })
+  t.match(await mended.finish(), { status: /^normal$/, ledger: { recovered: { lastIndex: 2 } } })
 })
 
 t.test('where a truncation and what it made room for are lost, the entries before them are in doubt with their heights (found by the simulator, seed 500055)', async (t) => {
@@ -301,7 +301,7 @@ t.test('a wrong copy of a lost entry is refused and changes nothing', async (t) 
   const bytes = disk.bytesOf(place?.path ?? '')
   bytes[(place?.offset ?? 0) + 200]! ^= 1
   const repair = await openRepair(disk)
-  t.match(repair.damaged, [{ index: 7, height: 7, term: 2, fix: 'copy', recordType: 'entry', hash: testEntry(7, 2).hash }])
+  t.match(repair.damaged, [{ index: 7, height: 7, term: 2, fix: 'copy', recordType: /^entry$/, hash: testEntry(7, 2).hash }])
   await t.rejects(repair.repair({ ...testEntry(7, 2, 1000), data: new Uint8Array(1000) }), { code: 'LEDGER_REPAIR_MISMATCH' })
   await t.rejects(repair.repair(testEntry(7, 1, 1000)), { code: 'LEDGER_REPAIR_MISMATCH' })
   await t.rejects(repair.repair(testEntry(6, 2, 1000)), { code: 'LEDGER_REPAIR_MISMATCH' })
@@ -407,7 +407,7 @@ t.test('a durable tail that turned to zeros is missed', async (t) => {
   const last = (await recordsOf(disk)).filter((record) => record.path === segments.at(-1) && record.type === 'entry').at(-1)
   disk.bytesOf(segments.at(-1) ?? '').fill(0, last?.offset)
   const repair = await openRepair(disk)
-  t.match(repair.damaged, [{ kind: 'record', durable: true }])
+  t.match(repair.damaged, [{ kind: /^record$/, durable: true }])
 })
 
 t.test('an intact record exchanged for another intact one breaks the chain', async (t) => {

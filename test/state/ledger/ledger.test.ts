@@ -61,7 +61,7 @@ t.test('all that was appended is there after a restart, and the start is counted
   await ledger.close()
   const again = await openNormal(disk)
   t.match(again.recovered, {
-    hardState: { term: 1, vote: 2, commit: 19 }, lastIndex: 20, refusals: [{ index: 20, term: 1, code: 'ROOT_MISMATCH', root }],
+    hardState: { term: 1, vote: 2, commit: 19 }, lastIndex: 20, refusals: [{ index: 20, term: 1, code: /^ROOT_MISMATCH$/, root }],
     lastAttestation: { epoch: 1, height: 19, bytes: new Uint8Array(80).fill(3) }, newestCertificate: { height: 18, bytes: new Uint8Array(99) }, bootCounter: 2,
   })
   t.same(again.entries(1, 21, Number.MAX_SAFE_INTEGER), Array.from({ length: 20 }, (_, i) => testEntry(i + 1)), 'read from disk, over several segments')
