@@ -63,18 +63,23 @@ export function enrolledSamples(directory: string): EnrolledPerson[] | undefined
 
 /** Writes the list that the portals offer to sign in as. */
 export function listSamples(directory: string, people: readonly EnrolledPerson[]): void {
-  const enrolled = SAMPLE_PEOPLE.filter(({ name }) => people.some((each) => each.name === name))
-  const list = enrolled.map((person) => {
-    const { name, fullName, members, kind } = person
+  const list = people.map(({ name, fullName, kind, accounts }) => {
+    const person = SAMPLE_PEOPLE.find((each) => each.name === name)!
+    const members = accounts.map(({ member }) => member)
     const role = 'attributes' in person && person.attributes.find(([key]) => key === 'role')
     return { name, fullName, members, role: role ? role[1] : kind }
   })
   writeFileSync(join(directory, 'people', 'people.json'), `${JSON.stringify(list, null, 2)}\n`)
 }
 
-export async function enrolSamples(directory: string): Promise<EnrolledPerson[]> {
+/** On a network of fewer than four `members`, people get accounts only at the members that exist. */
+export async function enrolSamples(directory: string, members: number): Promise<EnrolledPerson[]> {
+  const people = SAMPLE_PEOPLE.map((person) => ({
+    ...person,
+    members: person.members.filter((member) => member <= members),
+  })).filter((person) => person.members.length > 0)
   const institutions = await Promise.all(
-    INSTITUTIONS.map(({ slug }) => {
+    INSTITUTIONS.slice(0, members).map(({ slug }) => {
       const config = loadCustodianConfig(join(directory, slug, 'custodian.yaml'))
       return openInstitution(config, readFileSync(config.passphraseFile!, 'utf8').trim())
     }),
@@ -82,7 +87,7 @@ export async function enrolSamples(directory: string): Promise<EnrolledPerson[]>
   try {
     const accounts: AccountsFile = {}
     await allEnded(
-      SAMPLE_PEOPLE.map(async (person) => {
+      people.map(async (person) => {
         accounts[person.name] = await setUp(person, directory, institutions)
       }),
     )

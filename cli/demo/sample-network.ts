@@ -29,6 +29,8 @@ const NAMES = INSTITUTIONS.map(({ slug }) => slug)
 
 export interface SampleOptions {
   readonly portBase?: number | undefined
+  /** How many of the four institutions take part. A test that needs fewer saves their nodes' work. */
+  readonly members?: number
   /** The nodes' heartbeat and election settings, if not the defaults. */
   readonly consensus?: { readonly tickMs: number; readonly electionTicks: number }
   /** May change the members' configuration files before anything starts. */
@@ -62,6 +64,7 @@ export class SampleNetwork {
   /** Call `stop` afterwards, also if this rejects. */
   async start({
     portBase,
+    members = NAMES.length,
     consensus,
     configure,
     signal,
@@ -69,17 +72,18 @@ export class SampleNetwork {
     onWarning,
   }: SampleOptions): Promise<void> {
     const { directory } = this
+    const names = NAMES.slice(0, members)
     mkdirSync(directory, { recursive: true, mode: 0o700 })
     this.#unlock = await lockFolder(directory)
     if (this.isTemporary) writeFileSync(join(directory, TEMPORARY), '')
     const isNew = !existsSync(this.genesis)
-    if (!isNew) await this.#checkExisting(portBase, onWarning)
+    if (!isNew) await this.#checkExisting(names, portBase, onWarning)
 
     await buildPortalIfChanged()
-    const folders = NAMES.map((name) => join(directory, name))
+    const folders = names.map((name) => join(directory, name))
     const network = await startDevNetwork({
-      nodes: NAMES.length,
-      names: NAMES,
+      nodes: names.length,
+      names,
       directory,
       signal,
       onProgress,
@@ -112,7 +116,7 @@ export class SampleNetwork {
     }
     const enrolled = enrolledSamples(directory)
     if (enrolled === undefined) onProgress('enrolling sample people and importing their records')
-    this.people = enrolled ?? (await untilAborted(enrolSamples(directory), signal))
+    this.people = enrolled ?? (await untilAborted(enrolSamples(directory, members), signal))
 
     onProgress('starting their gateways')
     listSamples(directory, this.people)
@@ -134,16 +138,20 @@ export class SampleNetwork {
     if (this.isTemporary) rmSync(this.directory, { recursive: true, force: true, maxRetries: 5 })
   }
 
-  async #checkExisting(portBase: number | undefined, warn: (text: string) => void): Promise<void> {
+  async #checkExisting(
+    names: readonly string[],
+    portBase: number | undefined,
+    warn: (text: string) => void,
+  ): Promise<void> {
     const { kind, members } = readGenesis(this.genesis)
-    if (kind !== 'development' || String(members.map(({ name }) => name)) !== String(NAMES)) {
+    if (kind !== 'development' || String(members.map(({ name }) => name)) !== String(names)) {
       throw new SteleError({
         code: 'USAGE_CHOICE',
         message: '--data holds a network that `stele up` did not create; choose another folder',
         details: { path: this.directory },
       })
     }
-    const configs = NAMES.map((name) => loadConfig(join(this.directory, name, 'config.yaml')))
+    const configs = names.map((name) => loadConfig(join(this.directory, name, 'config.yaml')))
     const first = configs[0]!.rpc.port
     if (portBase !== undefined && portBase !== first) {
       warn(`--port-base is ignored: this network keeps its ports, and the first is ${first}`)
