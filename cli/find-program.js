@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url'
 /** The checkout, or the package's dist/. */
 const ROOT = join(import.meta.dirname, '..')
 const SOURCE = join(ROOT, 'cli/main.ts')
-export const BUNDLES = join(ROOT, 'node_modules/.cache/program')
+export const BUNDLES = join(ROOT, '.bundles')
 /** Names a checkout's newest bundle, and the files that it was made from. */
 export const CURRENT = join(BUNDLES, 'current.json')
 
@@ -31,7 +31,7 @@ const isUpToDate = ({ folder, stamps }) =>
 function canBuild() {
   if (!existsSync(join(ROOT, 'node_modules/rolldown'))) return false
   try {
-    accessSync(existsSync(BUNDLES) ? BUNDLES : join(ROOT, 'node_modules'), constants.W_OK)
+    accessSync(existsSync(BUNDLES) ? BUNDLES : ROOT, constants.W_OK)
     return true
   } catch (error) {
     if (['EACCES', 'EPERM', 'EROFS'].includes(error.code)) return false

@@ -1,5 +1,5 @@
-// Builds the program of a checkout into a numbered folder of the cache, and makes it the current
-// one. A running process loads parts of its own bundle later, so a folder stays while one holds it open.
+// Builds the program of a checkout into a numbered folder of .bundles/, and makes it the current
+// one. A running process loads parts of its bundle later, so a folder stays while it is held open.
 import {
   mkdirSync,
   openSync,

@@ -1,0 +1,96 @@
+// A checkout runs a bundle of its present sources. The real launcher and build run on a tiny program.
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { cpSync, mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { dirname, join, resolve } from 'node:path'
+import { text } from 'node:stream/consumers'
+import t from 'tap'
+import { testDirectory } from '../helpers/directory.ts'
+
+const ROOT = resolve(import.meta.dirname, '../..')
+const COPIED = `package.json tsconfig.json scripts cli/launch.js cli/find-program.js
+  host/compile-cache.js host/source-stacks.ts`
+
+const MAIN = `const COMMANDS: string[] = ['where', 'fail', 'later']
+export async function runCli([, , path]: string[]): Promise<void> {
+  if (COMMANDS.includes(path!)) await import(\`./commands/\${path}.ts\`)
+}`
+const FAIL = `interface Erased {
+  readonly line: number
+}
+console.log(new Error('here').stack)`
+const LATER = `import { once } from 'node:events'
+import { extname } from 'node:path'
+import { Worker } from 'node:worker_threads'
+console.error('waiting')
+await once(process.stdin.resume(), 'end')
+const worker = new Worker(new URL(\`./thread\${extname(import.meta.filename)}\`, import.meta.url))
+console.log(...(await once(worker, 'message')))`
+const threadSaying = (word) => `import { readFileSync } from 'node:fs'
+import { parentPort } from 'node:worker_threads'
+parentPort!.postMessage('${word} ' + readFileSync(new URL('./data/word.txt', import.meta.url)))`
+
+function checkout(t) {
+  const root = join(testDirectory(t), 'my checkout')
+  const write = (path, content) => {
+    mkdirSync(dirname(join(root, path)), { recursive: true })
+    writeFileSync(join(root, path), content)
+  }
+  for (const path of COPIED.split(/\s+/))
+    cpSync(join(ROOT, path), join(root, path), { recursive: true })
+  mkdirSync(join(root, 'node_modules'))
+  symlinkSync(join(ROOT, 'node_modules/rolldown'), join(root, 'node_modules/rolldown'))
+  write('cli/main.ts', MAIN)
+  write('cli/commands/where.ts', "console.log('one')")
+  write('cli/commands/fail.ts', FAIL)
+  write('cli/commands/later.ts', LATER)
+  write('cli/commands/thread.ts', threadSaying('first'))
+  write('cli/commands/data/word.txt', 'thread')
+  const env = { NODE_COMPILE_CACHE: join(root, 'compiled') }
+  const launch = join(root, 'cli/launch.js')
+  const run = (command, more) =>
+    spawnSync(process.execPath, [launch, command], { env: { ...env, ...more }, encoding: 'utf8' })
+  const start = (command) => spawn(process.execPath, [launch, command], { env })
+  const bundles = () => readdirSync(join(root, '.bundles')).filter((name) => /^\d+$/.test(name))
+  return { root, write, run, start, bundles }
+}
+
+t.test('an edit takes effect at once, and a running process keeps its own bundle', async (t) => {
+  const { write, run, start, bundles } = checkout(t)
+  const running = start('later')
+  t.teardown(() => running.kill())
+  await once(running.stderr, 'data')
+  t.equal(run('where').stdout, 'one\n')
+  t.same(bundles(), ['0'], 'unchanged sources are built once')
+
+  write('cli/commands/thread.ts', threadSaying('second'))
+  for (const word of ['eight', 'eleven', 'fifteen']) {
+    write('cli/commands/where.ts', `console.log('${word}')`)
+    t.equal(run('where').stdout, `${word}\n`)
+  }
+  t.same(bundles(), ['0', '1', '2'], 'the one in use, the newest, and the one before it')
+  running.stdin.end()
+  t.equal(await text(running.stdout), 'first thread\n')
+  t.equal(run('later').stdout, 'second thread\n', 'the build found the thread and its data')
+})
+
+t.test('a stack trace names the source, and the sources can run instead', async (t) => {
+  const { root, write, run } = checkout(t)
+  t.match(run('fail').stdout, /^Error: here\n +at cli\/commands\/fail\.ts:4:13\n/)
+  const fromSources = /^Error: here\n +at file:.*\/cli\/commands\/fail\.ts:4:13\n/
+  t.match(run('fail', { STELE_FROM_SOURCES: '1' }).stdout, fromSources)
+  rmSync(join(root, 'node_modules/rolldown'))
+  write('cli/commands/fail.ts', `${FAIL}\n`)
+  t.match(run('fail').stdout, fromSources, 'without the bundler, an old bundle does not run')
+})
+
+t.test('the build refuses what would fail only in the bundle', async (t) => {
+  const { root, write, run } = checkout(t)
+  write('cli/commands/where.ts', 'console.log(import.meta.dirname)')
+  t.match(run('where'), { status: 1, stderr: /cli\/commands\/where\.ts uses import\.meta/ })
+  write('cli/commands/where.ts', "import 'no-such-package'")
+  t.match(run('where'), { status: 1, stderr: /no-such-package[^]*could not be bundled/ })
+  write('cli/commands/where.ts', '')
+  rmSync(join(root, 'cli/commands/thread.ts'))
+  t.match(run('where'), { status: 1, stderr: /commands\/thread\.ts[^]*could not be bundled/ })
+})
