@@ -2,7 +2,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { extname, join, relative } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import type { FastifyInstance } from 'fastify'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import type { MemberAddress } from '../../custodian/addresses/address-book.ts'
 import { PORTAL_FOLDER } from '../../host/portal-build.ts'
 import { invalidConfig } from '../config/config.ts'
@@ -50,10 +50,18 @@ function translationsOf(page: string): Map<string, Buffer> {
   )
 }
 
+type Send = (request: FastifyRequest, reply: FastifyReply) => FastifyReply
+
 export function servePages(app: FastifyInstance, context: GatewayContext): void {
   const { config } = context
   if (!existsSync(join(PORTAL_FOLDER, 'index.html')))
     throw invalidConfig('portal', 'needs the built portal; run `npm run build`')
+  // There are hundreds of assets, and Fastify compiles a function for each route that it adds.
+  const assets = new Map<string, Send>()
+  app.get<{ Params: { '*': string } }>('/assets/*', (request, reply) => {
+    const send = assets.get(`assets/${request.params['*']}`)
+    return send === undefined ? reply.callNotFound() : send(request, reply)
+  })
   for (const entry of readdirSync(PORTAL_FOLDER, { recursive: true, withFileTypes: true })) {
     const type = TYPES[extname(entry.name)]
     if (type === undefined) continue
@@ -62,7 +70,7 @@ export function servePages(app: FastifyInstance, context: GatewayContext): void 
     const plain = readFileSync(join(PORTAL_FOLDER, name))
     const translations = name.endsWith('.html') ? translationsOf(name) : undefined
     let compressed: Buffer | undefined
-    app.get(name === 'index.html' ? '/' : `/${name}`, (request, reply) => {
+    const send: Send = (request, reply) => {
       reply.type(type).headers({
         // A browser refuses a sandboxed page that has an opener policy.
         ...(name === 'viewer.html'
@@ -85,6 +93,8 @@ export function servePages(app: FastifyInstance, context: GatewayContext): void 
       }
       if (!/\bgzip\b/.test(String(request.headers['accept-encoding']))) return reply.send(plain)
       return reply.header('content-encoding', 'gzip').send((compressed ??= gzipSync(plain)))
-    })
+    }
+    if (name.startsWith('assets/')) assets.set(name, send)
+    else app.get(name === 'index.html' ? '/' : `/${name}`, send)
   }
 }

@@ -37,6 +37,7 @@ export async function followGuide(t, guide, { restores = false } = {}) {
   t.equal(account.length, 32, 'the first administrator joins')
   const [, script] = /src="\.(\/assets\/[^"]+\.js)"/.exec(await (await fetch(portal)).text())
   t.equal((await fetch(portal + script)).status, 200, 'the portal is shipped')
+  t.equal((await fetch(`${portal}/assets/none.js`)).status, 404)
 
   t.match(await guide.follow('Share the first chart'), /Observation .* city/, 'the chart is shared')
 
