@@ -2,7 +2,10 @@ import { Command, CommanderError } from 'commander'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import { SUMMARIES } from './command-summaries.ts'
 import { EXIT, explain, printJson, say } from './support/output.ts'
+import { translateUncaught } from '../host/source-stacks.ts'
 import { STELE_VERSION } from '../host/version.ts'
+
+translateUncaught()
 
 /**
  * Every command, under its heading in `stele --help`. Each is the path of a module in `commands/`,

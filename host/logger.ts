@@ -1,6 +1,7 @@
 import pino from 'pino'
 import type { Logger } from '../primitives/ports.ts'
 import { LogOutput } from './log-output.ts'
+import { stackOf } from './source-stacks.ts'
 
 /** Names of fields that are never written, wherever they stand: keys, secrets and record contents. */
 const REDACTED = ['seed', 'secret', 'secretKey', 'privateKey', 'passphrase', 'tagKey', 'dataKey', 'plaintext', 'auth', 'transaction', 'sealed']
@@ -29,6 +30,6 @@ export function describeError(error: unknown, isForeseen = false): object {
   const isKnown = code !== 'INVARIANT_BROKEN' && (isForeseen || typeof code === 'string')
   return {
     ...(code === undefined ? {} : { code }), message: error.message, ...(details === undefined ? {} : { details }),
-    ...(isKnown ? {} : { stack: error.stack }), ...(error.cause === undefined ? {} : { cause: describeError(error.cause, isKnown) }),
+    ...(isKnown ? {} : { stack: stackOf(error) }), ...(error.cause === undefined ? {} : { cause: describeError(error.cause, isKnown) }),
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Makes the bundle's stack traces name source files and lines. Each entry of the bundle imports this
- * module first. It reads a source map only when a trace needs it, whereas `--enable-source-maps`
- * reads all of them at every start.
+ * Makes a stack trace of the bundle name source files and lines. Only a trace that is shown is
+ * translated, because reading a source map takes time and memory, and Node's streams ask for the
+ * trace of every socket error.
  */
 import { readFileSync } from 'node:fs'
 import { SourceMap } from 'node:module'
@@ -11,7 +11,9 @@ const POSITION = /(file:\/\/\S+\.js):(\d+):(\d+)/g
 const maps = new Map<string, SourceMap>()
 
 function mapOf(url: string): SourceMap | undefined {
-  if (!url.startsWith(BUNDLE)) return undefined
+  // A trace begins with the error's message, which may quote anybody's text.
+  const isInBundle = url.startsWith(BUNDLE) && /^[\w.-]+$/.test(url.slice(BUNDLE.length))
+  if (!isInBundle) return undefined
   if (maps.has(url)) return maps.get(url)
   try {
     maps.set(url, new SourceMap(JSON.parse(readFileSync(new URL(`${url}.map`), 'utf8'))))
@@ -28,6 +30,13 @@ function inSource(position: string, url: string, line: string, column: string): 
   return `${origin.fileName}:${origin.lineNumber}:${origin.columnNumber}`
 }
 
-const format = Error.prepareStackTrace
-Error.prepareStackTrace = (error, frames): string =>
-  String(format(error, frames)).replace(POSITION, inSource)
+/** Use it in place of `error.stack`. It also takes an error that came from a thread. */
+export const stackOf = (error: Error): string | undefined =>
+  error.stack?.replace(POSITION, inSource)
+
+/** Covers the errors that Node itself prints when it ends the process. */
+export function translateUncaught(): void {
+  process.on('uncaughtExceptionMonitor', (error: unknown) => {
+    if (error instanceof Error) Reflect.set(error, 'stack', stackOf(error))
+  })
+}

@@ -8,7 +8,6 @@ import { followLinks } from './source-links.js'
 
 const ROOT = join(import.meta.dirname, '..')
 const MAIN = 'cli/main.ts'
-const STACKS = join(ROOT, 'host/source-stacks.ts')
 /** These packages have native code, WebAssembly or data beside their own files. */
 const EXTERNAL =
   /^(?:@medplum\/definitions|classic-level|libsodium-wrappers-sumo|msgpackr|sodium-native|unpdf)(?:\/|$)/
@@ -32,7 +31,7 @@ function ownSources(onInput) {
     const fileName = path.replaceAll('/', '-').replace(/\.ts$/, '.js')
     if (emitted.has(path)) return fileName
     emitted.add(path)
-    if (kind === 'thread') context.emitFile({ type: 'chunk', id: `entry:${path}`, fileName })
+    if (kind === 'thread') context.emitFile({ type: 'chunk', id: join(ROOT, path), fileName })
     else {
       onInput(path)
       context.emitFile({ type: 'asset', source: readFileSync(join(ROOT, path)), fileName })
@@ -41,12 +40,7 @@ function ownSources(onInput) {
   }
   return {
     name: 'own-sources',
-    resolveId: { filter: { id: /^entry:/ }, handler: (id) => `\0${id}` },
     load(id) {
-      if (id.startsWith('\0entry:')) {
-        const module = join(ROOT, id.slice('\0entry:'.length))
-        return `import ${JSON.stringify(STACKS)}\nexport * from ${JSON.stringify(module)}`
-      }
       const path = relative(ROOT, id)
       if (!isAbsolute(id) || path.includes('node_modules/')) return null
       onInput(path)
@@ -61,7 +55,7 @@ function ownSources(onInput) {
 export async function bundleProgram(folder, onInput) {
   const { output } = await build({
     cwd: ROOT,
-    input: { main: `entry:${MAIN}` },
+    input: { main: MAIN },
     platform: 'node',
     external: [EXTERNAL, ...OPTIONAL],
     plugins: [ownSources(onInput)],

@@ -1,3 +1,4 @@
+import { stackOf } from '../../host/source-stacks.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { ActorAnswer, ActorQuestion } from './actor-process.ts'
 
@@ -21,5 +22,5 @@ export function serveActor(methods: ActorMethods): void {
 
 function describe(error: unknown): { code: string; message: string; details: Readonly<Record<string, unknown>> } {
   if (error instanceof SteleError) return { code: error.code, message: error.message, details: JSON.parse(JSON.stringify(error.details, (_, value: unknown) => (typeof value === 'bigint' ? String(value) : value))) as Record<string, unknown> }
-  return { code: errorCode(error) ?? 'UNKNOWN', message: error instanceof Error ? error.stack ?? error.message : String(error), details: {} }
+  return { code: errorCode(error) ?? 'UNKNOWN', message: error instanceof Error ? stackOf(error) ?? error.message : String(error), details: {} }
 }

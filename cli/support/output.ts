@@ -1,4 +1,5 @@
 import { styleText } from 'node:util'
+import { stackOf } from '../../host/source-stacks.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 
@@ -51,11 +52,11 @@ export function explain(error: unknown): string {
     // The client's errors have several lines; the details belong to the first.
     const [first, ...rest] = error.message.split('\n')
     const text = [details === '' ? first : `${first} (${details})`, ...rest].join('\n')
-    return `${error.code}: ${text}${error.code === 'INVARIANT_BROKEN' ? `\n${error.stack ?? ''}` : ''}`
+    return `${error.code}: ${text}${error.code === 'INVARIANT_BROKEN' ? `\n${stackOf(error) ?? ''}` : ''}`
   }
   if (error instanceof Error) {
     const { code } = error as NodeJS.ErrnoException
-    return code === undefined ? error.stack ?? error.message : error.message.startsWith(code) ? error.message : `${code}: ${error.message}`
+    return code === undefined ? stackOf(error) ?? error.message : error.message.startsWith(code) ? error.message : `${code}: ${error.message}`
   }
   return String(error)
 }

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { failureOf } from '../../client/failed-call.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
+import { stackOf } from '../../host/source-stacks.ts'
 import { awaitsRecovery } from '../../institution/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -93,7 +94,7 @@ export function refusalOf(error: unknown, logger: Logger): Refusal {
     return new Refusal(503, 'GATEWAY_UNAVAILABLE', message, { trace })
   }
   // The message of an unforeseen error, such as JSON's, can quote the data.
-  const stack = error instanceof Error ? error.stack?.match(/^ +at .*$/gm) : undefined
+  const stack = error instanceof Error ? stackOf(error)?.match(/^ +at .*$/gm) : undefined
   const name = error instanceof Error ? error.name : typeof error
   logger.error(
     { trace, ...(error instanceof SteleError ? { error } : { name, code, stack }) },

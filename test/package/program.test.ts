@@ -11,14 +11,16 @@ const ROOT = resolve(import.meta.dirname, '../..')
 const COPIED = `package.json tsconfig.json scripts cli/launch.js cli/find-program.js
   host/compile-cache.js host/source-stacks.ts`
 
-const MAIN = `const COMMANDS: string[] = ['where', 'fail', 'later']
+const MAIN = `import { translateUncaught } from '../host/source-stacks.ts'
+translateUncaught()
+const COMMANDS: string[] = ['where', 'fail', 'later']
 export async function runCli([, , path]: string[]): Promise<void> {
   if (COMMANDS.includes(path!)) await import(\`./commands/\${path}.ts\`)
 }`
-const FAIL = `interface Erased {
-  readonly line: number
-}
-console.log(new Error('here').stack)`
+const FAIL = `import { stackOf } from '../../host/source-stacks.ts'
+type Erased = number
+setImmediate(() => { throw new Error('uncaught') })
+console.log(stackOf(new Error('here')))`
 const LATER = `import { once } from 'node:events'
 import { extname } from 'node:path'
 import { Worker } from 'node:worker_threads'
@@ -76,8 +78,9 @@ t.test('an edit takes effect at once, and a running process keeps its own bundle
 
 t.test('a stack trace names the source, and the sources can run instead', async (t) => {
   const { root, write, run } = checkout(t)
-  t.match(run('fail').stdout, /^Error: here\n +at cli\/commands\/fail\.ts:4:13\n/)
-  const fromSources = /^Error: here\n +at file:.*\/cli\/commands\/fail\.ts:4:13\n/
+  t.match(run('fail').stdout, /^Error: here\n +at cli\/commands\/fail\.ts:4:21\n/)
+  t.match(run('fail').stderr, /Error: uncaught\n +at .*\(cli\/commands\/fail\.ts:3:28\)\n/)
+  const fromSources = /^Error: here\n +at file:.*\/cli\/commands\/fail\.ts:4:21\n/
   t.match(run('fail', { STELE_FROM_SOURCES: '1' }).stdout, fromSources)
   rmSync(join(root, 'node_modules/rolldown'))
   write('cli/commands/fail.ts', `${FAIL}\n`)
@@ -93,4 +96,12 @@ t.test('the build refuses what would fail only in the bundle', async (t) => {
   write('cli/commands/where.ts', '')
   rmSync(join(root, 'cli/commands/thread.ts'))
   t.match(run('where'), { status: 1, stderr: /commands\/thread\.ts[^]*could not be bundled/ })
+})
+
+t.test('the real program reports a bug with its place in the source', async (t) => {
+  const bug = `--import=data:text/javascript,process.stdout.write=()=>{throw%20Error()}`
+  const env = { ...process.env, STELE_NODE_FLAGS: bug, STELE_CONTEXTS: join(t.testdir(), 'none') }
+  const options = { env, encoding: 'utf8' }
+  const { stderr } = spawnSync(join(ROOT, 'node/stele'), ['context', 'list', '--json'], options)
+  t.match(stderr, /\n +at print\w* \(cli\/support\/output\.ts:\d+:\d+\)\n/)
 })
