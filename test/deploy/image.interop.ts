@@ -19,6 +19,7 @@ import { connectionOptions } from '../../host/node-access.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { eventually } from '../helpers/dev.ts'
+import { freePortBase } from '../helpers/site.ts'
 import { deployTool } from '../outside/deploy-tools.ts'
 import { buildImage, giveToUser, ROOT, runIn } from './image.ts'
 
@@ -72,6 +73,14 @@ t.test('the image runs node, custodian and gateway', SLOW, async (t) => {
     keys.map((key) => `${key}-passphrase`),
   )
   const stele = (line, env) => runIn(image, setup, ['stele', ...line.split(' ')], env).ended
+  await t.test('`stele setup` finds all its files in the image', async (t) => {
+    const site = `--name town --host localhost --port-base ${await freePortBase(10)}`
+    const line = `setup --dir /tmp/town ${site} --private-authority --administrator Kim`
+    const outcome = await stele(line, { STELE_PASSPHRASE: 'typed by a person' })
+    t.equal(outcome.code, 0, outcome.stderr)
+    const units = fs.globSync(join(home, 'tmp/town/**/*.service'))
+    t.match(text(units[0]), /^ProtectSystem=/m, 'its units have the sandbox of the one in ops/')
+  })
   const keygen = `keygen --member city --number 1 --address /ip4/127.0.0.1/tcp/${peers} --out /data`
   const credentials = { CREDENTIALS_DIRECTORY: '/run/secrets' }
   const named = `--rpc-name 127.0.0.1 --rpc-port ${rpcPort}`

@@ -1,19 +1,18 @@
 // Goal: the package works for someone who installs it into an empty project outside the checkout.
 // Method: the real npm, with the machine's own Node on the PATH. Needs the npm registry or cache.
-import { execFile } from 'node:child_process'
-import { copyFileSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import t from 'tap'
-import { startChild } from '../../cli/devnet/children.ts'
-import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
 import '../helpers/home.ts'
 import { bySize } from '../helpers/size.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
+import { runIn } from './run-in.ts'
+import { LETTER } from './threads.ts'
+import { useProgram } from './use-program.ts'
 
 t.setTimeout(1_800_000)
 
@@ -31,14 +30,7 @@ env.PATH = env.PATH.split(':')
   .filter((path) => !path.includes('node_modules'))
   .join(':')
 
-async function run(cwd, command, ...args) {
-  const done = promisify(execFile)(command, args, { cwd, env, maxBuffer: 2 ** 26 })
-  const { stdout } = await done.catch((error) => {
-    throw new Error(`${error.message}\n${error.stdout}`, { cause: error })
-  })
-  return stdout
-}
-
+const run = (cwd, ...line) => runIn(cwd, env, ...line)
 const stele = (project, ...args) => run(project, join(project, 'node_modules/.bin/stele'), ...args)
 const tsc = (project, ...args) =>
   run(
@@ -115,17 +107,12 @@ t.test('installed from a tarball', async (t) => {
   t.ok(built.endsWith(`+g${commit?.slice(0, 10)}\n`), 'a git URL builds its commit', { skip })
   t.match(await stele(project, '--help'), /^ +demo\b/m)
 
-  await t.test('the demo runs on the bundle that is shipped', async (t) => {
-    const output = await stele(project, 'demo', '--fhir', 'node_modules/stele/examples')
-    t.match(output, /^1 patient, 7 FHIR resources/)
-    t.match(output, /the whole demo took/)
-  })
-
   await t.test('the installation guide', (t) =>
     followGuide(t, guide, { restores: bySize({ usual: false, full: true }) }),
   )
 
-  await t.test('the examples type-check and run on the system Node and on Node 24', async (t) => {
+  await t.test('every process and thread runs, and so do the examples', async (t) => {
+    const { rpc, custodian } = await useProgram(t, project, env)
     const examples = ['first-consent.ts', 'first-record.ts']
     for (const name of examples)
       copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
@@ -140,25 +127,23 @@ t.test('installed from a tarball', async (t) => {
     )
     await tsc(project, '--module', 'nodenext', ...examples)
 
-    const network = await startDevNetwork({ nodes: 1, directory: join(project, 'net') })
-    t.teardown(network.stop)
-    const [{ rpc, folder: home }] = network.nodes
-    const config = join(home, 'custodian.yaml')
-    const custodian = await startChild(
-      'custodian',
-      ['custodian', '--config', config, '--json'],
-      home,
-    )
-    t.teardown(custodian.stop)
     for (const node of ['node', join(project, 'node_modules/.bin/node')]) {
       const version = (await run(project, node, '--version')).trim()
       t.match(await run(project, node, 'first-consent.js', rpc, 'net'), /^receipt valid$/m, version)
       t.match(
-        JSON.parse(await run(project, node, 'first-record.js', config)),
+        JSON.parse(await run(project, node, 'first-record.js', custodian)),
         { resourceType: 'Observation' },
         version,
       )
     }
+  })
+
+  await t.test('the SDK has the thread that reads a PDF', async (t) => {
+    const script = `import { createLabeller } from 'stele/node'
+      const verdict = createLabeller().judge('DocumentReference', ${JSON.stringify(LETTER)})
+      console.log(verdict.confidentiality)`
+    writeFileSync(join(project, 'label.js'), script)
+    t.equal(await run(project, 'node_modules/.bin/node', 'label.js'), 'N\n')
   })
 
   await t.test('a browser bundle takes the portable halves', async (t) => {
