@@ -1,5 +1,4 @@
 /** A process that runs one command line after another, as told by its parent: starting Node costs more than most commands. */
-import './remember-keys.ts'
 import { findProgram } from '../../cli/find-program.js'
 
 const { runCli } = await import(findProgram())

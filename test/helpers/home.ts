@@ -8,16 +8,15 @@ const folder = mkdtempSync(join(tmpdir(), 'stele-home-'))
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
 
 process.env['STELE_CONTEXTS'] = join(folder, 'contexts.json')
+process.env['STELE_TEST_KEYS'] = folder
 process.env['NODE_COMPILE_CACHE'] ??= resolve(
   import.meta.dirname,
   '../../node_modules/.cache/compiled',
 )
 
 /** These processes end too soon to gain from a small heap or from V8's slowest compiler. */
-export const NODE_FLAGS = [
-  '--min-semi-space-size=16',
-  '--initial-old-space-size=256',
-  '--max-opt=2',
-]
+const V8_FLAGS = ['--min-semi-space-size=16', '--initial-old-space-size=256', '--max-opt=2']
+/** For each process that runs commands. */
+export const NODE_FLAGS = [`--import=${import.meta.resolve('./remember-keys.js')}`, ...V8_FLAGS]
 
 process.env['STELE_NODE_FLAGS'] ??= NODE_FLAGS.join(' ')
