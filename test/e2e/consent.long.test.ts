@@ -20,7 +20,7 @@ import { openInstitution } from '../../institution/institution.ts'
 
 t.setTimeout(290_000)
 
-const { directory, network, hospital, run } = await startImportScene(t)
+const { directory, network, hospital, run } = await startImportScene(t, { members: 2 })
 const { chain, transport } = hospital.client
 const { folder } = network.nodes[1]
 const second = await openInstitution(

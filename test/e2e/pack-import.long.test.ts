@@ -2,7 +2,15 @@
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { readdirSync, readFileSync, renameSync, truncateSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import * as stele from '../../client/index.ts'
@@ -21,6 +29,7 @@ import { sha256 } from '../../primitives/hash.ts'
 import { DETAILS } from '../helpers/chart-network.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
+import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(290_000)
 delete process.env['NODE_OPTIONS']
@@ -98,13 +107,24 @@ async function chartOf({ client, account }) {
 const contentsOf = async (patient) => digests((await chartOf(patient)).map(({ bytes }) => bytes))
 
 const synthea = corpusPath('fhir/synthea')
+
+/** A folder with every fourth patient, and the files of the hospitals and practitioners. */
+function someCharts() {
+  const folder = join(scene.directory, 'synthea')
+  mkdirSync(folder)
+  for (const [i, name] of readdirSync(synthea).sort().entries()) {
+    const isPatient = /^[A-Z]/.test(name)
+    if (!isPatient || i % 4 === 0) copyFileSync(join(synthea, name), join(folder, name))
+  }
+  return folder
+}
+
 t.test(
   'every Synthea chart equals its source',
   { skip: synthea === undefined && CORPUS_ABSENT },
   async (t) => {
-    const bundles = readdirSync(synthea).map((name) =>
-      readBundle(readFileSync(join(synthea, name))),
-    )
+    const folder = bySize({ usual: someCharts, full: () => synthea })()
+    const bundles = readdirSync(folder).map((name) => readBundle(readFileSync(join(folder, name))))
     const isShared = ({ resourceType }) =>
       /^(Practitioner|Organization|Location)/.test(resourceType)
     const people = await Promise.all(
@@ -122,7 +142,7 @@ t.test(
         })
       }),
     )
-    const first = await run([synthea])
+    const first = await run([folder])
     t.same([first.unrouted, first.stillOpen], [[], []])
     t.notOk(first.calls.some((method) => ['record_history', 'chart_originals'].includes(method)))
     t.ok(people.some(({ resources }) => resources.length >= 200))
@@ -149,7 +169,7 @@ t.test(
     t.same(new Set(listed.map(({ resource }) => `${resource.resourceType}/${resource.id}`)), shared)
     t.equal((await stele.listRecords(hospital.client)).length, shared.size)
     t.match(
-      await run([synthea]),
+      await run([folder]),
       { sent: 0, stored: { length: 0 } },
       'the same export changes nothing',
     )

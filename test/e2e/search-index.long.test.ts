@@ -34,7 +34,7 @@ import { eventually } from '../helpers/dev.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
 
 t.setTimeout(290_000)
-const scene = await startImportScene(t)
+const scene = await startImportScene(t, { members: 3 })
 const { client, door } = scene.hospital
 const config = loadCustodianConfig(scene.config)
 const passphrase = readFileSync(join(scene.network.nodes[0].folder, 'passphrase'), 'utf8').trim()

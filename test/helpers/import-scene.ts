@@ -12,9 +12,10 @@ import { startProcesses } from './dev.ts'
 
 const DETAILS = { who: 'Dr Rao', device: 'ward 3', reason: 'follow-up' }
 
-export async function startImportScene(t) {
+/** Every node executes every write, so ask for no more members than the test needs. */
+export async function startImportScene(t, { members = 1 } = {}) {
   const directory = shortFolder(t)
-  const network = await startProcesses(join(directory, 'network'), 3)
+  const network = await startProcesses(join(directory, 'network'), members)
   t.teardown(() => network.stop())
   const { folder } = network.nodes[0]
   const config = join(folder, 'custodian.yaml')
