@@ -22,6 +22,7 @@ import { eventually } from '../helpers/dev.ts'
 import { evaluateWrongly, hideHits, loseShares } from '../helpers/dishonest-search.ts'
 import { haystacksOf, LeakSearch } from '../helpers/leak-search.ts'
 import { startSearchScene } from '../helpers/search-scene.ts'
+import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }
@@ -302,7 +303,9 @@ t.test(
       [{ grantee: { member: 3 } }, isNormal],
       [undefined, () => false],
     ]
-    const files = readdirSync(corpus).filter((name) => /^[A-Z]/.test(name))
+    const files = readdirSync(corpus)
+      .filter((name) => /^[A-Z]/.test(name))
+      .slice(0, bySize({ usual: consents.length, full: Infinity }))
     await forEachBounded([...files.entries()], 3, async ([i, name]) => {
       const patient = await scene.enrol(1 + (i % 3), 'patient')
       const stored = await scene.importFile(patient, join(corpus, name))
@@ -320,7 +323,8 @@ t.test(
       }
     })
     const sizes = [...expected.values()].map(({ length }) => length)
-    t.ok(sizes.length > 150 && sizes.includes(0) && Math.max(...sizes) > 50)
+    const least = bySize({ usual: { codes: 50, hits: 10 }, full: { codes: 150, hits: 50 } })
+    t.ok(sizes.length > least.codes && sizes.includes(0) && Math.max(...sizes) > least.hits)
   },
 )
 
@@ -337,10 +341,15 @@ t.test('from here on the custodians are stopped', SLOW, async (t) => {
 })
 
 t.test(
-  'every code of it gives the consented plaintext hits',
+  'its codes give the consented plaintext hits',
   { ...SLOW, skip: !corpus && CORPUS_ABSENT },
   async (t) => {
-    await forEachBounded([...expected], 8, async ([code, records]) => {
+    // The sample goes from the code with the most hits down to codes with none.
+    const codes = [...expected]
+      .sort(([a, ofA], [b, ofB]) => ofB.length - ofA.length || a.localeCompare(b))
+      .filter((_, i) => i % bySize({ usual: 5, full: 1 }) === 0)
+    t.same(codes.at(-1)[1], [])
+    await forEachBounded(codes, 8, async ([code, records]) => {
       // A short number occurs by chance.
       needles.add(code).add(code.split('|')[1].length >= 8 ? code.split('|')[1] : code)
       const input = asked([{ code }], { limit: 5000, descriptors: false })

@@ -10,10 +10,11 @@ import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { until } from '../helpers/cluster.ts'
 import { releaseRegardless } from '../helpers/dishonest-holder.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { bySize } from '../helpers/size.ts'
 
 const THRESHOLD = 3
-/** Each lane is a patient. Four cases of five rounds make 1,000 races. */
-const LANES = 50
+/** Each lane is a patient. Four cases of five rounds make 200 races, or 1,000 at full size. */
+const LANES = bySize({ usual: 10, full: 50 })
 const ROUNDS = 5
 const ATTEMPTS_MAX = 1_000
 
