@@ -5,8 +5,8 @@ import { join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import type { Child } from '../../cli/devnet/children.ts'
-import { run, stele } from '../../examples/reconfigure/cli.ts'
 import { Town } from '../../examples/reconfigure/town.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 
 t.setTimeout(290_000)
@@ -15,6 +15,13 @@ delete process.env['NODE_OPTIONS']
 
 t.test('a patient of a newcomer: enrolled, written about, read by a physician, before and after the newcomer got other keys', async (t) => {
   const directory = shortFolder(t)
+  const shell = new CommandLine(directory)
+  t.teardown(() => shell.stop())
+  const run = async (...args: string[]) => {
+    const { code, stdout, stderr } = await shell.run(...args, '--json')
+    if (code !== 0) throw new Error(`stele ${args.join(' ')} exited with ${code}: ${stdout}${stderr}`)
+    return JSON.parse(stdout.trim().split('\n').at(-1)!)
+  }
   const town = new Town(directory)
   t.teardown(() => town.stop())
   await town.start(3)
@@ -31,7 +38,7 @@ t.test('a patient of a newcomer: enrolled, written about, read by a physician, b
   const person = async (name: string, kind: string): Promise<string> => {
     await run('wallet', 'new', '--wallet', file(`${name}.json`), '--member', '4', '--card', file(`${name}.card`), ...secret, ...node)
     const { account } = await run('identity', 'enrol', '--config', config, '--kind', kind, '--card', file(`${name}.card`))
-    t.equal((await stele(['wallet', 'enrolled', '--wallet', file(`${name}.json`), '--account', String(account), ...secret])).code, 0)
+    t.equal((await shell.run('wallet', 'enrolled', '--wallet', file(`${name}.json`), '--account', String(account), ...secret)).code, 0)
     return String(account)
   }
   const [ana, rao] = [await person('ana', 'patient'), await person('rao', 'clinician')]
@@ -52,6 +59,6 @@ t.test('a patient of a newcomer: enrolled, written about, read by a physician, b
   await custodian.stop()
   custodian = await startCustodian()
   t.match(await read('second.json'), { valueQuantity: { value: 13.1 } }, 'its registration was certified by voters with other keys')
-  const trail = await stele(['audit', '--each', '--wallet', file('ana.json'), ...secret, ...node])
-  t.equal(trail.out.match(/allowed, proven/g)?.length, 2, trail.out + trail.err)
+  const trail = await shell.run('audit', '--each', '--wallet', file('ana.json'), ...secret, ...node)
+  t.equal(trail.stdout.match(/allowed, proven/g)?.length, 2, trail.stdout + trail.stderr)
 })
