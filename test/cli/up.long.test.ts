@@ -147,21 +147,6 @@ t.test(
   },
 )
 
-t.test('npm start prints what to try, and SIGTERM leaves nothing behind', SLOW, async (t) => {
-  // Without the flags of tests, every process loads the sources, as it does for a user.
-  const up = startUp(t, [], { ...env, STELE_NODE_FLAGS: '' }, true)
-  t.match(await up.printed(/^ready/m), /context +dev-2\n[^]*stele consent grant --as ana/)
-  t.equal(readContexts(contexts).current, 'dev-2')
-  up.child.kill('SIGTERM')
-  await up.ended
-  t.ok(nothingRuns())
-  t.strictSame(
-    readdirSync(temporary).filter((name) => name.startsWith('stele')),
-    [],
-  )
-  t.match(readContexts(contexts), { current: null, contexts: { length: 1 } })
-})
-
 t.test('a taken port is named, and nothing starts', async (t) => {
   const [port] = await freePorts(1)
   const server = createServer().listen(port, '127.0.0.1')

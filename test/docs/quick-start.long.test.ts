@@ -1,16 +1,17 @@
 // Runs the commands of docs/quick-start.md and docs/staff/enrolment.md on the network of `npm start`, and
-// compares what they print with the output that the pages show.
+// compares what they print with the output that the pages show. Then it stops the network.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { copyFileSync, readFileSync } from 'node:fs'
+import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import t from 'tap'
 import type { Test } from 'tap'
 import { TO_TRY } from '../../cli/demo/up-output.ts'
+import { changeContexts, readContexts } from '../../cli/support/context-file.ts'
 import { ROOT } from '../../docs/generate/sources.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { startUp } from '../helpers/up.ts'
+import { processesOf, startUp } from '../helpers/up.ts'
 
 const SLOW = { timeout: 280_000 }
 t.setTimeout(290_000)
@@ -39,8 +40,24 @@ function showsOutput(t: Test, page: string, output: string) {
 }
 
 const folder = shortFolder(t)
-const env = { TMPDIR: folder, STELE_CONTEXTS: join(folder, 'contexts.json') }
-const printed = await startUp(t, [], env, true).printed(/^ready/m)
+const contexts = join(folder, 'contexts.json')
+/** The context that an earlier `stele up --data` has left. */
+const earlier = {
+  name: 'dev',
+  chain: new Uint8Array(32),
+  rpc: ['http://127.0.0.1:8545'],
+  genesis: join(folder, 'genesis.json'),
+  person: null,
+  institution: null,
+  people: [],
+  institutions: [],
+}
+writeFileSync(earlier.genesis, '')
+await changeContexts(() => ({ current: null, contexts: [earlier] }), contexts)
+// Without the flags of tests, every process starts as it does for a user.
+const env = { TMPDIR: folder, STELE_CONTEXTS: contexts, STELE_NODE_FLAGS: '' }
+const up = startUp(t, [], env, true)
+const printed = await up.printed(/^ready/m)
 const exports = printed.match(/^ {2}export .*$/gm)!
 
 /** Runs commands as in another terminal, which knows only the printed `export` lines. */
@@ -55,6 +72,11 @@ async function run(commands: readonly string[]) {
   const [output, [code]] = await Promise.all([text(shell.stdout), once(shell, 'exit')])
   return { code, output }
 }
+
+t.test('npm start saves its context under a free name, and makes it current', async (t) => {
+  t.match(printed, /context +dev-2\n[^]*stele consent grant --as ana/)
+  t.equal(readContexts(contexts).current, 'dev-2')
+})
 
 t.test('the quick start prints what its page shows', SLOW, async (t) => {
   const [start, ...steps] = blocks('docs/quick-start.md', 'sh')
@@ -86,4 +108,15 @@ t.test('a new patient and a new clinician are enrolled as the page shows', SLOW,
   const { code, output } = await run(blocks('docs/staff/enrolment.md', 'sh'))
   t.equal(code, 0, 'every command succeeds', { output })
   showsOutput(t, 'docs/staff/enrolment.md', output)
+})
+
+t.test('SIGTERM leaves no process, folder or context behind', SLOW, async (t) => {
+  up.child.kill('SIGTERM')
+  await up.ended
+  t.strictSame(processesOf(`${folder}/`), [])
+  t.strictSame(
+    readdirSync(folder).filter((name) => name.startsWith('stele')),
+    [],
+  )
+  t.strictSame(readContexts(contexts), { current: null, contexts: [earlier] })
 })
