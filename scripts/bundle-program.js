@@ -8,11 +8,14 @@ import { followLinks } from './source-links.js'
 
 const ROOT = join(import.meta.dirname, '..')
 const MAIN = 'cli/main.ts'
-/** These packages have native code, WebAssembly or data beside their own files. */
+/**
+ * These packages have native code, WebAssembly or data beside their own files. Each must be among
+ * the `dependencies` of package.json, or an installation would lack it.
+ */
 const EXTERNAL =
   /^(?:@medplum\/definitions|classic-level|libsodium-wrappers-sumo|msgpackr|sodium-native|unpdf)(?:\/|$)/
-/** Libraries that try to load one of these work without it. */
-const OPTIONAL = ['bufferutil', 'pg-native', 'supports-color', 'utf-8-validate']
+/** These are not installed. The libraries that try to load them work without them. */
+const OPTIONAL = ['bufferutil', 'pg-native', 'utf-8-validate']
 const COMMAND_IMPORT = 'import(`./commands/${path}.ts`)'
 
 /** A bundler cannot follow a computed import, so each listed command gets an import of its own. */
