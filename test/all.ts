@@ -1,6 +1,7 @@
 // Runs a tier of tests in two lanes, the longest files first, and reports the slowest. It starts
 // plain `node`, because the hooks that tap loads for coverage and mocks cost half a second per process.
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../cli/find-program.js'
@@ -14,6 +15,9 @@ const TIER = process.env['STELE_TEST_TIER'] ?? 'short'
 const ONLY = new RegExp(process.env['STELE_TEST_ONLY'] ?? '')
 const TIMES = timesFileOf(TIER)
 const SLOWEST_SHOWN = 10
+/** Holds what the processes of this run prepare once for all of them. */
+const RUN_FOLDER = mkdtempSync(join(tmpdir(), 'stele-run-'))
+process.once('exit', () => rmSync(RUN_FOLDER, { recursive: true, force: true }))
 
 function run(files: readonly string[], index: number, ports: string): Promise<unknown> {
   const name = files.length === 1 ? files[0]! : `${files[0]} and ${files.length - 1} more`
@@ -29,6 +33,7 @@ function run(files: readonly string[], index: number, ports: string): Promise<un
     NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
     STELE_DEV_PORTS: ports,
     STELE_TEST_LIMITS_MS: limits.join(),
+    STELE_TEST_RUN_FOLDER: RUN_FOLDER,
     STELE_TEST_TIMES: TIMES,
   }
   // `env -u`: tap adds its hooks to the environment of every process it starts.

@@ -1,4 +1,6 @@
-// The network of `stele up` for a test: four nodes, custodians and gateways, and the sample people.
+// The network of `stele up` for a test: a node, a custodian and a gateway for each member, and the
+// sample people.
+import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startDevGateway } from '../../cli/demo/sample-gateways.ts'
@@ -10,6 +12,7 @@ import { setYamlValue } from '../../host/yaml-writer.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
 import { eventually } from './dev.ts'
+import { copyEnrolledFolder } from './enrolled-folder.ts'
 import './home.ts'
 import { shared } from './shared.ts'
 
@@ -50,8 +53,14 @@ function running(file) {
   }
 }
 
-/** A network that no other file shares. A `directory` is kept, and can be started again. */
-export async function startOwnNetwork(t, directory) {
+/**
+ * A network that no other file shares. A `directory` is kept, and can be started again.
+ *
+ * The nodes do two thirds of the work of a write, so a file that stops no node should ask for two
+ * `members`. It then has City Hospital and Lakeside Clinic with their people: Ana, Ben, Adler,
+ * Weber, Rao and Moreau.
+ */
+export async function startOwnNetwork(t, { directory, members = 4 } = {}) {
   const network = RUNNING === undefined ? new SampleNetwork(directory) : running(RUNNING)
   let institutions = []
   t.teardown(async () => {
@@ -62,7 +71,9 @@ export async function startOwnNetwork(t, directory) {
   const { signal } = new AbortController()
   // Heartbeats at the usual rate take a third of a core from the test.
   const consensus = { tickMs: 300, electionTicks: 7 }
-  await network.start({ consensus, signal, onProgress: () => {}, onWarning: console.error })
+  const options = { members, consensus, signal, onProgress: () => {}, onWarning: console.error }
+  if (network.isTemporary) await copyEnrolledFolder(network.directory, options)
+  await network.start(options)
   const folderOf = (member) => network.nodes[member - 1].folder
   const urls = network.nodes.map(({ rpc }) => rpc)
   institutions = await Promise.all(
@@ -122,8 +133,8 @@ export async function startOwnNetwork(t, directory) {
   }
 
   const institution = (member = 1) => institutions[member - 1]
-  const members = { folderOf, gateway, institution, restartGateway, restoreGateways, fhir }
-  return { network, chain, transport, person, ...members }
+  const byMember = { folderOf, gateway, institution, restartGateway, restoreGateways, fhir }
+  return { network, chain, transport, person, ...byMember }
 }
 
 const startOrJoin = shared(startOwnNetwork)
@@ -132,8 +143,10 @@ const startOrJoin = shared(startOwnNetwork)
  * `t` needs only `teardown`. Members are numbered from 1. The files of a group in runner/jobs.ts get
  * the same network, with what the earlier ones left on its ledger.
  */
-export async function startSampleNetwork(t) {
-  const net = await startOrJoin(t)
+export async function startSampleNetwork(t, { members = 4 } = {}) {
+  const net = await startOrJoin(t, { members })
+  if (RUNNING === undefined)
+    assert.equal(net.network.nodes.length, members, 'the files of a group ask for the same members')
   await net.restoreGateways()
   return net
 }

@@ -12,11 +12,11 @@ export function startSharing() {
   }
 }
 
-/** Wraps `start(t)`, which may use only `t.teardown`. */
+/** Wraps `start(t, options)`, which may use only `t.teardown`. The first caller's options hold. */
 export function shared(start) {
   let started
-  return (t) => {
-    if (teardowns === undefined) return start(t)
-    return (started ??= start({ teardown: (teardown) => teardowns.push(teardown) }))
+  return (t, options) => {
+    if (teardowns === undefined) return start(t, options)
+    return (started ??= start({ teardown: (teardown) => teardowns.push(teardown) }, options))
   }
 }

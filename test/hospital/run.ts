@@ -53,7 +53,10 @@ export async function runHospital(stories, options, say) {
   let stop
   try {
     say(`Starting four hospitals in ${options.folder}`)
-    const net = await startOwnNetwork({ teardown: (work) => (stop = work) }, options.folder)
+    const net = await startOwnNetwork(
+      { teardown: (work) => (stop = work) },
+      { directory: options.folder },
+    )
     await Promise.all([3, 4].map((member) => net.gateway(member).child.stop()))
     const run = { net, stories, counts, fault }
     if (options.compare === undefined) {
