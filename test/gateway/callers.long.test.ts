@@ -37,10 +37,10 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const MEMBER = 3
+const MEMBER = 2
 const ISSUER = 'https://login.hospital.example'
 
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const institution = net.institution(MEMBER)
 const { client: operator } = institution
 // People ask the node that enrolled them. Another node may not know their accounts yet.
@@ -60,7 +60,7 @@ const { privateKey, publicKey } = await generateKeyPair('ES384')
 writeFileSync(join(folder, 'keys.json'), JSON.stringify({ keys: [await exportJWK(publicKey)] }))
 const [development] = config.clients
 const { tokenFile: _, ...registered } = development
-const lab = { ...registered, id: 'lab', name: 'Laboratory of Three', keys: 'keys.json' }
+const lab = { ...registered, id: 'lab', name: 'Laboratory of Two', keys: 'keys.json' }
 const openId = {
   issuer: ISSUER,
   audience: 'stele',
@@ -212,7 +212,7 @@ t.test('a system that was taken out of the read-back group stays out', LONG, asy
   t.ok(await seesTrail())
   await removeFromGroup(operator, { account, group: READ_BACK_GROUP })
   t.notOk(await seesTrail())
-  const renamed = { ...lab, name: 'Pathology of Three', role: 'nurse' }
+  const renamed = { ...lab, name: 'Pathology of Two', role: 'nurse' }
   await net.restartGateway(MEMBER, { clients: [development, renamed] })
   t.notOk(await seesTrail())
   t.same(await accountNamed(renamed.name), account, "the operator's configuration renames it")

@@ -1,5 +1,5 @@
 // Streams of messages and documents whose right chart is known, on a network with default settings.
-// Member 1 gets them over HTTP, and member 3 gets the HL7 v2 messages over MLLP.
+// Member 1 gets them over HTTP, and member 2 gets the HL7 v2 messages over MLLP.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -16,11 +16,11 @@ const CASES = join(import.meta.dirname, '../cases/feed')
 const HOSPITAL = corpusPath('hl7v2/simulated-hospital/messages.hl7')
 const LONG = { timeout: 1_200_000 }
 
-const { fhir, folderOf, restartGateway } = await startSampleNetwork(t)
+const { fhir, folderOf, restartGateway } = await startSampleNetwork(t, { members: 2 })
 const [port] = await freePorts(1)
 const senders = [{ application: 'SIMHOSP', processingIds: ['T'] }]
-await setYamlValue(join(folderOf(3), 'custodian.yaml'), ['senders'], senders)
-await restartGateway(3, { mllp: { port, client: 'development' } })
+await setYamlValue(join(folderOf(2), 'custodian.yaml'), ['senders'], senders)
+await restartGateway(2, { mllp: { port, client: 'development' } })
 
 const caseText = (name) => readFileSync(join(CASES, name), 'utf8')
 const messagesOf = (text) => text.replaceAll(/[\r\n]+/g, '\r').split(/(?<=\r)(?=MSH)/)
@@ -116,7 +116,7 @@ for (const [name, charts] of Object.entries(MESSAGES)) {
       t.match(String(status), isTraining ? /^4/ : /^200/, '$ingest', { text })
       t.match(ack.text, isTraining ? /\rMSA\|AR\|.*\|202\^/s : /\rMSA\|AA\|/)
     }
-    await Promise.all([1, 3].map((member) => checkCharts(t, member, charts)))
+    await Promise.all([1, 2].map((member) => checkCharts(t, member, charts)))
   })
 }
 
@@ -208,7 +208,7 @@ t.test(
     )
     await forEachBounded([...patients], 4, async ([number, messages]) => {
       const expected = messages.flatMap((message) => segmentsOf(message, 'OBX')).map(sentResult)
-      await checkCharts(t, 3, [[number, ['Observation', storedResult], ...expected]])
+      await checkCharts(t, 2, [[number, ['Observation', storedResult], ...expected]])
     })
   },
 )

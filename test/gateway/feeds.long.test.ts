@@ -31,7 +31,7 @@ const RESTRICTED = {
 const [WEIGHT, HEIGHT] = ['29463-7', '8302-2']
 
 const { chain, transport, fhir, folderOf, gateway, institution, restartGateway } =
-  await startSampleNetwork(t)
+  await startSampleNetwork(t, { members: 2 })
 const [development] = loadGatewayConfig(gateway(2).config).clients
 const otherToken = randomUUID()
 const OTHER = { authorization: `Bearer ${otherToken}` }

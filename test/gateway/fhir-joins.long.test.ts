@@ -82,7 +82,7 @@ const CHART = [
 ]
 const isPermitted = ({ resourceType, meta }) => GRANTED.includes(resourceType) && !meta
 
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const folder = testDirectory(t)
 const reader = await registerClient(net, 2, {
   name: 'Joiner',

@@ -92,7 +92,7 @@ const years = (answer) =>
 const nextOf = ({ json }) => json.link.find(({ relation }) => relation === 'next')?.url
 
 t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
-  const net = await startSampleNetwork(t)
+  const net = await startSampleNetwork(t, { members: 2 })
   const folder = testDirectory(t)
   const validator = await loadValidator()
   const errorsOf = ({ json }) =>

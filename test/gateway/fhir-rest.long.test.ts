@@ -16,7 +16,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const { client, door } = net.institution(1)
 const PATCH = { 'content-type': 'application/json-patch+json' }
 const RESTRICTED = [

@@ -27,7 +27,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const { client, door } = net.institution(1)
 const directory = toHex(client.signer().id)
 const labeller = createLabeller()
@@ -449,7 +449,7 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
   t.equal((await send('GET', `Procedure/${b}`)).json.subject.reference, `Patient/${b}`)
 
   const person = JSON.parse(lines[5])
-  await net.fhir(3, 'POST', 'Patient', { ...person, birthDate: '1955-05-05' })
+  await net.fhir(2, 'POST', 'Patient', { ...person, birthDate: '1955-05-05' })
   const alone = await send('GET', `Patient/${a}/$conflicts`)
   t.same(
     alone.json.issue.map(({ code }) => code),

@@ -27,7 +27,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
 const system = `urn:example:numbers:${randomUUID()}`
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const institution = net.institution()
 const context = new GatewayContext(
   { ...loadGatewayConfig(net.gateway(1).config), dataDir: testDirectory(t) },

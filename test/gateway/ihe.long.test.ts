@@ -11,7 +11,7 @@ t.setTimeout(0)
 const LONG = { timeout: 300_000 }
 const MHD = 'https://profiles.ihe.net/ITI/MHD'
 const [RED, BLUE] = [0, 1].map(() => `urn:uuid:${randomUUID()}`)
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const base = net.gateway(1).fhir
 const client = await registerClient(net, 1, { name: 'Front desk', role: 'physician' })
 

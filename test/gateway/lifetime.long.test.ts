@@ -30,7 +30,7 @@ const SIZE = bySize({
 const LONG = { timeout: SIZE.timeout }
 
 t.setTimeout(0)
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const hospital = net.institution(1)
 const range = (length) => Array.from({ length }, (_, n) => n)
 

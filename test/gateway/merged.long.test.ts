@@ -11,6 +11,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { enrolPhysician } from '../helpers/physician.ts'
 import { startReceiver } from '../helpers/receiver.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -18,7 +19,7 @@ t.setTimeout(0)
 const LONG = { timeout: 300_000 }
 const system = `urn:example:numbers:${randomUUID()}`
 const details = { who: 'Dr Rao', device: 'ward', reason: 'unconscious' }
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const rao = await net.person('rao')
 
 async function send(member, ...request) {
@@ -162,7 +163,7 @@ await t.test('the SDK and break-glass read the other account', LONG, async (t) =
     accounts.map(({ subject }) => toHex(subject)),
     [kept.id],
   )
-  const stranger = await net.person('castellano')
+  const stranger = await enrolPhysician(net, 2)
   for (const step of [breakGlass, extendBreakGlass]) {
     const opened = await step(stranger.client, { subjects: [kept.subject], details })
     t.same([hasAllergy(opened), opened.failed, opened.identityConflict], [true, [], null])

@@ -14,7 +14,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const { fhir, gateway, institution } = await startSampleNetwork(t)
+const { fhir, gateway, institution } = await startSampleNetwork(t, { members: 2 })
 const { client, door } = institution()
 const IDA = 'Marlow^Ida||19800102'
 

@@ -25,7 +25,7 @@ const MEMBER = 2
 const ISSUER = 'https://login.people.example'
 const FORBIDDEN = { code: 'GATEWAY_FORBIDDEN' }
 
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const institution = net.institution(MEMBER)
 const { client: operator } = institution
 // People ask the node that enrolled them. Another node may not know their accounts yet.

@@ -28,7 +28,10 @@ const LONG = { timeout: 600_000 }
 const HELD = 'AA MESSAGE_HELD'
 const SENDER = 'LAB at North'
 
-const { fhir, folderOf, gateway, institution, person, restartGateway } = await startSampleNetwork(t)
+const { fhir, folderOf, gateway, institution, person, restartGateway } = await startSampleNetwork(
+  t,
+  { members: 2 },
+)
 const [port] = await freePorts(1)
 await restartGateway(1, { mllp: { port, client: 'development' } })
 const { client: office, door } = institution()

@@ -17,7 +17,7 @@ const meta = {
   security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
 }
 const system = `urn:uuid:${randomUUID()}`
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const { fhir, portal } = net.gateway(1)
 const app = await registerClient(net, 1, {
   scopes: 'launch/patient patient/*.rs',

@@ -14,7 +14,7 @@ import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const hospital = net.institution(1)
 
 async function send(...request) {

@@ -27,7 +27,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
-const { fhir, institution } = await startSampleNetwork(t)
+const { fhir, institution } = await startSampleNetwork(t, { members: 2 })
 const hospital = institution(1)
 const labeller = createLabeller()
 const SODIUM = { 3: '2951-2^Sodium^LN' }

@@ -19,10 +19,10 @@ t.setTimeout(0)
 const LONG = { timeout: 300_000 }
 const CORPUS = corpusPath('us-core')
 /** The other files leave few charts here, and some searches look in all. */
-const HOME = 3
+const HOME = 1
 const AWAY = 2
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' }
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 
 const get = (path, member = HOME, headers = {}) => net.fhir(member, 'GET', path, undefined, headers)
 const nameOf = ({ resourceType, id }) => `${resourceType}/${id}`

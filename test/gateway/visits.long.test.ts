@@ -37,7 +37,7 @@ const RESTRICTED = {
   security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
 }
 
-const net = await startSampleNetwork(t)
+const net = await startSampleNetwork(t, { members: 2 })
 const folder = testDirectory(t)
 const clients = ['Visitor', 'Bystander'].map((name) => {
   writeFileSync(join(folder, name), name)

@@ -9,7 +9,7 @@ import { installHapi, JVM_FLAGS } from './hapi.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const { fhir, token } = (await startSampleNetwork(t)).gateway(1)
+const { fhir, token } = (await startSampleNetwork(t, { members: 2 })).gateway(1)
 
 await t.test("HAPI's generic client", LONG, async (t) => {
   const hapi = await installHapi()

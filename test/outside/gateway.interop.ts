@@ -41,7 +41,7 @@ function countsOf(bundle) {
 
 t.test('the gateway', LONG, async (t) => {
   const folder = shortFolder(t)
-  const net = await startSampleNetwork(t)
+  const net = await startSampleNetwork(t, { members: 2 })
   const { fhir, chain, transport } = net
   const addClient = async (client) => {
     const { clients } = loadGatewayConfig(net.gateway(1).config)
@@ -154,7 +154,7 @@ t.test('the gateway', LONG, async (t) => {
       types: ['Observation'],
     }
     await stele.grantConsent(ana.client, terms, ana.wallet.tags(0))
-    const refusal = ['consent', 'deny', '--as', 'ana', '--account', 'castellano']
+    const refusal = ['consent', 'deny', '--as', 'ana', '--account', 'adler']
     const env = { ...process.env, STELE_CONTEXTS: join(folder, 'contexts.json') }
     await promisify(execFile)(LAUNCHER, refusal, { env })
     const details = { who: 'Dr Rao', device: 'ward 3', reason: 'unconscious' }

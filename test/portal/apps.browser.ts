@@ -16,7 +16,7 @@ const ASKED = 'openid fhirUser offline_access launch/patient patient/Observation
 const outcomeOn = (page) => page.getByText(/^Done (?:for|with) /).innerText()
 
 t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
-  const net = await startSampleNetwork(t)
+  const net = await startSampleNetwork(t, { members: 2 })
   const { portal } = net.gateway(HOME)
   const [openDevice, startOf] = await Promise.all([startBrowser(t), startApp(t, net)])
 

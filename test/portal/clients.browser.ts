@@ -9,7 +9,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 t.setTimeout(0)
 
 await t.test('an administrator manages a client', { timeout: 900_000 }, async (t) => {
-  const { gateway, institution } = await startSampleNetwork(t)
+  const { gateway, institution } = await startSampleNetwork(t, { members: 2 })
   const at = { member: 1, portal: gateway(1).portal }
   const page = await (await startBrowser(t))(at.portal, DESKTOP)
   await signInAs(page, 'Kim Adler')

@@ -15,6 +15,7 @@ import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
 import { checkScreen, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
+import { enrolPhysician } from '../helpers/physician.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
 import { dataPoint } from '../helpers/wearable-files.ts'
@@ -30,7 +31,7 @@ const random = () => new Uint8Array(randomBytes(32))
 let net, at, to
 
 t.test('the network starts', { ...LONG }, async (inner) => {
-  net = await startSampleNetwork(t)
+  net = await startSampleNetwork(t, { members: 2 })
   at = { member: 1, portal: net.gateway().portal }
   to = { chain: toHex(net.chain.id), member: 1 }
   inner.ok(at.portal)
@@ -172,16 +173,16 @@ t.test(
   'an alert reaches only the consented carer, and a theft is marked',
   { ...LONG },
   async (t) => {
-    const [patient, rao, castellano] = await Promise.all([
+    const [patient, rao, colleague] = await Promise.all([
       newPatient(),
       net.person('rao'),
-      net.person('castellano'),
+      enrolPhysician(net, 2),
     ])
     const { client } = patient
     const device = await registered(patient)
     const rule = ({ id }) => ({ measure: 'heart-rate', above: 150.5, carer: toHex(id) })
-    await share(patient, castellano, { classes: ['clinical'] })
-    await t.rejects(api.setAlertRule(client, at, rule(castellano)), {
+    await share(patient, colleague, { classes: ['clinical'] })
+    await t.rejects(api.setAlertRule(client, at, rule(colleague)), {
       code: 'DEVICE_CARER_NO_CONSENT',
     })
     const codes = [{ system: 'http://loinc.org', code: '8867-4' }]
@@ -191,7 +192,7 @@ t.test(
       (await api.listWatchedPatients(carer.client, [at])).patients.some(
         ({ subject }) => toHex(subject) === toHex(patient.id),
       )
-    t.strictSame([await isWatching(rao), await isWatching(castellano)], [true, false])
+    t.strictSame([await isWatching(rao), await isWatching(colleague)], [true, false])
 
     await device.send(beats(Date.now() - 30 * MINUTE, 70, 71))
     await api.flushDevices(client, at)
@@ -209,7 +210,7 @@ t.test(
     await device.send(beats(sinceMs - 20 * MINUTE, 90, 180, 160))
     await device.send(beats(sinceMs - MINUTE, 190))
     t.match(await heard((list) => list.length > 0), [{ point: { 2: 180 }, isSuspect: false }])
-    t.strictSame(await new api.DeviceAlerts(castellano.client, about(patient)).read(), [])
+    t.strictSame(await new api.DeviceAlerts(colleague.client, about(patient)).read(), [])
 
     await api.revokeDevice(client, at, device, sinceMs)
     await t.rejects(device.send(beats(1e12, 70)), { code: 'DEVICE_STOLEN' })

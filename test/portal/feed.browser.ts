@@ -9,7 +9,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 t.setTimeout(0)
 
 await t.test('a held message, a merge and its undo', { timeout: 1_200_000 }, async (t) => {
-  const { fhir, gateway, institution, restartGateway } = await startSampleNetwork(t)
+  const { fhir, gateway, institution, restartGateway } = await startSampleNetwork(t, { members: 2 })
   const [port] = await freePorts(1)
   await restartGateway(1, { mllp: { port, client: 'development' } })
   const numbers = [newNumber(), newNumber()]

@@ -33,7 +33,7 @@ t.test(
   'a new patient shares her records, sees the read, and stops',
   { timeout: 800_000 },
   async (t) => {
-    const net = await startSampleNetwork(t)
+    const net = await startSampleNetwork(t, { members: 2 })
     const openDevice = await startBrowser(t)
     const [office, phone, ward] = await Promise.all([
       openDevice(net.gateway(1).portal, DESKTOP),

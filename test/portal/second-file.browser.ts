@@ -12,7 +12,7 @@ t.setTimeout(0)
 const BORN = '1977-09-30'
 
 t.test('a second file', { timeout: 600_000 }, async (t) => {
-  const net = await startSampleNetwork(t)
+  const net = await startSampleNetwork(t, { members: 2 })
   const [{ client }, { portal }] = [net.institution(), net.gateway()]
   const invite = (known) =>
     createInvitation(

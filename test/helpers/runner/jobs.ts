@@ -20,7 +20,7 @@ const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
 /**
  * The files of a group run in this order in one process, and share its sample network and its HAPI
  * validator. A file that needs the sample people untouched comes first. A file that kills a node or
- * erases a sample person comes last.
+ * erases a sample person comes last. All files of a group ask for the same number of members.
  */
 const GROUPS = [
   [
@@ -34,22 +34,25 @@ const GROUPS = [
     'updates-fhir',
     'patient-index',
     'ihe',
+    'us-core',
+    'feed-cases',
+  ].map((name) => `test/gateway/${name}.long.test.ts`),
+  [
     'people',
-    'callers',
     'clients',
     'fhir-write',
     'fhir-rest',
     'side-doors',
     'lifetime',
-    'crashes',
     'review-queue',
-    'us-core',
+    'callers',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
-  ['journey', 'join', 'second-file', 'devices', 'feed', 'clients', 'staff'].map(
+  ['journey', 'second-file', 'devices', 'feed', 'clients', 'apps'].map(
     (name) => `test/portal/${name}.browser.ts`,
   ),
-  ['patient', 'records', 'apps'].map((name) => `test/portal/${name}.browser.ts`),
-  ['payments', 'feed-cases'].map((name) => `test/gateway/${name}.long.test.ts`),
+  ['join', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
+  ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
+  ['payments', 'crashes'].map((name) => `test/gateway/${name}.long.test.ts`),
   ['validator', 'hl7v2', 'ccda', 'gateway', 'clients'].map(
     (name) => `test/outside/${name}.interop.ts`,
   ),

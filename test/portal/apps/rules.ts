@@ -29,7 +29,7 @@ export async function approvalRules(t, net) {
   const register = () => registerClient(net, HOME, { ...settings, keys: pair.keys, role: 'nurse' })
   const [app, otherApp] = [await register(), await register()]
   const [eva, zoe, nurse] = await Promise.all([
-    newPerson(net, 'patient', [HOME, 3]),
+    newPerson(net, 'patient', [HOME, 1]),
     newPerson(net, 'patient', [HOME]),
     newPerson(net, 'clinician', [HOME]),
   ])
@@ -86,12 +86,12 @@ export async function approvalRules(t, net) {
     (await api.listSharing(sharer)).groups.find(({ grantee }) => grantee?.account)
 
   await t.test("an application gets her consent's records and no others", LONG, async (t) => {
-    const [first] = await Promise.all([connect(eva, [HOME, 3]), connect(zoe, [HOME])])
+    const [first] = await Promise.all([connect(eva, [HOME, 1]), connect(zoe, [HOME])])
     const backend = await signInSystem(gateway, app.id, pair, 'system/*.rs')
     t.equal(await seen({ ...backend, 'x-purpose-of-use': 'PATRQT' }, eva), '', 'not its backend')
     const actors = [{ member: HOME }, { role: 'clerk' }]
     await direct(eva.client, { effect: 'permit', actors, confidentialityMax: 'V' })
-    t.equal(await seen(first, eva), 'Sodium 2,Sodium 3', 'a wider consent adds nothing')
+    t.equal(await seen(first, eva), 'Sodium 1,Sodium 2', 'a wider consent adds nothing')
     t.notMatch(String(await seen(first, zoe)), /Sodium/, 'nor does another user of the application')
 
     const patientOf = ({ ids }) => net.fhir(HOME, 'GET', `Patient/${ids[0]}`, undefined, first)
