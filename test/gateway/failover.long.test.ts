@@ -54,7 +54,7 @@ async function configure({ configOf, folderOf }) {
     [{ ...feed, endpoints: [`${receiver.url}/`] }],
   )
 }
-const net = await startProduction(t, directory, { serving: [1], configure })
+const net = await startProduction(t, directory, { members: 1, configure })
 const [site, { client: operator }] = [net.site(1), net.institution(1)]
 
 const gateways = []

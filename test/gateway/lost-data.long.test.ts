@@ -20,7 +20,7 @@ const LONG = { timeout: 600_000 }
 const WAIT_MS = 120_000
 const backup = { to: 'backups', stateDir: 'backup-state', passphraseFile: 'passphrase' }
 const configure = (net) => setYamlValue(net.configOf(1, 'node'), ['backup'], backup)
-const net = await startProduction(t, testDirectory(t), { serving: [1], configure })
+const net = await startProduction(t, testDirectory(t), { members: 1, configure })
 const at = (name) => join(net.folderOf(1), name)
 const commands = new CommandLine(at('.'), net.env)
 t.teardown(() => commands.stop())

@@ -202,20 +202,27 @@ class ProductionNetwork {
 
   async stop() {
     await Promise.all(this.#institutions.map((each) => each.close()))
-    await Promise.all(MEMBERS.flatMap((member) => ROLES.map((role) => this.kill(member, role))))
+    await Promise.all(
+      this.sites.flatMap(({ member }) => ROLES.map((role) => this.kill(member, role))),
+    )
   }
 }
 
 /**
- * `t` needs only `teardown`. Members that are not in `serving` run only a node. `configure(net)` may
- * change the files before anything starts. This process trusts the network's authority meanwhile.
+ * `t` needs only `teardown`. Members that are not in `serving` run only a node, and a test that needs
+ * no such node may ask for fewer `members`. `configure(net)` may change the files before anything
+ * starts. This process trusts the network's authority meanwhile.
  */
-export async function startProduction(t, directory, { serving = MEMBERS, configure } = {}) {
+export async function startProduction(
+  t,
+  directory,
+  { members = MEMBERS.length, serving = MEMBERS, configure } = {},
+) {
   const authority = createAuthority(directory)
   const sites = []
-  for (const member of MEMBERS) sites.push(await planSite(directory, member))
-  const members = await Promise.all(sites.map((site) => writeSite(site, sites, authority)))
-  const { genesis } = composeGenesis('region', 'production', Date.now(), members)
+  for (const member of MEMBERS.slice(0, members)) sites.push(await planSite(directory, member))
+  const founders = await Promise.all(sites.map((site) => writeSite(site, sites, authority)))
+  const { genesis } = composeGenesis('region', 'production', Date.now(), founders)
   for (const { folder } of sites) writeGenesis(join(folder, 'genesis.json'), genesis)
 
   const net = new ProductionNetwork(sites, authority.ca)
@@ -226,7 +233,7 @@ export async function startProduction(t, directory, { serving = MEMBERS, configu
     setDefaultCACertificates(trusted)
   })
   await configure?.(net)
-  await Promise.all(MEMBERS.map((member) => net.open(member, serving.includes(member))))
+  await Promise.all(sites.map(({ member }) => net.open(member, serving.includes(member))))
   const { chain, transport } = net.institution().client
   return Object.assign(net, { chain, transport })
 }
