@@ -17,6 +17,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
 import { validateWithHapi } from './hapi.ts'
 import { healthLinkSteps } from './health-link-steps.ts'
 import { pythonWithClients } from './python.ts'
@@ -37,6 +38,20 @@ function countsOf(bundle) {
     String,
   )
   return Object.fromEntries(Object.entries(groups).map(([type, list]) => [type, list.length]))
+}
+
+/** The smallest of the corpus's bundles that together hold each of its resource types. */
+function coveringAllTypes(names) {
+  const bundles = names.map((name) => ({ name, bytes: readFileSync(join(SYNTHEA, name)) }))
+  const covered = new Set()
+  const chosen = new Set()
+  for (const { name, bytes } of bundles.toSorted((a, b) => a.bytes.length - b.bytes.length)) {
+    for (const { resource } of JSON.parse(bytes).entry) {
+      if (!covered.has(resource.resourceType)) chosen.add(name)
+      covered.add(resource.resourceType)
+    }
+  }
+  return names.filter((name) => chosen.has(name))
 }
 
 t.test('the gateway', LONG, async (t) => {
@@ -91,12 +106,12 @@ t.test('the gateway', LONG, async (t) => {
 
   const skip = SYNTHEA === undefined && CORPUS_ABSENT
   await t.test(
-    'every Synthea bundle goes from A to B, with consent only',
+    'Synthea bundles go from A to B, with consent only',
     { ...LONG, skip },
     async (t) => {
       const names = readdirSync(SYNTHEA).filter((name) => name.endsWith('.json'))
       t.ok(names.length > 10)
-      for (const name of names) {
+      for (const name of bySize({ usual: coveringAllTypes(names), full: names })) {
         const bytes = readFileSync(join(SYNTHEA, name))
         const sent = JSON.parse(bytes)
         const stored = await fhir(1, 'POST', '', bytes)
