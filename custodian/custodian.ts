@@ -17,6 +17,7 @@ import { provenSections } from '../client/actions/read-record.ts'
 import type { Transport } from '../client/transports/transport.ts'
 import type { Genesis } from '../primitives/genesis.ts'
 import { sectionStateKey } from '../primitives/state-key.ts'
+import { Changes } from '../host/changes.ts'
 import { takeLock } from '../host/lock.ts'
 import { Announcer } from './addresses/announcer.ts'
 import { freeBytesOf } from '../vault/disk/disk-space.ts'
@@ -49,6 +50,7 @@ import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { Indexer } from './search/indexer.ts'
 import { requireNoOther } from './standby.ts'
 import { TagKeyGiver } from './tag-key-giver.ts'
+import { watchNode } from './watch-node.ts'
 import { provenVerdict } from './permit-proof.ts'
 import { CustodianKeys } from './master-key.ts'
 import type { ReleaseNode } from './key-release.ts'
@@ -57,6 +59,8 @@ import type { OperatorKeys } from '../keystore/keys.ts'
 /** Time for one call to the node, beyond the waiting that the call itself asks for; ms. */
 const CALL_MS = 10_000
 const ERASURE_POLL_MS = 1_000
+/** The pause between two waits for the node. It is no longer than the interval of any work that it wakes. */
+const WATCH_PAUSE_MS = 1_000
 /** How long a request waits for the erasures after a start; less than the importer waits for the response. */
 const ERASURE_WAIT_MS = 5_000
 
@@ -95,6 +99,8 @@ export class Custodian {
   readonly #patients: PatientGuard
   readonly #show: ReturnType<typeof createCustodianMetrics>
   readonly #stopping = new AbortController()
+  readonly #changes = new Changes()
+  #watching: Promise<void> | undefined
   #building: Promise<void> | undefined
   #unlock: (() => Promise<void>) | undefined
 
@@ -103,6 +109,7 @@ export class Custodian {
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
     const client = createClient({ transport, chain, account })
+    const changes = this.#changes
     this.#settings = settings
     this.#logger = logger
     this.#transport = transport
@@ -114,11 +121,11 @@ export class Custodian {
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
     this.#keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
     const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
-    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
+    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const mayAnswer = async (): Promise<void> => void await Promise.all([erasuresApplied(), this.#patients.requireAll(ERASURE_WAIT_MS)])
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
-    this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
+    this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, changes, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     const findVisits = async (asked: VisitsRequest): Promise<VisitsAnswer> => (await import('./claims/find-visits.ts')).findVisits({ client, packs: this.#keys.packs }, asked)
@@ -129,11 +136,11 @@ export class Custodian {
       return this.#door.respond(request)
     })
     this.#updates = new Updates({ client, door, member: config.member, packs: this.#keys.packs }, serveUpdate)
-    this.#repair = new PackRepair({ directory: config.dataDir, member: config.member, packsPerSecond: config.repairPacksPerSecond }, { client, packs: this.#keys.packs, erasuresApplied, logger })
-    this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, logger })
+    this.#repair = new PackRepair({ directory: config.dataDir, member: config.member, packsPerSecond: config.repairPacksPerSecond }, { client, changes, packs: this.#keys.packs, erasuresApplied, logger })
+    this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, changes, logger })
     this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
     this.#announcer = new Announcer(config, { client, logger })
-    this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, keys: this.#keys, erasuresApplied, logger })
+    this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, changes, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
       chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
       feed: (after, limit, waitMs, signal) => client.callSigned('access_permits', { afterHeight: after.height, afterPosition: after.position, limit, waitMs }, { signal, timeoutMs: waitMs + CALL_MS, retries: 0 }).catch((cause: unknown) => {
@@ -160,6 +167,7 @@ export class Custodian {
       this.#building ??= buildLookups(this.#keys.stores, { signal: this.#stopping.signal, logger: this.#logger })
       await this.#repair.journal.load()
       await this.#indexer.open()
+      this.#watching ??= watchNode(WATCH_PAUSE_MS, { client: this.#client, changes: this.#changes, logger: this.#logger, signal: this.#stopping.signal })
       await this.#erasures.start()
       this.#patients.start()
       this.#updates.start()
@@ -210,6 +218,7 @@ export class Custodian {
     await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#compactor.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()
     await this.#follower.stop()
+    await this.#watching
     await this.#transport.close()
     await this.#building
     await this.#indexer.close()

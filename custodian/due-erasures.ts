@@ -7,6 +7,7 @@ import type { Client } from '../client/create-client.ts'
 import { resultOf } from '../client/failed-call.ts'
 import { proveQueue, proveQueued } from '../client/packs/announced-erasures.ts'
 import type { Announced } from '../client/packs/announced-erasures.ts'
+import type { Changes } from '../host/changes.ts'
 import { repeat } from '../host/repeat.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import type { Logger } from '../primitives/ports.ts'
@@ -36,6 +37,8 @@ export interface DueErasuresParts {
   readonly logger: Logger
   /** Some erasure or withdrawal was undone, so records that were closed may be open again. */
   readonly onUndone: () => void
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
 }
 
 export class DueErasures {
@@ -58,7 +61,10 @@ export class DueErasures {
 
   start(): void {
     const failure = 'erasures that are due could not be completed'
-    const options = { signal: this.#stop.signal, logger: this.#parts.logger, failure }
+    const { logger, changes } = this.#parts
+    // An erasure in the queue becomes due by the clock.
+    const hasWorkLeft = (): boolean => this.#next < this.#count
+    const options = { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft }
     this.#running ??= repeat(SCHEDULE, options, () => this.#pass())
   }
 

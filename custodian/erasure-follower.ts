@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { sendAndWait } from '../client/actions/wait-for-receipt.ts'
 import type { Client } from '../client/create-client.ts'
 import { collectConfirmations } from '../client/packs/erasure-receipts.ts'
+import { Changes } from '../host/changes.ts'
 import { CLEANUP_SCHEDULE, repeat } from '../host/repeat.ts'
 import { fromHex, toHex } from '../primitives/bytes.ts'
 import type { ErasureScope } from '../primitives/calls/erasures.ts'
@@ -42,6 +43,8 @@ export interface ErasureFollowerParts {
   readonly onApplied?: (subject: Uint8Array) => void
   /** Default: proofs from the client's node. */
   readonly state?: ProvenState
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
 }
 
 export class ErasureFollower {
@@ -53,16 +56,20 @@ export class ErasureFollower {
   readonly #cursor: ErasureCursor
   readonly #stop = new AbortController()
   readonly #call = { timeoutMs: CALL_MS, retries: 0, signal: this.#stop.signal }
+  readonly #nodeChanges: Changes | undefined
+  /** Notified when erasures have been applied, and so await their confirmation. */
+  readonly #batches = new Changes()
   #isApplied = false
   #confirming = { atMs: 0, waitMs: 0 }
   #running: Promise<unknown> | undefined
 
   constructor(
     options: ErasureFollowerOptions,
-    { client, keys, logger, alsoErase, onApplied, state }: ErasureFollowerParts,
+    { client, keys, logger, alsoErase, onApplied, state, changes }: ErasureFollowerParts,
   ) {
     this.#options = options
     this.#client = client
+    this.#nodeChanges = changes
     this.#onApplied = onApplied
     this.#alsoErase = alsoErase
     this.#parts = {
@@ -81,9 +88,15 @@ export class ErasureFollower {
     const { pollMs } = this.#options
     const polling = { firstMs: 0, intervalMs: pollMs, retryMs: pollMs }
     const as = (failure: string) => ({ ...this.#parts, failure })
+    const applying = { ...as('erasures could not be applied'), changes: this.#nodeChanges }
+    const confirming = {
+      ...as('erasures could not be confirmed'),
+      changes: this.#batches,
+      hasWorkLeft: () => this.#cursor.saved.unconfirmed.length > 0,
+    }
     this.#running = Promise.all([
-      repeat(polling, as('erasures could not be applied'), () => this.applyNew()),
-      repeat(polling, as('erasures could not be confirmed'), () => this.#confirmWhenDue()),
+      repeat(polling, applying, () => this.applyNew()),
+      repeat(polling, confirming, () => this.#confirmWhenDue()),
       repeat(CLEANUP_SCHEDULE, as('old keys could not be deleted'), () => this.#cleanUp()),
     ])
   }
@@ -181,6 +194,7 @@ export class ErasureFollower {
       unconfirmed: [...unconfirmed, ...ids],
     }))
     this.#confirming = { atMs: 0, waitMs: 0 }
+    this.#batches.notify()
     this.#parts.logger.info({ count: ids.length }, 'erasures applied')
   }
 

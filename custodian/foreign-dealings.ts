@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { Client } from '../client/create-client.ts'
 import { dealings, redealCounts, redeals } from '../contracts/charts/tables.ts'
 import { remoteState } from '../datasets/remote-state.ts'
+import type { Changes } from '../host/changes.ts'
 import { replaceFile } from '../host/durable-file.ts'
 import { repeat } from '../host/repeat.ts'
 import { equalBytes, toHex, utf8Bytes } from '../primitives/bytes.ts'
@@ -21,6 +22,8 @@ export interface ForeignDealingsParts {
   readonly client: Client
   readonly repair: Pick<PackRepair, 'made' | 'dealOver'>
   readonly logger: Logger
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
 }
 
 export class ForeignDealings {
@@ -29,6 +32,8 @@ export class ForeignDealings {
   readonly #path: string
   readonly #parts: ForeignDealingsParts
   readonly #stop = new AbortController()
+  /** Whether the last pass stopped at a call that it must check again. */
+  #isBehind = false
   #running: Promise<void> | undefined
 
   constructor(options: { directory: string; member: number }, parts: ForeignDealingsParts) {
@@ -39,7 +44,9 @@ export class ForeignDealings {
 
   start(): void {
     const failure = "the institution's dealings could not be checked"
-    const options = { signal: this.#stop.signal, logger: this.#parts.logger, failure }
+    const { logger, changes } = this.#parts
+    const hasWorkLeft = (): boolean => this.#isBehind
+    const options = { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft }
     this.#running ??= repeat(SCHEDULE, options, () => this.#pass())
   }
 
@@ -54,7 +61,8 @@ export class ForeignDealings {
     // A new folder got its keys from the present dealings, so those are sound.
     if (checked === undefined) return this.#save(count)
     for (let position = checked; position < count; position++) {
-      if (!(await this.#check(position))) return
+      this.#isBehind = !(await this.#check(position))
+      if (this.#isBehind) return
       await this.#save(position + 1)
     }
   }

@@ -8,6 +8,7 @@ import { dealKeys, findHolders } from '../client/packs/deal-keys.ts'
 import type { Holders } from '../client/packs/deal-keys.ts'
 import { withoutSignatures } from '../contracts/charts/dealing.ts'
 import { remoteState } from '../datasets/remote-state.ts'
+import type { Changes } from '../host/changes.ts'
 import { repeat } from '../host/repeat.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { toHex } from '../primitives/bytes.ts'
@@ -51,6 +52,8 @@ export interface RepairParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
   readonly logger: Logger
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
 }
 
 export interface RepairOptions {
@@ -84,6 +87,8 @@ export class PackRepair {
   readonly #failures = new LRUCache<string, number>({ max: 1_024 })
   #left = { count: 0, atMs: -Infinity }
   #restUntilMs = 0
+  /** Whether the node listed packs at the start of the last pass. */
+  #hadPacks = false
   #running: Promise<void> | undefined
 
   constructor(options: RepairOptions, parts: RepairParts, time = TIME) {
@@ -102,10 +107,12 @@ export class PackRepair {
   }
 
   start(): void {
-    const { logger } = this.#parts
+    const { logger, changes } = this.#parts
+    const failure = 'key shares could not be repaired'
+    const hasWorkLeft = (): boolean => this.#hadPacks || this.#stuck !== undefined
     this.#running ??= repeat(
       { firstMs: 0, intervalMs: POLL_MS, retryMs: POLL_MS },
-      { signal: this.#stop.signal, logger, failure: 'key shares could not be repaired' },
+      { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft },
       () => this.pass().catch(unlessBeforeUpgrade),
     )
   }
@@ -126,6 +133,7 @@ export class PackRepair {
     const unless = isWaiting ? { unless: this.#stuck!.state } : {}
     let page = await client.callSigned('custody_repairs', unless, { signal, retries: 0 })
     const { state } = page
+    this.#hadPacks = page.items.length > 0
     if (page.items.length === 0) return state === unless.unless ? undefined : this.#finish(state, 0)
     await erasuresApplied()
     const counts = { dealt: 0, left: 0 }

@@ -3,6 +3,7 @@ import type { Client } from '../client/create-client.ts'
 import { bytesOf } from '../client/hex.ts'
 import { tagKeyGiver } from '../contracts/guardians/tag-key.ts'
 import { remoteState } from '../datasets/remote-state.ts'
+import type { Changes } from '../host/changes.ts'
 import { repeat } from '../host/repeat.ts'
 import { toHex } from '../primitives/bytes.ts'
 import { decode, encode } from '../primitives/codec.ts'
@@ -19,12 +20,16 @@ export interface GiverParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
   readonly logger: Logger
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
 }
 
 export class TagKeyGiver {
   readonly #member: number
   readonly #parts: GiverParts
   readonly #stop = new AbortController()
+  /** The node lists one batch at a time, and a request may not be provable yet. */
+  #hadRequests = false
   #running: Promise<void> | undefined
 
   constructor({ member }: { readonly member: number }, parts: GiverParts) {
@@ -33,10 +38,11 @@ export class TagKeyGiver {
   }
 
   start(): void {
-    const { logger } = this.#parts
+    const { logger, changes } = this.#parts
+    const failure = 'requests for tag keys were not answered'
     this.#running ??= repeat(
       { firstMs: POLL_MS, intervalMs: POLL_MS, retryMs: POLL_MS },
-      { signal: this.#stop.signal, logger, failure: 'requests for tag keys were not answered' },
+      { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft: () => this.#hadRequests },
       () => this.pass().catch(unlessBeforeUpgrade),
     )
   }
@@ -51,6 +57,7 @@ export class TagKeyGiver {
     const { client, keys, erasuresApplied, logger } = this.#parts
     const { signal } = this.#stop
     const { items } = await client.callSigned('family_tagKeyRequests', {}, { signal, retries: 0 })
+    this.#hadRequests = items.length > 0
     for (const item of items) {
       const request = decode(tagKeyRequest, bytesOf('items', item))
       const state = remoteState(client, 'final', { signal })

@@ -164,7 +164,7 @@ export class NodeProcess {
     await this.#vault.start()
     const release = new ReleaseCheck(this.#node, createSigner(keys.attestation))
     release.start()
-    const charts = new ChartService(keys, { parts: this.#node.parts, vault: this.#vault, logger: this.#logger })
+    const charts = new ChartService(keys, { parts: this.#node.parts, changes: this.#node.changes, vault: this.#vault, logger: this.#logger })
     this.#charts = charts
     await charts.start()
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)

@@ -291,6 +291,7 @@ const rpc: Rows = {
   custody_readable: ['institution', '(about its own accounts)'],
   custody_repairs: OWN_NODE,
   custody_compactable: OWN_NODE,
+  custody_wait: OWN_NODE,
 
   vault_begin: OWN_NODE,
   vault_status: OWN_NODE,

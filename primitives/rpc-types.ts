@@ -2080,6 +2080,18 @@ export interface SignedMethods {
     }
     readonly result: RpcChangedCharts
   }
+  /** Waits until the node may have new work for its custodian or gateway. */
+  custody_wait: {
+    readonly params: {
+      /** the cursor of the last response */
+      readonly after?: string
+      readonly waitMs?: number
+    }
+    readonly result: {
+      /** changes with each event, and at a restart */
+      readonly cursor: string | null
+    }
+  }
   /** Returns the caller's search index, and who holds shares of its keys. */
   index_state: {
     readonly params: {

@@ -9,11 +9,25 @@ export const OUTAGE_MS = 10_000
 /** Without a quorum no election can succeed, but a dropped connection may come back. */
 const NO_QUORUM_MS = 1_000
 
-/** The checks that a node fails. Throws if it does not respond. A busy node's refusal is no fault. */
-export async function failedChecks(
-  node: Transport,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
+/** The open request to each node. */
+const pending = new WeakMap<
+  Transport,
+  { signal: AbortSignal; checks: Promise<readonly string[]> }
+>()
+
+/**
+ * The checks that a node fails. Throws if it does not respond. A busy node's refusal is no fault.
+ * Callers with the same signal share an open request, so a gateway's two watches cost one.
+ */
+export function failedChecks(node: Transport, signal: AbortSignal): Promise<readonly string[]> {
+  const open = pending.get(node)
+  if (open?.signal === signal) return open.checks
+  const checks = askForChecks(node, signal).finally(() => pending.delete(node))
+  pending.set(node, { signal, checks })
+  return checks
+}
+
+async function askForChecks(node: Transport, signal: AbortSignal): Promise<readonly string[]> {
   try {
     const info = await node.request('node_info', {}, { retries: 0, timeoutMs: SILENCE_MS, signal })
     const { unready, leader } = info as RpcResult<'node_info'>

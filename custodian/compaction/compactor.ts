@@ -41,7 +41,8 @@ export class Compactor {
   }
 
   start(): void {
-    const context = { ...this.#parts, failure: 'small packs could not be compacted' }
+    const { logger, signal } = this.#parts
+    const context = { logger, signal, failure: 'small packs could not be compacted' }
     this.#running ??= repeat(SCHEDULE, context, () => this.pass().catch(unlessBeforeUpgrade))
   }
 

@@ -10,6 +10,8 @@ import {
 import { readAccount, readerOf, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
+import type { Changes } from '../../host/changes.ts'
+import { systemRandom } from '../../host/system.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
@@ -17,6 +19,7 @@ import { sha256 } from '../../primitives/hash.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { Compactable } from '../../rpc/methods/compaction.ts'
 import type { CustodyPort, ReadableQuery } from '../../rpc/methods/custody.ts'
+import type { CustodyCursor, WaitQuery } from '../../rpc/methods/custody-wait.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type {
   ChangedCharts,
@@ -36,7 +39,9 @@ import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 import { Turns } from './turns.ts'
 
-type CustodyNode = NodeView<'clock' | 'config' | 'executor' | 'rules' | 'store' | 'world'>
+type CustodyNode = NodeView<
+  'clock' | 'config' | 'driver' | 'executor' | 'rules' | 'store' | 'world'
+> & { readonly changes: Changes }
 type Group = Survey['groups'][number]
 
 const REPAIRS_PER_PAGE = 512
@@ -54,6 +59,8 @@ export class NodeCustody implements CustodyPort {
   readonly #monitor: PackMonitor
   readonly #head: Head
   readonly #turns = new Turns(32)
+  /** Part of the cursor, because the count of changes starts again when the node does. */
+  readonly #startId = toHex(systemRandom.bytes(8))
 
   constructor(node: CustodyNode, monitor: PackMonitor, head: Head) {
     this.#node = node
@@ -157,6 +164,19 @@ export class NodeCustody implements CustodyPort {
   async changed(after: number, caller: Caller): Promise<ChangedCharts> {
     this.#requireInstitution(caller)
     return changedCharts(this.#node.parts.store, after)
+  }
+
+  async wait(
+    { after, waitMs }: WaitQuery,
+    caller: Caller,
+    signal: AbortSignal,
+  ): Promise<CustodyCursor> {
+    this.#requireOwnInstitution(caller)
+    const { changes, parts } = this.#node
+    const cursor = (): string | null =>
+      parts.driver.leader === 0 ? null : `${this.#startId}-${changes.count}`
+    if (after === cursor()) await changes.after(changes.count, waitMs, signal)
+    return { cursor: cursor() }
   }
 
   #requireOwnInstitution(caller: Caller): void {

@@ -1,5 +1,6 @@
 /** The parts of a node that serve charts: its key shares, their transport, and the packs' blobs. */
 import { join } from 'node:path'
+import type { Changes } from '../../host/changes.ts'
 import type { NodeKeys } from '../../keystore/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -30,7 +31,12 @@ export class ChartService {
 
   constructor(
     keys: NodeKeys,
-    { parts, vault, logger }: { parts: NodeParts; vault: VaultService; logger: Logger },
+    {
+      parts,
+      changes,
+      vault,
+      logger,
+    }: { parts: NodeParts; changes: Changes; vault: VaultService; logger: Logger },
   ) {
     // Shares are stored under the node's key. After a key rotation the node starts with none, in a
     // new folder, and custodians deal again.
@@ -39,13 +45,14 @@ export class ChartService {
     const indexPath = join(parts.config.dataDir, 'indexes', 'shares.db')
     this.store = new ShareStore({ directory, indexPath }, shareStoreKey(keys.attestation))
     this.notes = new NoteService(parts, logger)
-    this.tagKeys = new TagKeyRelay(parts, logger)
+    this.tagKeys = new TagKeyRelay(parts, changes, logger)
     this.holder = new ShareHolder(keys.attestation, { parts, store: this.store, vault })
     this.packs = new PackCache(vault.blobs)
     this.erasures = new ErasureWorker(
       { directory, node: parts.config.node, chain: parts.rules.chain },
       {
         ledger: ledgerStateOf(parts),
+        changes,
         shares: this.store,
         blobs: vault.copies,
         inventory: vault.inventory,

@@ -7,6 +7,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { isRetired } from '../../contracts/charts/placement.ts'
 import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { erasureList, erasures, packs } from '../../contracts/charts/tables.ts'
+import type { Changes } from '../../host/changes.ts'
 import { gently } from '../../host/gently.ts'
 import { CLEANUP_SCHEDULE, repeat } from '../../host/repeat.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
@@ -49,6 +50,8 @@ export interface ErasureWorkerParts extends CleanupParts {
   readonly cache: { clear(): void }
   /** Holds the attestation key. */
   readonly signer: Signer
+  /** Notified when the state changes. Without it, the worker polls. */
+  readonly changes?: Changes
 }
 
 export class ErasureWorker {
@@ -69,10 +72,16 @@ export class ErasureWorker {
   async start(): Promise<void> {
     if (this.#running !== undefined) return
     await this.#cursor.load()
-    const as = (failure: string) => ({ ...this.#parts, signal: this.#stop.signal, failure })
+    const { logger, changes } = this.#parts
+    const as = (failure: string) => ({ logger, signal: this.#stop.signal, failure })
+    const applying = {
+      ...as('erasures could not be applied'),
+      changes,
+      hasWorkLeft: () => this.#isBehind,
+    }
     this.#running = Promise.all([
       repeat(INDEXING, as('the key shares could not be listed'), () => this.indexShares()),
-      repeat(POLLING, as('erasures could not be applied'), () => this.applyNew()),
+      repeat(POLLING, applying, () => this.applyNew()),
       repeat(CLEANUP_SCHEDULE, as('old shares could not be deleted'), () => this.cleanUp()),
     ])
   }
@@ -105,7 +114,7 @@ export class ErasureWorker {
   async applyNew(): Promise<void> {
     const { ledger, logger } = this.#parts
     const { signal } = this.#stop
-    while (!this.#cursor.endsWith(listEnd(ledger.reader()).last)) {
+    while (this.#isBehind) {
       if (!this.#isIndexed) return this.#destroyKeysAhead()
       const { listing } = this.#parts.shares.index
       // A state that is behind may lack a record that shares a blob with an erased one.
@@ -142,6 +151,10 @@ export class ErasureWorker {
       if (equalBytes(reader.get(erasureList, at)!, erasure)) return false
     }
     return true
+  }
+
+  get #isBehind(): boolean {
+    return !this.#cursor.endsWith(listEnd(this.#parts.ledger.reader()).last)
   }
 
   get #isIndexed(): boolean {

@@ -6,6 +6,7 @@ import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { gently } from '../../host/gently.ts'
+import { pauseAfter } from '../../host/repeat.ts'
 import { systemRandom } from '../../host/system.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { array, decode, encode, fixedBytes, optional } from '../../primitives/codec.ts'
@@ -282,9 +283,12 @@ export class NoteService {
 
   async #repeat(pauseMs: number, round: () => Promise<void>): Promise<void> {
     const { signal } = this.#stopping
+    let startMs = -Infinity
     while (!signal.aborted) {
       try {
-        await sleep(pauseMs, undefined, { signal, ref: false })
+        const waitMs = pauseAfter(pauseMs, startMs, performance.now())
+        await sleep(waitMs, undefined, { signal, ref: false })
+        startMs = performance.now()
         await round()
       } catch (error) {
         if (!signal.aborted)

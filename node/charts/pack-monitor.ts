@@ -81,7 +81,7 @@ interface MonitorParts {
 export class PackMonitor {
   /** What an operator must look at, for the node's status. */
   problems: readonly string[] = []
-  readonly #node: Pick<SteleNode, 'parts'>
+  readonly #node: Pick<SteleNode, 'changes' | 'parts'>
   readonly #inventory: PackInventory
   readonly #check: ShareCheck
   readonly #metrics: ReturnType<typeof createCustodyMetrics>
@@ -92,7 +92,10 @@ export class PackMonitor {
   #custodianSeenAt = -Infinity
   #running: Promise<unknown> | undefined
 
-  constructor(node: Pick<SteleNode, 'parts'>, { inventory, store, logger, metrics }: MonitorParts) {
+  constructor(
+    node: Pick<SteleNode, 'changes' | 'parts'>,
+    { inventory, store, logger, metrics }: MonitorParts,
+  ) {
     const { parts } = node
     this.#node = node
     this.#logger = logger
@@ -231,6 +234,9 @@ export class PackMonitor {
     const groups = this.#survey().groups.filter(
       ({ custodian }) => custodian === own || !isPresent(custodian),
     )
+    // Every round does this, so the custodian cannot miss packs that need repair.
+    if (groups.some((each) => each.repairable && each.custodian === own))
+      this.#node.changes.notify()
     const packsIn = (some: typeof groups): number => some.reduce((sum, { count }) => sum + count, 0)
     const atRisk = packsIn(groups.filter((each) => each.atRisk))
     const spares = new Set(groups.map(spareOf))

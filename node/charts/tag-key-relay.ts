@@ -1,9 +1,10 @@
 /**
  * Carries requests for a tag key to the node of the patient's institution, where its custodian
- * polls for them, and carries the sealed answers back. Both are kept in memory only, for a minute.
+ * fetches them, and carries the sealed answers back. Both are kept in memory only, for a minute.
  */
 import { tagKeyGiver } from '../../contracts/guardians/tag-key.ts'
 import { readerOf } from '../../contracts/index.ts'
+import type { Changes } from '../../host/changes.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { decode, encode, optional } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -33,10 +34,12 @@ const nameOf = (request: TagKeyRequest): string => toHex(encode(tagKeyRequest, r
 
 export class TagKeyRelay {
   readonly #parts: Parts
+  readonly #changes: Changes
   readonly #logger: Logger
   readonly #waiting = new Map<string, Waiting>()
 
-  constructor(parts: Parts, logger: Logger) {
+  constructor(parts: Parts, changes: Changes, logger: Logger) {
+    this.#changes = changes
     this.#parts = parts
     this.#logger = logger
   }
@@ -99,8 +102,10 @@ export class TagKeyRelay {
     const giver = this.giverOf(request)
     if (giver === undefined || giver !== this.member) return null
     const name = nameOf(request)
-    if (!this.#waiting.has(name) && this.#waiting.size < REQUESTS_MAX)
+    if (!this.#waiting.has(name) && this.#waiting.size < REQUESTS_MAX) {
       this.#waiting.set(name, { request, untilMs: this.#parts.clock.nowMs() + KEEP_MS })
+      this.#changes.notify()
+    }
     return this.#waiting.get(name)?.delivery ?? null
   }
 

@@ -3,6 +3,7 @@ import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { governanceTable } from '../../contracts/membership/tables.ts'
+import type { Changes } from '../../host/changes.ts'
 import { GENTLE } from '../../host/gently.ts'
 import { repeat } from '../../host/repeat.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -27,6 +28,8 @@ export interface InventoryParts {
   readonly world: Pick<WorldState, 'position' | 'read' | 'view'>
   readonly store: Pick<ChainStore, 'block' | 'floor' | 'receipts'>
   readonly logger: Logger
+  /** Notified when the state changes. Without it, the inventory polls. */
+  readonly changes?: Changes
 }
 
 /** Every member there has ever been. */
@@ -72,7 +75,8 @@ export class PackInventory {
   start(): void {
     const { signal } = this.#stop
     const failure = 'the map of packs could not be updated'
-    const context = { signal, logger: this.#parts.logger, failure }
+    const { logger, changes } = this.#parts
+    const context = { signal, logger, failure, changes }
     this.#running ??= repeat(SCHEDULE, context, () => this.complete(signal))
   }
 
@@ -123,6 +127,8 @@ export class PackInventory {
   #startOver(): void {
     const { height } = this.#parts.world.position
     this.#isOfThisChain = false
+    // The background task must build the map again, although the state may stay as it is.
+    this.#parts.changes?.notify()
     this.#walk = undefined
     this.#map = this.#newMap()
     this.db.empty()

@@ -81,7 +81,7 @@ export class VaultService {
     }
     this.office = new PostOffice({ node: config.node, retryIntervalMs: RETRY_MS }, { mailbox: this.mailbox, client, mayPost, clock, logger, metrics })
     const reader = new BlobReader({ store: this.store, client })
-    this.inventory = new PackInventory(join(config.dataDir, 'indexes', 'packs.db'), { world, store: node.parts.store, logger })
+    this.inventory = new PackInventory(join(config.dataDir, 'indexes', 'packs.db'), { world, store: node.parts.store, changes: node.changes, logger })
     this.copies = new RecordCopies({
       inventory: this.inventory,
       isKept: (blob) => this.trail.names(blob),

@@ -24,6 +24,7 @@ import { keepRoster } from '../membership/roster.ts'
 import { OwnKeys, REMOVED } from '../membership/own-keys.ts'
 import { RosterServer } from '../membership/roster-proof.ts'
 import { mustNotBeOutdated } from '../membership/start-check.ts'
+import { Changes } from '../../host/changes.ts'
 import { repeat } from '../../host/repeat.ts'
 import { REPEAT_SCHEDULE } from '../divergence/evidence.ts'
 import { StoreScrub, isStoreDamage } from '../repair/scrub.ts'
@@ -41,6 +42,8 @@ const EXPIRY_LOOK_MS = 1_000
 /** A node: opens what it keeps, has its parts wired, starts them in order and stops them in reverse. */
 export class SteleNode {
   readonly startedAtMs: number
+  /** Wakes the background work of this node and, through `custody_wait`, that of its custodian and gateway. */
+  readonly changes = new Changes()
   readonly #settings: NodeSettings
   readonly #with: NodeCollaborators
   readonly #clock: Clock
@@ -126,7 +129,7 @@ export class SteleNode {
     const justJoined = await ground.join()
     const parts = this.#parts = await wireNode(await this.#open(ground, rules, snapshots, justJoined), {
       onCommitted: (block) => this.#chain.committed(block), onFinal: (height) => this.#chain.final(height),
-      onRoleChange: (state) => this.#leaderChanges.see(state), onFenced: () => this.#mode.enter('fenced'),
+      onRoleChange: (state) => { this.#leaderChanges.see(state); this.changes.notify() }, onFenced: () => this.#mode.enter('fenced'),
       standAside: (error) => this.#mode.standAside(error), halt: (reason) => this.#mode.halt(reason), failed: this.#mode.failed,
     })
     const { network, presence, relay, driver, ledger, world, watch, clocks, execution, pursuit, rosterPursuit } = parts
@@ -134,6 +137,8 @@ export class SteleNode {
     const members = new RosterServer(parts, logger)
     this.#chain.onFinal(() => members.final())
     parts.applier.onFlushed(() => members.final())
+    this.#chain.onFinal(() => this.changes.notify())
+    parts.applier.onFlushed(() => this.changes.notify())
     await network.start()
     servePeers(parts, logger)
     void repeat(REPEAT_SCHEDULE, { signal: this.#stopping.signal, logger, failure: 'evidence could not be gossiped again' }, async () => parts.evidence.repeat())

@@ -24,6 +24,7 @@ import type {
 } from '../shapes/custody.ts'
 import { callerOf } from '../signed.ts'
 import { compactable, type CompactionPort } from './compaction.ts'
+import { wait, type CustodyWaitPort } from './custody-wait.ts'
 
 export interface ReadableQuery {
   readonly reader: string
@@ -35,7 +36,7 @@ export interface ReadableQuery {
   readonly records?: readonly string[]
 }
 
-export interface CustodyPort extends CompactionPort {
+export interface CustodyPort extends CompactionPort, CustodyWaitPort {
   readable(query: ReadableQuery, caller: Caller): Promise<ReadableCharts>
   changed(after: number, caller: Caller): Promise<ChangedCharts>
   status(caller: Caller): Promise<CustodyStatus>
@@ -218,4 +219,12 @@ const changed = defineMethod({
   },
 })
 
-export const custodyMethods = [status, repairs, compactable, subjects, readable, changed] as const
+export const custodyMethods = [
+  status,
+  repairs,
+  compactable,
+  subjects,
+  readable,
+  changed,
+  wait,
+] as const

@@ -185,6 +185,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('custody_status')
   yield rpc('custody_repairs')
   yield rpc('custody_compactable')
+  yield rpc('custody_wait')
   yield rpc('custody_changed', { after: 0 })
   yield rpc('custody_subjects', {}, { secret: [subject, 'institution'] })
   yield rpc('custody_readable', { reader: toHex(auditor.id), purpose: 'TREAT' })

@@ -12,6 +12,7 @@ import { rootsOf } from '../../privacy/packs/key-shares.ts'
 import { holderKeyBytes, holderKeys, openShareSet } from '../../privacy/packs/share-messages.ts'
 import { attester, seed } from '../client/fake-node.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
+import { ObservedChanges } from '../helpers/observed-changes.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { provingNode } from '../helpers/proving-node.ts'
 
@@ -114,6 +115,17 @@ t.test(
     t.same(node.calls, ['custody_repairs'])
   },
 )
+
+t.test('the background task rests only when the node lists no pack', async (t) => {
+  const { node, seen, open } = scene()
+  const changes = new ObservedChanges()
+  const repair = open({ changes })
+  t.teardown(() => repair.stop())
+  repair.start()
+  await changes.rested()
+  t.equal(seen.calls.length, 1)
+  t.same(node.calls.slice(-2), ['custody_repairs', 'custody_repairs'], 'it has looked once more')
+})
 
 t.test(
   'a slot is left out if its erasure is proven, even while its key is still here',

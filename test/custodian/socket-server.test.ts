@@ -133,6 +133,7 @@ t.test('an institution that genesis does not name has a custodian too; whether t
     if (method === 'chart_erasures') return { count: 0, last: null }
     if (method === 'identity_account') throw new BaseError({ code: 'RPC_NOT_FOUND', message: 'no final block' })
     if (method === 'custody_subjects') return { total: 0, items: [], next: null }
+    if (method === 'custody_wait') return { cursor: 'a' }
     if (method === 'custody_repairs') return { state: '', items: [] }
     if (method === 'family_tagKeyRequests') return { items: [] }
     // The checks of due erasures and of dealings ask for proofs, and try again later.
