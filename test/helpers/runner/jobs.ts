@@ -7,14 +7,18 @@ export const ROOT = join(import.meta.dirname, '../../..')
 /** The first ending that fits decides. */
 const ENDINGS = {
   long: '.long.test.ts',
+  medium: '.medium.test.ts',
   short: '.test.ts',
   browser: '.browser.ts',
   interop: '.interop.ts',
   s3: '.s3.ts',
 }
-/** Small enough that both processors stay busy until the end. */
-const FILES_PER_PROCESS_MAX = 20
-/** Files of the short tier that get a process of their own: slow ones, and one that patches a library. */
+/**
+ * The tiers whose files share processes, because a process needs a second or two to load its
+ * modules. The numbers are small enough that both processors stay busy until the end.
+ */
+const FILES_PER_PROCESS_MAX = { short: 50, medium: 20 }
+/** Files of those tiers that get a process of their own: slow ones, and one that patches a library. */
 const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
 
 /**
@@ -80,18 +84,24 @@ export function filesOf(name) {
   return TEST_FILES.filter((file) => tierOf(file) === name)
 }
 
-/** One list of files for each process. In the short tier, the files of a folder share processes. */
+/** Files of one pool may share a process. The medium tier has a pool for each folder. */
+function poolOf(file) {
+  if (ALONE.test(file)) return file
+  return { short: 'short', medium: `medium ${file.split('/')[1]}` }[tierOf(file)] ?? file
+}
+
+/** Divides a pool into even runs of neighbours, which load much the same modules. */
+function batchesOf(pool) {
+  const count = Math.ceil(pool.length / (FILES_PER_PROCESS_MAX[tierOf(pool[0])] ?? 1))
+  return [...Map.groupBy(pool, (_, i) => Math.floor((i * count) / pool.length)).values()]
+}
+
+/** One list of files for each process. */
 export function jobsOf(files) {
   const missing = GROUPS.flat().filter((file) => !TEST_FILES.includes(file))
   if (missing.length > 0) throw new Error(`GROUPS names files that do not exist: ${missing}`)
   const groups = GROUPS.map((group) => group.filter((file) => files.includes(file)))
-  const folders = Map.groupBy(
-    files.filter((file) => !groups.flat().includes(file)),
-    (file) => (tierOf(file) !== 'short' || ALONE.test(file) ? file : file.split('/')[1]),
-  )
-  const batches = [...folders.values()].flatMap((members) => {
-    const length = Math.ceil(members.length / FILES_PER_PROCESS_MAX)
-    return Array.from({ length }, (_, part) => members.filter((_, i) => i % length === part))
-  })
+  const others = files.filter((file) => !groups.flat().includes(file))
+  const batches = [...Map.groupBy(others, poolOf).values()].flatMap(batchesOf)
   return [...groups.filter((group) => group.length > 0), ...batches]
 }
