@@ -2,20 +2,15 @@
 // Runs test files one after another in this process, because loading Node, tap and our modules
 // takes longer than most files do. Appends each file's time to the file named by STELE_TEST_TIMES.
 import { once } from 'node:events'
-import { appendFileSync, readFileSync } from 'node:fs'
+import { appendFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import './bundles/use-libraries.ts'
 import './home.ts'
+import { processorSeconds } from './runner/processor-time.ts'
 import { startSharing } from './shared.ts'
 
 /** For each file, the time after which it counts as hung. */
 const LIMITS_MS = process.env['STELE_TEST_LIMITS_MS']!.split(',').map(Number)
-
-/** CPU time of this process and of its children that have ended; see proc_pid_stat(5). */
-function cpuSeconds(): number {
-  const fields = readFileSync('/proc/self/stat', 'utf8').split(') ').at(-1)!.split(' ')
-  return fields.slice(11, 15).reduce((ticks, field) => ticks + Number(field), 0) / 100
-}
 
 // tap names temporary folders after the arguments, so the files leave them before tap loads.
 const files = process.argv.splice(3)
@@ -36,7 +31,8 @@ t.teardown = (teardown) => void teardowns.push(teardown)
 
 const stopShared = startSharing()
 for (const [i, file] of files.entries()) {
-  const [startMs, startCpu] = [performance.now(), cpuSeconds()]
+  const startMs = performance.now()
+  const usedBefore = processorSeconds()
   setLimit(LIMITS_MS[i])
   t.jobs = 1
   t.comment(file)
@@ -47,9 +43,10 @@ for (const [i, file] of files.entries()) {
   }
   while (!t.idle) await once(t, 'idle')
   for (const teardown of teardowns.splice(0).reverse()) await teardown()
-  // The processor time of a shared network counts towards the last file that used it.
   if (file === files.at(-1)) await stopShared()
-  const seconds = [(performance.now() - startMs) / 1000, cpuSeconds() - startCpu]
+  // The time of a process that outlives its parent is lost, so the sum can fall.
+  const used = Math.max(0, processorSeconds() - usedBefore)
+  const seconds = [(performance.now() - startMs) / 1000, used]
   const line = [...seconds.map((value) => value.toFixed(1)), file].join('\t')
   appendFileSync(process.env['STELE_TEST_TIMES']!, `${line}\n`)
 }
