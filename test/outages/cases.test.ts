@@ -1,0 +1,33 @@
+// The list of outages, without a network. outages.long.test.ts plays some of them.
+import t from 'tap'
+import { CASES } from './cases.ts'
+
+/** Stands in for the network, and records what is done to its processes. */
+function recorder() {
+  const done = []
+  const record = (action) => (member, role) => void done.push(`${action} ${role} ${member}`)
+  const child = (member, role) => ({ process: { kill: (signal) => record(signal)(member, role) } })
+  return { done, kill: record('kill'), start: record('start'), child }
+}
+
+t.test('each of the twelve processes is killed and frozen alone, and then cured', async (t) => {
+  const played = []
+  for (const { begin, needsNamespace } of CASES) {
+    if (needsNamespace) continue
+    const net = recorder()
+    const cure = await begin(net)
+    net.done.push('then')
+    await cure()
+    played.push(net.done.join(' '))
+  }
+  for (const role of ['node', 'custodian', 'gateway']) {
+    for (const name of [1, 2, 3, 4].map((member) => `${role} ${member}`)) {
+      t.ok(played.includes(`kill ${name} then start ${name}`), `${name} is killed`)
+      t.ok(played.includes(`SIGSTOP ${name} then SIGCONT ${name}`), `${name} is frozen`)
+    }
+  }
+})
+
+t.test('each case has a name of its own, by which the command chooses it', async (t) => {
+  t.equal(new Set(CASES.map(({ name }) => name)).size, CASES.length)
+})
