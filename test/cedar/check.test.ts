@@ -10,6 +10,7 @@ import { defaultPolicy } from '../../primitives/policy-default.ts'
 import { formatPolicyFile, parsePolicyFile } from '../../primitives/policy-file.ts'
 import { splitRules } from '../../primitives/policy-rules.ts'
 import { schemaText } from '../../primitives/policy-schema.ts'
+import { bySize } from '../helpers/size.ts'
 
 const read = (path) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8')
 const example = read('examples/policy/psychiatry.cedar')
@@ -272,6 +273,6 @@ t.test('any text is either read or refused with a line that exists', async (t) =
       )
     }
   })
-  fc.assert(property, { seed: 23, numRuns: 300 })
+  fc.assert(property, { seed: 23, numRuns: bySize({ usual: 100, full: 300 }) })
   t.ok(refused > 50)
 })

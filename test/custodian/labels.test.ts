@@ -18,6 +18,7 @@ import { packLevel } from '../../interop/fhir/spread.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { bySize } from '../helpers/size.ts'
 
 const id = (n) => new Uint8Array(32).fill(n)
 const [subject, MASTER] = [id(200), id(201)]
@@ -107,7 +108,9 @@ t.test('in any order, and in a preview, levels are those of the model', async (t
     const risen = Object.entries(after).filter(([key, level]) => before[key] !== level)
     deepEqual(byName(graph.needs([])), Object.fromEntries(risen))
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 39, numRuns: 500 }))
+  t.doesNotThrow(() =>
+    fc.assert(property, { seed: 39, numRuns: bySize({ usual: 150, full: 500 }) }),
+  )
 })
 
 async function open(t, directory = shortFolder(t)) {
@@ -280,7 +283,7 @@ t.test('merged accounts give the levels that one account would', async (t) => {
       levelsOf(LabelGraph.of(labelsOf(all))).sort(),
     )
   })
-  await t.resolves(fc.assert(property, { seed: 40, numRuns: 40 }))
+  await t.resolves(fc.assert(property, { seed: 40, numRuns: bySize({ usual: 12, full: 40 }) }))
 })
 
 t.test('a merged account takes verdicts only on the foreign records that it cites', async (t) => {

@@ -4,6 +4,7 @@ import t from 'tap'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { array, boolean, bytes, decode, encode, encodeAll, fixedBytes, fromJson, i64, oneOf, optional, struct, text, toJson, u32, u64, variant } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
+import { bySize } from '../helpers/size.ts'
 
 const schema = struct({
   zed: u32, account: fixedBytes(4), from: u64, delta: i64, list: array(oneOf('A', 'B'), { max: 3 }),
@@ -75,7 +76,7 @@ t.test('what is written in one go is what msgpack writes of the checked value', 
     raw: sized([0, 48, 49, 255, 256, 65_535, 65_536, 70_000]), word: fc.constantFrom('one', 'two'), note: fc.oneof(fc.string({ maxLength: 40 }), fc.constantFrom('x'.repeat(31), 'x'.repeat(32), 'x'.repeat(255), 'x'.repeat(256), 'é'.repeat(200))),
     maybe: fc.option(u64s), form: fc.oneof(edges.map((value) => ({ kind: 'a', value })), fc.constant({ kind: 'b', value: {} })),
   }).map((value) => ({ ...value, ...Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`m${i}`, i])) }) as Infer<typeof wide>)
-  fc.assert(fc.property(values, (value) => Buffer.compare(encode(wide, value), packr.pack(wide.toWire(value))) === 0), { numRuns: 1000, seed: 20261121 })
+  fc.assert(fc.property(values, (value) => Buffer.compare(encode(wide, value), packr.pack(wide.toWire(value))) === 0), { numRuns: bySize({ usual: 300, full: 1000 }), seed: 20261121 })
   t.end()
 })
 
@@ -89,7 +90,7 @@ t.test('whatever decodes encodes back to the very same bytes', (t) => {
     } catch (error) {
       return (error as { code?: string }).code?.startsWith('CODEC_') === true
     }
-  }), { numRuns: 5000, seed: 20261121 })
+  }), { numRuns: bySize({ usual: 2000, full: 5000 }), seed: 20261121 })
   const other = new Packr({ useRecords: false })
   fc.assert(fc.property(fc.object(), (value) => {
     try {

@@ -6,6 +6,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { chainIdOf } from '../../primitives/genesis.ts'
 import { finalitySchema, receiptBundle, receiptSchema, verifyFinality, verifyReceipt, type ReceiptBundle } from '../../primitives/receipt.ts'
 import { bytes32, sampleGenesis, SampleChain } from '../../docs/reference/spec/sample-chain.ts'
+import { bySize } from '../helpers/size.ts'
 
 // Goal: a receipt bundle proves one thing and cannot be bent into proving another.
 // Method: a small real chain of four voters; every bit of two complete bundles is flipped once, and every part is exchanged for one of another block.
@@ -21,8 +22,8 @@ function codeOf(bundle: ReceiptBundle | Uint8Array): string | undefined {
   }
 }
 
-// A bent signature costs a full verification in portable code, so the second bundle tries one bit in eight there; the code behind is the same.
-for (const [name, bundle, signatureStep] of [['certified itself', sample.bundle(3, 2), 1], ['certified as an ancestor', sample.bundle(2, 1, 5), 8]] as const) {
+// A bent signature costs a full verification in portable code, so one bit in eight is tried there. At full size, the first bundle tries them all.
+for (const [name, bundle, signatureStep] of [['certified itself', sample.bundle(3, 2), bySize({ usual: 8, full: 1 })], ['certified as an ancestor', sample.bundle(2, 1, 5), 8]] as const) {
   t.test(`no single flipped bit in the bundle of a block ${name} passes`, async (t) => {
     const bytes = encode(receiptBundle, bundle)
     t.equal(codeOf(bytes), undefined)

@@ -97,7 +97,7 @@ function randomMoves(world, choose) {
 
 t.test('the index agrees with the folded log after every change', async (t) => {
   const succeeded = new Set()
-  for (let seed = 1; seed <= bySize({ usual: 12, full: 300 }); seed++) {
+  for (let seed = 1; seed <= bySize({ usual: 4, full: 300 }); seed++) {
     const [world, choose] = [new ChartWorld(), chooser(seed)]
     const moves = Object.entries(randomMoves(world, choose))
     const dividedAt = choose(50)

@@ -256,7 +256,7 @@ t.test(
     )
     await fc.assert(property, {
       seed: 57,
-      numRuns: bySize({ usual: 12, full: 200 }),
+      numRuns: bySize({ usual: 6, full: 200 }),
       endOnFailure: true,
     })
     t.ok(checked > 200, `${checked} crashes`)
