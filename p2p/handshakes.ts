@@ -29,7 +29,7 @@ export class Handshakes {
   }
 }
 
-/** libp2p does not tell, so its socket is asked; `test/p2p/peers.test.ts` fails when a new version has none. */
+/** libp2p does not tell, so its socket is asked; `test/p2p/peers.medium.test.ts` fails when a new version has none. */
 function isSilent(connection: MultiaddrConnection): boolean {
   const { socket } = connection as unknown as { readonly socket?: { readonly bytesRead: number } }
   return socket?.bytesRead === 0

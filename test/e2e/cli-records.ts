@@ -1,4 +1,4 @@
-// The part of cli.test.ts that uses wallets, records, consents and the custodian, on that file's network.
+// The part of cli.medium.test.ts that uses wallets, records, consents and the custodian, on that file's network.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Test } from 'tap'

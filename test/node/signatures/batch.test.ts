@@ -1,4 +1,4 @@
-/** Goal: a batch is accepted exactly when each signature in it is valid. Method: batches of many sizes and keys, with one byte altered anywhere; the published edge cases are in test/primitives/signature.test.ts. */
+/** Goal: a batch is accepted exactly when each signature in it is valid. Method: batches of many sizes and keys, with one byte altered anywhere; the published edge cases are in test/primitives/signature.medium.test.ts. */
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { allValid } from '../../../node/signatures/batch.ts'

@@ -1,4 +1,4 @@
-/** Makes one release of each kind from a table drawn from a fixed seed and prints their hashes: run under several versions of Node, time zones and locales by everywhere.test.ts. */
+/** Makes one release of each kind from a table drawn from a fixed seed and prints their hashes: run under several versions of Node, time zones and locales by everywhere.medium.test.ts. */
 import { anonymize, dateHierarchy, intervalHierarchy, parseHierarchy, releaseHash, tableFromColumns } from '../../../../contracts/anonymization/kernel/index.ts'
 import type { DatasetDefinition } from '../../../../contracts/anonymization/kernel/index.ts'
 

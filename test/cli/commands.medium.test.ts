@@ -1,4 +1,4 @@
-// Goal: what the commands read and print is right for people and scripts. The commands themselves run as processes in test/e2e/cli.test.ts.
+// Goal: what the commands read and print is right for people and scripts. The commands themselves run as processes in test/e2e/cli.medium.test.ts.
 import { chownSync, mkdirSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { inspect } from 'node:util'
