@@ -8,7 +8,8 @@ import { findProgram } from '../cli/find-program.js'
 import { librariesBundle } from './helpers/bundles/bundle.ts'
 import { filesOf, jobsOf, ROOT, strayFiles } from './helpers/runner/jobs.ts'
 import { reservePorts } from './helpers/runner/ports.ts'
-import { hangLimitMsOf, readTimes, secondsOf, timesFileOf } from './helpers/runner/times.ts'
+import { hangLimitMsOf, readTimes, removedFiles } from './helpers/runner/times.ts'
+import { secondsOf, timesFileOf, unmeasured } from './helpers/runner/times.ts'
 
 const TIER = process.env['STELE_TEST_TIER'] ?? 'short'
 /** Narrows a run to the paths that match. */
@@ -64,6 +65,16 @@ const times = readTimes(TIMES)
 const unfinished = files.filter((file) => !times.has(file))
 t.strictSame(unfinished, [], 'every file ran to its end')
 t.strictSame(strayFiles(), [], "every test file has a tier's ending")
+t.strictSame(
+  unmeasured(files),
+  [],
+  'every file has a row in test/times.tsv; `npm run test:times` adds the times of this run',
+)
+t.strictSame(
+  removedFiles().filter((file) => ONLY.test(file)),
+  [],
+  'every row of test/times.tsv names a test file; `npm run test:times` removes the others',
+)
 const slowest = [...times.values()].sort((a, b) => parseFloat(b) - parseFloat(a))
 const heading = `Slowest files (seconds, processor seconds; all are in .tap/times-${TIER}.tsv):`
 console.error([heading, ...slowest.slice(0, SLOWEST_SHOWN)].join('\n'))

@@ -6,7 +6,7 @@ import { ROOT, TEST_FILES } from './jobs.ts'
 
 const TABLE = join(ROOT, 'test/times.tsv')
 const HEADING = 'seconds\tprocessor seconds\tfile'
-/** Assumed for a file without a row, so that it starts early. */
+/** Assumed for a file without a row, so that it starts early and is measured. */
 const UNKNOWN_SECONDS = 120
 const HANG_SECONDS_MIN = process.env['STELE_TEST_TIER'] === 'full' ? 14_400 : 600
 const HANG_FACTOR = 4
@@ -20,6 +20,12 @@ export function readTimes(path) {
 }
 
 const known = readTimes(TABLE)
+
+/** The files that have no row in the committed table. */
+export const unmeasured = (files) => files.filter((file) => !known.has(file))
+
+/** The files that have a row in the committed table, and are gone. */
+export const removedFiles = () => [...known.keys()].filter((file) => !TEST_FILES.includes(file))
 
 /** The larger of the elapsed time and the processor time. */
 export function secondsOf(file) {
