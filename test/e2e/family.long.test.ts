@@ -54,17 +54,10 @@ const holderOf = (name) => ({
     ...['--rpc', ...urls.toReversed()],
   ],
 })
-/** A command that changes a wallet saves it at the full cost, which would slow all later ones. */
 async function run(who, ...args) {
   // People ask the third node, which may not have heard yet of a suspension or of its end.
   await network.catchUp()
-  const outcome = await commands.run(...args, ...who.as)
-  const path = join(folder, who.as[1])
-  if (outcome.code === 0 && ['accept', 'finish', 'request'].some((word) => args.includes(word))) {
-    const cheap = { replace: true, cost: KEYSTORE_TEST_COST }
-    await saveWallet(path, await openWallet(path, PASSPHRASE), PASSPHRASE, cheap)
-  }
-  return outcome
+  return commands.run(...args, ...who.as)
 }
 async function ok(who, ...args) {
   const outcome = await run(who, ...args)
