@@ -9,9 +9,9 @@ import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import { SYSTEM } from '../../interop/fhir/codings.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { Commands } from '../dataset/commands.ts'
 import { concept } from '../shared/fhir.ts'
-import type { Say } from '../shared/run-demo.ts'
+import type { Step } from '../shared/run-demo.ts'
+import type { NetworkScene } from '../shared/sample-scene.ts'
 
 const statement = (limit: number): string[] =>
   `HbA1c under ${limit} % in the last 90 days`.split(' ')
@@ -45,19 +45,13 @@ export async function addRecentResult({
   }
 }
 
-const commandsOf = ({ directory }: SampleNetwork, say: Say): Commands =>
-  new Commands(directory, (line) => say(`$ ${line}`))
-
-export const PROOF_STEPS: readonly (readonly [
-  string,
-  (network: SampleNetwork, say: Say) => Promise<void>,
-])[] = [
+export const PROOF_STEPS: readonly Step<NetworkScene>[] = [
   [
     'a patient proves that a result is in a range',
-    async (network, say) => {
+    async ({ network, stele }, say) => {
       await addRecentResult(network)
       say("Ben's hospital stores an HbA1c of 6.1 %, from ten days ago")
-      const { run, at } = commandsOf(network, say)
+      const { run, at } = stele
       writeFileSync(at('challenge.txt'), await run('prove', 'challenge', ...statement(6.5)))
       await run(
         'prove',
@@ -73,9 +67,9 @@ export const PROOF_STEPS: readonly (readonly [
   ],
   [
     'a verifier checks it with the genesis file alone',
-    async (network, say) => {
+    async ({ network, stele }, say) => {
       const flags = ['--challenge', 'challenge.txt', '--genesis', network.genesis]
-      const said = await commandsOf(network, say).run('prove', 'verify', 'proof.txt', ...flags)
+      const said = await stele.run('prove', 'verify', 'proof.txt', ...flags)
       assert.match(said, /HbA1c result under 6\.5 %[^]*challenge +yours/)
       assert.doesNotMatch(said, /6\.1|Okafor/)
       for (const line of said.trimEnd().split('\n')) say(line)
@@ -83,9 +77,9 @@ export const PROOF_STEPS: readonly (readonly [
   ],
   [
     'the patient cannot prove a false range',
-    async (network, say) => {
+    async ({ stele }, say) => {
       await assert.rejects(
-        commandsOf(network, say).run('prove', 'make', ...statement(6), '--as', 'ben'),
+        stele.run('prove', 'make', ...statement(6), '--as', 'ben'),
         ({ details }: { details: { said: string } }) =>
           details.said.includes('FACT_STATEMENT_FALSE'),
       )

@@ -178,8 +178,5 @@ export const STEPS: readonly Step<Scene>[] = [
       for (const line of listed.trimEnd().split('\n')) say(line)
     },
   ],
-  ...PROOF_STEPS.map(([title, step]): Step<Scene> => [
-    title,
-    ({ network }, say) => step(network, say),
-  ]),
+  ...PROOF_STEPS,
 ]

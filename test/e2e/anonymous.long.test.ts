@@ -18,6 +18,7 @@ import { commitToSecret } from '../../privacy/credentials/credential.ts'
 import { present } from '../../privacy/credentials/presentation.ts'
 import { keysOf } from '../helpers/consent-world.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
+import { demoCommands } from '../helpers/demo-commands.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -27,6 +28,7 @@ const SEARCH = { kind: 'search', purpose: 'HRESCH' }
 
 const net = await startSampleNetwork(t)
 const scene = await setScene(net.network, () => {})
+scene.stele = demoCommands(t, net.network.directory)
 const { at, stele } = scene
 const [researcher, doctor] = await Promise.all(['lindqvist', 'rao'].map(scene.person))
 

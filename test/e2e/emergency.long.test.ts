@@ -4,26 +4,26 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { saveContext } from '../../cli/demo/sample-context.ts'
 import { revokeConsent } from '../../client/actions/consent.ts'
 import { listDirectives } from '../../client/actions/directives.ts'
 import { getEmergencyChoices, setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
 import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../../client/emergency/caution.ts'
 import { appointRepresentative } from '../../client/family/index.ts'
-import { createClient, fetchChain, http } from '../../client/index.ts'
-import { openWallet } from '../../keystore/wallet-store.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startUp } from '../helpers/up.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }
 
 const folder = shortFolder(t)
 const env = { STELE_CONTEXTS: join(folder, 'contexts.json'), NO_COLOR: '1' }
-const up = startUp(t, ['--data', join(folder, 'data'), '--json'], env)
-const { people, nodes } = JSON.parse(await up.printed(/"people".*\n/))
+const { network, person } = await startSampleNetwork(t)
+const { people, directory } = network
+await saveContext(network, env.STELE_CONTEXTS)
 const cli = new CommandLine(folder, env)
 t.teardown(() => cli.stop())
 
@@ -44,19 +44,7 @@ const step = (name, patient, as = 'rao') => [
 ]
 const ben = people.find(({ name }) => name === 'ben').accounts[0].account
 
-async function bensClient(t) {
-  const { wallet, passphraseFile } = people.find(({ name }) => name === 'ben')
-  const own = await openWallet(wallet, readFileSync(passphraseFile, 'utf8').trim())
-  const transport = http(nodes[0].rpc)
-  t.teardown(() => transport.close())
-  return createClient({
-    transport,
-    chain: await fetchChain(transport),
-    account: own.account(0),
-  })
-}
-
-const bensBundle = JSON.parse(readFileSync(join(folder, 'data/people/ben/city-hospital.fhir.json')))
+const bensBundle = JSON.parse(readFileSync(join(directory, 'people/ben/city-hospital.fhir.json')))
 const allergy = (id, security) => ({
   resourceType: 'AllergyIntolerance',
   id,
@@ -147,7 +135,7 @@ t.test('older records need the second step, and allergies can be refused', SLOW,
   t.same(await opened('extend'), ['latex', 'iodine'])
 
   // Release 0.2.0 recorded `deny-restricted` only as this revocation.
-  const client = await bensClient(t)
+  const { client } = await person('ben')
   await setEmergencyChoices(client, { level: 'R' })
   await revokeConsent(client, (await listDirectives(client))[0].id)
   t.match(await getEmergencyChoices(client), { level: 'N', allergiesRefused: true })
@@ -182,7 +170,7 @@ t.test(
   "a representative chooses for the patient, but cannot undo the patient's opt-out",
   SLOW,
   async (t) => {
-    const client = await bensClient(t)
+    const { client } = await person('ben')
     await appointRepresentative(client, { representative: fromHex(people[0].accounts[0].account) })
     const forBen = ['--as', 'ana', '--for', 'ben']
     t.match(await json('emergency', 'card', ...forBen), { accounts: { length: 1, 0: ben } })
@@ -204,6 +192,8 @@ t.test(
 
 t.test('a suspended patient follows notices', SLOW, async (t) => {
   await stele('identity', 'suspend', '--account', 'ben')
+  // The next file on this network needs Ben's account.
+  t.teardown(() => stele('identity', 'resume', '--account', 'ben'))
   const { NODE_OPTIONS: _preloads, ...inherited } = process.env
   const executable = join(import.meta.dirname, '../../node/stele')
   const child = spawn(executable, ['notices', '--as', 'ben', '--follow'], {

@@ -10,7 +10,7 @@ process.on('message', ({ id, args }: { id: number; args: readonly string[] }) =>
   const writes = { stdout: process.stdout.write, stderr: process.stderr.write }
   for (const stream of ['stdout', 'stderr'] as const) {
     process[stream].write = (text: string | Uint8Array) => {
-      said[stream] += String(text)
+      said[stream] += typeof text === 'string' ? text : Buffer.from(text).toString()
       return true
     }
   }

@@ -57,9 +57,22 @@ const GROUPS = [
   ['join', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
   ['payments', 'crashes'].map((name) => `test/gateway/${name}.long.test.ts`),
+  ['emergency', 'anonymous'].map((name) => `test/e2e/${name}.long.test.ts`),
   ['validator', 'hl7v2', 'ccda', 'gateway', 'clients'].map(
     (name) => `test/outside/${name}.interop.ts`,
   ),
+  // These run their own nodes in the test's process, and share only the loading of the modules.
+  [
+    'node/chain/contract-activation',
+    'node/membership/key-rotation',
+    'node/membership/start-check',
+    'node/backup/backup',
+    'e2e/repair-refused',
+    'e2e/group-commit',
+    'e2e/share-faults',
+    'e2e/hl7v2-import',
+    'cli/member-upgrade',
+  ].map((name) => `test/${name}.long.test.ts`),
 ]
 
 const SOURCES = globSync('test/**/*.{ts,tsx,js,mjs,mts}', { cwd: ROOT }).sort()
