@@ -17,5 +17,7 @@ globalThis.Date = new Proxy(Date, {
 export function setClock(nowMs: number): void {
   offsetMs = nowMs - realNow()
   process.env['COMPAT_CLOCK_OFFSET_MS'] = String(offsetMs)
-  process.env['STELE_NODE_FLAGS'] = `--import=${import.meta.url}`
+  const preload = `--import=${import.meta.url}`
+  const flags = process.env['STELE_NODE_FLAGS'] ?? ''
+  if (!flags.includes(preload)) process.env['STELE_NODE_FLAGS'] = `${flags} ${preload}`
 }
