@@ -157,3 +157,18 @@ export async function waitUntil(what: string, check: () => Promise<boolean>): Pr
     await sleep(50)
   }
 }
+
+/** Stops a process that `stele up` has started, and waits for its end. */
+export async function stopProcess(pid: number): Promise<void> {
+  process.kill(pid)
+  await waitUntil(`process ${pid} to stop`, async () => !isRunning(pid))
+}
+
+function isRunning(pid: number): boolean {
+  try {
+    return process.kill(pid, 0)
+  } catch (error) {
+    if (error.code === 'ESRCH') return false
+    throw error
+  }
+}

@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { installed, run } from '../outside/cache.ts'
 import { RELEASE, THIS_CHECKOUT, type Release } from './release.ts'
 
+/** The releases whose code a test runs. */
+export const RUNNING_RELEASES: readonly Release[] = ['c22edce', '4deff9f4']
 export const RELEASE_ABSENT = `the git history does not have ${RELEASE}: fetch all of it`
 
 /** A history that has the oldest release has the later ones too. */

@@ -1,6 +1,5 @@
 // Installs the tools of the interop tier ahead of its tests, and prints where they are.
-import { RELEASES } from '../compat/release.ts'
-import { hasRelease, installRelease } from '../compat/released.ts'
+import { hasRelease, installRelease, RUNNING_RELEASES } from '../compat/released.ts'
 import { deployTool } from './deploy-tools.ts'
 import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
@@ -16,6 +15,6 @@ const folders = await Promise.all([
   pythonWithClients(),
   installPrometheus(),
   deployTool('helm'),
-  ...(hasRelease() ? RELEASES.map((release) => installRelease(release)) : []),
+  ...(hasRelease() ? RUNNING_RELEASES.map((release) => installRelease(release)) : []),
 ])
 console.log(folders.join('\n'))

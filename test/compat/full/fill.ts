@@ -1,15 +1,31 @@
-/** The steps that fill the fixture, in order. Each uses the released command line or package. */
+/** The steps that fill the fixture of 0.2.0. Each uses the released command line or package. */
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { exportJWK, generateKeyPair } from 'jose'
 import { createSigner } from '../../../primitives/signature.ts'
 import { waitUntil } from '../network.ts'
-import type { Fixture } from './open.ts'
+import { MEMBERS, type Fixture } from './open.ts'
 import { askBeacon, BACKUP_PASSPHRASE, DISPENSED_PACK, GTIN, ORDER } from './requests.ts'
-import { sendResult, weightOf } from './requests.ts'
+import { requestToken, sendResult, weightOf } from './requests.ts'
 
 /** `examples` is that folder of the released checkout. */
-type Step = (fixture: Fixture, examples: string) => Promise<void>
+export type Step = (fixture: Fixture, examples: string) => Promise<void>
+
+/** After the dates in the sample records, and far from the midnight at which credentials renew. */
+export const START = '2026-03-10T09:00:00Z'
+export const UP_FLAGS = ['--features', '--volunteers', '3']
+
+/** Adds a SMART client, and starts the network. */
+async function laboratory(f: Fixture): Promise<void> {
+  const { publicKey, privateKey } = await generateKeyPair('ES384', { extractable: true })
+  f.notes.labKey = await exportJWK(privateKey)
+  f.write(`${MEMBERS[0]}/lab.json`, JSON.stringify({ keys: [await exportJWK(publicKey)] }))
+  f.stele.configure(`${MEMBERS[0]}/gateway.yaml`, {
+    'clients.1': { id: 'lab', name: 'Laboratory', keys: 'lab.json', scopes: 'system/*.rs' },
+  })
+  await f.start()
+}
 
 async function charts(f: Fixture): Promise<void> {
   for (const [id, family] of [
@@ -223,7 +239,13 @@ async function files(f: Fixture): Promise<void> {
   await f.stele.json('backup', ...config, '--to', 'backups', ...BACKUP_PASSPHRASE)
 }
 
+/** Last, because the gateway forgets an assertion after five minutes. */
+async function usedAssertion(f: Fixture): Promise<void> {
+  assert.ok((await requestToken(f, 'used')).access_token)
+}
+
 export const STEPS: readonly Step[] = [
+  laboratory,
   charts,
   erasure,
   consents,
@@ -239,4 +261,5 @@ export const STEPS: readonly Step[] = [
   genome,
   feeds,
   files,
+  usedAssertion,
 ]

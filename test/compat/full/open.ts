@@ -1,6 +1,7 @@
 /**
- * Opens the fixture of release 0.2.0: four nodes, custodians and gateways with the sample people of
- * `stele up`. It uses only the command line and the package's entries, so any checkout can run it.
+ * Opens the fixture of release 0.2.0 or 0.3.0: four nodes, custodians and gateways with the sample
+ * people of `stele up`. It uses only the command line and the package's entries, so any checkout
+ * can run it.
  */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -9,10 +10,11 @@ import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { unpackFolder } from '../archive.ts'
 import { Stele } from '../network.ts'
 import { setClock } from '../past-clock.ts'
-import { folderOf, importFrom } from '../release.ts'
+import { folderOf, importFrom, type Release } from '../release.ts'
+import { loadDatabases } from './database.ts'
 
-export const RELEASE = '4deff9f4'
-export const ARCHIVE = join(folderOf(RELEASE), 'network.tar.gz')
+export const archiveOf = (release: Release): string => join(folderOf(release), 'network.tar.gz')
+export const expectedOf = (release: Release): string => join(folderOf(release), 'expected.json')
 export const MEMBERS = ['city-hospital', 'lakeside-clinic', 'st-brigid', 'north-university']
 /** In the archive: the ids and secrets that the people would hold, and when the network stopped. */
 export const NOTES = 'notes.json'
@@ -21,9 +23,9 @@ export const NOTES = 'notes.json'
  * Unpacks the fixture into a temporary folder, and sets the clock of this process and its children
  * to the moment when the fixture stopped, so that nothing in it has expired. Starts nothing.
  */
-export async function openFixture(checkout: string): Promise<Fixture> {
+export async function openFixture(checkout: string, release: Release): Promise<Fixture> {
   const fixture = await Fixture.empty(checkout)
-  unpackFolder(ARCHIVE, fixture.folder)
+  unpackFolder(archiveOf(release), fixture.folder)
   fixture.notes = JSON.parse(fixture.read(NOTES))
   setClock(fixture.notes.stoppedMs)
   return fixture
@@ -43,6 +45,7 @@ export class Fixture {
   running
   mllpPort = 0
   #transport
+  readonly #teardowns = new AsyncDisposableStack()
 
   private constructor(checkout: string) {
     this.stele = new Stele(checkout, this.folder)
@@ -68,9 +71,10 @@ export class Fixture {
   }
 
   /** The first start after `openFixture`. The time that was spent offline does not count. */
-  resume(beforeUp?: () => Promise<void>): Promise<void> {
+  async resume(beforeUp?: () => Promise<void>): Promise<void> {
+    await loadDatabases(this)
     setClock(this.notes.stoppedMs)
-    return this.start(beforeUp)
+    await this.start(beforeUp)
   }
 
   async stop(): Promise<void> {
@@ -83,7 +87,14 @@ export class Fixture {
 
   /** Stops the network and deletes its folder. */
   close(): Promise<void> {
-    return this.stop().finally(() => rmSync(this.folder, { recursive: true }))
+    return this.stop()
+      .finally(() => this.#teardowns.disposeAsync())
+      .finally(() => rmSync(this.folder, { recursive: true }))
+  }
+
+  /** Runs `close` once the fixture closes. Helpers that expect a test can thus take the fixture. */
+  teardown(close: () => unknown): void {
+    this.#teardowns.defer(close)
   }
 
   read(file: string): string {
@@ -99,12 +110,12 @@ export class Fixture {
     return this.stele.json(...line.split(' '), ...more, '--as', name)
   }
 
-  /** A sample person's wallet, with the id and a client of their first account. */
-  async person(name: string) {
+  /** A sample person's wallet, with the id and a client of one of their accounts. */
+  async person(name: string, relation = 0) {
     const path = join(this.folder, 'people', name, 'wallet.json')
     const wallet = await this.node.openWallet(path, this.read(`people/${name}/passphrase`).trim())
-    const account = wallet.account(0)
-    const { member } = wallet.relations[0]
+    const account = wallet.account(relation)
+    const { member } = wallet.relations[relation]
     const client = this.clientOf(account)
     const at = this.gateway(member)
     /** Calls a method of the person's own gateway. */
@@ -123,8 +134,13 @@ export class Fixture {
   }
 
   /** A request to the first gateway's FHIR listener, as its development client. Throws unless 2xx. */
-  async fhir(method: string, path: string, body?: object, headers = {}): Promise<Response> {
-    const { fhir, token } = this.gateway(1)
+  fhir(method: string, path: string, body?: object, headers = {}): Promise<Response> {
+    return this.fhirAt(1, method, path, body, headers)
+  }
+
+  /** The same at any member's gateway. */
+  async fhirAt(member: number, method: string, path: string, body?: object, headers = {}) {
+    const { fhir, token } = this.gateway(member)
     const response = await fetch(new URL(path, `${fhir}/`), {
       method,
       body: body && JSON.stringify(body),

@@ -1,54 +1,18 @@
-/**
- * Reads everything in the fixture, as its users would. The generator saves what the released code
- * reads as `expected.json`, and the test compares what today's code reads with it.
- *
- * The readings run in order, and some write. None may return a port, a path, or an id or a time
- * that is new in this run, or the wording of a message. `shows` holds made-up content, so that no
- * reading can be empty.
- */
+/** Reads everything in the fixture of release 0.2.0, under the rules in `reading.ts`. */
 import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { startReceiver } from '../../helpers/receiver.ts'
 import { sha256 } from '../fixture.ts'
-import { waitUntil } from '../network.ts'
+import { stopProcess, waitUntil } from '../network.ts'
 import { MEMBERS, type Fixture } from './open.ts'
+import { call, codeOf, omit, pick, reading, resourcesOf, stored, type Readings } from './reading.ts'
 import { askBeacon, BACKUP_PASSPHRASE, DISPENSED_PACK, ORDER } from './requests.ts'
-import { requestToken, sendResult, weightOf } from './requests.ts'
-
-export interface Reading {
-  readonly shows: readonly string[]
-  read(fixture: Fixture): Promise<unknown>
-}
-export type Readings = Readonly<Record<string, Reading>>
+import { requestToken, restoreBackup, sendResult, weightOf } from './requests.ts'
 
 const GENESIS = ['--genesis', 'genesis.json']
 const TREATMENT = { purpose: 'TREAT', details: { who: 'Dr Rao', device: '', reason: 'follow-up' } }
 
-const reading = (shows: string[], read: Reading['read']): Reading => ({ shows, read })
-const pick = (from: object, ...names: string[]) =>
-  Object.fromEntries(names.map((name) => [name, from[name]]))
-const omit = (from: object, ...names: string[]) =>
-  Object.fromEntries(Object.entries(from).filter(([name]) => !names.includes(name)))
-/** Leaves out what the gateways' background work has added since the start. */
-const stored = (f: Fixture, items) => items.filter(({ timeMs }) => timeMs <= f.notes.stoppedMs)
-const call = async (f: Fixture, who: string, method: string, params?: object) =>
-  (await f.person(who)).call(method, params)
 const get = async (f: Fixture, path: string) => (await f.fhir('GET', path)).json()
-const resourcesOf = ({ entry = [] }) => entry.map(({ resource }) => resource)
-const codeOf = (work: Promise<unknown>) =>
-  work.then(
-    () => 'succeeded',
-    (error) => error.code,
-  )
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    if (error.code === 'ESRCH') return false
-    throw error
-  }
-}
 
 /** The number of resources of each type, and a hash of all their content. */
 async function chartOf(f: Fixture, reader: string, patient: string) {
@@ -94,14 +58,7 @@ export const OFFLINE: Readings = {
   backup: reading(['"hasVault":true', '"hasGateway":true'], async (f) => {
     const backup = join('backups', readdirSync(join(f.folder, 'backups'))[0]!)
     const verified = await f.stele.json('backup', 'verify', backup, ...BACKUP_PASSPHRASE)
-    const keys = ['operator', 'node', 'governance'].flatMap((key) => [
-      `--${key}-passphrase-file`,
-      `${MEMBERS[0]}/passphrase`,
-    ])
-    const governance = ['--governance', `${MEMBERS[0]}/governance.json`]
-    const restore = ['restore', backup, '--out', 'restored', ...BACKUP_PASSPHRASE]
-    const restored = await f.stele.json(...restore, ...governance, ...keys)
-    return { verified, restored: omit(restored, 'folder', 'steps') }
+    return { verified, restored: omit(await restoreBackup(f, backup), 'folder', 'steps') }
   }),
 }
 
@@ -277,18 +234,7 @@ export const ONLINE: Readings = {
   ]),
   // Last, because the custodian stays down.
   'key shares, without the custodian': reading(['Okafor'], async (f) => {
-    const { custodianPid } = f.running.members[0]
-    process.kill(custodianPid)
-    await waitUntil('the custodian to stop', async () => !isRunning(custodianPid))
+    await stopProcess(f.running.members[0].custodianPid)
     return chartOf(f, 'rao', 'ben --type Patient Condition')
   }),
-}
-
-/** The result as plain JSON, with bytes in hex. */
-export async function take(fixture: Fixture, { read }: Reading): Promise<unknown> {
-  const plain = (_key: string, value: unknown) => {
-    if (value instanceof Uint8Array) return fixture.sdk.toHex(value)
-    return typeof value === 'bigint' ? String(value) : value
-  }
-  return JSON.parse(JSON.stringify(await read(fixture), plain))
 }
