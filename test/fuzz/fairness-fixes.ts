@@ -1,9 +1,10 @@
 // The fixes that the check `fairness` guards, in the form of fixes.ts.
 
-const fix = (bug, seed, file, find, put) => ({
+const fix = (bug, seed, file, find, put, keep) => ({
   bug,
   check: 'fairness',
   seed,
+  keep,
   edits: [{ file, find, put }],
 })
 
@@ -14,6 +15,7 @@ export const FAIRNESS_FIXES = {
     'contracts/claims/version-2.ts',
     'isDisputable({ ...row, disputesLeft })',
     'isDisputable(row)',
+    [18, 19, 20],
   ),
   'one-reference': fix(
     'One reference serves a held payment and another payment.',
@@ -35,6 +37,7 @@ export const FAIRNESS_FIXES = {
     'contracts/coin/version-2.ts',
     'settleReward: settleOrEnd,',
     '',
+    [90],
   ),
   'unpaid-table': fix(
     'A table is accepted after its reward has gone back.',

@@ -1,12 +1,20 @@
 // Takes each fix of fixes.ts out. The fuzzer must find the bug with its random moves, and shrink it.
+// At the usual size it replays a fix's saved steps instead, if it has some and they still find the bug.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { bySize } from '../helpers/size.ts'
 import { fuzz } from './command.ts'
 import { FIXES } from './fixes.ts'
-import { edited } from './instrument.ts'
+import { edited, instrument } from './instrument.ts'
+
+// This process has every fix, and replays the steps of each finding.
+instrument()
+const { planOf, play } = await import('./run.ts')
+const { Tally } = await import('./tally.ts')
 
 t.setTimeout(900_000)
+
+const USES_SAVED_STEPS = bySize({ usual: true, full: false })
 
 // A search takes ten seconds, and others of the same check run at the usual size.
 const UNSEARCHED = bySize({
@@ -25,27 +33,36 @@ for (const name of UNSEARCHED)
     }
   })
 
-for (const [name, { bug, check, seed }] of Object.entries(FIXES)) {
+/** Runs the fuzzer without one fix. Returns undefined if it finds nothing. */
+async function findingWithout(name, ...flags) {
+  const options = ['--without', name, '--seed', `${FIXES[name].seed}`, '--json']
+  const { status, stdout, stderr } = await fuzz(...options, ...flags)
+  if (status !== 0 && status !== 1) throw new Error(`the fuzzer ended with ${status}: ${stderr}`)
+  return status === 1 ? JSON.parse(stdout).finding : undefined
+}
+
+async function findBug(t, name) {
+  const { check, seed, keep } = FIXES[name]
+  if (USES_SAVED_STEPS && keep !== undefined) {
+    const replayed = await findingWithout(name, '--keep', keep.join())
+    if (replayed?.check === check) return replayed
+  }
+  const shrinking = UNSHRUNK.includes(name) ? ['--no-shrink'] : []
+  const finding = await findingWithout(name, '--runs', '1000', ...shrinking)
+  if (finding === undefined) throw new Error('no finding in 1,000 runs')
+  if (finding.seed !== seed || (keep !== undefined && keep.join() !== finding.keep.join()))
+    t.comment(`put seed ${finding.seed} and steps ${finding.keep} into fixes.ts for ${name}`)
+  return finding
+}
+
+for (const [name, { bug, check }] of Object.entries(FIXES)) {
   if (UNSEARCHED.includes(name)) continue
   t.test(bug, async (t) => {
-    const { status, stdout, stderr } = await fuzz(
-      '--without',
-      name,
-      '--seed',
-      `${seed}`,
-      '--runs',
-      '1000',
-      '--json',
-      ...(UNSHRUNK.includes(name) ? ['--no-shrink'] : []),
-    )
-    t.equal(status, 1, 'a finding', { stderr })
-    const { finding } = JSON.parse(stdout)
+    const finding = await findBug(t, name)
     t.equal(finding.check, check, finding.message)
     if (!UNSHRUNK.includes(name))
       t.ok(finding.keep.length <= 12, `shrunk to ${finding.keep.length} steps`, { finding })
-    if (finding.seed !== seed) t.comment(`put seed ${finding.seed} into fixes.ts for ${name}`)
-
-    const replay = await fuzz('--seed', `${finding.seed}`, '--keep', finding.keep.join(','))
-    t.equal(replay.status, 0, 'the same steps pass with the fix', replay)
+    const withFix = play(planOf(finding.seed), new Tally(), finding.keep)
+    t.equal(withFix.finding, undefined, 'the same steps pass with the fix')
   })
 }

@@ -1,7 +1,8 @@
 // Fixes that `--without` takes out of the source as it is loaded. No production file knows of it.
 //
-// `check` is the check that must then fail. `seed` is where the test starts to search. If the
-// generators change, the test goes on to the next seeds, and prints the one to put here.
+// `check` is the check that must then fail. `seed` is where the test starts to search, and `keep`
+// lists the steps of that seed to which the finding shrinks. If the generators change, the test
+// searches again, and prints the seed and the steps to put here.
 import { FAIRNESS_FIXES } from './fairness-fixes.ts'
 import { SUPPLY_FIXES } from './supply-fixes.ts'
 
@@ -33,6 +34,7 @@ export const FIXES = {
   'order-counts': {
     bug: 'The count of units under a drug order overflows, and the call throws.',
     check: 'throws',
+    // Without saved steps, every run of the test searches for this bug and shrinks it.
     seed: 6998,
     edits: [{ file: 'contracts/drugs/steps.ts', find: 'Math.min(units, UNITS_MAX)', put: 'units' }],
   },
@@ -40,6 +42,7 @@ export const FIXES = {
     bug: "A thief's representative still reads after the stolen key has ended.",
     check: 'permit',
     seed: 730,
+    keep: [21, 32, 37, 55, 63],
     edits: [
       {
         file: 'contracts/guardians/key-changes.ts',
@@ -52,6 +55,7 @@ export const FIXES = {
     bug: 'A second break-glass outlives the review that found the first unjustified.',
     check: 'permit',
     seed: 299,
+    keep: [82, 84, 97, 100],
     edits: [
       {
         file: 'contracts/emergency/version-2.ts',
@@ -64,6 +68,7 @@ export const FIXES = {
     bug: "A removed member's read-back accounts keep reading.",
     check: 'permit',
     seed: 350,
+    keep: [49, 90, 216, 219],
     edits: [
       {
         file: 'contracts/access/capacities.ts',

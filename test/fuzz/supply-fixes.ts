@@ -6,24 +6,28 @@ export const SUPPLY_FIXES = {
     bug: 'A recalled or expired case is shipped.',
     check: 'recall',
     seed: 97,
+    keep: [18],
     edits: [{ file: STEPS, find: '[...item.contents, ...cases]', put: 'item.contents' }],
   },
   'returned-packs': {
     bug: 'A seller is paid for packs that the buyer has sent back.',
     check: 'payment',
     seed: 224,
+    keep: [0],
     edits: [{ file: 'contracts/drugs/deliveries.ts', find: 'count > 0 && isBack', put: 'false' }],
   },
   'taken-hash': {
     bug: "An event is not recorded because a partner has used the event's hash.",
     check: 'capture',
     seed: 820,
+    keep: [126, 190, 325],
     edits: [{ file: STEPS, find: 'first.by !== by', put: 'false' }],
   },
   'false-report': {
     bug: "A rival's report keeps the holder from dispensing a pack.",
     check: 'report',
     seed: 185,
+    keep: [0],
     edits: [{ file: 'gateway/drugs/verify.ts', find: ' && !isRightful', put: '' }],
   },
 }
