@@ -18,7 +18,7 @@ export async function archivedTrail(t, { site, seaweed, commands, config }) {
   config.set('prune', { keepBlocks: 1 })
   writeFileSync(join(folder, 'config.yaml'), config.toString())
   const preload = `--import=${join(import.meta.dirname, 'later-clock.js')}`
-  process.env = { ...env, STELE_NODE_FLAGS: preload }
+  process.env = { ...env, STELE_NODE_FLAGS: `${env.STELE_NODE_FLAGS} ${preload}` }
   await network.restart(0).finally(() => (process.env = env))
   await network.leader()
 
