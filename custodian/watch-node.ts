@@ -1,4 +1,4 @@
-/** Tells the background work of a custodian or a gateway when its node may have something new. */
+/** Tells the background work of a custodian when its node may have something new. */
 import type { Client } from '../client/create-client.ts'
 import type { Changes } from '../host/changes.ts'
 import { repeat } from '../host/repeat.ts'

@@ -1,11 +1,8 @@
 /** The members' addresses as this gateway uses them: configured, or else announced. */
 import { failureOf } from '../../client/failed-call.ts'
 import type { MemberAddress } from '../../custodian/addresses/address-book.ts'
-import { watchNode } from '../../custodian/watch-node.ts'
-import { Changes } from '../../host/changes.ts'
 import { repeat } from '../../host/repeat.ts'
 import type { GatewayContext } from './context.ts'
-import { OwnNode } from './own-node.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 5_000 }
 const SAVED_BYTES_MAX = 2 * 1024 * 1024
@@ -29,16 +26,10 @@ export async function followAddresses(context: GatewayContext): Promise<void> {
   } catch (error) {
     logger.warn(failureOf(error), 'the stored addresses do not open; reading them from the ledger')
   }
-  const { client } = context.service(OwnNode)
-  const changes = client && new Changes()
-  if (client && changes) {
-    const parts = { client, changes, logger, signal }
-    context.spawn('watching the node', () => watchNode(SCHEDULE.intervalMs, parts))
-  }
   let isSaved = true
   const failure = "the members' addresses could not be updated"
   context.spawn('following addresses', () =>
-    repeat(SCHEDULE, { signal, logger, failure, fieldsOf: failureOf, changes }, async () => {
+    repeat(SCHEDULE, { signal, logger, failure, fieldsOf: failureOf }, async () => {
       if (await book.refresh(institution.client, { signal, retries: 0 })) {
         isSaved = false
         const members = book.list().map(({ member, node, portal }) => ({ member, node, portal }))

@@ -184,7 +184,7 @@ export class NodeCustody implements CustodyPort {
     const { config, rules } = this.#node.parts
     if (rules.members.voters.find(({ node }) => node === config.node)?.member !== caller.member)
       throw forbidden(
-        'only the institution that runs this node may repair or compact packs through it',
+        'only the institution that runs this node may watch, repair or compact through it',
       )
   }
 

@@ -42,7 +42,7 @@ const EXPIRY_LOOK_MS = 1_000
 /** A node: opens what it keeps, has its parts wired, starts them in order and stops them in reverse. */
 export class SteleNode {
   readonly startedAtMs: number
-  /** Wakes the background work of this node and, through `custody_wait`, that of its custodian and gateway. */
+  /** Wakes the background work of this node and, through `custody_wait`, that of its custodian. */
   readonly changes = new Changes()
   readonly #settings: NodeSettings
   readonly #with: NodeCollaborators

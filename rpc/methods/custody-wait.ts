@@ -1,4 +1,4 @@
-/** The method by which a custodian or a gateway waits for work, instead of polling for it. */
+/** The method by which a custodian waits for work, instead of polling for it. */
 import { Type, type Static } from 'typebox'
 import type { Caller } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
@@ -26,7 +26,7 @@ export interface CustodyWaitPort {
 
 export const wait = methodDefiner<{ readonly custody: CustodyWaitPort }>()({
   name: 'custody_wait',
-  summary: 'Waits until the node may have new work for its custodian or gateway.',
+  summary: 'Waits until the node may have new work for its custodian.',
   description:
     "For the node's own institution. If `after` is the current cursor, the call waits up to `waitMs` for an event: a block is applied or becomes final, the leader changes, a tag key is requested, or packs need repair. A node without a leader may be missing blocks, so it returns null at once.",
   params: {
