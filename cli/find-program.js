@@ -3,33 +3,39 @@
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, existsSync, openSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 
-/** The checkout, or the package's dist/. */
-const ROOT = join(import.meta.dirname, '..')
+/** The checkout, or the package's dist/. An old Node must get as far as the launcher's message. */
+const ROOT = fileURLToPath(new URL('..', import.meta.url))
 const SOURCE = join(ROOT, 'cli/main.ts')
 export const BUNDLES = join(ROOT, '.bundles')
 /** Names a checkout's newest bundle, and the files that it was made from. */
-export const CURRENT = join(BUNDLES, 'current.json')
+export const CURRENT = join(BUNDLES, 'newest.json')
 
 /** Changes whenever the file does. `path` is relative to the checkout. */
 export function stampOf(path) {
-  const found = statSync(`${ROOT}/${path}`, { throwIfNoEntry: false })
+  const found = statSync(ROOT + path, { throwIfNoEntry: false })
   return found === undefined ? 'missing' : `${found.size} ${found.mtimeMs}`
 }
 
+/** Undefined before the first build, and if this user cannot read its record or a crash tore it. */
 export function currentBundle() {
-  if (!existsSync(CURRENT)) return undefined
-  const { number, stamps } = JSON.parse(readFileSync(CURRENT, 'utf8'))
-  return { folder: join(BUNDLES, String(number)), stamps }
+  try {
+    const { name, stamps } = JSON.parse(readFileSync(CURRENT, 'utf8'))
+    return { name, folder: join(BUNDLES, name), stamps }
+  } catch (error) {
+    if (error instanceof SyntaxError || ['ENOENT', 'EACCES'].includes(error.code)) return undefined
+    throw error
+  }
 }
 
 const isUpToDate = ({ folder, stamps }) =>
   existsSync(folder) && Object.entries(stamps).every(([path, stamp]) => stampOf(path) === stamp)
 
-/** False after `npm install --omit=dev`, and for a service that may not write to the checkout. */
+/** False after `npm install --omit=dev`, in a read-only checkout, and in that of another user. */
 function canBuild() {
   if (!existsSync(join(ROOT, 'node_modules/rolldown'))) return false
+  if (statSync(ROOT).uid !== process.getuid()) return false
   try {
     accessSync(existsSync(BUNDLES) ? BUNDLES : ROOT, constants.W_OK)
     return true
@@ -45,18 +51,19 @@ export function buildBundle() {
   const script = join(ROOT, 'scripts/build-program.js')
   const { status } = spawnSync(process.execPath, [script], { env, stdio: ['ignore', 2, 2] })
   if (status !== 0) throw new Error('the sources could not be bundled')
-  return currentBundle().folder
+  return currentBundle()
 }
 
-/** Returns the URL of the module that exports `runCli`. */
+/** Returns the `url` of the module that exports `runCli`, and the `name` of a checkout's bundle. */
 export function findProgram() {
-  if (!existsSync(SOURCE)) return pathToFileURL(join(ROOT, 'program/main.js')).href
-  if (process.env.STELE_FROM_SOURCES === '1') return pathToFileURL(SOURCE).href
+  const moduleAt = (path, name = '') => ({ url: pathToFileURL(path).href, name })
+  if (!existsSync(SOURCE)) return moduleAt(join(ROOT, 'program/main.js'))
+  if (process.env.STELE_FROM_SOURCES === '1') return moduleAt(SOURCE)
   const current = currentBundle()
   const isUsable = current !== undefined && isUpToDate(current)
-  if (!isUsable && !canBuild()) return pathToFileURL(SOURCE).href
-  const folder = isUsable ? current.folder : buildBundle()
+  if (!isUsable && !canBuild()) return moduleAt(SOURCE)
+  const { folder, name } = isUsable ? current : buildBundle()
   // A later build removes the bundles that no process holds open.
   openSync(folder, 'r')
-  return pathToFileURL(join(folder, 'main.js')).href
+  return moduleAt(join(folder, 'main.js'), name)
 }

@@ -13,9 +13,6 @@ if (major < 24) {
 process.on('SIGUSR1', () => {})
 // SIGHUP asks a service to reload. It must not end one that is still loading its modules.
 if (['start', 'custodian', 'gateway'].includes(process.argv[2])) process.on('SIGHUP', () => {})
-// Compiled code is kept in a folder of the user's own: later starts take less time and memory. Where there is none nothing is kept.
-const compiled = compileCacheFolder()
-if (compiled !== undefined) modules.enableCompileCache(compiled)
 // Whoever reads the output may stop early (`stele … | head -1`); that ends the command quietly.
 process.stdout.on('error', (error) => {
   if (error.code !== 'EPIPE') throw error
@@ -23,7 +20,15 @@ process.stdout.on('error', (error) => {
 })
 // A child of `stele up` must not outlive it. However the parent ends, the kernel closes this pipe.
 if (process.env.STELE_EXIT_WITH_STDIN === '1') process.stdin.on('close', () => process.exit(1)).resume().unref()
-Promise.resolve().then(() => import(findProgram())).then(async ({ runCli }) => { process.exitCode = await runCli(process.argv) }).catch((error) => {
+async function loadProgram() {
+  const { url, name } = findProgram()
+  // Compiled code is kept in a folder of the user's own: later starts take less time and memory. Where there is none nothing is kept.
+  // Each bundle of a checkout has its own part, which is removed with it.
+  const compiled = compileCacheFolder()
+  if (compiled !== undefined) modules.enableCompileCache(`${compiled}/${name}`)
+  return import(url)
+}
+loadProgram().then(async ({ runCli }) => { process.exitCode = await runCli(process.argv) }).catch((error) => {
   process.stderr.write(`stele: ${error.message}\n`)
   process.exit(1)
 })

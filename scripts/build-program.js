@@ -1,72 +1,79 @@
-// Builds the program of a checkout into a numbered folder of .bundles/, and makes it the current
-// one. A running process loads parts of its bundle later, so a folder stays while it is held open.
+// Builds the program of a checkout into a new folder of .bundles/, and makes it the current one.
+// A running process loads parts of its bundle later. So a folder stays while it is held open, and
+// its name is never used again: the parts of two builds do not fit together.
 import {
   mkdirSync,
   openSync,
   readdirSync,
+  readFileSync,
   readlinkSync,
   renameSync,
   rmSync,
+  statSync,
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
 import { BUNDLES, CURRENT, currentBundle, stampOf } from '../cli/find-program.js'
+import { compileCacheFolder } from '../host/compile-cache.js'
 import { bundleProgram } from './bundle-program.js'
 
-/** Besides the sources, these decide what the bundle holds. */
+/** Besides the sources, these decide what the bundle holds. npm lists its installation in the third. */
 const RECIPE = [
   'package.json',
   'package-lock.json',
+  'node_modules/.package-lock.json',
   'tsconfig.json',
   'scripts/bundle-program.js',
   'scripts/licence-notices.js',
   'scripts/source-links.js',
 ]
 
-/** A process may end at any moment or belong to another user, and only Linux has /proc. */
+/** Undefined if the process has ended or belongs to another user, and without Linux's /proc. */
 function fromProc(read, path) {
   try {
-    return read(path)
+    return read(`/proc/${path}`, 'utf8')
   } catch (error) {
-    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(error.code)) return []
+    if (['ENOENT', 'ESRCH', 'EACCES', 'EPERM'].includes(error.code)) return undefined
     throw error
   }
 }
 
-function removeUnused() {
-  const folders = readdirSync(BUNDLES, { withFileTypes: true })
-    .filter((entry) => entry.isDirectory())
-    .map(({ name }) => join(BUNDLES, name))
-  const open = fromProc(readdirSync, '/proc')
-    .filter((name) => /^\d+$/.test(name))
-    .flatMap((pid) => fromProc(readdirSync, `/proc/${pid}/fd`).map((fd) => `/proc/${pid}/fd/${fd}`))
-    .flatMap((link) => fromProc(readlinkSync, link))
-  const used = new Set([...open, currentBundle()?.folder])
-  for (const folder of folders)
-    if (!used.has(folder)) rmSync(folder, { recursive: true, force: true })
+/** The paths that processes hold open. Undefined if Stele runs where this user cannot look. */
+function openPaths() {
+  const paths = new Set()
+  for (const pid of fromProc(readdirSync, '')?.filter((name) => /^\d+$/.test(name)) ?? []) {
+    const handles = fromProc(readdirSync, `${pid}/fd`)
+    const isStele = () => fromProc(readFileSync, `${pid}/cmdline`)?.includes('cli/launch.js')
+    if (handles === undefined && isStele()) return undefined
+    for (const handle of handles ?? []) paths.add(fromProc(readlinkSync, `${pid}/fd/${handle}`))
+  }
+  return paths
 }
 
-/** The compile cache goes by paths, so the lowest free number keeps it from growing with each edit. */
-function moveToFreeNumber(draft) {
-  for (let number = 0; ; number++) {
-    try {
-      renameSync(draft, join(BUNDLES, String(number)))
-      return number
-    } catch (error) {
-      if (error.code !== 'ENOTEMPTY' && error.code !== 'EEXIST') throw error
-    }
+function removeUnused() {
+  const names = readdirSync(BUNDLES).filter((name) => /^\d+-\d+$/.test(name))
+  const used = openPaths()?.add(currentBundle()?.folder)
+  if (used === undefined) return
+  const compiled = compileCacheFolder()
+  for (const name of names) {
+    const folder = join(BUNDLES, name)
+    const isOwn = statSync(folder, { throwIfNoEntry: false })?.uid === process.getuid()
+    if (used.has(folder) || !isOwn) continue
+    rmSync(folder, { recursive: true, force: true })
+    if (compiled !== undefined) rmSync(join(compiled, name), { recursive: true, force: true })
   }
 }
 
-const draft = join(BUNDLES, `draft-${process.pid}`)
-rmSync(draft, { recursive: true, force: true })
-mkdirSync(draft, { recursive: true })
-openSync(draft, 'r')
+// Services under other users read this code, and none of them may change it.
+process.umask(0o022)
+const name = `${Date.now()}-${process.pid}`
+const folder = join(BUNDLES, name)
+mkdirSync(folder, { recursive: true })
+openSync(folder, 'r')
 
 // A file is stamped before it is read, so an edit during the build leads to another one.
 const stamps = Object.fromEntries(RECIPE.map((path) => [path, stampOf(path)]))
-await bundleProgram(draft, (path) => (stamps[path] = stampOf(path)))
+await bundleProgram(folder, (path) => (stamps[path] = stampOf(path)))
 removeUnused()
-const number = moveToFreeNumber(draft)
-writeFileSync(`${CURRENT}.${process.pid}`, JSON.stringify({ number, stamps }))
+writeFileSync(`${CURRENT}.${process.pid}`, JSON.stringify({ name, stamps }))
 renameSync(`${CURRENT}.${process.pid}`, CURRENT)

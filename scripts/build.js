@@ -23,7 +23,7 @@ for (const name of existsSync(dist) ? readdirSync(dist) : [])
 
 compileEntries()
 // The checkout runs the same bundle that the package ships.
-cpSync(buildBundle(), join(dist, 'program'), { recursive: true })
+cpSync(buildBundle().folder, join(dist, 'program'), { recursive: true })
 await import('./build-portal.js')
 
 const { versionOfSources } = await import('../dist/host/build-version.js')

@@ -53,7 +53,7 @@ function checkout(t) {
   const run = (command, more) =>
     spawnSync(process.execPath, [launch, command], { env: { ...env, ...more }, encoding: 'utf8' })
   const start = (command) => spawn(process.execPath, [launch, command], { env })
-  const bundles = () => readdirSync(join(root, '.bundles')).filter((name) => /^\d+$/.test(name))
+  const bundles = () => readdirSync(join(root, '.bundles')).filter((name) => /^\d/.test(name))
   return { root, write, run, start, bundles }
 }
 
@@ -63,17 +63,29 @@ t.test('an edit takes effect at once, and a running process keeps its own bundle
   t.teardown(() => running.kill())
   await once(running.stderr, 'data')
   t.equal(run('where').stdout, 'one\n')
-  t.same(bundles(), ['0'], 'unchanged sources are built once')
+  const [first, ...others] = bundles()
+  t.same(others, [], 'unchanged sources are built once')
 
   write('cli/commands/thread.ts', threadSaying('second'))
   for (const word of ['eight', 'eleven', 'fifteen']) {
     write('cli/commands/where.ts', `console.log('${word}')`)
     t.equal(run('where').stdout, `${word}\n`)
   }
-  t.same(bundles(), ['0', '1', '2'], 'the one in use, the newest, and the one before it')
+  t.has(bundles(), { 0: first, length: 3 }, 'the one in use, the newest, and the one before it')
   running.stdin.end()
   t.equal(await text(running.stdout), 'first thread\n')
   t.equal(run('later').stdout, 'second thread\n', 'the build found the thread and its data')
+})
+
+t.test('a torn record of the build, or a new installation, leads to a new bundle', async (t) => {
+  const { write, run, bundles } = checkout(t)
+  run('where')
+  for (const path of ['.bundles/newest.json', 'node_modules/.package-lock.json']) {
+    const newest = bundles().at(-1)
+    write(path, '{')
+    t.equal(run('where').stdout, 'one\n', path)
+    t.not(bundles().at(-1), newest)
+  }
 })
 
 t.test('a stack trace names the source, and the sources can run instead', async (t) => {
