@@ -15,7 +15,7 @@ t.test('a seed fixes the messages and the truth', async (t) => {
 })
 
 t.test('the short run has every kind of event, and every route', async (t) => {
-  const stories = simulate(1, 300)
+  const stories = simulate(1, 200)
   t.same(new Set(stories.flatMap(({ events }) => events)), new Set(EVENTS))
   const routes = stories.flatMap(({ messages }) => messages.map(({ route }) => route))
   t.same(new Set(routes), new Set(['mllp', 'ingest', 'fhir']))
