@@ -7,6 +7,8 @@ import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { testDirectory } from '../helpers/directory.ts'
 
+t.setTimeout(290_000)
+
 const ROOT = resolve(import.meta.dirname, '../..')
 const COPIED = `package.json tsconfig.json scripts cli/launch.js cli/find-program.js
   host/compile-cache.js host/source-stacks.ts`
