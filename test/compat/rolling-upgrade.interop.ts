@@ -10,14 +10,15 @@ import t from 'tap'
 import * as sdk from '../../client/index.ts'
 import { provenAccounts } from '../../client/proven-rows.ts'
 import { openWallet } from '../../keystore/wallet-store.ts'
+import { bySize } from '../helpers/size.ts'
 import { bytes, hex, texts, WALLET_PASSPHRASE } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
 import { importFrom, RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts'
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
 
 const WRITERS = 3
-const WRITES_PER_STAGE = 9
-const PAUSE_MS = 500
+const WRITES_PER_STAGE = bySize({ usual: 3, full: 9 })
+const PAUSE_MS = bySize({ usual: 2000, full: 500 })
 const expected = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'expected.json'), 'utf8'))
 
 /** Enrols accounts until it is stopped. A write whose outcome is unknown is not acknowledged. */
