@@ -7,7 +7,7 @@ import { stopProcess, waitUntil } from '../network.ts'
 import { MEMBERS, type Fixture } from './open.ts'
 import { call, codeOf, omit, pick, reading, resourcesOf, stored, type Readings } from './reading.ts'
 import { askBeacon, BACKUP_PASSPHRASE, DISPENSED_PACK, ORDER } from './requests.ts'
-import { requestToken, restoreBackup, sendResult, weightOf } from './requests.ts'
+import { requestToken, sendResult, weightOf } from './requests.ts'
 
 const GENESIS = ['--genesis', 'genesis.json']
 const TREATMENT = { purpose: 'TREAT', details: { who: 'Dr Rao', device: '', reason: 'follow-up' } }
@@ -26,6 +26,17 @@ async function chartOf(f: Fixture, reader: string, patient: string) {
     names: resources.flatMap(({ resourceType, name }) => (resourceType === 'Patient' ? name : [])),
     sha256: sha256(Buffer.from(texts.join('\n'))),
   }
+}
+
+/** Restores a backup of the first member into the folder `restored`. */
+export function restoreBackup(f: Fixture, backup: string) {
+  const keys = ['operator', 'node', 'governance'].flatMap((key) => [
+    `--${key}-passphrase-file`,
+    `${MEMBERS[0]}/passphrase`,
+  ])
+  const governance = ['--governance', `${MEMBERS[0]}/governance.json`]
+  const restore = ['restore', backup, '--out', 'restored', ...BACKUP_PASSPHRASE]
+  return f.stele.json(...restore, ...governance, ...keys)
 }
 
 /** These come first, while the network is stopped. */

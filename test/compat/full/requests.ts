@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { importJWK, SignJWT } from 'jose'
 import { exchange, framed } from '../../helpers/mllp.ts'
-import { MEMBERS, type Fixture } from './open.ts'
+import type { Fixture } from './open.ts'
 
 export const GTIN = '09521004000014'
 export const ORDER = 'urn:epcglobal:cbv:bt:9521001000000:PO-1'
@@ -45,17 +45,6 @@ export async function requestToken(fixture: Fixture, jti: string) {
     scope: 'system/Observation.rs',
   })
   return (await fetch(url, { method: 'POST', body })).json()
-}
-
-/** Restores a backup of the first member into the folder `restored`. */
-export function restoreBackup(f: Fixture, backup: string) {
-  const keys = ['operator', 'node', 'governance'].flatMap((key) => [
-    `--${key}-passphrase-file`,
-    `${MEMBERS[0]}/passphrase`,
-  ])
-  const governance = ['--governance', `${MEMBERS[0]}/governance.json`]
-  const restore = ['restore', backup, '--out', 'restored', ...BACKUP_PASSPHRASE]
-  return f.stele.json(...restore, ...governance, ...keys)
 }
 
 /** Asks the Beacon how many people carry the allele at a position. */
