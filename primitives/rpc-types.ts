@@ -2080,7 +2080,7 @@ export interface SignedMethods {
     }
     readonly result: RpcChangedCharts
   }
-  /** Waits until the node may have new work for its custodian or gateway. */
+  /** Waits until the node may have new work for its custodian. */
   custody_wait: {
     readonly params: {
       /** the cursor of the last response */
