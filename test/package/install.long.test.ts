@@ -1,6 +1,6 @@
 // Goal: the package works for someone who installs it into an empty project outside the checkout.
 // Method: the real npm, with the machine's own Node on the PATH. Needs the npm registry or cache.
-import { copyFileSync, existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { build } from 'esbuild'
@@ -43,18 +43,28 @@ const tsc = (project, ...args) =>
     ...args,
   )
 
-// npm installs from a git URL by packing the commit and installing that tarball, so one installation
-// covers both ways. Uncommitted changes are packed from the folder instead.
 const git = (...args) => run(ROOT, 'git', ...args)
 const isCommitted =
   existsSync(join(ROOT, '.git')) &&
   (await git('status', '--porcelain', '-uno', '--', '.', ':!package-lock.json')) === ''
 const commit = isCommitted ? (await git('rev-parse', 'HEAD')).trim() : undefined
 
+/**
+ * For a git URL, npm clones the commit, installs and builds it, and packs the result. The full size
+ * lets npm do all that. CI has done the first steps for its own clone, so it only packs that build.
+ */
+function whatToPack() {
+  if (isCommitted && bySize({ usual: false, full: true })) return [`git+file://${ROOT}#${commit}`]
+  const built = join(ROOT, 'dist/VERSION')
+  const isBuilt = existsSync(built) && readFileSync(built, 'utf8').trim() === versionOfSources(ROOT)
+  return isBuilt ? ['.', '--ignore-scripts'] : ['.']
+}
+
 t.test('installed from a tarball', async (t) => {
-  const source = isCommitted ? `git+file://${ROOT}#${commit}` : '.'
   const [packed] = Object.values(
-    JSON.parse(await run(ROOT, 'npm', 'pack', source, '--json', '--pack-destination', folder)),
+    JSON.parse(
+      await run(ROOT, 'npm', 'pack', ...whatToPack(), '--json', '--pack-destination', folder),
+    ),
   )
   const paths = packed.files.map(({ path }) => path)
   t.ok(paths.includes('docs/errors.md'), 'the manual is shipped')
@@ -104,7 +114,7 @@ t.test('installed from a tarball', async (t) => {
   const built = await stele(project, '--version')
   t.equal(built, `${versionOfSources(ROOT)}\n`)
   const skip = !isCommitted && 'this copy has uncommitted changes, or is no git checkout'
-  t.ok(built.endsWith(`+g${commit?.slice(0, 10)}\n`), 'a git URL builds its commit', { skip })
+  t.ok(built.endsWith(`+g${commit?.slice(0, 10)}\n`), 'the package names its commit', { skip })
   t.match(await stele(project, '--help'), /^ +demo\b/m)
 
   await t.test('the installation guide', (t) =>
