@@ -83,8 +83,9 @@ export async function useProgram(t, project, inherited) {
 
   await t.test('a gateway moves to PostgreSQL, and takes a bulk import there', async (t) => {
     const [{ pid, config, fhir, token }] = ready.gateways
-    process.kill(pid)
+    // It starts first, or it could choose a port that the gateway has just given up.
     const { database } = await startPostgres(t)
+    process.kill(pid)
     await eventually(
       async () => processesOf(config),
       ({ length }) => length === 0,
