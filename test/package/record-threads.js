@@ -1,5 +1,6 @@
 // Preloaded into the package's processes: appends each thread that one starts, and each error of a
 // thread, to the file named by THREADS_LOG. Several callers go on without a thread that has failed.
+import { errorMonitor } from 'node:events'
 import { appendFileSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { basename } from 'node:path'
@@ -11,7 +12,7 @@ threads.Worker = class extends threads.Worker {
   constructor(module, options) {
     super(module, options)
     record(basename(String(module)))
-    this.on('error', (error) => record(`failed: ${error.message}`))
+    this.on(errorMonitor, (error) => record(`failed: ${error.message}`))
   }
 }
 syncBuiltinESMExports()

@@ -95,12 +95,11 @@ export async function useProgram(t, project, inherited) {
     const args = ['gateway', '--config', config, '--json']
     await serve(t, launcher, args, { env }, (child) => child.kill())
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/fhir+ndjson' }
-    await eventually(
-      () => fetch(`${fhir}/metadata`),
-      ({ ok }) => ok,
-    )
+    const metadata = () => fetch(`${fhir}/metadata`, { signal: AbortSignal.timeout(10_000) })
+    await eventually(metadata, ({ ok }) => ok)
     const body = exportOf('imported', IMPORTED_LINES)
-    const answer = await (await fetch(`${fhir}/$import`, { method: 'POST', headers, body })).json()
+    const request = { method: 'POST', headers, body, signal: AbortSignal.timeout(300_000) }
+    const answer = await (await fetch(`${fhir}/$import`, request)).json()
     t.same(answer.parameter?.[0], { name: 'created', valueInteger: IMPORTED_LINES }, { answer })
   })
 
