@@ -82,6 +82,7 @@ export async function upgradeProtocol(
     const activation = membership.activations.find(isNewestProtocol)
     if (activation !== undefined) {
       await fillBlocks(client, membership.asOf.height, activation.height, report)
+      await membershipFrom(client, activation.height)
       return { state: 'active', protocol: activation.version, height: activation.height }
     }
     requireNotRefused(membership, followed)
