@@ -7,6 +7,7 @@ import { accessV2 } from './access/version-2.ts'
 import { accessV3 } from './access/version-3.ts'
 import { charts } from './charts/contract.ts'
 import { chartsV2 } from './charts/version-2.ts'
+import { chartsV3 } from './charts/version-3.ts'
 import { claims } from './claims/contract.ts'
 import { claimsV2 } from './claims/version-2.ts'
 import { coin } from './coin/contract.ts'
@@ -75,24 +76,30 @@ const THIRD: readonly Contract[] = [
   searchV2,
 ]
 
+/** The versions that protocol 4 adds. */
+const FOURTH: readonly Contract[] = [chartsV3]
+
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [
   ...older.filter(({ name }) => newer.every((each) => each.name !== name)),
   ...newer,
 ]
 
+const third = {
+  ...membership,
+  version: 3,
+  calls: { ...membership.calls, announce },
+  proofRights: [
+    ...proofRights,
+    { table: rosterTable, allows: 'anyAccount' },
+    { table: addresses, allows: 'anyAccount' },
+  ],
+  brings: over(SECOND, THIRD),
+  begin: adoptConfirmedAccounts,
+} satisfies Contract
+
 export const PROTOCOLS: readonly Contract[] = [
   { ...membership, version: 2, proofRights, brings: SECOND },
-  {
-    ...membership,
-    version: 3,
-    calls: { ...membership.calls, announce },
-    proofRights: [
-      ...proofRights,
-      { table: rosterTable, allows: 'anyAccount' },
-      { table: addresses, allows: 'anyAccount' },
-    ],
-    brings: over(SECOND, THIRD),
-    begin: adoptConfirmedAccounts,
-  },
+  third,
+  { ...third, version: 4, brings: over(third.brings, FOURTH) },
 ]

@@ -1,7 +1,7 @@
 /** Protocol versions: the sets of contract versions that a network runs (contracts/protocols.ts). */
 
 /** The protocol that a new network starts with. It is the `v` of the genesis. */
-export const NEWEST_PROTOCOL = 3
+export const NEWEST_PROTOCOL = 4
 
 /** The first protocol with packs, chart requests and key shares. */
 export const CHARTS_PROTOCOL = 2
@@ -17,6 +17,9 @@ export const VOLUMES_PROTOCOL = 3
 
 /** The first protocol in which a search index has segments in parts, and says what it lacks. */
 export const LARGE_INDEX_PROTOCOL = 3
+
+/** The first protocol in which a dealing may name a holder that was away. */
+export const HANDOFF_PROTOCOL = 4
 
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

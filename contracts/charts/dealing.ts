@@ -12,7 +12,7 @@ import { refuse } from './codes.ts'
 import { isCustodianOf } from './read.ts'
 import { dealings, packs } from './tables.ts'
 
-const isAscending = ({ holders }: SignedDealing): boolean =>
+export const isAscending = ({ holders }: SignedDealing): boolean =>
   holders.every(({ node }, i) => i === 0 || node > holders[i - 1]!.node)
 
 /** The holders' signatures. Those of unknown nodes are left out; the check refuses them. */

@@ -1,4 +1,4 @@
-/** Turns the members' votes for protocol 3 into read-back approvals, before its first block runs. */
+/** Turns the members' votes into read-back approvals, when a network reaches or skips protocol 3. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import {
   confirmationText,
@@ -7,6 +7,7 @@ import {
 } from '../../primitives/calls/read-back.ts'
 import { AUTHORITY_PROTOCOL, PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
 import { readGovernance } from '../membership/members.ts'
+import { protocolAt } from '../membership/protocol.ts'
 import { ballots, members, proposalList, proposals } from '../membership/tables.ts'
 import type { Reader, Writer } from '../runtime/table.ts'
 import { groups } from './groups.ts'
@@ -18,14 +19,14 @@ export const stagedIds = (reader: Reader, institution: Uint8Array): Uint8Array[]
     .filter(({ until }) => until === STAGED_UNTIL)
     .map(({ group }) => group)
 
-/** Undefined on a network that began with protocol 3. */
-function upgradeProposal(reader: Reader): Uint8Array | undefined {
+/** Undefined on a network that began with this protocol. */
+function upgradeProposal(reader: Reader, protocol: number): Uint8Array | undefined {
   for (let at = readGovernance(reader).proposals - 1; at >= 0; at--) {
     const id = reader.get(proposalList, at)!
     const { state, change } = reader.get(proposals, id)!
     if (state !== 'passed' || change.kind !== 'activate') continue
     const { contract, version } = change.value
-    if (contract === PROTOCOL_CONTRACT && version === AUTHORITY_PROTOCOL) return id
+    if (contract === PROTOCOL_CONTRACT && version === protocol) return id
   }
   return undefined
 }
@@ -35,7 +36,8 @@ function upgradeProposal(reader: Reader): Uint8Array | undefined {
  * from the one in the ballot, the operator key has changed it since, and no account is confirmed.
  */
 export function adoptConfirmedAccounts(writer: Writer, height: bigint): void {
-  const proposal = upgradeProposal(writer)
+  if (protocolAt(writer, height - 1n) >= AUTHORITY_PROTOCOL) return
+  const proposal = upgradeProposal(writer, protocolAt(writer, height))
   if (proposal === undefined) return
   for (let member = 1; member < readGovernance(writer).nextMember; member++) {
     const { account } = writer.get(members, member)!

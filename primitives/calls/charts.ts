@@ -50,6 +50,10 @@ export const signedDealing = struct({
 })
 export type SignedDealing = Infer<typeof signedDealing>
 
+/** The holders that signed. From protocol 4 on, one that was away has zeros for a signature. */
+export const signersOf = ({ holders }: SignedDealing): SignedDealing['holders'] =>
+  holders.filter(({ signature }) => signature.some((byte) => byte !== 0))
+
 /** The blob of an entry that is too large for the pack's own blob. */
 export const packFile = struct({ slot: u32, blob: hash32, size: u64 })
 export type PackFile = Infer<typeof packFile>

@@ -47,9 +47,9 @@ function stage(world, { account }) {
 }
 
 /** `firstVote` casts the vote of member 1, if any. `meanwhile` runs before each block of the notice. */
-function switchProtocol(world, firstVote = () => {}, meanwhile = () => {}) {
+function switchProtocol(world, firstVote = () => {}, meanwhile = () => {}, version = 3) {
   const height = world.height + 120n
-  const value = { contract: 'membership', version: 3, height }
+  const value = { contract: 'membership', version, height }
   const proposal = propose(world, { kind: 'activate', value })
   firstVote((text) => vote(world, proposal, 1, text))
   for (const member of [2, 3, 4]) vote(world, proposal, member)
@@ -158,6 +158,23 @@ t.test('the vote confirms accounts, which read at every block of the switch', as
     t.equal(joinReadBack(world, 1, each), 'READ_BACK_NOT_APPROVED')
   }
   t.strictSame(stagedIds(world.reader, world.hospital.account), [])
+})
+
+t.test('a network that skips protocol 3 gets the accounts that the vote confirmed', async (t) => {
+  const { world, reads, system } = stored({ v: 2 })
+  const other = world.enroll(1, 'service', 'other')
+  for (const each of [system, other]) joinReadBack(world, 1, each)
+  switchProtocol(world, (cast) => cast(stage(world, system)), undefined, 4)
+  t.strictSame([reads(system), reads(other)], [BOTH, ['deny']])
+})
+
+t.test('the vote for protocol 4 carries over no account that the one before stopped', async (t) => {
+  const { world, reads, system } = stored({ v: 2 })
+  const other = world.enroll(1, 'service', 'other')
+  for (const each of [system, other]) joinReadBack(world, 1, each)
+  switchProtocol(world, (cast) => cast(stage(world, system)))
+  switchProtocol(world, undefined, undefined, 4)
+  t.strictSame([reads(system), reads(other)], [BOTH, ['deny']])
 })
 
 t.test('the operator key cannot add to the list that a ballot confirmed', async (t) => {

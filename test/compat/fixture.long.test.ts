@@ -186,10 +186,10 @@ t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
     t.has(results, [
       { state: 'voting', yes: [1] },
       { state: 'voting', yes: [1, 2] },
-      { state: 'active', protocol: 3 },
-      { state: 'active', protocol: 3 },
+      { state: 'active', protocol: 4 },
+      { state: 'active', protocol: 4 },
     ])
-    t.match(await stele.run('status', '--rpc', nodes[2]!.rpc), /^protocol +3$/m)
+    t.match(await stele.run('status', '--rpc', nodes[2]!.rpc), /^protocol +4$/m)
   })
 
   await t.test('the old records are in the chart beside new ones', TIMEOUT, async (t) => {

@@ -158,7 +158,7 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
     const keys = ['--config', `${name}/custodian.yaml`, '--governance', `${name}/governance.json`]
     return after.json('member', 'upgrade', '--wait', '--confirm-all', ...keys)
   })
-  for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 3 })
+  for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 4 })
 
   async function closeTwo(t, library, institution, patient): Promise<void> {
     const [withdrawn, erased] = [records.shift(), records.shift()]

@@ -138,7 +138,7 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
     const keys = ['--config', `${name}/custodian.yaml`, '--governance', `${name}/governance.json`]
     return after.json('member', 'upgrade', '--wait', ...keys)
   })
-  for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 3 })
+  for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 4 })
   await Promise.all([load.advance(), storeRecord(after)])
   await load.stop()
   t.comment(

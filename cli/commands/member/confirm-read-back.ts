@@ -88,8 +88,11 @@ export class ReadBackConfirmation {
   /** The `text` of the member's ballot. Null confirms nothing, and carries the whole group over. */
   async ballotText(): Promise<Uint8Array | null> {
     const { client } = this.#institution
+    const { protocol } = await listReadBack(client)
+    // From protocol 3 on, the governance key approves each account, and a ballot changes nothing.
+    if (protocol >= AUTHORITY_PROTOCOL) return null
     // Protocol 1 has no groups, and so no read-back accounts.
-    if ((await listReadBack(client)).protocol < CHARTS_PROTOCOL) return confirmationText([])
+    if (protocol < CHARTS_PROTOCOL) return confirmationText([])
     const chosen = await this.#choose()
     if (chosen !== undefined && (await stage(client, chosen))) {
       const { staged } = await listReadBack(client)

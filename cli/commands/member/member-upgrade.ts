@@ -8,6 +8,7 @@ import {
   isConfirmationText,
   stagedId,
 } from '../../../primitives/calls/read-back.ts'
+import { AUTHORITY_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { collect, openDesk } from '../../support/command-options.ts'
 import { print, printJson, say } from '../../support/output.ts'
@@ -37,9 +38,9 @@ Update every node first, then run this at each member. The first run proposes, t
 the run that casts the deciding vote returns when the network has switched. It is safe to repeat.
 
 From protocol 3 on, an account reads the institution's charts without consent only if the governance
-key approved it. The command lists those accounts, and asks about each. Those that you do not confirm
-stop at the switch. Without a terminal and without a --confirm option, all of them keep reading until
-you run the command again after the switch.
+key approved it. On an earlier protocol, the command lists those accounts, and asks about each. Those
+that you do not confirm stop at the switch. Without a terminal and without a --confirm option, all of
+them keep reading until you run the command again after the switch.
 
 ${ALLERGIES}`
 
@@ -72,10 +73,11 @@ export function registerUpgrade(
     .option(...GATEWAY_OPTION)
     .addHelpText('after', HELP)
     .action(async (options: Options) => {
-      say(`note: ${ALLERGIES}`)
       const institution = await openDesk(options)
       try {
         const { client, member } = institution
+        const { protocol = 1 } = await client.call('node_info', {})
+        if (protocol < AUTHORITY_PROTOCOL) say(`note: ${ALLERGIES}`)
         let key: Promise<Signer> | undefined
         const openKey = (): Promise<Signer> => (key ??= governanceKey(options))
         const confirmation = new ReadBackConfirmation(institution, options)
@@ -119,9 +121,9 @@ interface ReadBackOutcome {
 async function outcomeOf(
   { client, member }: Institution,
   status: UpgradeStatus,
-  { items, staged, carriesOver }: NamedAccounts,
+  { protocol, items, staged, carriesOver }: NamedAccounts,
 ): Promise<ReadBackOutcome> {
-  if (status.state === 'active') {
+  if (status.state === 'active' || protocol >= AUTHORITY_PROTOCOL) {
     const accounts = items.map((item) => ({ ...item, confirmed: item.standing === 'approved' }))
     return { decided: !carriesOver, accounts }
   }
@@ -144,6 +146,6 @@ function describeReadBack({ decided, accounts }: ReadBackOutcome, listed: NamedA
   const ids = confirmed.map(({ account }) => `${account.slice(0, 12)}…`)
   lines.push(`confirmed: ${ids.join(', ') || 'none'}`)
   if (confirmed.length < accounts.length)
-    lines.push('under protocol 3 the others need `stele identity read-back approve`')
+    lines.push('from protocol 3 on, the others need `stele identity read-back approve`')
   return lines
 }
