@@ -1,5 +1,5 @@
 /** Connections to PostgreSQL, its tables, and its errors. */
-import type { ClientConfig, Pool, PoolClient, QueryResultRow } from 'pg'
+import type { Client, ClientBase, ClientConfig, Pool, PoolClient, QueryResultRow } from 'pg'
 import { readTextFile } from '../../host/text.ts'
 import { readCertificates } from '../../host/tls.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -71,12 +71,25 @@ export async function query<Row extends QueryResultRow>(
   }
 }
 
+/**
+ * If an administrator cancels a commit that waits for its standby, PostgreSQL reports success with
+ * a warning. This makes the statement fail, because a promoted standby would lack the write.
+ */
+export function refuseLocalCommits(client: ClientBase): void {
+  client.on('notice', ({ routine }) => {
+    if (routine !== 'SyncRepWaitForLSN') return
+    const { connection } = client as Client
+    connection.emit('error', new Error('the wait for a synchronous standby was terminated'))
+  })
+}
+
 /** Creates the tables on first use. */
 export async function openPool(settings: DatabaseSettings): Promise<Pool> {
   const { default: pg } = await import('pg')
   const pool = new pg.Pool({ ...clientConfig(settings), allowExitOnIdle: true })
   // The pool replaces a broken connection, and a query on one gets the error itself.
   pool.on('error', () => {}).on('connect', (client) => client.on('error', () => {}))
+  pool.on('connect', refuseLocalCommits)
   await query(pool, TABLES)
   return pool
 }

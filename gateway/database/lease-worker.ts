@@ -4,7 +4,8 @@ import { parentPort, workerData } from 'node:worker_threads'
 import pg from 'pg'
 import { errorCode } from '../../primitives/error.ts'
 import { sleep } from '../../primitives/retry.ts'
-import { clientConfig, databaseError } from './connection.ts'
+import { CommitProbe } from './commit-probe.ts'
+import { clientConfig, databaseError, refuseLocalCommits } from './connection.ts'
 import type { Holder, LeaseOptions, LeaseView } from './lease.ts'
 
 const { database, host, port, leaseMs } = workerData as LeaseOptions
@@ -32,6 +33,13 @@ parentPort!.on('message', (said: boolean | 'stop') => {
 })
 const mayHold = (): boolean => !main.isStopping && performance.now() - main.heardMs < HUNG_MS
 
+const probe = new CommitProbe(workerData as LeaseOptions)
+const probing = probe.runUntil(() => main.isStopping)
+/** A database that does not commit counts as down, so no gateway holds or takes the lease. */
+function requireCommits(): void {
+  if (probe.fault) throw new Error(probe.fault.failure)
+}
+
 let ownTerm: string | undefined
 let reported: string | undefined
 function report(view: LeaseView): void {
@@ -52,6 +60,7 @@ function isRefused({ host, port }: Holder): Promise<boolean> {
 async function follow(client: pg.Client): Promise<LeaseRow | undefined> {
   let [last, renewedMs, healthyMs] = [undefined as LeaseRow | undefined, 0, 0]
   for (; !main.isStopping; await sleep(PAUSE_MS)) {
+    requireCommits()
     const row = (await client.query<LeaseRow>(READ)).rows[0]!
     const [nowMs, isNew] = [performance.now(), row.term !== last?.term]
     if (isNew || row.beat !== last?.beat) renewedMs = nowMs
@@ -75,6 +84,7 @@ async function hold(client: pg.Client, { term, beat }: LeaseRow): Promise<void> 
   report({ holder, deadline })
   try {
     for (; mayHold(); await sleep(PAUSE_MS)) {
+      requireCommits()
       const next = process.hrtime.bigint() + HELD_NS
       if ((await client.query(RENEW, [ownTerm, main.isHealthy])).rowCount === 0) break
       if (Atomics.compareExchange(deadline, 0, until, next) !== until) break
@@ -82,8 +92,8 @@ async function hold(client: pg.Client, { term, beat }: LeaseRow): Promise<void> 
     }
   } finally {
     Atomics.store(deadline, 0, 0n)
-    report({})
   }
+  report({})
   await client.query(RELEASE, [ownTerm])
   // Another gateway gets the first try.
   if (!main.isStopping) await sleep(5 * PAUSE_MS)
@@ -92,16 +102,19 @@ async function hold(client: pg.Client, { term, beat }: LeaseRow): Promise<void> 
 for (; !main.isStopping; await sleep(PAUSE_MS)) {
   let client: pg.Client | undefined
   try {
+    requireCommits()
     const limits = { connectionTimeoutMillis: leaseMs, query_timeout: leaseMs }
     client = new pg.Client({ ...clientConfig(database), ...limits, statement_timeout: leaseMs })
+    refuseLocalCommits(client)
     // The next query fails too, and that is reported.
     await client.on('error', () => {}).connect()
     await client.query(RELEASE, [ownTerm])
     for (let row; (row = await follow(client));) await hold(client, row)
   } catch (error) {
-    report({ failure: databaseError(error).message })
+    report(probe.fault ?? { failure: databaseError(error).message })
   } finally {
     client?.connection.stream.destroy()
   }
 }
+await probing
 parentPort!.close()

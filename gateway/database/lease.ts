@@ -20,6 +20,8 @@ export interface LeaseView {
   readonly holder?: Holder
   /** Why the database cannot be used. */
   readonly failure?: string
+  /** What any caller may be told of the failure. It names no host and no user. */
+  readonly publicCause?: string
   /** For this gateway's own term: when it ends, by `process.hrtime`. Either thread may set it to 0. */
   readonly deadline?: BigInt64Array
 }

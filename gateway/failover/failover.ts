@@ -84,6 +84,10 @@ export async function startFailover(
     { database, leaseMs: 1000 * (database.leaseSeconds ?? 3), ...address },
     begin,
   )
+  lease.watchers.add(() => {
+    const { failure: reason } = lease.view
+    if (reason !== undefined) logger.warn({ reason }, 'waiting for the database')
+  })
   const relay = new Relay(psk, lease)
   undo.defer(() => lease.stop().finally(() => relay.close()))
   await poll(async () => lease.view.holder, { until: Boolean, pauseMs: 20 })

@@ -47,11 +47,13 @@ export function createRelayServer(
   })
 }
 
-export const interrupted = (): Refusal =>
+const aside = (cause?: string): string => (cause === undefined ? '' : ` (${cause})`)
+
+export const interrupted = (cause?: string): Refusal =>
   new Refusal(
     503,
     'GATEWAY_INTERRUPTED',
-    'the active gateway failed during this request, which may or may not have taken effect',
+    `the active gateway failed during this request, which may or may not have taken effect${aside(cause)}`,
   )
 
 export class Relay {
@@ -71,9 +73,11 @@ export class Relay {
     const untilMs = performance.now() + waitMs
     let reason: string | undefined
     for (; performance.now() < untilMs && !relayed.signal?.aborted; await sleep(50)) {
-      const { holder, failure } = this.#lease.view
-      if (failure !== undefined)
-        throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the database is not available; try again')
+      const { holder, failure, publicCause } = this.#lease.view
+      if (failure !== undefined) {
+        const message = `the database is not available${aside(publicCause)}; try again`
+        throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
+      }
       try {
         if (holder) return await this.#attempt(holder, service, relayed, untilMs)
       } catch (error) {
@@ -113,7 +117,9 @@ export class Relay {
         // A refusal can come before the end of the body.
         resolve(response.once('end', () => call.writableEnded || call.destroy()))
       })
-      call.on('error', (error) => reject(isBegun ? interrupted() : error))
+      call.on('error', (error) =>
+        reject(isBegun ? interrupted(this.#lease.view.publicCause) : error),
+      )
       call.on('close', () => {
         clearTimeout(timer)
         this.#lease.watchers.delete(cancel)

@@ -157,6 +157,19 @@ t.test('the lease outlasts a busy thread, leaves an unhealthy gateway, and fence
   await until(() => first.view.deadline)
 })
 
+t.test('a write whose wait for the standby is cancelled is not acknowledged', async (t) => {
+  const store = await (await newSite(t)).contextOf(randomBytes(32)).store('things')
+  await postgres.requireStandby('absent')
+  const refused = t.rejects(store.put('a', 1), { message: /synchronous standby/, retryable: true })
+  const cancel = `SELECT pg_cancel_backend(pid) FROM pg_stat_activity
+    WHERE wait_event = 'SyncRep' AND usename = 'stele'`
+  await until(async () => (await postgres.sql(cancel)).length)
+  await refused
+  await postgres.requireStandby('')
+  await store.put('a', 2)
+  t.equal(await store.get('a'), 2)
+})
+
 t.test('after its deadline, a term reaches neither a node nor the custodian', async (t) => {
   const deadline = BigInt64Array.of(2n ** 62n)
   const transport = { request: async (_method, params) => params, nodes: () => [transport] }

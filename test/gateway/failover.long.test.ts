@@ -308,6 +308,34 @@ t.test('both outlive a crash of the database', LONG, async (t) => {
   t.same([...new Set(stored.map(({ meta }) => meta.versionId))], ['1'])
 })
 
+t.test('both refuse writes while the database lacks its synchronous standby', LONG, async (t) => {
+  const [active] = await roles()
+  await signIn(active)
+  await postgres.requireStandby('absent')
+  const caught = write(active)
+  const refused = await ask(active, tokenUrl, { method: 'POST', body: await newAssertion() })
+  t.match(refused, { status: 503, text: /synchronous standby/ }, 'a write that had begun')
+  for (const gateway of gateways) {
+    const { status } = await eventually(
+      () => probe(gateway),
+      ({ text }) => /database.*synchronous_standby_names/.test(text),
+    )
+    t.equal(status, 503)
+    t.match(await ask(gateway, SEARCH), { status: 503, text: /synchronous standby/ })
+    t.same(await sendAll(gateway.mllp, resultOf(person, 21)), ['AR GATEWAY_UNAVAILABLE'])
+  }
+  t.equal(await Promise.race([caught, 'unacknowledged']), 'unacknowledged')
+  const probes = await postgres.sql(
+    `SELECT FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND query ~ 'stele probe'`,
+  )
+  t.equal(probes.length, 1, 'the probes use up no connections')
+
+  await postgres.requireStandby('')
+  await caught
+  const stored = await readPages(await succeed((await roles())[0], SEARCH))
+  t.same(marksOf(stored), written.toSorted(), 'nothing is lost or doubled')
+})
+
 t.test('a gateway that is stopped hands over', LONG, async (t) => {
   const [active, standby] = await roles()
   await stop(active, 'SIGTERM')

@@ -64,6 +64,15 @@ export async function startPostgres(t) {
     return { host, port, name, user: 'stele', passwordFile, ca }
   }
 
+  /** Resolves once commits wait for the standby `name`. An empty name ends the waiting. */
+  async function requireStandby(name) {
+    await sql(`ALTER SYSTEM SET synchronous_standby_names = '${name}'`)
+    await sql('SELECT pg_reload_conf()')
+    while ((await sql('SHOW synchronous_standby_names'))[0].synchronous_standby_names !== name);
+    // The checkpointer applies this setting for all sessions, at the latest after a checkpoint.
+    await sql('CHECKPOINT; CHECKPOINT')
+  }
+
   writeFileSync(passwordFile, `${password}\n`, { mode: 0o600 })
   if (OWNER) for (const path of [folder, passwordFile]) chownSync(path, OWNER.uid, OWNER.gid)
   const request = `req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=postgres -addext subjectAltName=IP:${host}`
@@ -72,5 +81,6 @@ export async function startPostgres(t) {
   await run(program('initdb'), init, options)
   await start()
   await sql(`CREATE ROLE stele LOGIN PASSWORD '${password}'`, [], 'postgres')
-  return { database: await createDatabase('gateway'), createDatabase, sql, start, stop }
+  const database = await createDatabase('gateway')
+  return { database, createDatabase, requireStandby, sql, start, stop }
 }
