@@ -24,6 +24,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_node_held: '1: page. The node diverged and needs an operator ([runbook](../operators/runbooks.md#a-quarantined-node)).',
   stele_node_fenced: '1: page. The node computes a different state from the voters that rejected its blocks ([runbook](../operators/runbooks.md#a-fenced-node)).',
   stele_backup_last_timestamp_seconds: 'Older than `stele_backup_age_limit_seconds` for 1 h: warn ([runbook](../operators/runbooks.md#stelebackupold)).',
+  stele_backup_on_own_disk: '1 for 1 h: warn.',
   stele_backup_failed: '1 for 15 min: warn.',
   stele_storage_ok: 'Rarely seen at 0, because the process exits. Watch `up` and `process_start_time_seconds` instead.',
   stele_storage_free_bytes: 'Below 10 GiB for 10 min: warn. The process exits when the disk is full.',

@@ -8,6 +8,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Config } from '../config/config.ts'
 import { vaultPlaceOf } from '../config/vault-place.ts'
 import { blobItems } from './blob-source.ts'
+import type { Stamp } from './catalogue.ts'
 import { indexItems, withBases, type ItemIndex } from './changes.ts'
 import { ContentCheck, type Contents } from './check.ts'
 import { fileItems, nodeFiles } from './file-source.ts'
@@ -34,6 +35,7 @@ export interface BackupPlan {
   readonly hasVault: boolean
   readonly passphrase: string
   readonly cost?: KdfParameters
+  readonly stamp?: Stamp
 }
 
 export interface OpenBackup {
@@ -58,7 +60,7 @@ export type Made = BackupReport & { readonly damagedBlobs: readonly string[] }
 /** `place` must be new: after a failure, it is removed. */
 export async function createBackup(
   place: Place,
-  { config, chain, setup, files, gatewayItems, hasVault, passphrase, cost }: BackupPlan,
+  { config, chain, setup, files, gatewayItems, hasVault, passphrase, cost, stamp }: BackupPlan,
   progress: Progress,
   earlier?: Base,
 ): Promise<Made> {
@@ -84,7 +86,11 @@ export async function createBackup(
     const bytes = await writeParts(place, key, stored, onPart, earlier && INCREMENTAL_PART_BYTES)
     const report = await readBackup({ place, key, bytes, bases }, 'verifying', progress)
     const created = new Date(manifest.createdMs).toISOString()
-    const readable = { format: earlier ? INCREMENTAL : FULL, created, height: String(height) }
+    const seriesBytes = bases.reduce((sum, each) => sum + each.bytes, bytes)
+    const shown = { format: earlier ? INCREMENTAL : FULL, created, height, seriesBytes, ...stamp }
+    const readable = Object.fromEntries(
+      Object.entries(shown).map(([name, value]) => [name, String(value)]),
+    )
     const secret = { key: toHex(key), bytes, ...(earlier && { bases }) }
     const seal = utf8Bytes(await sealJson(KIND, readable, secret, passphrase, cost))
     await place.put(SEAL, seal)

@@ -9,6 +9,8 @@ export const BACKUP_ERRORS = {
     'The data folder has no intact, certified ledger to copy, so no backup was made. If the node was pruning or joining, run the command again. Otherwise check `dataDir` and `stele status`, and run `stele verify --data DIR`.',
   BACKUP_GATEWAY_EMPTY:
     'The schedule makes and deletes no backup while the gateway has no data. Start the gateway and its custodian, or restore the gateway. If you run none, remove gateway.yaml.',
+  BACKUP_DESTINATION_MISSING:
+    'The folder in `backup.to` is missing, or its share is not mounted, so no backup was made. Mount the share, or create the folder. If the share was removed on purpose, delete last-backup.json in `backup.stateDir`.',
   RESTORE_FOLDER_TAKEN:
     'A restore never overwrites files. Choose another --out, or move away the file in the details.',
   RESTORE_NOT_A_MEMBER:

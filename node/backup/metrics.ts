@@ -2,32 +2,42 @@
 import { repeat } from '../../host/repeat.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import type { Config } from '../config/config.ts'
-import { ageMsMaxOf, faultOf, readStatus } from './status.ts'
-
-const SCHEDULE = { firstMs: 0, intervalMs: 30_000, retryMs: 30_000 }
+import { ageMsMaxOf, failureOf, faultOf, ON_OWN_DISK, readLastRun } from './status.ts'
+import { surveyForNode, surveyIntervalMs } from './survey.ts'
 
 export const createBackupMetrics = (metrics: MetricsRegister) => ({
   last: metrics.gauge(
     'stele_backup_last_timestamp_seconds',
-    'When the last verified backup was taken; 0 if none is known.',
+    'When the last verified backup that is still in its destination was taken; 0 if there is none.',
   ),
   ageMax: metrics.gauge('stele_backup_age_limit_seconds', 'The age at which a backup is overdue.'),
-  failed: metrics.gauge('stele_backup_failed', '1 if the last run of the backup failed.'),
+  failed: metrics.gauge(
+    'stele_backup_failed',
+    '1 if the last backup failed, is gone, lacks files or is dated in the future.',
+  ),
+  onOwnDisk: metrics.gauge(
+    'stele_backup_on_own_disk',
+    '1 if the backups are on the disk of the node or of its operating system.',
+  ),
 })
 
 /** Returns how to stop. A lasting fault is logged every hour. */
 export function watchBackups(config: Config, metrics: MetricsRegister, logger: Logger): () => void {
   const [gauges, stopping] = [createBackupMetrics(metrics), new AbortController()]
   const context = { signal: stopping.signal, logger, failure: 'the backups could not be checked' }
-  let loggedAtMs = -Infinity
-  void repeat(SCHEDULE, context, async () => {
-    const status = await readStatus(config)
-    gauges.last.set(status.lastMs / 1000)
+  let logged = { fault: '', atMs: 0 }
+  const intervalMs = surveyIntervalMs(config)
+  void repeat({ firstMs: 0, intervalMs, retryMs: intervalMs }, context, async () => {
+    const last = await readLastRun(config)
+    const survey = await surveyForNode(config, last)
+    gauges.last.set(survey.lastMs / 1000)
     gauges.ageMax.set(ageMsMaxOf(config) / 1000)
-    gauges.failed.set(Number(status.failure !== undefined))
-    const fault = faultOf(config, status)
-    if (fault === undefined || performance.now() - loggedAtMs < 3_600_000) return
-    loggedAtMs = performance.now()
+    gauges.failed.set(Number(failureOf(last, survey) !== undefined))
+    gauges.onOwnDisk.set(Number(survey.isOnOwnDisk === true))
+    const fault = faultOf(config, last, survey) ?? (survey.isOnOwnDisk ? ON_OWN_DISK : undefined)
+    if (fault === undefined) return
+    if (fault === logged.fault && performance.now() - logged.atMs < 3_600_000) return
+    logged = { fault, atMs: performance.now() }
     logger.warn({ fault }, 'the backups need attention; see docs/operators/backup.md')
   })
   return () => stopping.abort()

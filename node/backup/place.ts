@@ -1,12 +1,14 @@
 /** Where the files of one backup are kept: a local folder, or a folder in an S3 bucket. */
-import { mkdir, readdir, readFile, rm, rmdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { mkdir, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
 import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
 import type { S3Client } from '../../host/s3/client.ts'
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 
 export const SEAL = 'backup.json'
 const OWN_FILE = /^(\d{6,}\.part|backup\.json)(\.new)?$/
+const PART = /^\d{6,}\.part$/
+const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w-][\w.-]*)*)\/?$/
 
 export interface Place {
   /** What a person passes to `stele restore`. */
@@ -19,12 +21,34 @@ export interface Place {
   discard(): Promise<void>
   /** The folders in this one, without symbolic links. */
   folders(): Promise<string[]>
+  /** The names and sizes of the backup's parts. */
+  parts(): Promise<Map<string, number>>
   at(relative: string): Place
 }
 
-const unless = (code: string) => (error: unknown) => {
+export const unless = (code: string) => (error: unknown) => {
   if (errorCode(error) !== code) throw error
   return undefined
+}
+
+export const isUrl = (location: string): boolean => /^\w+:\/\//.test(location)
+
+type S3Access = Partial<Record<'endpoint' | 'region' | 'credentialsFile', string | undefined>>
+
+/** Throws `USAGE_CHOICE`. */
+export async function placeAt(
+  location: string,
+  { endpoint, region, credentialsFile }: S3Access = {},
+): Promise<Place> {
+  if (!isUrl(location)) return folderPlace(resolve(location))
+  const usage = (message: string) => new SteleError({ code: 'USAGE_CHOICE', message })
+  const [, bucket, path] = S3_URL.exec(location) ?? []
+  if (bucket === undefined) throw usage('give a local folder, or s3://BUCKET/FOLDER')
+  if (endpoint === undefined)
+    throw usage('an s3:// location needs --s3-endpoint, or backup.s3 for the schedule')
+  const { S3Client } = await import('../../host/s3/client.ts')
+  const optional = { ...(region && { region }), ...(credentialsFile && { credentialsFile }) }
+  return s3Place(new S3Client({ endpoint, bucket, ...optional }), bucket, path!)
 }
 
 export function folderPlace(folder: string): Place {
@@ -44,18 +68,26 @@ export function folderPlace(folder: string): Place {
       await rmdir(folder).catch(unless('ENOTEMPTY')).catch(unless('ENOENT'))
     },
     folders: async () => (await entries()).flatMap((each) => (each.isDirectory() ? each.name : [])),
+    async parts() {
+      const sizes = new Map<string, number>()
+      for (const { name } of await entries())
+        if (PART.test(name)) sizes.set(name, (await stat(join(folder, name))).size)
+      return sizes
+    },
     at: (relative) => folderPlace(join(folder, relative)),
   }
 }
 
 /** `client` has no prefix of its own. */
-export function s3Place(client: S3Client, bucket: string, path: string): Place {
+function s3Place(client: S3Client, bucket: string, path: string): Place {
   const prefix = join('/', path, '/').slice(1)
-  const names = async (): Promise<string[]> => {
-    const all = []
-    for await (const { key } of client.list(prefix)) all.push(key.slice(prefix.length))
+  const sizes = async (): Promise<[string, number][]> => {
+    const all: [string, number][] = []
+    for await (const { key, size } of client.list(prefix))
+      all.push([key.slice(prefix.length), size])
     return all
   }
+  const names = async (): Promise<string[]> => (await sizes()).map(([name]) => name)
   const download = async (name: string): Promise<Uint8Array> => {
     const pieces = []
     for await (const piece of client.download(prefix + name)) pieces.push(piece)
@@ -72,6 +104,7 @@ export function s3Place(client: S3Client, bucket: string, path: string): Place {
     folders: async () => [
       ...new Set((await names()).flatMap((name) => /^[^/]+(?=\/)/.exec(name) ?? [])),
     ],
+    parts: async () => new Map((await sizes()).filter(([name]) => PART.test(name))),
     at: (relative) => s3Place(client, bucket, join(prefix, relative)),
   }
 }

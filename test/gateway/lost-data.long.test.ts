@@ -71,7 +71,7 @@ t.test('a lost folder', LONG, async (t) => {
   t.match(await doctor(), { status: 'warn', text: 'no backup' })
   const args = ['backup', 'run', '--config', at('config.yaml'), '--json']
   const service = await startChild('backup', args, at('.'), { tied: true })
-  await eventually(doctor, ({ status }) => status === 'ok', WAIT_MS).finally(service.stop)
+  await eventually(doctor, ({ text }) => text.startsWith('verified'), WAIT_MS).finally(service.stop)
   t.equal(await service.exited, 0)
 
   await removed.remove()

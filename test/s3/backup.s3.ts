@@ -1,9 +1,11 @@
 // Backs a running node up to SeaweedFS, verifies the backup there, and restores it.
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import t from 'tap'
+import { checkBackup } from '../../cli/commands/doctor/backup.ts'
 import { IN_USE } from '../../gateway/clients/mark.ts'
 import { S3Client } from '../../host/s3/client.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
+import { loadConfig } from '../../node/config/config.ts'
 import { verifyData } from '../../node/verify/data.ts'
 import { startInstitution } from '../node/backup/institution.ts'
 import { startSeaweed } from '../outside/seaweed.ts'
@@ -35,19 +37,33 @@ t.test('a backup in a bucket', { timeout: 600_000 }, async (t) => {
   t.equal((await run(t, `${backup} --to s3://${bucket}`, 2)).error.code, 'USAGE_CHOICE')
 
   const to = `s3://${bucket}/nightly`
-  await setYamlValue(at('config.yaml'), ['backup'], { to, s3: { endpoint, credentialsFile } })
+  await setYamlValue(at('config.yaml'), ['backup'], {
+    to,
+    keepDays: 1,
+    s3: { endpoint, credentialsFile },
+  })
   await store(IN_USE)
   const once = () => run(t, `backup run --once --config ${at('config.yaml')}`)
   const nightly = new S3Client({ ...seaweed.config, prefix: 'nightly' })
-  const [owner] = /\w+-full$/.exec((await once()).location)!
-  const old = `node9-20200101T000000.000Z-00000000-${owner}/`
-  for (const name of ['backup.json', '000001.part'])
-    await nightly.put(old + name, new Uint8Array(1))
+  const full = basename((await once()).location)
+  const [owner] = /\w+-full$/.exec(full)!
+  const ofDay = (day) => `node9-2020010${day}T000000.000Z-0000000${day}-${owner}/`
+  // The runs of the following days are what makes the first one old.
+  const old = ofDay(1)
+  for (const day of [1, 2, 3, 4])
+    for (const name of ['backup.json', '000001.part'])
+      await nightly.put(ofDay(day) + name, new Uint8Array(1))
   await putBlob()
   t.ok((await once()).bytes < 100_000, 'incremental')
   t.match(await run(t, `backup verify ${to} ${s3}`), { blobs: 2 })
   t.same(await Array.fromAsync(nightly.list(old)), [], 'the expired backup is gone')
   t.equal((await Array.fromAsync(client.list())).length, 1, 'what a person made is left')
+  const doctor = async () => (await checkBackup({ node: loadConfig(at('config.yaml')) }))[0]
+  t.match(await doctor(), { status: /^ok$/ })
+  await nightly.delete(`${full}/000002.part`)
+  t.match(await doctor(), { status: 'warn', text: 'missing or damaged' })
+  for (const { key } of await Array.fromAsync(nightly.list())) await nightly.delete(key)
+  t.match(await doctor(), { status: 'warn', text: 'no backup is in' })
   await seaweed.kill()
   t.equal((await run(t, `${backup} --to s3://${bucket} ${s3}`, 1)).error.code, 'S3_UNAVAILABLE')
 })

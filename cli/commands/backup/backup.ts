@@ -1,20 +1,11 @@
 /** `stele backup` and its subcommands. */
-import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
-import { ownPassphrase } from '../../../keystore/key-passphrase.ts'
-import { readNewPassphrase } from '../../../keystore/new-passphrase.ts'
 import type { Made } from '../../../node/backup/backup.ts'
-import { errorCode } from '../../../primitives/error.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import type { GatewayRestoreOptions } from './restore-gateway.ts'
-import { backupOptions, describe, open, placeOf, progress, summaryOf } from './options.ts'
+import { backupOptions, describe, open, progress, summaryOf } from './options.ts'
 import type { BackupOptions } from './options.ts'
-import type { ConfigPaths } from './setup.ts'
-
-interface Options extends BackupOptions, ConfigPaths {
-  readonly to: string
-  readonly vault: boolean
-}
+import type { ByHandOptions } from './by-hand.ts'
 
 const HELP = `
 Examples:
@@ -92,24 +83,9 @@ async function run(options: BackupOptions & { config: string; once?: boolean }):
   show(made.location, made, options)
 }
 
-async function create(options: Options): Promise<void> {
-  const { createBackup } = await import('../../../node/backup/backup.ts')
-  const plan = await (await import('./gateway-data.ts')).collectPlan(options)
-  const time = new Date().toISOString().replaceAll(/[-:]|\.\d+/g, '')
-  const name = `node${plan.config.node}-${time}-${randomBytes(4).toString('hex')}`
-  const place = await placeOf(options.to, options, name)
-  const passphrase =
-    (await ownPassphrase('backup', options)) ?? (await readNewPassphrase(undefined))
-  const settings = { ...plan, hasVault: options.vault, passphrase }
-  const report = await createBackup(place, settings, progress())
-  const { readStatus, writeStatus } = await import('../../../node/backup/status.ts')
-  // A backup by hand must not hide a schedule that fails.
-  const { failure } = plan.config.backup ? await readStatus(plan.config) : {}
-  await writeStatus(plan.config, { lastMs: report.manifest.createdMs, failure }).catch(
-    (error: unknown) =>
-      say(`note: the node will not know of this backup (${errorCode(error)} for last-backup.json)`),
-  )
-  show(place.location, report, options)
+async function create(options: ByHandOptions): Promise<void> {
+  const { location, ...made } = await (await import('./by-hand.ts')).backUpByHand(options)
+  show(location, made, options)
 }
 
 function show(location: string, report: Made, options: BackupOptions): void {

@@ -1,14 +1,11 @@
 /** What `stele backup` and `stele restore` share: locations, the passphrase, and progress. */
-import { join, resolve } from 'node:path'
 import type { Command } from 'commander'
 import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { BackupReport, OpenBackup, Progress } from '../../../node/backup/backup.ts'
-import { folderPlace, s3Place, type Place } from '../../../node/backup/place.ts'
+import { placeAt, type Place } from '../../../node/backup/place.ts'
 import { say } from '../../support/output.ts'
-import { usage } from '../../support/usage.ts'
 
 const PROGRESS_MS = 2_000
-const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w-][\w.-]*)*)\/?$/
 
 export interface BackupOptions {
   readonly passphraseFile?: string
@@ -33,17 +30,9 @@ export function backupOptions(command: Command): Command {
     .option('--json', 'print JSON')
 }
 
-/** The folder `name` below `location`, or `location` itself. */
-export async function placeOf(location: string, options: BackupOptions, name = ''): Promise<Place> {
-  if (!/^\w+:\/\//.test(location)) return folderPlace(resolve(location, name))
-  const [, bucket, path] = S3_URL.exec(location) ?? []
-  if (bucket === undefined) throw usage('give a local folder, or s3://BUCKET/FOLDER')
+export function placeOf(location: string, options: BackupOptions): Promise<Place> {
   const { s3Endpoint: endpoint, s3Region: region, s3Credentials: credentialsFile } = options
-  if (endpoint === undefined)
-    throw usage('an s3:// location needs --s3-endpoint, or backup.s3 for the schedule')
-  const { S3Client } = await import('../../../host/s3/client.ts')
-  const optional = { ...(region && { region }), ...(credentialsFile && { credentialsFile }) }
-  return s3Place(new S3Client({ endpoint, bucket, ...optional }), bucket, join(path!, name))
+  return placeAt(location, { endpoint, region, credentialsFile })
 }
 
 /** `location` is one backup, or a folder whose newest backup is meant. */

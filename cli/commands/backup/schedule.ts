@@ -1,31 +1,36 @@
 /** `stele backup run`: makes the backups that the node's configuration schedules. */
 import { mkdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { takeLock } from '../../../host/lock.ts'
 import { createLogger } from '../../../host/logger.ts'
+import { repeat } from '../../../host/repeat.ts'
 import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { Progress } from '../../../node/backup/backup.ts'
-import { listBackups, ownerOf } from '../../../node/backup/catalogue.ts'
-import { lastDueMs, runScheduled } from '../../../node/backup/scheduled.ts'
-import { readStatus, stateDirOf, writeStatus } from '../../../node/backup/status.ts'
+import { ownerOf } from '../../../node/backup/catalogue.ts'
+import { isOnOwnDisk, requireDestination } from '../../../node/backup/destination.ts'
+import { placeAt } from '../../../node/backup/place.ts'
+import { presentMoment } from '../../../node/backup/retention.ts'
+import { hasBackupSince, lastDueMs, runScheduled } from '../../../node/backup/scheduled.ts'
+import { ON_OWN_DISK, readLastRun, stateDirOf, writeState } from '../../../node/backup/status.ts'
+import { surveyBackups, surveyIntervalMs } from '../../../node/backup/survey.ts'
 import { loadConfig } from '../../../node/config/config.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { reloadOnHangup, stopOnSignal } from '../../support/lifecycle.ts'
 import { print, printJson } from '../../support/output.ts'
 import { usage } from '../../support/usage.ts'
-import { placeOf } from './options.ts'
 import { collectPlan, requireGatewayData } from './gateway-data.ts'
 
 /** The wall clock is read again and again, because a timer does not count a machine's sleep. */
 const PAUSE_MS = { least: 5_000, most: 3_600_000 } as const
+const AWAY = /^(BACKUP_DESTINATION_MISSING|S3_UNAVAILABLE|S3_NO_BUCKET|ESTALE|EHOSTDOWN)$/
 
 export async function openSchedule(path: string, progress: Progress) {
   const config = loadConfig(path)
   const { backup } = config
   if (backup === undefined) throw usage(`set backup.to in ${path}: see docs/operators/backup.md`)
-  const { endpoint: s3Endpoint, region: s3Region, credentialsFile: s3Credentials } = backup.s3 ?? {}
-  const place = () => placeOf(backup.to, { s3Endpoint, s3Region, s3Credentials })
+  const { to } = backup
+  const place = () => placeAt(to, backup.s3)
   await place()
   const logger = createLogger(config.log.level, { backupOf: config.node })
   const passphrase = await keyPassphrase('backup', backup)
@@ -35,18 +40,26 @@ export async function openSchedule(path: string, progress: Progress) {
   const run = async () => {
     const unlock = await takeLock(join(stateDirOf(config), 'backup.lock'))
     try {
+      const mount = await requireDestination(to, await readLastRun(config))
       const plan = { ...(await collect()), hasVault: true, passphrase }
       if (plan.gatewayConfig) await requireGatewayData(plan.gatewayConfig)
-      const when = { ...backup, nowMs: Date.now() }
+      const when = { ...backup, now: presentMoment() }
       const made = await runScheduled(await place(), plan, when, { logger, progress })
       const failure = made.damagedBlobs.length > 0 ? 'VAULT_DAMAGED' : undefined
-      await writeStatus(config, { lastMs: made.manifest.createdMs, failure })
-      const { location, bytes } = made
+      const { location, bytes, manifest } = made
+      const where = {
+        to,
+        mount,
+        name: basename(location),
+        owner: ownerOf(plan.chain, manifest.member),
+      }
+      await writeState(config, 'last-backup', { lastMs: manifest.createdMs, failure, ...where })
       logger[failure ? 'warn' : 'info']({ location, bytes, failure }, 'a backup was verified')
+      if (await isOnOwnDisk(config, to)) logger.warn({ to }, ON_OWN_DISK)
       return made
     } catch (error) {
       const failure = errorCode(error) ?? 'unknown'
-      await writeStatus(config, { ...(await readStatus(config)), failure })
+      await writeState(config, 'last-backup', { ...(await readLastRun(config)), failure })
       throw error
     } finally {
       await unlock()
@@ -54,34 +67,52 @@ export async function openSchedule(path: string, progress: Progress) {
   }
 
   /** The folder decides, so that a new or emptied one gets its backup at once. */
-  const hasBackupSince = async (dueMs: number): Promise<boolean> => {
+  const isDone = async (dueMs: number): Promise<boolean> => {
     const { chain, setup } = await collect()
-    return (await listBackups(await place(), ownerOf(chain, setup.member))).some(
-      ({ node, isComplete, timeMs }) =>
-        node === config.node && isComplete && timeMs >= dueMs && timeMs <= Date.now(),
-    )
+    const who = { node: config.node, owner: ownerOf(chain, setup.member) }
+    return hasBackupSince(await place(), who, dueMs, Date.now())
   }
-  return { config, backup, logger, run, hasBackupSince }
+
+  /** Tells the node what is in the destination. */
+  const report = async (): Promise<void> => {
+    const last = await readLastRun(config)
+    const seen = await surveyBackups(config, last)
+    await writeState(config, 'backups-seen', {
+      ...seen,
+      to,
+      atMs: Date.now(),
+      afterMs: last.lastMs,
+    })
+  }
+  return { config, backup, logger, run, isDone, report }
 }
 
 export async function serve(path: string, isJson: boolean): Promise<never> {
-  const { config, backup, logger, run, hasBackupSince } = await openSchedule(path, () => undefined)
+  const { config, backup, logger, run, isDone, report } = await openSchedule(path, () => undefined)
   reloadOnHangup(logger)
+  const stopping = new AbortController()
   // An interrupted backup is harmless, and the next run removes it.
-  stopOnSignal({ stop: async () => undefined }, logger)
+  stopOnSignal({ stop: async () => stopping.abort() }, logger)
+  const intervalMs = surveyIntervalMs(config)
+  const context = { signal: stopping.signal, logger, failure: 'the backups could not be checked' }
+  void repeat({ firstMs: 0, intervalMs, retryMs: intervalMs }, context, report)
   if (isJson) printJson({ to: backup.to, pid: process.pid })
   else print(`backing up to ${backup.to} every ${backup.everyHours} hours`)
-  for (let doneMs = 0, failures = 0; ;) {
+  let done = { dueMs: 0, atMs: 0 }
+  for (let failures = 0; ;) {
     const dueMs = lastDueMs(backup, Date.now())
     try {
-      if (dueMs !== doneMs) {
+      // Also every hour, to replace a backup that has been lost since.
+      if (dueMs !== done.dueMs || Math.abs(Date.now() - done.atMs) > PAUSE_MS.most) {
         // If the folder cannot be listed, the run meets the same fault and records it.
-        const isThere = await hasBackupSince(dueMs).catch(() => false)
-        const { lastMs, failure } = await readStatus(config)
-        const isRecorded = lastMs >= dueMs || failure !== undefined
-        if (!isThere || !isRecorded) await run()
+        const isThere = await isDone(dueMs).catch(() => false)
+        const { lastMs, failure } = await readLastRun(config)
+        // Only a run clears the record of a destination that was away.
+        const isRecorded = failure === undefined ? lastMs >= dueMs : !AWAY.test(failure)
+        if (!isThere || !isRecorded) await run().then(report)
+        done = { dueMs, atMs: Date.now() }
       }
-      ;[doneMs, failures] = [dueMs, 0]
+      failures = 0
     } catch (error) {
       logger.error({ error, failures: ++failures }, 'the backup failed, and will be tried again')
     }

@@ -3,12 +3,14 @@ import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { expired, listBackups, nameOf, newestIn } from '../../../node/backup/catalogue.ts'
+import { listBackups, nameOf, newestIn } from '../../../node/backup/catalogue.ts'
 import { indexItems, withBases } from '../../../node/backup/changes.ts'
 import { watchBackups } from '../../../node/backup/metrics.ts'
 import { folderPlace } from '../../../node/backup/place.ts'
+import { expired } from '../../../node/backup/retention.ts'
 import { lastDueMs } from '../../../node/backup/scheduled.ts'
-import { faultOf, readStatus, writeStatus } from '../../../node/backup/status.ts'
+import { faultOf, readLastRun, writeState } from '../../../node/backup/status.ts'
+import { surveyForNode } from '../../../node/backup/survey.ts'
 import { PrometheusRegister } from '../../../rpc/metrics-register.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
@@ -52,7 +54,7 @@ t.test('retention deletes exactly its own old series, but not the last good one'
   const owner = fc.constantFrom('own', 'other', undefined)
   const backups = fc.array(fc.record({ owner, series: fc.nat(3), timeMs: fc.nat(9) }))
   const property = fc.property(backups, fc.nat(10), (all, fromMs) => {
-    const gone = expired(all, { owner: 'own', series: 0 }, fromMs)
+    const gone = expired(all, { owner: 'own', series: 0 }, { timeMs: 10 }, 10 - fromMs)
     const isNeeded = ({ series }) =>
       all.some((each) => each.owner === 'own' && each.series === series && each.timeMs >= fromMs)
     return all.every(
@@ -93,15 +95,20 @@ t.test('a backup is due once a day, also when the clocks change', async (t) => {
 
 t.test('an absent, old, failed or unreadable status is a fault', async (t) => {
   const config = { dataDir: testDirectory(t) }
-  const fault = async () => faultOf(config, await readStatus(config))
+  async function fault() {
+    const last = await readLastRun(config)
+    return faultOf(config, last, await surveyForNode(config, last))
+  }
   t.equal(await fault(), 'no backup is known')
-  await writeStatus(config, { lastMs: Date.now() - 29 * HOUR_MS })
+  await writeState(config, 'last-backup', { lastMs: Date.now() - 29 * HOUR_MS })
   t.equal(await fault(), undefined)
-  await writeStatus(config, { lastMs: Date.now() - 31.5 * HOUR_MS })
+  await writeState(config, 'last-backup', { lastMs: Date.now() - 31.5 * HOUR_MS })
   t.match(await fault(), '31 hours old')
+  await writeState(config, 'last-backup', { lastMs: Date.now() + HOUR_MS })
+  t.match(await fault(), 'the clock is or was wrong')
   writeFileSync(join(config.dataDir, 'last-backup.json'), 'null')
   t.match(await fault(), 'unreadable')
-  await writeStatus(config, { lastMs: 5_000, failure: 'ENOSPC' })
+  await writeState(config, 'last-backup', { lastMs: 5_000, failure: 'ENOSPC' })
   const register = new PrometheusRegister({ processMetrics: false })
   const logged = await new Promise((warn) => t.teardown(watchBackups(config, register, { warn })))
   t.match(logged.fault, 'ENOSPC')

@@ -1,17 +1,24 @@
 // Runs weeks of the schedule against a running node, with damage and interruptions.
-import { cpSync, existsSync, readdirSync, rmSync, truncateSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync } from 'node:fs'
+import { renameSync, rmSync, symlinkSync, truncateSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import t from 'tap'
 import { collectPlan } from '../../../cli/commands/backup/gateway-data.ts'
+import { openSchedule } from '../../../cli/commands/backup/schedule.ts'
+import { checkBackup } from '../../../cli/commands/doctor/backup.ts'
+import { IN_USE } from '../../../gateway/clients/mark.ts'
 import { Store } from '../../../gateway/core/store.ts'
+import { setYamlValue } from '../../../host/yaml-writer.ts'
 import { KEYSTORE_TEST_COST as cost } from '../../../keystore/keystore.ts'
 import { openBackup, readBackup } from '../../../node/backup/backup.ts'
 import { listBackups } from '../../../node/backup/catalogue.ts'
+import { watchBackups } from '../../../node/backup/metrics.ts'
 import { folderPlace } from '../../../node/backup/place.ts'
 import { runScheduled } from '../../../node/backup/scheduled.ts'
 import { verifyData } from '../../../node/verify/data.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
+import { PrometheusRegister } from '../../../rpc/metrics-register.ts'
 import { startInstitution } from './institution.ts'
 
 t.setTimeout(0)
@@ -27,8 +34,10 @@ const plan = {
 const errors = []
 const parts = { logger: { ...silentLogger, error: (each) => errors.push(each) }, progress() {} }
 const placeOf = (name) => folderPlace(join(root, name))
-const backUp = (folder, day, changes = {}) =>
-  runScheduled(folder, { ...plan, ...changes }, { keepDays: 10, nowMs: day * DAY_MS }, parts)
+function backUp(folder, day, { clockDay = day, ...changes } = {}) {
+  const now = { timeMs: clockDay * DAY_MS, boot: 'one', uptimeMs: day * DAY_MS }
+  return runScheduled(folder, { ...plan, ...changes }, { keepDays: 10, now }, parts)
+}
 const daysIn = async (folder) => (await listBackups(folder)).map(({ timeMs }) => timeMs / DAY_MS)
 
 /** Verifies every complete backup, and returns how many there are. */
@@ -116,4 +125,78 @@ t.test('a run that stops before any one write or deletion loses nothing', LONG, 
     t.equal(await verifyAll(folder), readdirSync(folder.location).length, 'no remains')
   }
   t.ok(existsSync(join(root, 'stopped-4')), 'two deletions and two writes were interrupted')
+})
+
+t.test('a wrong clock deletes nothing, and the last backup stays the newest', LONG, async (t) => {
+  const folder = placeOf('jumps')
+  const clockDays = [100, 500, 501, 103, 3, 105, 106]
+  const made = []
+  for (const [day, clockDay] of clockDays.entries())
+    made.push(await backUp(folder, day, { clockDay }))
+  t.same(
+    made.map(({ isFull }) => isFull),
+    [true, true, false, true, true, true, false],
+  )
+  t.equal(await verifyAll(folder), clockDays.length)
+  t.match((await run(t, 'backup verify jumps')).stderr, made.at(-1).location)
+})
+
+t.test('the doctor and the node say what is in the destination', LONG, async (t) => {
+  // A link to another file system stands for a mounted share.
+  const share = mkdtempSync('/dev/shm/stele-')
+  t.teardown(() => rmSync(share, { recursive: true }))
+  const mount = join(root, 'mount')
+  const to = join(mount, 'stele')
+  const { passphraseFile } = cluster.files.members[0]
+  await setYamlValue(at('config.yaml'), ['backup'], { to, passphraseFile })
+  await store(IN_USE)
+  const schedule = await openSchedule(at('config.yaml'), () => {})
+  const doctor = async () => (await checkBackup({ node: schedule.config }))[0]
+  /** The node's warning, followed by its metrics. */
+  async function node() {
+    const register = new PrometheusRegister({ processMetrics: false })
+    const { promise, resolve: warn } = Promise.withResolvers()
+    const { fault } = await promise.finally(watchBackups(schedule.config, register, { warn }))
+    return `${fault}\n${await register.text()}`
+  }
+  const MISSING = { code: 'BACKUP_DESTINATION_MISSING' }
+
+  await t.rejects(schedule.run(), MISSING)
+  t.notOk(existsSync(mount))
+  t.match(await doctor(), { status: /^fail$/, text: 'is missing' })
+  symlinkSync(share, mount)
+  const series = [await schedule.run(), await schedule.run(), await schedule.run()]
+  const needed = series.flatMap(({ location }) => [location, join(location, '000001.part')])
+  for (const path of [...needed, join(series[2].location, 'backup.json'), to]) {
+    t.match([await doctor(), await schedule.isDone(0)], [{ status: /^ok$/ }, true])
+    renameSync(path, join(share, 'away'))
+    t.match(await doctor(), { status: /warn|fail/, text: /missing|gone/ }, basename(path))
+    t.match(await node(), /^stele_backup_failed 1$/m)
+    renameSync(join(share, 'away'), path)
+  }
+  truncateSync(join(series[0].location, '000001.part'), 100)
+  t.notOk(await schedule.isDone(0), 'a broken series is replaced')
+  await schedule.report()
+
+  rmSync(mount)
+  t.match(
+    await node(),
+    /missing or damaged/,
+    "without the mount, the node has the service's report",
+  )
+  rmSync(at('data/backups-seen.json'))
+  for (const folder of [mount, to]) {
+    mkdirSync(folder)
+    await t.rejects(schedule.run(), MISSING, 'an empty mount point')
+    t.same(readdirSync(folder), [])
+  }
+  t.match(await doctor(), { status: /^fail$/, text: 'not mounted' })
+
+  rmSync(at('data/last-backup.json'))
+  const local = await schedule.run()
+  t.match(await doctor(), { status: 'warn', text: 'own disk' })
+  t.match(await node(), /own disk[^]*^stele_backup_failed 0$[^]*^stele_backup_on_own_disk 1$/m)
+  rmSync(local.location, { recursive: true })
+  t.match(await doctor(), { status: 'warn', text: 'no backup is in' })
+  t.match(await node(), /^stele_backup_last_timestamp_seconds 0$/m)
 })
