@@ -83,6 +83,15 @@ export function refuseLocalCommits(client: ClientBase): void {
   })
 }
 
+/** Fails the running queries once `signal` aborts, and those that were queued behind them. */
+export function interruptOn(signal: AbortSignal, pool: Pool): void {
+  const busy = new Set<ClientBase>()
+  const cut = (client: ClientBase) => (client as Client).connection.stream.destroy()
+  pool.on('acquire', (client) => (signal.aborted ? cut(client) : busy.add(client)))
+  pool.on('release', (_error, client) => busy.delete(client))
+  signal.addEventListener('abort', () => busy.forEach(cut))
+}
+
 /** Creates the tables on first use. */
 export async function openPool(settings: DatabaseSettings): Promise<Pool> {
   const { default: pg } = await import('pg')

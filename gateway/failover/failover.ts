@@ -8,7 +8,7 @@ import { PROBE_MS, type HealthCheck } from '../../custodian/health/checks.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { poll } from '../../primitives/retry.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { openPool, settingsOf } from '../database/connection.ts'
+import { interruptOn, openPool, settingsOf } from '../database/connection.ts'
 import { Lease, type Term } from '../database/lease.ts'
 import { withDatabase } from '../database/rows.ts'
 import { databaseStorage, type Storage } from '../database/storage.ts'
@@ -55,6 +55,8 @@ export async function startFailover(
     // Each term has its own connections, since those of the last may hang.
     const handlers = openPool(database).then((pool) => {
       work.defer(() => pool.end())
+      // Otherwise a commit that hangs would keep the gateway from stopping.
+      interruptOn(term.signal, pool)
       return activate({ term, storage: databaseStorage(pool, term) }, work)
     })
     own = { term, handlers }

@@ -7,7 +7,7 @@ import t from 'tap'
 import { createClient } from '../../client/create-client.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { createListener, createRelayedApp } from '../../gateway/core/listener.ts'
-import { openPool } from '../../gateway/database/connection.ts'
+import { interruptOn, openPool } from '../../gateway/database/connection.ts'
 import { editKeyFile, gatewayKeyOf } from '../../gateway/database/key.ts'
 import { Lease, Term } from '../../gateway/database/lease.ts'
 import { moveIntoDatabase } from '../../gateway/database/move.ts'
@@ -168,6 +168,19 @@ t.test('a write whose wait for the standby is cancelled is not acknowledged', as
   await postgres.requireStandby('')
   await store.put('a', 2)
   t.equal(await store.get('a'), 2)
+})
+
+t.test('the end of a term interrupts its running and queued queries', async (t) => {
+  const pool = await openPool(postgres.database)
+  const term = new Term('', BigInt64Array.of(2n ** 62n))
+  interruptOn(term.signal, pool)
+  const hang = () => t.rejects(pool.query('SELECT pg_sleep(100)'), /terminated/)
+  const queries = Array.from({ length: pool.options.max + 1 }, hang)
+  const sleeping = `SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'`
+  await until(async () => (await postgres.sql(sleeping)).length)
+  term.end()
+  await Promise.all(queries)
+  await pool.end()
 })
 
 t.test('after its deadline, a term reaches neither a node nor the custodian', async (t) => {
