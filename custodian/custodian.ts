@@ -21,6 +21,7 @@ import { Changes } from '../host/changes.ts'
 import { takeLock } from '../host/lock.ts'
 import { Announcer } from './addresses/announcer.ts'
 import { freeBytesOf } from '../vault/disk/disk-space.ts'
+import { readAliasMemos } from './alias-memos.ts'
 import { Backups } from './backups.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from './config.ts'
@@ -130,7 +131,7 @@ export class Custodian {
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     const findVisits = async (asked: VisitsRequest): Promise<VisitsAnswer> => (await import('./claims/find-visits.ts')).findVisits({ client, packs: this.#keys.packs }, asked)
     const health = { freeBytes: () => freeBytesOf(config.dataDir), reachesNode: async () => (await checkNode(client)).ok, repairPace: () => this.#repair.journal.pace(performance.now()) }
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, genomes, indexer, distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts), studyRows, readFact, findVisits, update: (subject, request) => this.#updates.run(subject, request), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, genomes, indexer, distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts), studyRows, readFact, findVisits, update: (subject, request) => this.#updates.run(subject, request), aliasMemos: (asked) => readAliasMemos({ client, packs: this.#keys.packs }, asked), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)

@@ -1,4 +1,4 @@
-/** Opens the gateway's held messages and the decisions on them, and no other record. */
+/** Opens the gateway's held messages, the decisions on them and its marks, and no other record. */
 import { followChartLog } from '../client/charts/log-cache.ts'
 import { entryContent } from '../client/packs/open-entries.ts'
 import { equalBytes } from '../primitives/bytes.ts'
@@ -32,7 +32,7 @@ export async function readHeld(
   const entries = [...new Set(records.flatMap((id) => historyOf(chart, id).at(-1) ?? []))].filter(
     (entry) =>
       entry.state === 'live' &&
-      (isInternalOf('held', entry)
+      (isInternalOf('held', entry) || isInternalOf('mark', entry)
         ? entry.version === 1
         : !isContent && isInternalOf('seen', entry)),
   )

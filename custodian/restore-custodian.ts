@@ -85,7 +85,7 @@ async function restoreSubject(
   }
 }
 
-async function* subjectPages(client: Client): AsyncGenerator<RpcCustodySubjects> {
+export async function* subjectPages(client: Client): AsyncGenerator<RpcCustodySubjects> {
   let from: RpcCustodySubjects['next'] = null
   do {
     const params = { consistency: 'linearizable', ...(from && { from }) } as const

@@ -10,6 +10,7 @@ import { PATIENTS_LOST } from './errors.ts'
 import type { VisitsAnswer, VisitsRequest } from './claims/messages.ts'
 import type { FactAnswer, FactRequest } from './record-proofs/messages.ts'
 import type { CountRequest, GenomeCount, GenomeStatus } from './genomics/requests.ts'
+import type { MemosAnswer, MemosRequest } from './alias-memos.ts'
 import type { MarkAnswer, MarkRequest } from './gateway-marks.ts'
 import type { HeldAnswer, HeldRequest } from './held-messages.ts'
 import { CustodianLink, type LinkOptions } from './link.ts'
@@ -104,6 +105,12 @@ export class CustodianDoorClient implements SectionKeyStore {
   async enrolment(card: Uint8Array): Promise<Uint8Array | undefined> {
     const answer = await this.#ask({ kind: 'enrolment', value: { card } })
     return answer.kind === 'enrolment' ? answer.value.transaction ?? undefined : undefined
+  }
+
+  /** A custodian of an earlier release cannot read memos, which counts as an unread entry. */
+  async aliasMemos(value: MemosRequest): Promise<MemosAnswer> {
+    const answer = await this.#askIfKnown({ kind: 'aliasMemos', value })
+    return answer?.kind === 'aliasMemos' ? answer.value : { memos: [], unread: 1, next: null }
   }
 
   async gatewayMark(value: MarkRequest): Promise<MarkAnswer> {

@@ -10,6 +10,7 @@ import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
 import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
+import { memosAnswer, memosRequest, type MemosAnswer, type MemosRequest } from './alias-memos.ts'
 import type { Backups } from './backups.ts'
 import { visitsAnswer, visitsRequest, type VisitsAnswer, type VisitsRequest } from './claims/messages.ts'
 import { repairPace, type RepairPace } from './repair/pace.ts'
@@ -81,6 +82,7 @@ export const doorRequest = variant({
   findVisits: visitsRequest,
   studyOutcomes: rowsRequest,
   repairPace: struct({}),
+  aliasMemos: memosRequest,
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -104,6 +106,7 @@ export const doorAnswer = variant({
   visits: visitsAnswer,
   studyOutcomes: rowsAnswer,
   repairPace: optional(repairPace),
+  aliasMemos: memosAnswer,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -120,6 +123,7 @@ interface DoorParts {
   /** Leaves out the duplicates that the ledger has merged. */
   readonly distinct?: (accounts: Uint8Array[]) => Promise<Uint8Array[]>
   readonly studyRows?: (asked: RowsRequest) => Promise<RowsAnswer>
+  readonly aliasMemos?: (asked: MemosRequest) => Promise<MemosAnswer>
   readonly readHeld?: (asked: HeldRequest) => Promise<HeldAnswer>
   readonly update?: (subject: Uint8Array, request: Uint8Array) => Promise<Uint8Array>
   readonly readFact?: (asked: FactRequest) => Promise<FactAnswer>
@@ -143,6 +147,7 @@ export class CustodianDoor {
   readonly #erasuresApplied: DoorParts['erasuresApplied']
   readonly #distinct: NonNullable<DoorParts['distinct']>
   readonly #studyRows: DoorParts['studyRows']
+  readonly #aliasMemos: DoorParts['aliasMemos']
   readonly #readHeld: DoorParts['readHeld']
   readonly #update: DoorParts['update']
   readonly #readFact: DoorParts['readFact']
@@ -152,7 +157,7 @@ export class CustodianDoor {
   readonly #listen: Listen | undefined
   readonly #servers: Server[] = []
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, distinct = async (accounts) => accounts, studyRows, readFact, readHeld, update, findVisits, health, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, distinct = async (accounts) => accounts, studyRows, readFact, readHeld, aliasMemos, update, findVisits, health, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -168,6 +173,7 @@ export class CustodianDoor {
     this.#distinct = distinct
     this.#studyRows = studyRows
     this.#readFact = readFact
+    this.#aliasMemos = aliasMemos
     this.#readHeld = readHeld
     this.#update = update
     this.#findVisits = findVisits
@@ -267,6 +273,9 @@ export class CustodianDoor {
       case 'update':
         invariant(this.#update !== undefined, 'a custodian with a ledger applies updates')
         return { kind: 'updated', value: await this.#update(asked.value.subject, asked.value.request) }
+      case 'aliasMemos':
+        invariant(this.#aliasMemos !== undefined, 'a custodian with a ledger reads memos')
+        return { kind: 'aliasMemos', value: await this.#aliasMemos(asked.value) }
       case 'readHeld':
         invariant(this.#readHeld !== undefined, 'a custodian with a ledger reads held messages')
         return { kind: 'held', value: await this.#readHeld(asked.value) }

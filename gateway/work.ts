@@ -1,6 +1,7 @@
 /** What only one of an institution's gateways does at a time: the services and the background jobs. */
 import type { HealthCheck } from '../custodian/health/checks.ts'
 import type { MetricsRegister } from '../primitives/ports.ts'
+import { Clients } from './clients/clients.ts'
 import { GatewayMark } from './clients/mark.ts'
 import type { GatewayConfig } from './config/config.ts'
 import { followAddresses } from './core/addresses.ts'
@@ -8,10 +9,16 @@ import { Availability } from './core/availability.ts'
 import type { GatewayContext } from './core/context.ts'
 import { watchFeed } from './feed/statistics.ts'
 import { serveFhir } from './fhir-routes.ts'
+import { AliasRecovery } from './fhir/alias-recovery.ts'
 import { EARLY_ERRORS } from './fhir/http.ts'
 import { gatewayHealth } from './health.ts'
 import { servePortal } from './portal-routes.ts'
 import { StaffRenewals } from './portal/staff-renewals.ts'
+import { WalletCopyStore } from './portal/wallet-copy-store.ts'
+import { NetworkMarks } from './rollback/network-marks.ts'
+import { Position } from './rollback/position.ts'
+
+const REBUILD_PAUSE_MS = 2_000
 
 const SERVICES = [
   { name: 'portal', serve: servePortal, errors: {} },
@@ -32,6 +39,18 @@ export interface WorkOptions {
   readonly metrics: MetricsRegister
 }
 
+/** Each step also runs when a request needs it. The gateway is not ready until all are done. */
+async function rebuild(context: GatewayContext): Promise<void> {
+  const position = context.service(Position)
+  const hasClients = context.service(Clients).registrations.size > 0
+  if (hasClients || position.isRebuilding) await context.service(GatewayMark).followClientMarks()
+  if (!position.isRebuilding) return
+  await context.service(AliasRecovery).complete()
+  await context.service(WalletCopyStore).rebuild()
+  await position.endRebuilding()
+  context.logger.info({}, 'the gateway has rebuilt its ids, clients and recovery codes')
+}
+
 /** With a database it runs at each takeover, on a new context. Returns the checks of the work. */
 export async function startWork(
   context: GatewayContext,
@@ -40,12 +59,20 @@ export async function startWork(
 ): Promise<() => Promise<HealthCheck[]>> {
   const { config } = context
   const mark = context.service(GatewayMark)
+  const position = context.service(Position)
   await mark.start()
+  undo.defer(() => position.tryToAdvance())
+  await context.service(NetworkMarks).start()
+  context.service(AliasRecovery).start()
+  context.every('rebuilding after a rollback', REBUILD_PAUSE_MS, () => rebuild(context))
   await followAddresses(context)
   // A broken list must stop the start. Without lists, the labeller loads on first use.
   if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
   context.service(StaffRenewals).watch(metrics)
   undo.defer(await watchFeed(context, metrics))
-  return async () => [...(await gatewayHealth(context)), ...mark.faults()]
+  return async () => {
+    const [checks] = await Promise.all([gatewayHealth(context), position.tryToAdvance()])
+    return [...checks, ...mark.faults()]
+  }
 }

@@ -59,6 +59,8 @@ export interface WrittenResource extends FhirResource {
   readonly joins?: 'create' | 'update'
   /** The types of other records that it may change, as a cancellation does. Default: all. */
   readonly mayChange?: readonly string[]
+  /** Goes into its descriptor. */
+  readonly aliasMemo?: string
   readonly moreTags?: readonly TagMeaning[]
 }
 

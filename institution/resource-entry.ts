@@ -65,7 +65,10 @@ export function withAllergyMark<T extends Pick<EntryInput, 'tags' | 'confidentia
 
 /** With a `source`, it looks for every kind of label. Throws `IMPORT_RESOURCE_TOO_LARGE`. */
 export function resourceEntry(
-  resource: FhirResource & { readonly moreTags?: readonly TagMeaning[] },
+  resource: FhirResource & {
+    readonly moreTags?: readonly TagMeaning[]
+    readonly aliasMemo?: string
+  },
   {
     source,
     by = source && { writer: source.value },
@@ -112,6 +115,7 @@ export function resourceEntry(
     confidentiality,
     ...(fullUrl !== undefined && { fullUrl }),
     ...by,
+    ...(resource.aliasMemo !== undefined && { aliasMemo: resource.aliasMemo }),
   })
   if (descriptor.length > PACK_BYTES.descriptorMax) {
     throw tooLarge(`at most ${PACK_BYTES.descriptorMax} bytes of codes and ids`)

@@ -176,6 +176,7 @@ const GATEWAY_ROWS = [
   ['portal', 'fhir', 'oauth'],
   ['auth'],
   ['clients'],
+  ['rollback'],
   ['core'],
   ['database'],
   ['config'],

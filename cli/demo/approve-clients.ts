@@ -38,7 +38,7 @@ export async function approveDevClients(
     if (protocol < AUTHORITY_PROTOCOL) return
     const seed = await readGovernanceKey(inFolder('governance.json'), undefined, custodian)
     const governanceKey = createSigner(seed)
-    const approvals = (await readBackClients(fresh, masterKey, institution))
+    const approvals = (await readBackClients({ ...config, clients: fresh }, masterKey, institution))
       .filter(({ account }) => items.every((item) => item.account !== toHex(account)))
       .map(({ account }) => approveReadBack(client, { account, governanceKey }))
     await Promise.all(approvals)

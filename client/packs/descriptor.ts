@@ -32,6 +32,8 @@ export interface Descriptor {
   readonly writer?: string
   /** That writer's account in hex, if it wrote through the gateway. */
   readonly writerAccount?: string
+  /** The id that the writer chose, sealed by its gateway. `parseDescriptor` leaves it out. */
+  readonly aliasMemo?: string
 }
 
 export type Authorship = Pick<Descriptor, 'writer' | 'writerAccount'>

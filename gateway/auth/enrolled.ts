@@ -1,14 +1,16 @@
 /** Finds the ledger account of a caller, or enrols one, and remembers it in the store `callers`. */
 import { keysFromSeeds } from '../../client/account.ts'
 import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
+import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
 import type { Card } from '../../institution/card-file.ts'
 import { cardId, enrol } from '../../institution/enrolment.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
+import { NetworkMarks } from '../rollback/network-marks.ts'
 import { FACTS, wantedFor, type Fact, type History } from './certifications.ts'
 import { readStanding } from './standing.ts'
 
@@ -59,10 +61,48 @@ export function historyOf({ role, readBack, untilMs, granted }: Enrolled): Histo
   }
 }
 
-/** The custodian remembers every enrolment, also after the gateway has lost its store. */
+/** Its value is the caller's account in hex. */
+const markOf = (id: string): string => `caller ${id}`
+
+/** The custodian and the network remember an enrolment, also after the gateway has lost its store. */
 export async function wasEnrolled(context: GatewayContext, id: string): Promise<boolean> {
   const { card } = callerKeys((label) => context.secret(label), id)
-  return (await context.institution.door.enrolment(cardId(card))) !== undefined
+  if ((await context.institution.door.enrolment(cardId(card))) !== undefined) return true
+  return context.service(NetworkMarks).has(markOf(id))
+}
+
+/** Enrols a caller unless it has an account. It opens no store. */
+export async function enrolCaller(
+  context: GatewayContext,
+  { id, kind, readBack }: Profile,
+): Promise<{ readonly account: Uint8Array; readonly isNew: boolean }> {
+  const { institution } = context
+  const { card } = callerKeys((label) => context.secret(label), id)
+  // A recovered custodian has forgotten all enrolments.
+  if ((await institution.door.enrolment(cardId(card))) === undefined) {
+    const account =
+      (await context.service(NetworkMarks).read<string>(markOf(id))) ??
+      (readBack ? await readBackAccountOf(context, card) : undefined)
+    if (account !== undefined) return { account: fromHex(account), isNew: false }
+  }
+  return enrol(institution, kind, card, () => {
+    // Without the custodian's memory, a suspended caller would get a second account.
+    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
+  })
+}
+
+/** A client that was approved before its first request has no mark, but the ledger lists it. */
+async function readBackAccountOf(
+  { institution: { client } }: GatewayContext,
+  { signKey }: Card,
+): Promise<string | undefined> {
+  const fresh = { consistency: 'linearizable' } as const
+  const listed = await client.callSigned('identity_readBack', fresh).catch(unlessBeforeUpgrade)
+  for (const { account } of listed?.items ?? []) {
+    const { signKeys } = await client.callSigned('identity_account', { account, ...fresh })
+    if (signKeys[0]?.key === toHex(signKey)) return account
+  }
+  return undefined
 }
 
 /** The caller holds the store's lock for `profile.id`. */
@@ -76,11 +116,8 @@ export async function findOrEnrol(context: GatewayContext, profile: Profile): Pr
   // Written first, so that an interrupted enrolment is not taken for one whose record was lost.
   const isFirst = stored !== undefined || !(await wasEnrolled(context, id))
   if (isFirst) await store.put(id, fresh)
-  const { card } = callerKeys((label) => context.secret(label), id)
-  const { account, isNew } = await enrol(context.institution, kind, card, () => {
-    // Without the custodian's memory, a suspended caller would get a second account.
-    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the custodian is not available; try again')
-  })
+  const { account, isNew } = await enrolCaller(context, profile)
+  await context.service(NetworkMarks).add(markOf(id), toHex(account))
   // With the record lost, whatever the account lacks counts as withdrawn.
   const isLost = !isFirst && !isNew && !(readBack && (await isBlank(context, account)))
   const enrolled = { ...(isLost ? base : fresh), account: toHex(account) }

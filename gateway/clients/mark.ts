@@ -1,6 +1,7 @@
 /**
  * Notices that the gateway's data is lost: the custodian has a gateway's mark, and this one is empty.
  * The mark also holds the registered clients, so that a restored backup revives no removed one.
+ * Data that is there but too old is noticed by its `Position`, which this class drives.
  */
 import type { FhirClient } from '../../client/portal/clients.ts'
 import type { HealthCheck } from '../../custodian/health/checks.ts'
@@ -10,6 +11,9 @@ import { sha256 } from '../../primitives/hash.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Refusal } from '../core/refusal.ts'
 import { openRows, RESTORING, type Rows } from '../database/rows.ts'
+import { once } from '../rollback/once.ts'
+import { Position, WENT_BACK } from '../rollback/position.ts'
+import { exchangeClientMarks, rankOf } from './client-marks.ts'
 import { Clients } from './clients.ts'
 
 /** This store exists once the data is known to be the institution's. A backup sees it without a key. */
@@ -26,12 +30,16 @@ const WAITING = "the custodian has yet to confirm the gateway's data; try again"
 
 export class GatewayMark {
   readonly #context: GatewayContext
+  readonly #position: Position
+  readonly #exchangeOnce = once(() => exchangeClientMarks(this.#context))
+  #hasClientMarks = true
   #state: 'new' | 'own' | 'lost' = 'own'
   #isCompared = true
   #comparedAtMs = -Infinity
 
   constructor(context: GatewayContext) {
     this.#context = context
+    this.#position = context.service(Position)
   }
 
   /** Also loads the clients. Call it before any store is opened. Throws `GATEWAY_DATA_LOST`. */
@@ -39,6 +47,9 @@ export class GatewayMark {
     const context = this.#context
     if (await this.#inRows((rows) => rows.get(RESTORING)))
       throw new Refusal(503, 'GATEWAY_DATA_LOST', 'a restore was interrupted; repeat it')
+    await this.#position.load()
+    await this.#noticeRestore()
+    this.#hasClientMarks = false
     const stored = await this.#stored()
     await this.#enter(stored ?? ((await this.#inRows(hasWorked)) ? 'own' : 'new'))
     await context.service(Clients).load()
@@ -50,6 +61,7 @@ export class GatewayMark {
 
   requireData(): void {
     if (this.#state === 'lost') throw new Refusal(503, 'GATEWAY_DATA_LOST', LOST)
+    if (this.#position.refusal) throw this.#position.refusal
   }
 
   /** Before a caller is enrolled or admitted. Throws a 503. */
@@ -58,20 +70,59 @@ export class GatewayMark {
     this.requireData()
     if (this.#state === 'new' || (isRegisteredClient && !this.#isCompared))
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', WAITING)
+    // The caller was authenticated before, perhaps with keys that a mark has just replaced.
+    if (isRegisteredClient && (await this.followClientMarks()))
+      throw new Refusal(503, 'GATEWAY_DATA_OLD', `${WENT_BACK}; try again`)
+  }
+
+  /** Does its work once after each start. Returns whether a client has changed during the call. */
+  async followClientMarks(): Promise<boolean> {
+    if (this.#hasClientMarks) return false
+    const hasChanged = await this.#exchangeOnce()
+    this.#hasClientMarks = true
+    return hasChanged
   }
 
   /** A client can be removed while the custodian is down, which then learns of it later. */
   async clientsChanged(): Promise<void> {
     if (this.#comparedAtMs !== -Infinity) await this.#tryToCompare()
+    await exchangeClientMarks(this.#context)
   }
 
+  /** A rollback that has been repaired stays visible, as a check that passes. */
   faults(): HealthCheck[] {
-    const text = this.#state === 'lost' ? `GATEWAY_DATA_LOST: ${LOST}` : WAITING
-    return this.#state === 'own' ? [] : [{ name: 'data', ok: false, text }]
+    const check = (ok: boolean, text: string): HealthCheck[] => [{ name: 'data', ok, text }]
+    const { refusal, wentBackMs, isRebuilding } = this.#position
+    if (this.#state === 'lost') return check(false, `GATEWAY_DATA_LOST: ${LOST}`)
+    if (this.#state === 'new') return check(false, WAITING)
+    if (refusal) return check(false, `${refusal.code}: ${refusal.message}`)
+    if (isRebuilding) return check(false, `GATEWAY_DATA_OLD: ${WENT_BACK}, and is being rebuilt`)
+    if (wentBackMs === undefined) return []
+    return check(
+      true,
+      `rebuilt after it went back in time on ${new Date(wentBackMs).toISOString()}`,
+    )
+  }
+
+  /** A custodian that was lost too has no position, but restored data lacks the store `COMPARED`. */
+  async #noticeRestore(): Promise<void> {
+    const compared = await this.#context.store(COMPARED)
+    if ((await compared.get('position')) ?? (await compared.get('clients'))) return
+    if (await this.#context.storage.has(IN_USE))
+      await this.#position.notice('it was restored from a backup')
+    await compared.put('position', true)
   }
 
   async #look(): Promise<void> {
-    if ((await this.#stored()) === undefined) this.#state = 'lost'
+    const position = this.#position
+    const stored = await this.#stored()
+    if (stored === undefined) this.#state = 'lost'
+    // A table is empty for a moment while a dump is loaded.
+    else if (stored === 'own' && (position.refusal || this.#state === 'lost'))
+      await position.handOver()
+    this.requireData()
+    await position.require()
+    await position.advance()
     if (performance.now() - this.#comparedAtMs > COMPARE_MS)
       await this.#context.locks.run('registering clients', () => this.#compare())
     this.requireData()
@@ -98,8 +149,7 @@ export class GatewayMark {
       if (this.#state === 'lost') return
       const keep = [...clients.registrations].map(([id, entry]) => ({
         name: sha256(utf8Bytes(id)),
-        // A removal is for ever, also one that was made on an older copy.
-        revision: entry.state === 'removed' ? 0xffff_ffff : entry.revision,
+        revision: rankOf(entry),
         value: utf8Bytes(JSON.stringify(entry)),
       }))
       for (const { value } of (await door.gatewayMark({ gateway, keep })).newer)
@@ -118,6 +168,7 @@ export class GatewayMark {
     if (state !== (await this.#stored()))
       await (await this.#context.store('mark')).put('state', state)
     if (state === 'own') await this.#context.store(IN_USE)
+    if (state === 'own') this.#position.allowComparison()
     this.#state = state
   }
 

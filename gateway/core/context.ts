@@ -10,7 +10,7 @@ import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { GatewayConfig } from '../config/config.ts'
 import { deriveSecret } from '../database/key.ts'
 import type { Term } from '../database/lease.ts'
-import { folderStorage, type Storage } from '../database/storage.ts'
+import { folderStorage, type Storage, type Table } from '../database/storage.ts'
 import { Store, type Migration } from './store.ts'
 
 export type Opening = Parameters<typeof openInstitution>
@@ -51,6 +51,8 @@ export class GatewayContext {
   readonly locks: Locks
   /** Set if another gateway can take over. Require it just before an effect outside the network. */
   readonly term: Term | undefined
+  /** Wraps the table of each store that is opened from now on. */
+  watchTable: ((name: string, table: Table) => Table) | undefined
   readonly #storage: Storage | undefined
   readonly #masterKey: Uint8Array
   readonly #stopping = new AbortController()
@@ -95,8 +97,11 @@ export class GatewayContext {
     valueBytesMax?: number,
     migrations?: readonly Migration[],
   ): Promise<Store<T>> {
-    const options = { directory: name, storage: this.storage, valueBytesMax, migrations }
-    return this.#once(`store ${name}`, () => Store.open<T>(options, this.secret(`store ${name}`)))
+    return this.#once(`store ${name}`, () => {
+      const { storage, watchTable } = this
+      const options = { directory: name, storage, watchTable, valueBytesMax, migrations }
+      return Store.open<T>(options, this.secret(`store ${name}`))
+    })
   }
 
   /** The one instance of a service that several parts use. */

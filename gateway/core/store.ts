@@ -19,6 +19,7 @@ export interface StoreOptions {
   /** Its name in `storage`, or else the path of its folder. */
   readonly directory: string
   readonly storage?: Storage
+  readonly watchTable?: ((name: string, table: Table) => Table) | undefined
   /** For the JSON of a key and its value. */
   readonly valueBytesMax?: number | undefined
   /** The first leads from version 1 to 2, and so on. Only ever append to this list. */
@@ -49,7 +50,8 @@ export class Store<T> {
 
   static async open<T>(options: StoreOptions, key: Uint8Array): Promise<Store<T>> {
     const { directory, storage = folderStorage('') } = options
-    return new Store(await storage.open(directory, key), options)
+    const table = await storage.open(directory, key)
+    return new Store(options.watchTable?.(directory, table) ?? table, options)
   }
 
   async get(key: string): Promise<T | undefined> {

@@ -56,7 +56,10 @@ async function* pathsIn(
   leftOut?: Pick<Set<string>, 'has'>,
 ): AsyncGenerator<string> {
   yield 'key.json'
-  for (const entry of (await readdir(folder, { withFileTypes: true }).catch(unlessGone)) ?? []) {
+  const entries = (await readdir(folder, { withFileTypes: true }).catch(unlessGone)) ?? []
+  // The marks say how far the other stores are complete, so a backup must read them first.
+  entries.sort((a, b) => Number(b.name.startsWith('mark')) - Number(a.name.startsWith('mark')))
+  for (const entry of entries) {
     const store = entry.name
     if (entry.isFile() || leftOut?.has(store) || !/^\w[\w.-]*$/.test(store)) continue
     yield `${store}/check`

@@ -24,12 +24,17 @@ export interface Alias {
   readonly isOneWay?: boolean
 }
 
+/** An alias as it is sealed into a chart. Without `id`, it is that of the record with the memo. */
+export type AliasMemo = [space: string, type: string, alias: string, isOneWay: boolean, id?: string]
+
 type Asker = Pick<Caller, 'grant'>
 
 const CHART_BYTES_MAX = 32 * 1024 * 1024
 const STAFF_SPACE = 'staff'
 
 export class Aliases {
+  /** Waits or throws while aliases may be missing. It gets the id that was not found, if any. */
+  requireComplete: ((unknown?: string) => Promise<void>) | undefined
   readonly #context: GatewayContext
   /** A client's id → its account in hex, once it has one. */
   readonly #accounts = new Map<string, string>()
@@ -49,9 +54,34 @@ export class Aliases {
     return client === undefined ? STAFF_SPACE : (client.idSpace ?? client.id)
   }
 
+  /** It is asynchronous, because the threads of an import ask the main thread for it. */
+  async memoKey(): Promise<Uint8Array> {
+    return this.#context.secret('alias memos')
+  }
+
   /** On disk when this returns. */
-  async setAll(caller: Asker, aliases: readonly Alias[]): Promise<void> {
-    const [store, space] = [await this.#store(), this.spaceOf(caller)]
+  setAll(caller: Asker, aliases: readonly Alias[]): Promise<void> {
+    return this.setInSpace(this.spaceOf(caller), aliases)
+  }
+
+  /** Those that are not stored. An alias that leads to another record is left alone. */
+  async missing<T extends Alias>(space: string, aliases: readonly T[]): Promise<T[]> {
+    const store = await this.#store()
+    const missing: T[] = []
+    for (const [prefix, ofChart] of groupBy(aliases, ({ type, id }) => prefixOf(type, id))) {
+      const list = await this.#lists.read(prefix)
+      for (const each of ofChart) {
+        const { type, alias, id, isOneWay } = each
+        const found = isOneWay ? id : await store.get(`${space} ${type}/${alias}`)
+        const isListed = list.get(`${space} ${type}/${id}`) !== undefined
+        if (found === undefined || (found === id && !isListed)) missing.push(each)
+      }
+    }
+    return missing
+  }
+
+  async setInSpace(space: string, aliases: readonly Alias[]): Promise<void> {
+    const store = await this.#store()
     const chosen = aliases.filter(({ alias, id }) => alias !== id)
     for (const [prefix, list] of groupBy(chosen, ({ type, id }) => prefixOf(type, id))) {
       await this.#context.locks.run(`aliases ${prefix}`, async () => {
@@ -72,6 +102,7 @@ export class Aliases {
   async resolve(caller: Asker, type: string, idOrAlias: string): Promise<string | undefined> {
     if (!isFhirId(idOrAlias)) return undefined
     const name = `${type}/${idOrAlias}`
+    if ((await this.#own(caller, name)) === undefined) await this.requireComplete?.(idOrAlias)
     const id = (await this.#own(caller, name)) ?? (await this.#shared(caller, name))
     return id ?? (isLedgerId(idOrAlias) ? idOrAlias : undefined)
   }
@@ -87,7 +118,7 @@ export class Aliases {
     const [lists, space] = [new Map<string, Promise<AliasList>>(), this.spaceOf(caller)]
     return async (type, id) => {
       const prefix = prefixOf(type, id)
-      if (!lists.has(prefix)) lists.set(prefix, this.#lists.read(prefix))
+      if (!lists.has(prefix)) lists.set(prefix, this.#listOf(prefix))
       const list = await lists.get(prefix)!
       const [own, shared] = [list.get(`${space} ${type}/${id}`), list.get(`${type}/${id}`)]
       if (own !== undefined || shared === undefined || !isFhirId(shared)) return own
@@ -103,7 +134,7 @@ export class Aliases {
    * the writer is a present client. Both are accounts in hex.
    */
   async ofChart(account: string, writer?: string): Promise<ReadonlyMap<string, readonly string[]>> {
-    const all = (await this.#lists.read(prefixOf('Patient', account))).all()
+    const all = (await this.#listOf(prefixOf('Patient', account))).all()
     const space = all.length === 0 ? undefined : await this.#spaceOfClient(writer)
     const isOlder = space !== undefined && (await this.olderSpaces()).includes(space)
     const list = all.filter(
@@ -144,6 +175,11 @@ export class Aliases {
         await this.#lists.delete(prefix)
       })
     }
+  }
+
+  async #listOf(prefix: string): Promise<AliasList> {
+    await this.requireComplete?.()
+    return this.#lists.read(prefix)
   }
 
   async #spaceOfClient(account: string | undefined): Promise<string | undefined> {

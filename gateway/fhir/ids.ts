@@ -1,4 +1,8 @@
 /** The forms of the FHIR API's ids (docs/integrators/fhir-api.md). */
+import { IMPORTER } from '../../institution/record-lookup.ts'
+
+/** The source of the records that the FHIR API writes, from which their ids are derived. */
+export const SOURCE = { ...IMPORTER, value: 'FHIR gateway' } as const
 
 /** An account id or a record id in hex. */
 export const isLedgerId = (id: string): boolean => /^[0-9a-f]{64}$/.test(id)

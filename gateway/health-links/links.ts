@@ -4,6 +4,7 @@ import type { HealthLinkState } from '../../client/health-links/types.ts'
 import type { Actor } from '../core/acting.ts'
 import { forbidden, notFound, Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
+import type { NetworkMarks } from '../rollback/network-marks.ts'
 
 export interface StoredLink extends HealthLinkState {
   /** The key that made it. */
@@ -17,6 +18,8 @@ export interface LinkParts {
   readonly lists: Store<readonly StoredLink[]>
   /** By the link's id. */
   readonly files: Store<{ readonly account: string; readonly file: string }>
+  /** Keeps a link ended, even if an older copy of the stores comes back. */
+  readonly marks?: Pick<NetworkMarks, 'has' | 'add'>
   /** The keys whose links may work now. Throws if the ledger cannot be asked. */
   keysOf(account: string): Promise<readonly string[]>
   isErased(account: string): Promise<boolean>
@@ -47,6 +50,7 @@ const hashOf = (passcode: string, id: string): Promise<Buffer> =>
     ),
   )
 
+const markOf = ({ id }: StoredLink): string => `health link ${id}`
 const stateOf = ({ key: _key, hash: _hash, ...state }: StoredLink): HealthLinkState => state
 const end = (link: StoredLink, ended: NonNullable<StoredLink['ended']>): StoredLink => ({
   ended,
@@ -158,13 +162,15 @@ export class HealthLinks {
 
   /** Ends the links that may no longer work, and then runs `task`. */
   #change<T>(account: string, task: (links: Map<string, StoredLink>) => Promise<T>): Promise<T> {
-    const { keysOf, nowMs } = this.#parts
+    const { keysOf, nowMs, marks } = this.#parts
     return this.#locked(account, async (links) => {
       const live = [...links.values()].filter(({ ended }) => !ended)
       const keys = live.length > 0 ? await keysOf(account) : []
       for (const link of live) {
         if (link.untilMs <= nowMs()) await this.#save(account, links, end(link, 'expired'))
         else if (!keys.includes(link.key)) await this.#save(account, links, end(link, 'account'))
+        else if (await marks?.has(markOf(link)))
+          await this.#save(account, links, end(link, 'revoked'))
       }
       const old = [...links.values()].filter(({ untilMs }) => untilMs + HISTORY_MS <= nowMs())
       for (const { id } of old) links.delete(id)
@@ -186,7 +192,8 @@ export class HealthLinks {
     links: Map<string, StoredLink>,
     changed?: StoredLink,
   ): Promise<void> {
-    const { lists, files } = this.#parts
+    const { lists, files, marks } = this.#parts
+    if (changed?.ended && changed.ended !== 'expired') await marks?.add(markOf(changed))
     if (changed) links.set(changed.id, changed)
     if (changed?.ended) await files.delete(changed.id)
     await (links.size > 0 ? lists.put(account, [...links.values()]) : lists.delete(account))

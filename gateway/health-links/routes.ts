@@ -11,6 +11,7 @@ import { closedAmong, erasedAmong } from '../core/ledger.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
+import { NetworkMarks } from '../rollback/network-marks.ts'
 import { HealthLinks, LIST_BYTES_MAX, plainPasscode } from './links.ts'
 import { serveManifests } from './manifest.ts'
 
@@ -49,6 +50,7 @@ export async function serveHealthLinks(api: PortalApi, context: GatewayContext):
   const links = new HealthLinks({
     lists: await context.store('health-links', LIST_BYTES_MAX),
     files: await context.store('health-link-files', FILE_BYTES_MAX),
+    marks: context.service(NetworkMarks),
     keysOf: (account) => keysOf(context, account),
     isErased: async (account) => (await erasedAmong(context, [account])).size > 0,
     nowMs: Date.now,

@@ -7,6 +7,7 @@ import type { Grant } from '../auth/caller.ts'
 import { digestOf } from '../auth/tokens.ts'
 import type { GatewayContext } from '../core/context.ts'
 import type { Store } from '../core/store.ts'
+import { Position } from '../rollback/position.ts'
 
 export interface LaunchContext {
   readonly sub: string
@@ -40,6 +41,8 @@ export interface GrantRow {
   readonly scope: string
   /** When its last token expires. */
   readonly untilS: number
+  /** The last rollback before it was made. A later one ends it, as it may revive revoked tokens. */
+  readonly wentBackMs?: number | undefined
   /** The newest is first. */
   readonly tokens: readonly { readonly digest: string; readonly payload: Payload }[]
 }
@@ -57,16 +60,21 @@ export const rowIdOf = (token: string): string => token.slice(0, PART_LENGTH)
 /** In its methods, `token` may also be the id of a row, unless a `kind` is given. */
 export class Grants {
   readonly #store: () => Promise<Store<GrantRow>>
+  readonly #position: Position
   readonly #secret: Uint8Array
 
   constructor(context: GatewayContext) {
     this.#store = () => context.store('oauth-grants', ROW_BYTES_MAX)
+    this.#position = context.service(Position)
     this.#secret = context.secret('oauth tokens')
   }
 
   async create(terms: Omit<GrantRow, 'untilS' | 'tokens'>): Promise<string> {
     const id = randomBytes(16).toString('base64url')
-    await (await this.#store()).put(id, { ...terms, untilS: nowS() + APPROVAL_S, tokens: [] })
+    await this.#position.require()
+    const { wentBackMs } = this.#position
+    const row = { ...terms, wentBackMs, untilS: nowS() + APPROVAL_S, tokens: [] }
+    await (await this.#store()).put(id, row)
     return id
   }
 
@@ -82,7 +90,8 @@ export class Grants {
     const digest = digestOf(token)
     if (digestOf(this.#sign(kind, token.slice(0, -PART_LENGTH))) !== digest) return undefined
     const row = await (await this.#store()).get(rowIdOf(token))
-    if (row === undefined || row.untilS <= nowS()) return undefined
+    await this.#position.require()
+    if (row === undefined || this.#hasEnded(row)) return undefined
     const ofKind = row.tokens.filter(({ payload }) => payload.kind === kind)
     let payload = ofKind.find((each) => each.digest === digest)?.payload
     if (kind === 'RefreshToken' && ofKind[0]) payload ??= { ...ofKind[0].payload, consumed: true }
@@ -119,15 +128,19 @@ export class Grants {
     const [store, id] = [await this.#store(), rowIdOf(token)]
     await store.exclusive(id, async () => {
       const row = await store.get(id)
-      if (row === undefined || row.untilS > nowS()) return
+      if (row === undefined || !this.#hasEnded(row)) return
       await approvals.end(row.connection)
       await store.delete(id)
     })
   }
 
   async sweep(approvals: Approvals): Promise<void> {
-    for await (const [id, { untilS }] of (await this.#store()).entries())
-      if (untilS <= nowS()) await this.close(id, approvals)
+    for await (const [id, row] of (await this.#store()).entries())
+      if (this.#hasEnded(row)) await this.close(id, approvals)
+  }
+
+  #hasEnded({ untilS, wentBackMs }: GrantRow): boolean {
+    return untilS <= nowS() || wentBackMs !== this.#position.wentBackMs
   }
 
   async #change(token: string, change: (row: GrantRow) => Partial<GrantRow>): Promise<void> {

@@ -18,6 +18,8 @@ import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
+import { NetworkMarks } from '../rollback/network-marks.ts'
+import { Position } from '../rollback/position.ts'
 import { alreadyClaimed, claimPatient, enrolStaff, patientAccount } from './invitations-accounts.ts'
 import type { PublicKeys } from './invitations-accounts.ts'
 
@@ -43,6 +45,8 @@ interface Stored {
 }
 
 const idOf = (token: string): string => toHex(sha256(utf8Bytes(token)))
+/** The mark that ends an invitation for everyone, or for the person who has begun with `keys`. */
+const markOf = (id: string, keys = ''): string => `invitation ${id} ${keys}`
 const expiryOf = ({ createdMs }: Stored): number => createdMs + VALID_MS
 const isOver = (stored: Stored): boolean =>
   Date.now() >= expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
@@ -59,6 +63,8 @@ const locked = (): Refusal =>
 export class Invitations {
   readonly #context: GatewayContext
   readonly #store: Store<Stored>
+  /** The invitations from before a rollback that were compared with the ledger, by id. */
+  readonly #compared = new Set<string>()
   /** The invitations that can end with their author's role, by id. */
   readonly #watched = new Map<string, Stored>()
 
@@ -88,7 +94,7 @@ export class Invitations {
     return this.#store.exclusive(personOf(stored), async () => {
       if (account && !(await isUnclaimed(client, account))) throw alreadyClaimed()
       for (const [id, earlier] of await this.#all())
-        if (personOf(earlier) === personOf(stored) && !earlier.hasJoined) await this.#delete(id)
+        if (personOf(earlier) === personOf(stored) && !earlier.hasJoined) await this.#close(id)
       const token = newLinkToken()
       await this.#store.put(idOf(token), stored)
       this.#watched.set(idOf(token), stored)
@@ -99,8 +105,14 @@ export class Invitations {
   async list(): Promise<Invitation[]> {
     await this.deleteErased()
     await this.endOrphaned()
-    return (await this.#all())
-      .map(([id, stored]) => describe(id, stored))
+    const standing = []
+    for (const [id, stored] of await this.#all()) {
+      const now = (await this.#hasEnded(id, stored))
+        ? await this.#change(id, async (it) => it)
+        : stored
+      if (now !== undefined) standing.push(describe(id, now))
+    }
+    return standing
       .filter(({ expiresMs }) => Date.now() < expiresMs)
       .sort((a, b) => b.createdMs - a.createdMs)
   }
@@ -111,7 +123,7 @@ export class Invitations {
       if (stored === undefined) return
       authorise(stored.invitee.kind)
       if (stored.hasJoined) throw used()
-      await this.#delete(id)
+      await this.#close(id)
     })
   }
 
@@ -140,6 +152,8 @@ export class Invitations {
         await this.#checkBirthDate(id, stored, birthDate)
         await this.#store.put(id, { ...stored, keys })
       }
+      // The ledger shows that a patient has joined, but staff could join a second time.
+      if (stored.invitee.kind === 'staff') await this.#mark(id)
       const account = toHex(
         stored.invitee.kind === 'patient'
           ? await claimPatient(institution, fromHex(stored.account!), publicKeys)
@@ -186,7 +200,7 @@ export class Invitations {
       patients.map(({ account }) => account),
     )
     for (const { id, account } of patients) {
-      if (closed.has(account)) await this.#store.exclusive(account, () => this.#delete(id))
+      if (closed.has(account)) await this.#store.exclusive(account, () => this.#close(id))
     }
   }
 
@@ -224,9 +238,36 @@ export class Invitations {
   }
 
   async #end(id: string, { author, account, invitee }: Stored): Promise<void> {
-    await this.#delete(id)
+    await this.#close(id)
     const fields = { author: author?.account, invited: account ?? invitee.kind }
     this.#context.logger.info(fields, "an invitation has ended with its author's role")
+  }
+
+  /** Deletes an invitation so that no older copy of the store brings it back. */
+  async #close(id: string): Promise<void> {
+    const stored = await this.#store.get(id)
+    if (stored !== undefined && !stored.hasJoined && !isOver(stored)) {
+      await this.#mark(id)
+      if (stored.keys !== undefined) await this.#mark(id, stored.keys)
+    }
+    await this.#delete(id)
+  }
+
+  #mark(id: string, keys?: string): Promise<void> {
+    return this.#context.service(NetworkMarks).add(markOf(id, keys))
+  }
+
+  /** Whether an invitation that looks open was ended or used after this copy of it was stored. */
+  async #hasEnded(id: string, stored: Stored): Promise<boolean> {
+    const context = this.#context
+    const { account, keys, createdMs, wrongTries, hasJoined } = stored
+    if (hasJoined || wrongTries >= TRIES_MAX) return false
+    if (await context.service(NetworkMarks).has(markOf(id, keys))) return true
+    const isOlder = createdMs < (context.service(Position).wentBackMs ?? 0)
+    if (!isOlder || !account || keys !== undefined || this.#compared.has(id)) return false
+    if (!(await isUnclaimed(context.institution.client, fromHex(account)))) return true
+    this.#compared.add(id)
+    return false
   }
 
   async #delete(id: string): Promise<void> {
@@ -238,7 +279,10 @@ export class Invitations {
     if (stored.invitee.kind !== 'patient' || stored.invitee.birthDate === birthDate) return
     const wrongTries = stored.wrongTries + 1
     await this.#store.put(id, { ...stored, wrongTries })
-    if (wrongTries >= TRIES_MAX) throw locked()
+    if (wrongTries >= TRIES_MAX) {
+      await this.#mark(id)
+      throw locked()
+    }
     const details = { triesLeft: TRIES_MAX - wrongTries }
     throw new Refusal(403, 'INVITATION_BIRTH_DATE', 'the birth date does not match', details)
   }
@@ -248,7 +292,12 @@ export class Invitations {
     await this.#deleteErased([[id, await this.#store.get(id)]])
     const before = await this.#store.get(id)
     if (before === undefined) return task(undefined)
-    return this.#store.exclusive(personOf(before), async () => task(await this.#store.get(id)))
+    return this.#store.exclusive(personOf(before), async () => {
+      const stored = await this.#store.get(id)
+      if (stored === undefined || !(await this.#hasEnded(id, stored))) return task(stored)
+      await this.#delete(id)
+      return task(undefined)
+    })
   }
 
   async #all(): Promise<(readonly [string, Stored])[]> {

@@ -10,16 +10,7 @@ import { forbidden, Refusal } from '../core/refusal.ts'
 import type { PortalApi } from '../core/api.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
-
-interface Copy {
-  readonly id: string
-  readonly copy: string
-  readonly codeBox: string
-  readonly version: number
-  readonly isPatient: boolean
-  /** The key that signed it in. Copies of release 0.2.0 have none. */
-  readonly key?: string
-}
+import { WalletCopyStore } from './wallet-copy-store.ts'
 
 const SWEEP_PAUSE_MS = 3_600_000
 const OFFER_MS = 600_000
@@ -75,26 +66,13 @@ async function isOfNewerKey(
 
 export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
   const { client, door } = context.institution
-  const copies = await context.store<Copy>('wallet-copies')
-  /** Id → accounts. One wallet can have two here, such as a nurse who is also a patient. */
-  const owners = await context.store<readonly string[]>('wallet-copy-ids')
-
-  const setOwner = (id: string, account: string, isOwner: boolean): Promise<void> =>
-    owners.exclusive(id, async () => {
-      const others = ((await owners.get(id)) ?? []).filter((each) => each !== account)
-      const all = isOwner ? [account, ...others] : others
-      await (all.length > 0 ? owners.put(id, all) : owners.delete(id))
-    })
+  const copies = context.service(WalletCopyStore)
 
   /** Returns whether the patient is erased. */
   async function dropIfErased(account: string): Promise<boolean> {
     const erasures = await listErasures(client, { subject: fromHex(account) })
     if (!erasures.some(({ all, waiting }) => all && !waiting)) return false
-    await copies.exclusive(account, async () => {
-      const held = await copies.get(account)
-      if (held !== undefined) await setOwner(held.id, account, false)
-      await copies.delete(account)
-    })
+    await copies.delete(account)
     return true
   }
 
@@ -118,20 +96,17 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     put,
     async ({ version, ...copy }, signer) => {
       const account = await livingOwnerOf(signer)
-      return copies.exclusive(account, async () => {
-        const held = await copies.get(account)
+      await copies.replace(account, async (held) => {
         if (version !== (held?.version ?? 0) || (await isOfNewerKey(context, signer, held?.key)))
           throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
-        await setOwner(copy.id, account, true)
-        await copies.put(account, {
+        return {
           ...copy,
           version: version + 1,
           key: toHex(signer.key),
           isPatient: signer.kind === 'patient',
-        })
-        if (held !== undefined && held.id !== copy.id) await setOwner(held.id, account, false)
-        return {}
+        }
       })
+      return {}
     },
     WRITE,
   )
@@ -146,7 +121,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     'getWalletCopy',
     byId,
     async ({ id }) => {
-      for (const account of (await owners.get(id)) ?? []) {
+      for (const account of await copies.ownersOf(id)) {
         const held = await copies.get(account)
         if (held?.id !== id || (held.isPatient && (await dropIfErased(account)))) continue
         if (!(await isOfLostKey(context, account, held.key))) return { copy: held.copy }

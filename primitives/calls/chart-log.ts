@@ -120,8 +120,8 @@ export const isBackupCopy = (entry: ChartEntry): boolean =>
   isStoredAsInternal(entry) &&
   equalBytes(entry.key.subarray(0, COPY_KEY_PREFIX.length), COPY_KEY_PREFIX)
 
-/** How the entry keys of a held message, and of the decision on it, start. */
-export type QueuePrefix = 'held' | 'seen'
+/** How the entry keys of a held message, of the decision on it, and of a gateway's mark start. */
+export type QueuePrefix = 'held' | 'seen' | 'mark'
 
 export const isInternalOf = (prefix: QueuePrefix, entry: ChartEntry): boolean =>
   isStoredAsInternal(entry) && equalBytes(entry.key.subarray(0, prefix.length), utf8Bytes(prefix))

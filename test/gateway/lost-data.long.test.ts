@@ -1,5 +1,6 @@
 // A production gateway loses its folder and then its database, and comes back from scheduled backups.
-import { readdirSync, rmSync } from 'node:fs'
+// In between, both go back in time.
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { checkBackup } from '../../cli/commands/doctor/backup.ts'
@@ -11,9 +12,9 @@ import { loadConfig } from '../../node/config/config.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { registerClient } from '../helpers/fhir-clients.ts'
 import { startPostgres } from '../helpers/postgres.ts'
 import { startProduction } from '../helpers/production.ts'
+import { RollbackScene } from './rollback-scene.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -41,9 +42,10 @@ const accounts = async () =>
 const invite = (name) =>
   createInvitation(net.institution().client, net.gateway(), { kind: 'staff', name, role: 'nurse' })
 const invited = async () =>
-  (await listInvitations(net.institution().client, net.gateway())).map(({ name }) => name)
-const statusOf = async (path, headers) =>
-  (await net.fhir(1, 'GET', path, undefined, headers)).status
+  (await listInvitations(net.institution().client, net.gateway()))
+    .filter(({ kind }) => kind === 'staff')
+    .map(({ name }) => name)
+const statusOf = async (path) => (await net.fhir(1, 'GET', path)).status
 const put = async (body) =>
   (await net.fhir(1, 'PUT', `${body.resourceType}/${body.id}`, body)).status
 const patient = (id, birthDate) => ({
@@ -53,20 +55,31 @@ const patient = (id, birthDate) => ({
   name: [{ family: id }],
   identifier: [{ system: 'urn:example:mrn', value: id }],
 })
-const LATE = [
-  patient('late', '1971-02-03'),
-  {
-    resourceType: 'Observation',
-    id: 'o1',
-    status: 'final',
-    code: { text: 'Pulse' },
-    subject: { reference: 'Patient/late' },
-  },
-]
+/** How often a gateway has found at its start that it went back in time. */
+const alarms = () =>
+  readFileSync(at('gateway.log'), 'utf8').split('data went back in time"').length - 1
+
+t.test('an older copy of the folder, after a crash that raises no alarm', LONG, async (t) => {
+  const scene = new RollbackScene(net, 'copy')
+  await scene.before()
+  t.equal(await put(patient('first', '1975-01-02')), 201)
+  await net.kill(1, 'gateway')
+  cpSync(at('gateway'), at('older'), { recursive: true })
+  await start()
+  await scene.since()
+  await net.kill(1, 'gateway')
+  t.equal(alarms(), 0)
+  rmSync(at('gateway'), { recursive: true })
+  renameSync(at('older'), at('gateway'))
+  await net.start(1, 'gateway')
+  await scene.check(t)
+  t.equal(alarms(), 1)
+})
 
 t.test('a lost folder', LONG, async (t) => {
   t.equal(await put(patient('early', '1980-01-02')), 201)
-  const removed = await registerClient(net, 1)
+  const scene = new RollbackScene(net, 'backup')
+  await scene.before()
   await invite('Before')
   t.match(await doctor(), { status: 'warn', text: 'no backup' })
   const args = ['backup', 'run', '--config', at('config.yaml'), '--json']
@@ -74,12 +87,7 @@ t.test('a lost folder', LONG, async (t) => {
   await eventually(doctor, ({ text }) => text.startsWith('verified'), WAIT_MS).finally(service.stop)
   t.equal(await service.exited, 0)
 
-  await removed.remove()
-  const added = await registerClient(net, 1, { role: 'nurse' })
-  t.equal(await statusOf('Organization', await added.signIn()), 200)
-  for (const each of LATE) t.equal(await put(each), 201)
-  const before = await accounts()
-  t.equal(before.filter(Boolean).length, 2)
+  await scene.since()
 
   rmSync(at('gateway'), { recursive: true, maxRetries: 5 })
   await reportsLoss()
@@ -95,22 +103,30 @@ t.test('a lost folder', LONG, async (t) => {
   t.equal(await statusOf('Patient/early'), 200)
   await invite('After')
   t.same(await invited(), ['After'], 'a staff link may have been used since the backup')
-  await t.rejects(removed.signIn(), /invalid_client/)
-  t.equal(await statusOf('Organization', await added.signIn()), 200)
-  t.same(await accounts(), before, 'nobody has a second account')
-  for (const each of LATE) t.equal(await put(each), 200, 'a newer id finds its record again')
-  t.equal((await net.fhir(1, 'GET', 'Observation?patient=late')).json.entry.length, 1)
+  await scene.check(t)
   await net.kill(1, 'gateway')
   t.match(await stele(RESTORE), { error: { message: /--replace/ } })
 })
 
-t.test('an emptied database', LONG, async (t) => {
-  const { database, sql } = await startPostgres(t)
+t.test('a database that goes back in time, and is then emptied', LONG, async (t) => {
+  const postgres = await startPostgres(t)
+  const { database, sql } = postgres
   await setYamlValue(at('gateway.yaml'), ['database'], database)
   t.match(await stele('gateway move --config gateway.yaml'), { rows: Number })
   rmSync(at('gateway'), { recursive: true })
   await start()
   t.same(await invited(), ['After'], 'a move and a restart end no invitation')
+  for (const name of ['running', 'restarted']) {
+    const scene = new RollbackScene(net, name)
+    const before = alarms()
+    await sql(`CREATE TABLE ${name} AS TABLE stele_rows`)
+    await scene.writeLate()
+    await sql(`TRUNCATE stele_rows; INSERT INTO stele_rows TABLE ${name}`)
+    if (name === 'restarted') await postgres.stop().then(postgres.start)
+    await scene.checkLate(t)
+    t.equal(alarms(), before + 1)
+    t.equal(await statusOf(`Observation/${name}`), 200, 'also with empty caches')
+  }
   t.equal(await put(patient('third', '1990-05-06')), 201)
   t.match(await stele(ONCE), { location: /-incr$/ })
   await sql('TRUNCATE stele_rows')

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import fc from 'fast-check'
 import t from 'tap'
 import { CustodianKeys } from '../../custodian/master-key.ts'
 import { CustodianDoorClient } from '../../custodian/socket-client.ts'
@@ -10,6 +11,8 @@ import { Clients } from '../../gateway/clients/clients.ts'
 import { COMPARED, GatewayMark } from '../../gateway/clients/mark.ts'
 import { RESTORING } from '../../gateway/database/rows.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
+import { Grants } from '../../gateway/oauth/grants.ts'
+import { Position } from '../../gateway/rollback/position.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -88,3 +91,64 @@ t.test('a restored gateway admits registered clients only with their newest keys
   )
   t.equal(clients.get('lab').keys, 'key 2')
 })
+
+t.test(
+  'every rollback is noticed and ends older tokens, and no restart is taken for one',
+  async (t) => {
+    await custodian.start()
+    const step = fc.constantFrom('write', 'write', 'copy', 'restart', 'back', 'back while running')
+    const runs = fc.sample(fc.array(step, { minLength: 14, maxLength: 14 }), {
+      seed: 1,
+      numRuns: 3,
+    })
+    for (const [run, steps] of runs.entries()) {
+      const name = `run ${run}`
+      const masterKey = randomBytes(32)
+      const replace = (from, to) => {
+        rmSync(file(to), { recursive: true, force: true })
+        cpSync(file(from), file(to), { recursive: true })
+      }
+      let context
+      const position = () => context.service(Position)
+      const start = async () => {
+        context = (await gatewayIn(t, name, masterKey)).context
+        await position().load()
+        position().allowComparison()
+        await position().require()
+      }
+      const newToken = async () => {
+        const grants = context.service(Grants)
+        const token = grants.mint('RefreshToken', await grants.create({}))
+        await grants.put(token, { kind: 'RefreshToken', exp: 2 ** 32 })
+        return token
+      }
+      const works = async (token) => !!(await context.service(Grants).find('RefreshToken', token))
+      await start()
+      let copied
+      for (const each of ['copy', ...steps]) {
+        if (each === 'write') await (await context.store('things')).put('thing', run)
+        else if (each === 'copy') {
+          copied = await newToken()
+          replace(name, `${name} copy`)
+        } else if (each === 'restart') {
+          const token = await newToken()
+          await (await context.store('things')).delete('thing')
+          await start()
+          t.same([position().isRebuilding, await works(token)], [false, true], each)
+        } else {
+          const things = await context.store('things')
+          await things.put(`after ${copied}`, run)
+          if (each === 'back') await position().advance()
+          replace(`${name} copy`, name)
+          if (each === 'back while running') {
+            await t.rejects(things.get(`after ${copied}`), { code: 'GATEWAY_DATA_OLD' })
+            await position().handOver()
+          }
+          await start()
+          t.same([position().isRebuilding, await works(copied)], [true, false], each)
+          await position().endRebuilding()
+        }
+      }
+    }
+  },
+)

@@ -234,12 +234,12 @@ t.test("a doubtful message outlasts the erasure of its number's owner", LONG, as
   t.same(await valuesOf(await accountOf('Lund')), [41, 42])
 })
 
-t.test("the custodian's method for held messages opens nothing else", LONG, async (t) => {
+t.test("the custodian's method for held messages and marks opens nothing else", LONG, async (t) => {
   const own = office.signer().id
   const recordsOf = ({ entries }) => entries.map(({ key }) => idInChart(own, key))
   const { chart } = await getChartLog(office, own)
   const entries = chart.entries.filter(
-    (each) => !isInternalOf('held', each) || each.state !== 'live',
+    (each) => !(isInternalOf('held', each) || isInternalOf('mark', each)) || each.state !== 'live',
   )
   const records = recordsOf({ entries: entries.slice(-256) })
   t.same(await door.readHeld({ records, isContent: true }), [])

@@ -9,12 +9,15 @@ import { LAUNCHER, startChild } from '../../cli/devnet/children.ts'
 import { comparePatients } from '../../client/portal/patient-merges.ts'
 import { listHeldMessages } from '../../client/portal/feed.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
+import { setYamlValue } from '../../host/yaml-writer.ts'
 import { enrolUnclaimed } from '../../institution/unclaimed.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { RollbackScene } from '../gateway/rollback-scene.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually } from '../helpers/dev.ts'
 import { newClerk, pid, resultOf } from '../helpers/feed.ts'
+import { signInSystem } from '../helpers/fhir-clients.ts'
 import { ROLES, startProduction } from '../helpers/production.ts'
 import { bySize } from '../helpers/size.ts'
 import { compare } from './compare.ts'
@@ -30,7 +33,16 @@ t.setTimeout(0)
 delete process.env['NODE_OPTIONS']
 
 const directory = shortFolder(t)
-const net = await startProduction(t, directory, { serving: [1, 2] })
+/** This client is approved at the start, but makes its first request only after the restore. */
+const LATE = { id: 'late', name: 'Archive', keys: 'feed.jwks.json', scopes: 'system/*.cruds' }
+const configure = (net) =>
+  setYamlValue(net.configOf(1, 'gateway'), ['clients', 1], {
+    ...LATE,
+    role: 'nurse',
+    readBack: true,
+  })
+const net = await startProduction(t, directory, { serving: [1, 2], configure })
+const scene = new RollbackScene(net, 'scene')
 const { folder, ports, children, portal } = net.site(1)
 const hospital = net.institution(1)
 const clerk = await newClerk(hospital)
@@ -93,9 +105,11 @@ function next(start) {
 
 t.test('the hospital is backed up, works on, and is destroyed', SLOW, async (t) => {
   await send(0)
+  await scene.before()
   const backup = `stele backup --config ${folder}/config.yaml --to backups --passphrase-file ${secret} --json`
   const { location } = JSON.parse(await must(shell(backup)))
   await send(1)
+  await scene.since()
   held = (await listHeldMessages(clerk, net.gateway(1))).items.map(({ id }) => id)
   t.ok(held.length > 0, 'messages were held since the backup')
   const { sent } = run.counts
@@ -138,6 +152,7 @@ t.test('services that start before the recovery call no patient unknown', SLOW, 
   const search = () => net.fhir(1, 'GET', `Patient?identifier=${number}`)
   const isFinal = ({ status, text }) => status !== 503 || /being restored/.test(text)
   t.equal((await eventually(search, isFinal, WAIT_MS)).status, 503)
+  t.equal((await net.fhir(1, 'GET', 'Observation?patient=scene')).status, 503)
   const patient = { resourceType: 'Patient', identifier: [{ system: 'urn:mrn', value: 'new' }] }
   t.equal((await net.fhir(1, 'POST', 'Patient', patient)).status, 503)
   t.match(await net.mllp(1, resultOf(pid('7^^^North^MR', 'Roe^Ida', '19800102'), 1)), [/^AR/])
@@ -174,13 +189,20 @@ t.test('the remaining steps bring back every patient and message, once', SLOW, a
   t.strictSame(run.faults, {}, 'every chart equals the truth')
   const accounts = run.stories
     .flatMap((story) => story.charts())
-    .reduce((sum, each) => sum + each.accounts, 0)
+    .reduce((sum, each) => sum + each.accounts, scene.patients)
   const { items } = await hospital.client.callSigned('custody_subjects', {})
   t.equal(items.filter((id) => id !== toHex(hospital.client.signer().id)).length, accounts)
   // An enrolment that the destruction cut short leaves an account with no details and no chart.
   const unused = (await patientsEnrolled()) - accounts
   t.ok(unused >= 0 && unused <= lines.length, `${unused} unused accounts beside ${accounts}`)
   t.same(await hospital.door.duplicates(), [])
+})
+
+t.test('the gateway has caught up with what happened since the backup', SLOW, async (t) => {
+  await scene.check(t)
+  const late = await signInSystem(net.site(1), LATE.id, net.site(1).clientKeys)
+  const found = await net.fhir(1, 'GET', 'Patient?identifier=scene', undefined, late)
+  t.equal(found.json.entry.length, 1, 'an approved client reads back with no new approval')
 })
 
 t.test('a clerk lists and merges the duplicates of an earlier restore', SLOW, async (t) => {

@@ -9,7 +9,7 @@ import { startRotation, walletInForce } from '../../client/portal/index.ts'
 import { openNote, sealNote } from '../../privacy/patient-note.ts'
 import { newLinkToken } from '../../client/portal/links.ts'
 import { Invitations } from '../../gateway/portal/invitations-store.ts'
-import { Store } from '../../gateway/core/store.ts'
+import { GatewayContext } from '../../gateway/core/context.ts'
 
 t.setTimeout(600_000)
 const SEEDED = { seed: 25, numRuns: 100 }
@@ -121,8 +121,10 @@ t.test("another device's backup adds its accounts, and takes no tag key away", a
 })
 
 t.test('an invitation is stored without its token, and ends after seven days', async (t) => {
-  const store = await Store.open({ directory: t.testdir() }, chain)
-  const invitations = await Invitations.open({ store: async () => store, institution: {} })
+  const config = { dataDir: t.testdir(), file: (path) => path }
+  const context = new GatewayContext(config, { masterKey: chain, institution: {} })
+  const store = await context.store('invitations')
+  const invitations = await Invitations.open(context)
   const { token, invitation } = await invitations.create({
     kind: 'staff',
     name: 'Nia',

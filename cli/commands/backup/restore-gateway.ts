@@ -56,7 +56,7 @@ export async function restoreGateway(
       return printJson({ location: backup.place.location, created, setAside })
     print(`restored the gateway's data as of ${created}`)
     if (setAside !== null) print(`what was there is now in ${setAside}; delete it once all is well`)
-    print('Start the gateway, and have its clients send again what they wrote since then.')
+    print('Start the gateway. It is ready once it has rebuilt the newer ids from the charts.')
   } finally {
     await clearStage()
     await Promise.all([rows.close(), unlock()])

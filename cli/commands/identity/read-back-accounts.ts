@@ -52,7 +52,7 @@ async function clientsIn(
   const { gatewayKeyOf } = await import('../../../gateway/database/key.ts')
   const { readBackClients } = await import('../../../gateway/auth/read-back-clients.ts')
   const masterKey = await gatewayKeyOf(config, institutionPassphrase(options))
-  return readBackClients(config.clients, masterKey, institution)
+  return readBackClients(config, masterKey, institution)
 }
 
 /** A gateway that was not named is optional, so its failure is a warning unless `isRequired`. */

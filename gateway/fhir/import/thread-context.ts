@@ -72,6 +72,7 @@ export class ThreadContext extends GatewayContext {
       spaceOf: () => this.space,
       resolve: (_caller, ...args) => host.call('resolve', ...args),
       isShared: (_caller, ...args) => host.call('isShared', ...args),
+      memoKey: () => host.call('memoKey'),
       setAll: (_caller, ...args) => host.call('setAll', ...args),
     })
     this.#offer(Inquiries, {

@@ -71,6 +71,10 @@ export class ThreadHost {
     return this.#inTurn('reads', (all) => all.isShared(this.#caller, type, alias))
   }
 
+  memoKey(): Promise<Uint8Array> {
+    return this.#context.service(Aliases).memoKey()
+  }
+
   setAll(aliases: readonly Alias[]): Promise<void> {
     return this.#inTurn('writes', (all) => all.setAll(this.#caller, aliases))
   }

@@ -5,6 +5,7 @@ import { clientIdOf, Clients } from '../../clients/clients.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { notFound, Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
+import { NetworkMarks } from '../../rollback/network-marks.ts'
 import { ChartChanges } from './changes.ts'
 import { Delivery } from './delivery.ts'
 import { authorize, type Subscription, type Terms } from './subscription.ts'
@@ -12,13 +13,19 @@ import { authorize, type Subscription, type Terms } from './subscription.ts'
 const PER_CLIENT_MAX = 100
 const SWEEP_MS = 1_000
 
+/** The mark that ends these terms, so that an older copy of the store sends nothing under them. */
+const markOf = ({ id, version, updatedMs }: Subscription): string =>
+  `subscription ${id} ${version} ${updatedMs}`
+
 export class Subscriptions {
   readonly #context: GatewayContext
+  readonly #marks: NetworkMarks
   readonly #all = new Map<string, Subscription>()
   readonly #deliveries = new Map<string, { stop: AbortController; ended: Promise<unknown> }>()
 
   constructor(context: GatewayContext) {
     this.#context = context
+    this.#marks = context.service(NetworkMarks)
   }
 
   async load(): Promise<void> {
@@ -37,9 +44,12 @@ export class Subscriptions {
         await this.#exclusive(grant, async () => {
           const subscription = this.#all.get(id)
           if (subscription === undefined) return
+          const isOver =
+            subscription.endMs <= Date.now() ||
+            clients.wasRemoved(grant.profile) ||
+            (!this.#deliveries.has(id) && (await this.#marks.has(markOf(subscription))))
           // This also starts a delivery again that a failing disk has ended.
-          if (subscription.endMs > Date.now() && !clients.wasRemoved(grant.profile))
-            this.#start(subscription)
+          if (!isOver) this.#start(subscription)
           else await this.#remove(id)
         })
       }
@@ -75,20 +85,26 @@ export class Subscriptions {
   /** After `error` it delivers what was missed. After `off` it starts from now. */
   update(caller: Caller, id: string, terms: Terms, ifMatch?: string): Promise<Subscription> {
     return this.#exclusive(caller.grant, async () => {
-      const { status, version } = this.get(caller, id)
+      const before = this.get(caller, id)
+      const { status, version } = before
       if (ifMatch !== undefined && ifMatch.replace(/^W\//, '') !== `"${version}"`)
         throw new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', `the version is ${version}`)
       await authorize(this.#context, caller, terms)
       const now = status === 'off' ? await this.#context.service(ChartChanges).height() : undefined
       await this.#stop(id)
       const cursor = now ?? this.get(caller, id).cursor
-      return this.#put(caller, terms, { id, version: version + 1, cursor })
+      const updated = await this.#put(caller, terms, { id, version: version + 1, cursor })
+      await this.#marks.add(markOf(before))
+      return updated
     })
   }
 
   /** Nothing is sent once this returns. */
   delete(caller: Caller, id: string): Promise<void> {
-    return this.#exclusive(caller.grant, () => this.#remove(this.get(caller, id).id))
+    return this.#exclusive(caller.grant, async () => {
+      await this.#marks.add(markOf(this.get(caller, id)))
+      await this.#remove(id)
+    })
   }
 
   async #put(

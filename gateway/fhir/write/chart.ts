@@ -5,7 +5,7 @@ import { collectionRule } from '../../../institution/collection.ts'
 import { directoryTagKey } from '../../../institution/directory.ts'
 import { decodeNote } from '../../../institution/entry-note.ts'
 import type { Institution } from '../../../institution/institution.ts'
-import { entryKeyOf, IMPORTER, versionsOf } from '../../../institution/record-lookup.ts'
+import { entryKeyOf, versionsOf } from '../../../institution/record-lookup.ts'
 import type { RecordScope } from '../../../institution/record-lookup.ts'
 import { instanceOf, typeAndCodes } from '../../../institution/resource-entry.ts'
 import { retry } from '../../../institution/retry.ts'
@@ -17,9 +17,8 @@ import { idInChart } from '../../../primitives/calls/pack-labels.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import { Refusal } from '../../core/refusal.ts'
+import { SOURCE } from '../ids.ts'
 import { unknownPatient } from './refusals.ts'
-
-export const SOURCE = { ...IMPORTER, value: 'FHIR gateway' } as const
 
 export class OpenChart {
   /** The account, in hex. */

@@ -16,6 +16,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
 import { OpenCharts, type OpenChart } from './chart.ts'
+import type { ChosenIds } from './chosen-ids.ts'
 import type { Change } from './commit.ts'
 import type { Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
@@ -34,6 +35,7 @@ const AT_ONCE = 8
 export interface PrepareParts {
   readonly context: GatewayContext
   readonly lookups: Lookups
+  readonly ids: ChosenIds
   readonly siblings: Siblings
   readonly patients: ReadonlyMap<Write, PatientTarget>
   readonly security: readonly unknown[]
@@ -47,6 +49,8 @@ export class Preparation {
   readonly drafts = new Map<Target, Draft>()
   readonly warnings = new Map<Write, Set<string>>()
   readonly changes: Change[] = []
+  /** The targets that get a new version. */
+  readonly #changed = new Set<Target>()
   readonly #homed: readonly Homed[]
   readonly #parts: PrepareParts
   readonly #charts: OpenCharts
@@ -112,9 +116,13 @@ export class Preparation {
     const drafts = targets.map((target) => this.drafts.get(target)!)
     const planned = labelDrafts(drafts, this.#parts.security, labellerOf(this.#parts.context))
     if (planned === undefined) return false
-    const all = await this.#withoutResent(
-      targets.map((target, at) => ({ target, resource: this.#asWritten(planned[at]!, target) })),
-    )
+    const written = []
+    for (const [at, target] of targets.entries()) {
+      const aliasMemo = await this.#parts.ids.memoOf(target, this.targets.get(target.homed.write)!)
+      const resource = this.#asWritten(planned[at]!, target)
+      written.push({ target, resource: aliasMemo ? { ...resource, aliasMemo } : resource })
+    }
+    const all = await this.#withoutResent(written)
     const writeOf = ({ entry }: FhirResource): Write => targets[entry]!.homed.write
     const refuse = (resource: FhirResource, refusal: Refusal): void =>
       void (writeOf(resource).refusal ??= refusal)
@@ -135,6 +143,7 @@ export class Preparation {
         const entries = new Set(preview.versions.map(({ known }) => known.resource.entry))
         const changed = resources.filter(({ entry }) => entries.has(entry))
         for (const each of changed) {
+          this.#changed.add(targets[each.entry]!)
           const isReplacing = latestVersion(targets[each.entry]!.place) > 0 && !writeOf(each).isCopy
           if (isReplacing && !this.#parts.lookups.mayUpdate(each.resourceType))
             refuse(each, forbidden(`the token lacks the scope ${each.resourceType}.u`))
@@ -154,6 +163,11 @@ export class Preparation {
       })
     })
     return this.#isClean()
+  }
+
+  /** Call it after `check`, and before the commit. */
+  rememberIds(): Promise<void> {
+    return this.#parts.ids.remember(this.targets.values(), this.#changed)
   }
 
   readonly warn = (write: Write, message: string): void => {

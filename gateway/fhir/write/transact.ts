@@ -1,17 +1,17 @@
 /** Carries out the writes of one request: checks them all, enrols new patients, and stores. */
 import { claimIdentity } from '../../../institution/identity-check.ts'
 import { retry } from '../../../institution/retry.ts'
-import { latestVersion } from '../../../institution/stored-chart.ts'
 import { asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
-import { Aliases, type Alias } from '../aliases.ts'
+import { Aliases } from '../aliases.ts'
 import { isLedgerId } from '../ids.ts'
 import { CATALOGUE_TYPES, Unfiled } from '../unfiled.ts'
 import { OpenCharts } from './chart.ts'
+import { ChosenIds } from './chosen-ids.ts'
 import { authorshipOf, commit, untilUndisturbed } from './commit.ts'
 import { WriteGroups } from './groups.ts'
 import { findHomes, type Homed } from './homes.ts'
@@ -136,7 +136,8 @@ class Run {
     if (!isClean()) return undefined
 
     const by = authorshipOf(this.#caller)
-    const parts = { context, lookups, siblings, patients, security, takesAnyId, by }
+    const ids = new ChosenIds(context, this.#caller, lookups)
+    const parts = { context, lookups, ids, siblings, patients, security, takesAnyId, by }
     const homes = new Set(homed.flatMap((each) => [...each.homes]))
     // Patients and directory entries are found by their identifiers, so each must see the one before.
     if (
@@ -180,7 +181,7 @@ class Run {
       if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
       if (isClean()) await this.#rememberPatients(preparation, patientWrites, patients)
       if (!isClean()) return undefined
-      await this.#rememberAliases(preparation)
+      await preparation.rememberIds()
       const isLast = entries.length + deleted.length === 0
       const versions = await commit(context, preparation.changes, by, isLast ? release : () => {})
       const filed = homed.map(({ write }) => write)
@@ -231,7 +232,7 @@ class Run {
         const preparation = new Preparation([homed], parts, charts)
         return (await preparation.draft()) && (await preparation.check()) ? preparation : undefined
       },
-      beforeCommit: (preparation) => this.#rememberAliases(preparation),
+      beforeCommit: (preparation) => preparation.rememberIds(),
     })
     return done && resultsOf(this.#aliasReader(), [write], done.preparation, done.versions)
   }
@@ -260,22 +261,5 @@ class Run {
         ),
       )
     }
-  }
-
-  /** Before the resources, so that no acknowledged or journalled resource lacks its alias. */
-  async #rememberAliases({ targets }: Preparation): Promise<void> {
-    const aliases: Alias[] = []
-    for (const [{ type, id: alias, hidesOlder, unfiled }, all] of targets) {
-      // Each chart's copy is served under the id by which it was cited.
-      for (const { id, place } of unfiled ? all : all.slice(0, 1)) {
-        if (alias === undefined || alias === id) continue
-        const each = { type, alias, id, isOneWay: unfiled !== undefined && type !== 'Binary' }
-        const isDue = each.isOneWay
-          ? latestVersion(place) === 0
-          : hidesOlder === true || (await this.#lookups.isFree(each))
-        if (isDue) aliases.push(each)
-      }
-    }
-    if (aliases.length > 0) await this.#context.service(Aliases).setAll(this.#caller, aliases)
   }
 }

@@ -1,0 +1,171 @@
+/**
+ * Rebuilds the ids that clients chose from the memos in the charts (ADR 0106).
+ *
+ * The gateway notes a height up to which its aliases are complete. After every start it reads the
+ * memos above that height, which as a rule are those of a few seconds. An alias is stored before its
+ * record, so one that is missing proves a rollback. Until then, no id counts as unknown.
+ */
+import { isRetryable } from '../../client/errors.ts'
+import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
+import { subjectPages } from '../../custodian/restore-custodian.ts'
+import { awaitsRecovery } from '../../institution/retry.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { retry } from '../../primitives/retry.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
+import type { Store } from '../core/store.ts'
+import { UNREAD_WAIT_MS } from '../rollback/mark-entries.ts'
+import { finishesWithin, once } from '../rollback/once.ts'
+import { Position, WENT_BACK } from '../rollback/position.ts'
+import { unseal } from '../rollback/sealed.ts'
+import { Aliases, type AliasMemo } from './aliases.ts'
+import { isLedgerId, SOURCE } from './ids.ts'
+
+/**
+ * The height is written to these two keys in turn, and the lower one counts. So a height that is
+ * written just after a rollback, before it is noticed, hides nothing.
+ */
+const SLOTS = ['even', 'odd'] as const
+const NOTE_PAUSE_MS = 5_000
+const REQUEST_WAIT_MS = 20_000
+const CHARTS_AT_ONCE = 4
+
+export class AliasRecovery {
+  readonly #context: GatewayContext
+  readonly #position: Position
+  /** The charts that need not be read again when an attempt is repeated. */
+  readonly #done = new Set<string>()
+  #unreadSinceMs: number | undefined
+  #isComplete = false
+
+  /** Resolves once the gateway has every alias of the charts. */
+  readonly complete = once(async (): Promise<void> => {
+    await this.#position.require()
+    const noted = await this.#heights()
+    // New data, and data of a release without memos, has no height and nothing to find.
+    if (noted.every((each) => each >= 0) || this.#position.isRebuilding)
+      await this.#readAbove(Math.max(0, Math.min(...noted)))
+    for (const _ of SLOTS) await this.#noteHeight()
+    this.#done.clear()
+    this.#isComplete = true
+  })
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+    this.#position = context.service(Position)
+  }
+
+  start(): void {
+    this.#context.service(Aliases).requireComplete = (unknown) => this.#require(unknown)
+    this.#context.every('comparing ids with the charts', NOTE_PAUSE_MS, () =>
+      this.#isComplete ? this.#noteHeight() : this.complete(),
+    )
+  }
+
+  async #require(unknown: string | undefined): Promise<void> {
+    // Reading by the server's ids needs no custodian, and an ordinary start must not change that.
+    if ((unknown === undefined || isLedgerId(unknown)) && !this.#position.isRebuilding) return
+    if (this.#isComplete) return this.#position.requireIntact()
+    const untilMs = performance.now() + REQUEST_WAIT_MS
+    const when = (error: unknown): boolean =>
+      isRetryable(error) && !awaitsRecovery(error) && performance.now() < untilMs
+    if (!(await finishesWithin(REQUEST_WAIT_MS, retry(this.complete, { when, pauseMs: 500 }))))
+      throw this.#unfinished()
+  }
+
+  #unfinished(): Refusal {
+    return this.#position.isRebuilding
+      ? new Refusal(503, 'GATEWAY_DATA_OLD', `${WENT_BACK}, and is being rebuilt; try again`)
+      : new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the ids are not checked yet; try again')
+  }
+
+  async #readAbove(height: number): Promise<void> {
+    const incomplete = new Set<string>()
+    for await (const accounts of this.#changedCharts(height)) {
+      await forEachBounded(accounts, CHARTS_AT_ONCE, async (account) => {
+        if (this.#done.has(account) || incomplete.has(account)) return
+        if (await this.#readChart(account, height)) this.#done.add(account)
+        else incomplete.add(account)
+      })
+    }
+    if (incomplete.size === 0 || !this.#position.isRebuilding) return
+    this.#unreadSinceMs ??= performance.now()
+    if (performance.now() - this.#unreadSinceMs < UNREAD_WAIT_MS) throw this.#unfinished()
+    const message = 'the ids of unreadable records were not rebuilt; send those records again'
+    this.#context.logger.error({ charts: incomplete.size }, message)
+  }
+
+  async *#changedCharts(height: number): AsyncGenerator<readonly string[]> {
+    const { institution, signal } = this.#context
+    const { client } = institution
+    for (let after = height; ;) {
+      const page = await client
+        .callSigned('index_changes', { after, consistency: 'linearizable' }, { signal })
+        .catch(unlessBeforeUpgrade)
+      if (page === undefined || page.newest === height) return
+      // The node lists only patients, and not the directory.
+      yield [...(page.subjects ?? []), toHex(client.signer().id)]
+      if (page.subjects === null) break
+      if (page.height === page.newest) return
+      after = page.height
+    }
+    // The node no longer has these blocks, so any chart may have changed.
+    if (this.#position.isRebuilding) for await (const { items } of subjectPages(client)) yield items
+  }
+
+  /** Returns false if some entries did not open. */
+  async #readChart(account: string, height: number): Promise<boolean> {
+    const { institution, signal } = this.#context
+    const aliases = this.#context.service(Aliases)
+    const key = await aliases.memoKey()
+    const subject = fromHex(account)
+    const tagKey = await institution.door.tagKey(subject)
+    if (tagKey === undefined) return true
+    const tag = createTagDictionary(tagKey).tagOf({ kind: 'source', ...SOURCE })
+    let isWhole = true
+    for (let from: number | null = 0; from !== null;) {
+      signal.throwIfAborted()
+      const page = await institution.door.aliasMemos({ subject, tag, height: BigInt(height), from })
+      const memos = page.memos.flatMap(({ record, memo }) => {
+        const opened = unseal<AliasMemo>(key, record, memo)
+        if (opened === undefined) return []
+        const [space, type, alias, isOneWay, otherId] = opened
+        const id = otherId ?? (type === 'Patient' ? account : toHex(record))
+        // A memo in an entry of its own is stored before its alias, and so proves nothing.
+        return { space, type, alias, id, isOneWay, isProof: otherId === undefined }
+      })
+      for (const [space, ofSpace] of Map.groupBy(memos, (each) => each.space)) {
+        const missing = await aliases.missing(space, ofSpace)
+        if (missing.some(({ isProof }) => isProof) && !this.#position.isRebuilding)
+          await this.#position.notice('the charts have ids that the gateway lacks')
+        await aliases.setInSpace(space, missing)
+      }
+      isWhole &&= page.unread === 0
+      from = page.next
+    }
+    return isWhole
+  }
+
+  async #noteHeight(): Promise<void> {
+    const { institution, signal } = this.#context
+    const { height } = (await institution.client.call('chain_info', {}, { signal })).asOf
+    const noted = await this.#heights()
+    // A noted height lies above the ledger's after the network has recovered from a lost majority.
+    const distances = noted.map((each) => Math.abs(height - each))
+    if (distances.every((each) => each === 0)) return
+    await this.#position.advance()
+    await (await this.#store()).put(SLOTS[distances.indexOf(Math.max(...distances))]!, height)
+  }
+
+  /** A slot that was never written gives -1. */
+  async #heights(): Promise<number[]> {
+    const store = await this.#store()
+    return Promise.all(SLOTS.map(async (slot) => (await store.get(slot)) ?? -1))
+  }
+
+  #store(): Promise<Store<number>> {
+    return this.#context.store('mark-aliases')
+  }
+}

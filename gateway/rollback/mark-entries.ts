@@ -1,0 +1,71 @@
+/** Reads and writes the gateway's marks as internal entries of the institution's own chart. */
+import { storeEntries } from '../../client/actions/store-entries.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import { withRoom } from '../../client/packs/chart-index.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
+import { firstDirectoryKey } from '../../custodian/directory-key.ts'
+import { hasChartLimit } from '../../institution/chart-room.ts'
+import type { Institution } from '../../institution/institution.ts'
+import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { historyOf, isInternalOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
+
+/** A restored node may still be fetching ciphertext, but lost ciphertext must not block for ever. */
+export const UNREAD_WAIT_MS = 600_000
+
+/** `unique` needs at least 12 bytes that look random, because the ledger shows them. */
+export const markRecord = (subject: Uint8Array, unique: Uint8Array): Uint8Array =>
+  idInChart(subject, concatBytes(utf8Bytes('mark'), unique.subarray(0, 12)))
+
+export const markEntry = (record: Uint8Array, descriptor: object, content = ''): EntryInput => ({
+  record,
+  version: 1,
+  class: 'clinical',
+  confidentiality: 'V',
+  summary: false,
+  internal: true,
+  tags: [],
+  descriptor: utf8Bytes(JSON.stringify(descriptor)),
+  content: utf8Bytes(content),
+})
+
+/** Their record ids in hex. An erased mark still counts, so that nobody can revive what it ended. */
+export async function listMarks({ client }: Institution, signal: AbortSignal): Promise<string[]> {
+  const log = await followChartLog(client, client.signer().id, { signal }).catch(
+    unlessBeforeUpgrade,
+  )
+  if (log === undefined) return []
+  const marks = log.chart.entries.filter((entry) => isInternalOf('mark', entry))
+  return marks.map((entry) => toHex(recordIdOf(log.chart, entry)))
+}
+
+/** Whether the custodian has the key of a live mark, so that a failed read may succeed later. */
+export async function mayOpen({ client, door }: Institution, record: Uint8Array): Promise<boolean> {
+  const entry = historyOf((await followChartLog(client, client.signer().id)).chart, record).at(-1)
+  return entry?.state === 'live' && (await door.packNotes(entry.pack.pack)).length > 0
+}
+
+/** Makes one attempt, which is safe to repeat. Returns false if the protocol has no room for them. */
+export async function storeMarks(
+  { client, door, member }: Institution,
+  marks: readonly (readonly [record: string, sealed: string])[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const subject = client.signer().id
+  const log = await followChartLog(client, subject, { signal }).catch(unlessBeforeUpgrade)
+  if (log === undefined) return false
+  const { revision, bytes } = log.head
+  // Under protocol 2 a chart can fill up, and held messages and the directory need the rest.
+  if (bytes > CHART_LIMITS.bytesMax / 4 && (await hasChartLimit(client))) return false
+  // A chart with entries but no tag key would count as one whose key is lost.
+  if ((await door.tagKey(subject)) === undefined && revision === 0)
+    await door.keepRelation(subject, firstDirectoryKey(client.signer()))
+  const entries = marks
+    .map(([record, sealed]) => markEntry(fromHex(record), {}, sealed))
+    .filter(({ record }) => historyOf(log.chart, record).length === 0)
+  const input = { subject, custodian: member, revision, kinds: [], entries }
+  await withRoom(client, subject, { signal }, () => storeEntries(client, input, door, { signal }))
+  return true
+}

@@ -1,0 +1,131 @@
+/**
+ * Remembers on the network what no older copy of the gateway's data may undo, such as the end of an
+ * invitation (ADR 0106). A mark has a name and may have a value, and is never changed or removed.
+ *
+ * Both its record id and its key are derived from the name, so a mark tells nothing to anyone who
+ * lacks the name or the gateway's key. Features ask for a mark each time they use what it would
+ * end. That holds even if the rollback itself goes unnoticed.
+ */
+import { resultOf } from '../../client/failed-call.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { hmacSha256 } from '../../primitives/hmac.ts'
+import { retry } from '../../primitives/retry.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { chartLock } from '../core/locks.ts'
+import { Refusal } from '../core/refusal.ts'
+import type { Store } from '../core/store.ts'
+import { listMarks, markRecord, mayOpen, storeMarks, UNREAD_WAIT_MS } from './mark-entries.ts'
+import { finishesWithin, once } from './once.ts'
+import { seal, unseal } from './sealed.ts'
+
+const SEND = { waitMs: 10_000, pauseMs: 2_000, marksMax: 256 } as const
+const VALUE_BYTES_MAX = 1024 * 1024
+
+export class NetworkMarks {
+  readonly #context: GatewayContext
+  /** Record ids in hex. Only the active gateway adds marks, so the chart is listed once. */
+  readonly #known = new Set<string>()
+  /** Record id → sealed value, as in the store `unsent-marks`. */
+  readonly #unsent = new Map<string, string>()
+  /** Undefined in a context that does none of a gateway's work, such as a standby's. */
+  #list: (() => Promise<void>) | undefined
+  #unreadSinceMs: number | undefined
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Enough for `has` and `read`. It opens no store, so a command can call it beside a gateway. */
+  connect(): void {
+    const { institution, signal } = this.#context
+    this.#list = once(async () => {
+      for (const record of await listMarks(institution, signal)) this.#known.add(record)
+    })
+  }
+
+  async start(): Promise<void> {
+    this.connect()
+    for await (const [record, sealed] of (await this.#store()).entries()) {
+      this.#known.add(record)
+      this.#unsent.set(record, sealed)
+    }
+    this.#context.every('storing marks on the network', SEND.pauseMs, () => this.#send())
+  }
+
+  /** The first call needs a node. No call needs the custodian. */
+  async has(name: string): Promise<boolean> {
+    await this.#list?.()
+    return this.#known.size > 0 && this.#known.has(toHex(this.#recordOf(name)))
+  }
+
+  /** Undefined if there is no such mark, or its value is lost. */
+  async read<T>(name: string): Promise<T | undefined> {
+    if (!(await this.has(name))) return undefined
+    const record = this.#recordOf(name)
+    let sealed = this.#unsent.get(toHex(record))
+    if (sealed === undefined) {
+      const asked = { records: [record], isContent: true }
+      const [found] = await this.#context.institution.door.readHeld(asked)
+      if (found === undefined && (await mayOpen(this.#context.institution, record))) {
+        this.#unreadSinceMs ??= performance.now()
+        if (performance.now() - this.#unreadSinceMs < UNREAD_WAIT_MS)
+          throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'newer data cannot be read yet; try again')
+      }
+      sealed = new TextDecoder().decode(found?.bytes)
+    }
+    return unseal<T>(this.#keyOf(name), record, sealed)
+  }
+
+  /**
+   * The mark is in force when this returns, and as a rule on the network. In an outage it is sent
+   * later, because ending somebody's access must not wait for the custodian.
+   */
+  async add(name: string, value: unknown = null): Promise<void> {
+    if (this.#list === undefined) return
+    const id = this.#recordOf(name)
+    const record = toHex(id)
+    if (!this.#known.has(record)) {
+      const sealed = seal(this.#keyOf(name), id, value)
+      await (await this.#store()).put(record, sealed)
+      this.#known.add(record)
+      this.#unsent.set(record, sealed)
+    }
+    await finishesWithin(SEND.waitMs, this.#send()).catch((error: unknown) =>
+      this.#context.logger.warn({ code: errorCode(error) }, 'a mark is not on the network yet'),
+    )
+  }
+
+  async #send(): Promise<void> {
+    if (this.#unsent.size === 0) return
+    const { institution, locks, signal } = this.#context
+    await locks.run(chartLock(toHex(institution.client.signer().id)), async () => {
+      while (this.#unsent.size > 0) {
+        const marks = [...this.#unsent].slice(0, SEND.marksMax)
+        const isStored = await retry(() => storeMarks(institution, marks, signal), {
+          when: (error) => resultOf(error) === 'CHART_CHANGED',
+          attempts: 5,
+        })
+        if (!isStored) return
+        for (const [record] of marks) {
+          await (await this.#store()).delete(record)
+          this.#unsent.delete(record)
+        }
+      }
+    })
+  }
+
+  #recordOf(name: string): Uint8Array {
+    const context = this.#context
+    return markRecord(context.institution.client.signer().id, sha256(this.#keyOf(name)))
+  }
+
+  #keyOf(name: string): Uint8Array {
+    return hmacSha256(this.#context.secret('network marks'), utf8Bytes(name))
+  }
+
+  #store(): Promise<Store<string>> {
+    return this.#context.store('unsent-marks', VALUE_BYTES_MAX)
+  }
+}

@@ -1,0 +1,178 @@
+/**
+ * Notices that the gateway's folder or database is older than what the gateway has acknowledged.
+ *
+ * The position is a counter in the gateway's data, which rises soon after any change. It is always
+ * stored here first and at the custodian second, so no crash or takeover leaves the custodian
+ * ahead. At a start, a higher count at the custodian therefore proves a rollback. While the gateway
+ * runs, it compares the stored count and the rows that it wrote since with its memory.
+ */
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
+import type { Table } from '../database/storage.ts'
+import { finishesWithin, once } from './once.ts'
+
+interface Stored {
+  readonly count: number
+  /** When the last rollback was noticed. */
+  readonly wentBackMs?: number
+  readonly isRebuilding?: boolean
+}
+
+/** A change to these stores is answered only after the custodian has the new position. */
+const COUNTED_AT_ONCE = /^(?:oauth-grants|connections|invitations|wallet-copies|unsent-marks)$/
+/** These stores hold the gateway's bookkeeping, and nothing that it has acknowledged. */
+const NOT_COUNTED = /^(?:mark|addresses$)/
+const CUSTODIAN_WAIT_MS = 1_000
+const RECENT = { rowsMax: 64, valueBytesMax: 65_536 } as const
+
+const CODE = 'GATEWAY_DATA_OLD'
+export const WENT_BACK = "the gateway's data went back in time"
+
+export class Position {
+  /** Set once the data has gone back under this context, whose caches no longer match it. */
+  refusal: Refusal | undefined
+  readonly #context: GatewayContext
+  /** The first rows that were written since the count last rose, each with a way to read it. */
+  readonly #recent = new Map<string, () => Promise<unknown>>()
+  #stored: Stored = { count: 0 }
+  #hasChanged = false
+  /** The count that the custodian has. Undefined before the comparison. */
+  #toldCount: number | undefined
+  #compare: (() => Promise<void>) | undefined
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  get wentBackMs(): number | undefined {
+    return this.#stored.wentBackMs
+  }
+
+  get isRebuilding(): boolean {
+    return this.#stored.isRebuilding === true
+  }
+
+  /** Call it before any other store is opened. */
+  async load(): Promise<void> {
+    this.#context.watchTable = (name, table) =>
+      NOT_COUNTED.test(name) ? table : this.#watched(name, table)
+    this.#stored = await this.#read()
+  }
+
+  /** Call it once the data is known to be the institution's: a comparison leaves a mark. */
+  allowComparison(): void {
+    this.#compare ??= once(async () => {
+      const known = await this.#tell(this.#stored.count)
+      if (known > this.#stored.count) await this.notice('the custodian has seen later changes')
+      await this.#save(() => ({ count: known + 1 }))
+      this.#toldCount = await this.#tell(known + 1)
+    })
+  }
+
+  /** Afterwards `wentBackMs` is up to date. The first call needs the custodian. */
+  async require(): Promise<void> {
+    await this.#compare?.()
+    await this.requireIntact()
+  }
+
+  /** Throws a 503 if the data has gone back since the start. It costs one read. */
+  async requireIntact(): Promise<void> {
+    const { count } = this.#stored
+    if (this.refusal || (count > 0 && (await this.#read()).count < count)) throw this.#refuse()
+  }
+
+  /** Reports a rollback, and remembers that the rebuilding is due. */
+  async notice(reason: string): Promise<void> {
+    this.#context.logger.error({ code: CODE, reason }, WENT_BACK)
+    await this.#save(() => ({ wentBackMs: Date.now(), isRebuilding: true }))
+  }
+
+  endRebuilding(): Promise<void> {
+    return this.#save(() => ({ isRebuilding: false }))
+  }
+
+  /** Checks the data, raises the count if the data has changed, and tells the custodian. */
+  async advance(): Promise<void> {
+    // Before the comparison, a rising count could overtake the custodian's and hide a rollback.
+    if (this.#toldCount === undefined) return this.requireIntact()
+    await this.#context.locks.run('advancing the position', async () => {
+      if (!this.#hasChanged) return this.requireIntact()
+      this.#hasChanged = false
+      const rows = [...this.#recent]
+      await this.#save(({ count }) => ({ count: count + 1 }))
+      for (const [row, read] of rows) {
+        await read()
+        if (this.#recent.get(row) === read) this.#recent.delete(row)
+      }
+    })
+    if (this.#toldCount < this.#stored.count) this.#toldCount = await this.#tell(this.#stored.count)
+  }
+
+  /** For callers that must not fail or hang while the custodian is down. */
+  async tryToAdvance(): Promise<void> {
+    await finishesWithin(CUSTODIAN_WAIT_MS, this.advance()).catch((error: unknown) =>
+      this.#context.logger.debug({ code: errorCode(error) }, 'the position will be told later'),
+    )
+  }
+
+  /** Makes sure that the next start notices. With a database, that start follows at once. */
+  async handOver(): Promise<void> {
+    // A volume that was only away for a while has lost nothing.
+    const rows = await Promise.allSettled([...this.#recent.values()].map((read) => read()))
+    const { count } = this.#stored
+    if (rows.some(({ status }) => status === 'rejected') || (await this.#read()).count < count)
+      await this.#tell(count + 1)
+    this.#context.term?.end(this.refusal)
+  }
+
+  #watched(name: string, table: Table): Table {
+    const rowOf = (id: Uint8Array): string => `${name} ${toHex(id)}`
+    const get = async (id: Uint8Array): Promise<Uint8Array | undefined> => {
+      const written = this.#recent.get(rowOf(id))
+      const found = await table.get(id)
+      if (!found && written && written === this.#recent.get(rowOf(id))) throw this.#refuse()
+      return found
+    }
+    const change = async (id: Uint8Array, value?: Uint8Array): Promise<void> => {
+      if (this.refusal) throw this.refusal
+      this.#recent.delete(rowOf(id))
+      await (value ? table.put(id, value) : table.delete(id))
+      if (value && value.length <= RECENT.valueBytesMax && this.#recent.size < RECENT.rowsMax)
+        this.#recent.set(rowOf(id), () => get(id))
+      this.#hasChanged = true
+      if (COUNTED_AT_ONCE.test(name)) await this.tryToAdvance()
+    }
+    return { get, put: change, delete: change, entries: () => table.entries() }
+  }
+
+  #refuse(): Refusal {
+    const { term, logger } = this.#context
+    const message = `${WENT_BACK} while it ran; ${term ? 'try again' : 'restart the gateway'}`
+    if (this.refusal === undefined) logger.error({ code: CODE }, message)
+    return (this.refusal ??= new Refusal(503, CODE, message))
+  }
+
+  /** Returns the highest count that the custodian has been told. */
+  async #tell(count: number): Promise<number> {
+    const gateway = this.#context.secret('position')
+    const keep = [{ name: gateway, revision: count, value: new Uint8Array(0) }]
+    const { newer } = await this.#context.institution.door.gatewayMark({ gateway, keep })
+    return newer[0]?.revision ?? count
+  }
+
+  async #read(): Promise<Stored> {
+    return (await (await this.#context.store<Stored>('mark')).get('position')) ?? { count: 0 }
+  }
+
+  #save(change: (stored: Stored) => Partial<Stored>): Promise<void> {
+    return this.#context.locks.run('saving the position', async () => {
+      // Writing over an older count would destroy the evidence.
+      await this.requireIntact()
+      const changed = { ...this.#stored, ...change(this.#stored) }
+      await (await this.#context.store<Stored>('mark')).put('position', changed)
+      this.#stored = changed
+    })
+  }
+}
