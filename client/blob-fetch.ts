@@ -1,4 +1,5 @@
 import { equalBytes, toHex } from '../primitives/bytes.ts'
+import { errorCode } from '../primitives/error.ts'
 import { BLOB_LIMITS, blobIdOfHashes, chunkCount, chunkHash, chunkLength } from '../privacy/blob.ts'
 import type { OpenedSection } from '../privacy/decrypt-section.ts'
 import type { SectionCommitment } from '../privacy/section-format.ts'
@@ -67,7 +68,8 @@ async function fromSomeNode<T>(client: Client, nodes: Transport[], details: Read
       } catch (error) {
         if (signed.signal?.aborted === true) throw error
         cause = error
-        if (isRetryable(error)) away.push(transport)
+        // A node that finds no copy has asked all the others, and is not away.
+        if (isRetryable(error) && errorCode(error) !== 'VAULT_NOT_FOUND') away.push(transport)
       }
     }
     left = away

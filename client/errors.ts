@@ -24,6 +24,7 @@ export const CLIENT_ERRORS = {
   CLIENT_BUSY: 'too many writes of this client are waiting for its node; try again shortly, with fewer at a time',
   CLIENT_HOLDERS_TOO_FEW: 'too few members answered to take shares of the keys; the details say how many did and how many are needed. Try again when more nodes are up',
   CLIENT_SHARES_TOO_FEW: 'too few members gave valid key shares; the details say how many did, how many are needed, and which nodes failed. Try again when more nodes are up',
+  CLIENT_RECORD_LOST: 'a permitted record is lost, and its institution has accepted the loss; trying again does not help until its source sends it again. The option `partial` reads the rest of a chart',
   CLIENT_CHART_TOO_LARGE: 'the chart exceeds the limit in the details; narrow it by type, code or date, and read large files one by one with `stele record get`',
   CLIENT_ACCESS_DENIED: 'access was denied, or the record does not exist; for privacy, the ledger does not say which',
   CLIENT_PETITION_UNKNOWN: 'the ledger has no such request of a guardian, officer or representative; `stele guardian status` lists them',

@@ -5,6 +5,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Client } from '../client/create-client.ts'
+import { areKeysLost } from '../contracts/charts/losses.ts'
 import { dealings, redealCounts, redeals } from '../contracts/charts/tables.ts'
 import { remoteState } from '../datasets/remote-state.ts'
 import type { Changes } from '../host/changes.ts'
@@ -78,16 +79,23 @@ export class ForeignDealings {
     const foreign = await state.read((reader) =>
       others.flatMap(({ pack, dealing }) => {
         const current = reader.get(dealings, pack)?.current
-        return current && equalBytes(dealingHash(current), dealing) ? [{ pack, current }] : []
+        return current && equalBytes(dealingHash(current), dealing)
+          ? [{ pack, current, isGivenUp: areKeysLost(reader, pack) }]
+          : []
       }),
     )
-    if (foreign.length > 0) {
+    if (foreign.some(({ isGivenUp }) => !isGivenUp)) {
       logger.error(
         { packs: foreign.length },
         'key shares were replaced without this custodian, which deals them again; the operator key may be stolen',
       )
-      if (!(await repair.dealOver(foreign))) return false
+    } else if (foreign.length > 0) {
+      logger.warn(
+        { packs: foreign.length },
+        'the loss of keys was accepted; this custodian deals them again if it has them',
+      )
     }
+    if (foreign.length > 0 && !(await repair.dealOver(foreign))) return false
     for (const { dealing } of listed) repair.made.delete(toHex(dealing))
     return true
   }

@@ -61,10 +61,13 @@ async function afterVote(client: Client, member: number, recovery: Recovery): Pr
   return (await newestRecovery(client, member))!
 }
 
-export const canEndDelay = ({ activations, asOf }: RpcMembership): boolean =>
+export const canEndDelay = (membership: RpcMembership): boolean =>
+  runsProtocol(membership, AUTHORITY_PROTOCOL)
+
+export const runsProtocol = ({ activations, asOf }: RpcMembership, protocol: number): boolean =>
   activations.some(
     ({ contract, version, height }) =>
-      contract === PROTOCOL_CONTRACT && version >= AUTHORITY_PROTOCOL && height <= asOf.height + 1,
+      contract === PROTOCOL_CONTRACT && version >= protocol && height <= asOf.height + 1,
   )
 
 /** Returns the open recovery, or announces one. Throws `CUSTODY_OTHER_RECOVERY`. */

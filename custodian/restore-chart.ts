@@ -9,8 +9,8 @@ import { equalBytes, toHex } from '../primitives/bytes.ts'
 import { isBackupCopy, recordIdOf } from '../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../primitives/calls/chart-log.ts'
 import { PAGE_LIMITS } from '../primitives/calls/chart-requests.ts'
-import { errorCode } from '../primitives/error.ts'
 import { groupBy } from '../primitives/group-by.ts'
+import { isPackFault, RECORD_LOST } from '../primitives/pack-fault.ts'
 import type { SealKeyPair } from '../privacy/seal.ts'
 import {
   copiesOf,
@@ -34,13 +34,6 @@ const DETAILS = {
     'The institution that keeps your chart restored its keys, after losing them or taking over from another institution.',
 } as const
 
-/** Errors that may concern one pack alone. */
-const OF_ONE_PACK = new Set<string | undefined>([
-  'CLIENT_SHARES_TOO_FEW',
-  'PACK_DAMAGED',
-  'VAULT_NOT_FOUND',
-])
-
 /** Packs are opened and stored in batches of about this many records. */
 const BATCH_RECORDS = 512
 
@@ -52,7 +45,7 @@ export interface RestoreParts {
 
 export interface RestoredChart {
   readonly packs: number
-  /** Packs that did not open, each with the error code. */
+  /** Packs that did not open and whose loss is not accepted, each with the error code. */
   readonly failed: readonly { readonly pack: string; readonly code: string }[]
   /** The chart has no backup copy, and the custodian has no tag key for it. */
   readonly lacksTagKey: boolean
@@ -72,6 +65,8 @@ type OpenedEntry = Required<MemoEntry> & { readonly key: Uint8Array }
 interface Opened {
   readonly entries: Map<ChartEntry, OpenedEntry>
   readonly copies: Map<string, BackupCopy>
+  /** The entries that did not open, each with the error code. */
+  readonly missing: Map<ChartEntry, string>
 }
 
 /** A chart that lacks nothing costs no request, so a recovery can be run again. */
@@ -87,14 +82,15 @@ export async function restoreChart(
   let packs = 0
   const lacksLabels = await beginLabels(parts, log)
   for (const batch of batchesOf(await packsToOpen(keys, chart, lacksLabels))) {
-    const opened: Opened = { entries: new Map(), copies: new Map() }
+    const opened: Opened = { entries: new Map(), copies: new Map(), missing: new Map() }
     const codes = await openPacks(parts, chart, batch, opened)
     // The patient file comes first, because the keys of a pack mark it as read.
     await applyCopies(keys, log, opened)
     await applyMemos(keys, subject, opened)
     for (const pack of batch) {
-      const code = codes.get(pack)
-      if (code !== undefined) failed.push({ pack: toHex(pack.id), code })
+      const code =
+        codes.get(pack) ?? pack.entries.map((each) => opened.missing.get(each)).find(Boolean)
+      if (code !== undefined && code !== RECORD_LOST) failed.push({ pack: toHex(pack.id), code })
       const entries = pack.entries.flatMap((entry) => {
         const found = opened.entries.get(entry)
         return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
@@ -197,8 +193,8 @@ async function openPacks(
     ).then(
       () => undefined,
       (error: unknown) => {
-        if (!OF_ONE_PACK.has(errorCode(error))) throw error
-        return errorCode(error)
+        if (!isPackFault(error)) throw error
+        return error.code
       },
     )
   const codes = new Map<Pack, string | undefined>()
@@ -222,9 +218,13 @@ async function openEntries(
     recordIdOf(chart, first),
   )
   for await (const entry of openRecords(parts, chart.subject, records)) {
-    const { record, version, key, descriptor, body } = entry
-    const logged = wanted.get(nameOf(record, version))
+    const logged = wanted.get(nameOf(entry.record, entry.version))
     if (logged === undefined) continue
+    if ('code' in entry) {
+      opened.missing.set(logged, entry.code)
+      continue
+    }
+    const { record, key, descriptor, body } = entry
     // Copies of the bytes, so that the page's buffers can be freed.
     opened.entries.set(logged, {
       record: record.slice(),
@@ -258,7 +258,8 @@ async function* openRecords(
         readerKeys: recoveryKeys,
         after,
       })
-      yield* (await openChartPage(client, decision)).entries
+      const { entries, missing = [] } = await openChartPage(client, decision, { partial: true })
+      yield* [...entries, ...missing]
       after = decision.next
     } while (after !== null)
   }

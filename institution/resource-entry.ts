@@ -43,6 +43,13 @@ export const instanceOf = (value: string): TagMeaning => ({
   value,
 })
 
+/** Names the account that wrote a version, so that a lost record can be traced to its sender. */
+export const writtenBy = (account: string): TagMeaning => ({
+  kind: 'source',
+  system: 'urn:stele:writer',
+  value: account,
+})
+
 /** The type, and every code in its written and its canonical spelling. */
 export function typeAndCodes(resourceType: string, codes: readonly Coding[]): TagMeaning[] {
   const written = codes.map(({ system, code }) => ({ kind: 'code', system, value: code }) as const)
@@ -100,6 +107,7 @@ export function resourceEntry(
       return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
     }),
     ...(source === undefined ? [] : [{ kind: 'source', ...source } as const]),
+    ...(by?.writerAccount === undefined ? [] : [writtenBy(by.writerAccount)]),
   ]
   const tags = [...new Set(meanings.map(tagOf))]
   if (resourceType === 'AllergyIntolerance' && confidentiality === 'R') tags.push(ALLERGY_MARK)

@@ -6,7 +6,7 @@ import type { CustodianDoorClient } from '../custodian/socket-client.ts'
 import type { Naming } from '../interop/fhir/names.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
 import { flagsOf, historyOf, type ChartEntry } from '../primitives/calls/chart-log.ts'
-import { recordIdOf as recordIdInChart } from '../primitives/calls/chart-log.ts'
+import { placeNumberOf, recordIdOf as recordIdInChart } from '../primitives/calls/chart-log.ts'
 import type { Confidentiality } from '../primitives/calls/labels.ts'
 import {
   decodeFlags,
@@ -216,7 +216,7 @@ export class StoredChart {
     // Closed versions are the oldest of their record.
     const firstLive = isCurrent ? packed.findIndex(({ state }) => state === 'live') : -1
     for (const entry of firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]) {
-      const noteBytes = async () => (await this.notesOf(entry.pack.pack)).get(entry.slot)
+      const noteBytes = () => this.noteOf(entry)
       add(entry.state, {
         level: levelOf(entry),
         async isSame() {
@@ -232,6 +232,20 @@ export class StoredChart {
       })
     }
     return { live, closed }
+  }
+
+  /** Whether the loss of this version was accepted. */
+  isLost(entry: ChartEntry | undefined): boolean {
+    return entry !== undefined && this.log.lost?.has(placeNumberOf(entry)) === true
+  }
+
+  /**
+   * What an importer recognises a version by. Undefined if the custodian lacks its key, or if it is
+   * live but lost. The same content is then stored again.
+   */
+  async noteOf(entry: ChartEntry): Promise<Uint8Array | undefined> {
+    if (entry.state === 'live' && this.isLost(entry)) return undefined
+    return (await this.notesOf(entry.pack.pack)).get(entry.slot)
   }
 
   /** By slot, for the entries whose keys the custodian has. */

@@ -7,7 +7,13 @@ export interface PackHolding {
   readonly holders: readonly number[]
   /** Those of them that vote, answer, and still have their shares. */
   readonly live: readonly number[]
+  /** The custodian has accepted the loss of its keys. */
+  readonly isGivenUp?: boolean
 }
+
+/** The custodian's word counts only while the holders confirm it. */
+export const isLost = ({ isGivenUp, live, threshold }: PackHolding): boolean =>
+  isGivenUp === true && live.length < threshold
 
 export interface VoterSet {
   readonly voters: readonly number[]
@@ -19,6 +25,7 @@ export interface VoterSet {
 export function isRepairable(pack: PackHolding, { voters, answering }: VoterSet): boolean {
   const threshold = releaseQuorum(voters.length)
   return (
+    !isLost(pack) &&
     answering.length >= threshold &&
     (pack.threshold !== threshold ||
       answering.some((node) => !pack.live.includes(node)) ||
@@ -30,5 +37,5 @@ export function isRepairable(pack: PackHolding, { voters, answering }: VoterSet)
 export function isAtRisk(pack: PackHolding, { voters, answering }: VoterSet): boolean {
   const spare = pack.live.length - pack.threshold
   const possible = answering.length - releaseQuorum(voters.length)
-  return spare <= 0 && possible >= 0 && possible > spare
+  return !isLost(pack) && spare <= 0 && possible >= 0 && possible > spare
 }

@@ -21,5 +21,8 @@ export const LARGE_INDEX_PROTOCOL = 3
 /** The first protocol in which a dealing may name a holder that was away. */
 export const HANDOFF_PROTOCOL = 4
 
+/** The first protocol in which the ledger records that the loss of a pack was accepted. */
+export const LOSS_PROTOCOL = 4
+
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

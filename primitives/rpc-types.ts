@@ -348,6 +348,8 @@ export interface RpcChartChanges {
   readonly merged?: readonly string[]
   /** the claimed account among `merged` that takes the new records */
   readonly home?: string
+  /** the entries whose loss was accepted, each as 512 × its position in the log + its slot */
+  readonly lost?: readonly number[]
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
 }
@@ -723,6 +725,8 @@ export interface RpcCustodyStatus {
     readonly live: readonly number[]
     /** a new dealing is possible and would be better */
     readonly repairable: boolean
+    /** they cannot be opened, and the custodian has accepted their loss */
+    readonly lost?: boolean
     /** no holder can be spared, although a new dealing would help */
     readonly atRisk: boolean
   }[]
@@ -800,6 +804,49 @@ export interface RpcSubjectPlace {
   readonly member: number
   /** position in that member's list */
   readonly position: number
+}
+
+export interface RpcChartGaps {
+  readonly packs: ReadonlyArray<readonly {
+    /** record id */
+    readonly record: string
+    /** version of the record */
+    readonly version: number
+    /** the custodian has accepted its loss */
+    readonly accepted: boolean
+  }[]>
+}
+
+export interface RpcDamagedPacks {
+  readonly items: readonly {
+    /** account id */
+    readonly subject: string
+    /** pack id */
+    readonly pack: string
+    /** number of the present dealing */
+    readonly dealing: number
+    /** too few holders answered that they have their shares */
+    readonly lacksShares: boolean
+    readonly withoutCiphertext: readonly number[]
+    /** silent nodes that may have what it lacks */
+    readonly awaited: readonly number[]
+    /** readers get its entries from a compacted pack */
+    readonly moved: boolean
+    /** it is a compacted pack whose old packs are still kept */
+    readonly undoable: boolean
+    readonly entries: readonly {
+      /** slot in this pack */
+      readonly slot: number
+      /** record id */
+      readonly record: string
+      /** version of the record */
+      readonly version: number
+      /** the custodian has accepted its loss */
+      readonly accepted: boolean
+    }[]
+  }[]
+  /** pass it as `after` to continue */
+  readonly next: string | null
 }
 
 export interface RpcExplained {
@@ -1884,6 +1931,8 @@ export interface SignedMethods {
       readonly from?: number
       /** of the result; default: `hex` */
       readonly encoding?: 'hex' | 'base64'
+      /** return an empty string for a pack that no member can serve */
+      readonly partial?: boolean
     }
     readonly result: RpcServedPacks
   }
@@ -1923,6 +1972,14 @@ export interface SignedMethods {
       readonly after?: string
     }
     readonly result: RpcChartRecords
+  }
+  /** Names the entries that a permit opened, and says whose loss was accepted. */
+  chart_gaps: {
+    readonly params: {
+      /** transaction id */
+      readonly request: string
+    }
+    readonly result: RpcChartGaps
   }
   /** Tells whether a reader's rights to a chart are unchanged, and which records changed. */
   visit_check: {
@@ -2091,6 +2148,18 @@ export interface SignedMethods {
       /** changes with each event, and at a restart */
       readonly cursor: string | null
     }
+  }
+  /** Lists the caller's packs that lack shares or ciphertext, or whose loss was accepted. */
+  custody_damage: {
+    readonly params: {
+      /** the `next` of the previous page */
+      readonly after?: string
+      /** check only the pack from which readers get the entries of this one */
+      readonly pack?: string
+      /** `local` (default): this node's current state, at the block in `asOf`. `linearizable`: includes everything committed before the call, and needs a quorum */
+      readonly consistency?: 'local' | 'linearizable'
+    }
+    readonly result: RpcDamagedPacks
   }
   /** Returns the caller's search index, and who holds shares of its keys. */
   index_state: {

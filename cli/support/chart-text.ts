@@ -98,6 +98,13 @@ export function chartTable(resources: readonly ChartResource[], linked = resourc
   return table([['DATE', 'TYPE', 'CODE', 'DESCRIPTION', 'VALUE', 'SOURCE', 'WRITER'], ...rows])
 }
 
+const WHY_MISSING: Readonly<Record<string, string>> = {
+  CLIENT_KEY_NOT_RELEASED: 'its custodian did not answer; try again later, or with a longer --wait',
+  CLIENT_SHARES_TOO_FEW: 'too few nodes gave their key shares for now; try again later',
+  VAULT_NOT_FOUND: 'no node that answers has the ciphertext for now; try again later',
+  CLIENT_RECORD_LOST: 'lost for good, unless the source sends the data again',
+}
+
 /** One line for each node that sent a bad share, and for each reason why records are missing. */
 export function chartWarnings({
   faults,
@@ -113,11 +120,8 @@ export function chartWarnings({
   )
   for (const group of groups.values()) {
     const { source, format, code } = group[0]!
-    const what = counted(group.length, format === 1 ? 'older record' : 'large file')
-    const why =
-      code === 'CLIENT_KEY_NOT_RELEASED'
-        ? 'its custodian did not answer; try again later, or with a longer --wait'
-        : `${code} (see docs/errors.md)`
+    const what = counted(group.length, format === 1 ? 'older record' : 'record')
+    const why = WHY_MISSING[code] ?? `${code} (see docs/errors.md)`
     lines.push(
       `incomplete: ${what} from ${source.name} ${group.length === 1 ? 'is' : 'are'} missing: ${why}`,
     )

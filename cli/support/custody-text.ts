@@ -16,7 +16,7 @@ const packsIn = (groups: readonly Group[]): number =>
   groups.reduce((sum, { packs }) => sum + packs, 0)
 
 export const isSound = (group: Group): boolean =>
-  !group.repairable && group.live.length >= group.threshold
+  group.lost === true || (!group.repairable && group.live.length >= group.threshold)
 
 /** The member's packs, and those of departed members that nobody has taken over. */
 export function ownGroups({ groups, members }: RpcCustodyStatus, member: number): Group[] {
@@ -25,7 +25,8 @@ export function ownGroups({ groups, members }: RpcCustodyStatus, member: number)
   return groups.filter(({ custodian }) => custodian === member || !isPresent(custodian))
 }
 
-function stateOf({ live, threshold, repairable, atRisk }: Group): string {
+function stateOf({ live, threshold, repairable, atRisk, lost }: Group): string {
+  if (lost) return 'loss accepted; see stele custody losses'
   if (live.length < threshold) return 'cannot be opened now'
   if (atRisk) return 'no spare holder; needs repair'
   if (repairable) return 'needs repair'
@@ -67,7 +68,8 @@ export function formatCustody(status: RpcCustodyStatus, member: number, nowMs: n
   return lines.join('\n')
 }
 
-export function formatRestored(report: RestoreReport): string {
+/** `next` has the commands that give up what was not restored. */
+export function formatRestored(report: RestoreReport, next: readonly string[] = []): string {
   const { charts, packs, failed, withoutTagKey, lostRecords } = report
   const section = (title: string, items: readonly string[]): string[] => {
     if (items.length === 0) return []
@@ -81,10 +83,13 @@ export function formatRestored(report: RestoreReport): string {
   return [
     `checked ${charts} charts and restored the keys of ${packs} packs`,
     ...section(
-      'format 1 records that are lost because they were not repacked; import them again',
+      'format 1 records that are lost because they were not repacked; import them again once the node and the custodian run',
       lostRecords.map(({ subject, record }) => `record ${record} of ${subject}`),
     ),
-    ...section('patients without a tag key; enrol a card from `stele wallet card`', withoutTagKey),
+    ...section(
+      'patients without a tag key; once the node and the custodian run, enrol a card from `stele wallet card`',
+      withoutTagKey,
+    ),
     ...section(
       'not restored',
       failed.map(
@@ -94,8 +99,9 @@ export function formatRestored(report: RestoreReport): string {
     failed.length === 0
       ? good('the recovery has ended; start the custodian')
       : bad(
-          'the recovery stays open; fix the cause and run this again, or give these up with stele custody accept-loss and stele custody cancel',
+          'the recovery stays open; if nodes are away, run this again when they are back. Otherwise list the lost records, give them up, and end the recovery:',
         ),
+    ...next.map((command) => `  ${command}`),
   ].join('\n')
 }
 
@@ -130,7 +136,8 @@ export function shareWarnings(
   const warnings = [...groupBy(groups, ({ custodian }) => custodian)].flatMap(([member, kept]) => {
     const { present, custodianRunning } = members.find((each) => each.member === member)!
     const short = kept.filter(
-      ({ live, threshold }) => live.filter((each) => each !== node).length < threshold,
+      ({ live, threshold, lost }) =>
+        !lost && live.filter((each) => each !== node).length < threshold,
     )
     // A running custodian that leaves packs unrepaired may not have their keys.
     const isRepairing = custodianRunning && member !== leaving

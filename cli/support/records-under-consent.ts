@@ -37,5 +37,9 @@ export async function recordsUnderConsent(
   const action = (['query', 'read'] as const).find((each) => actions.includes(each))
   if (action === undefined) throw refusal
   const details = detailsOf({ reason: 'list the records', ...options })
-  return readChart(client, { subject, purpose, details, action, part: 'descriptor' })
+  return readChart(
+    client,
+    { subject, purpose, details, action, part: 'descriptor' },
+    { partial: true },
+  )
 }

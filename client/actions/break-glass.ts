@@ -7,7 +7,7 @@ import type { ChartFilter } from '../charts/filter.ts'
 import type { ChartInput, ChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { CARD_ACCOUNTS_MAX } from '../emergency/card.ts'
-import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../emergency/caution.ts'
+import { EMERGENCY_CAUTION, MISSING_CAUTION, SUMMARY_CAUTION } from '../emergency/caution.ts'
 import { catchUp, firstStep, secondStep } from '../emergency/declaration.ts'
 import type { Declaration } from '../emergency/declaration.ts'
 import { identityConflictOf } from '../emergency/identity-conflict.ts'
@@ -118,11 +118,16 @@ async function readAfter(
   for (const each of emergencies) onDeclared?.(each)
   const accounts = emergencies.map(({ subject }) => ({ subject }))
   const use = { action: 'read', purpose: 'BTG', capacity: 'emergency' } as const
-  const chart = await readMergedChart(client, { ...asked, ...use, accounts }, options)
+  const chart = await readMergedChart(
+    client,
+    { ...asked, ...use, accounts },
+    { partial: true, ...options },
+  )
   const isFull = emergencies.every(({ full }) => full)
   const usual = isFull ? EMERGENCY_CAUTION : `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`
   const identityConflict = identityConflictOf(chart.resources)
-  const caution = identityConflict === null ? usual : `${identityConflict.warning} ${usual}`
+  const gap = chart.missing.length > 0 && MISSING_CAUTION
+  const caution = [identityConflict?.warning, gap, usual].filter(Boolean).join(' ')
   for (const each of chart.failed)
     if (!failed.some(({ subject }) => equalBytes(subject, each.subject))) failed.push(each)
   added.push(...(chart.added ?? []).filter(({ subject }) => !distinct.has(toHex(subject))))

@@ -153,7 +153,8 @@ export async function learnTagMeanings(
         reason: 'to name the codes in earlier consents',
       },
     },
-    signed,
+    // The codes of a record that does not open stay unnamed, and are counted as such.
+    { ...signed, partial: true },
   )
   const codes = resources
     .flatMap(({ descriptor }) => descriptor.codes)

@@ -17,6 +17,8 @@ export interface ChartLog {
   readonly merged?: readonly string[] | undefined
   /** The claimed one of them that takes the new records, if there is one. */
   readonly home?: string | undefined
+  /** In a followed log: the entries whose loss was accepted, by `placeNumberOf`. */
+  readonly lost?: ReadonlySet<number>
 }
 
 /** The newest log of a chart, for its subject or its institution. The node's word, not a proof. */

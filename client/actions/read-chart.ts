@@ -26,8 +26,9 @@ export async function* readChartPages(
 
 /**
  * Reads the chart of one account, every byte verified against the ledger. Check `missing` in the
- * result. Throws `CLIENT_ACCESS_DENIED`, `CLIENT_SHARES_TOO_FEW`, `CLIENT_CHART_TOO_LARGE`,
- * `RELEASE_REFUSED` if the consent ends meanwhile, and `UPGRADE_VOTE_MISSING`.
+ * result. Throws `CLIENT_ACCESS_DENIED`, `CLIENT_CHART_TOO_LARGE`, `RELEASE_REFUSED` if the consent
+ * ends meanwhile, and `UPGRADE_VOTE_MISSING`. Without the option `partial`, a pack that does not
+ * open throws too, for example `CLIENT_SHARES_TOO_FEW` or `CLIENT_RECORD_LOST`.
  */
 export async function readChart(
   client: Client,
@@ -37,6 +38,9 @@ export async function readChart(
   const found = new Map<string, ChartResource>()
   const reports: Report[] = []
   for await (const { resources, ...report } of readChartPages(client, input, options)) {
+    // An earlier page may have had an older version of a record that is missing now.
+    for (const { record } of report.missing)
+      for (const section of [0, 1]) found.delete(`${toHex(record)} ${section}`)
     for (const each of resources) found.set(`${toHex(each.record)} ${each.section}`, keep(each))
     reports.push(report)
   }

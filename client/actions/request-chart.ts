@@ -6,10 +6,9 @@ import type { AuditDetails } from '../../privacy/audit-details.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
 import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
-import type { ShareFault } from '../packs/collect-keys.ts'
 import { decideChart } from '../packs/decide-chart.ts'
 import { openEntries } from '../packs/open-entries.ts'
-import type { OpenedEntry, OpenOptions } from '../packs/open-entries.ts'
+import type { OpenedPage, OpenOptions } from '../packs/open-entries.ts'
 import type { AccessDecision } from './request-access.ts'
 import type { SendOptions } from './send-transaction.ts'
 import type { WaitOptions } from './wait-for-receipt.ts'
@@ -70,7 +69,7 @@ export async function openChartPage(
   client: Client,
   { request, decision, opened, readerKeys }: Omit<ChartDecision, 'next' | 'receipt'>,
   options: OpenOptions = {},
-): Promise<{ readonly entries: OpenedEntry[]; readonly faults: ShareFault[] }> {
+): Promise<OpenedPage> {
   if (decision.decision === 'deny') {
     throw clientError('CLIENT_ACCESS_DENIED', { details: { request: toHex(request) } })
   }

@@ -69,7 +69,7 @@ async function resultOf(
 ): Promise<SearchResult> {
   const { handles, next, ...found } = await page(input)
   const [failed, faults] = [[...found.failed], [...found.faults]]
-  const signed = signedOf(options)
+  const opening = { ...signedOf(options), partial: true }
   const hits = new Map<SearchHandle, SearchHit[]>()
 
   const open = async (handle: SearchHandle): Promise<void> => {
@@ -81,14 +81,16 @@ async function resultOf(
       const place = { subject: decision.subject, source, request }
       const permit = { opened, part: 'descriptor', readerKeys } as const
       if (input.descriptors === false) {
-        const listed = await listEntries(client, permit, signed)
+        const listed = await listEntries(client, permit, opening)
+        for (const { code } of listed.missing) failed.push({ ...source, code })
         hits.set(
           handle,
-          listed.map(({ record, version }) => ({ ...place, record, version })),
+          listed.entries.map(({ record, version }) => ({ ...place, record, version })),
         )
         return
       }
-      const { entries, faults: holders } = await openEntries(client, permit, signed)
+      const { entries, faults: holders, missing = [] } = await openEntries(client, permit, opening)
+      for (const { code } of missing) failed.push({ ...source, code })
       faults.push(...holders.filter(({ code }) => code === 'SHARE_WRONG'))
       hits.set(
         handle,

@@ -91,6 +91,7 @@ export class ChartReading {
       for (const { record } of page) found.delete(toHex(record))
       for (const each of onReport ? page : passing(page)) found.set(toHex(each.record), each)
     }
+    for (const { record } of this.#missing) found.delete(toHex(record))
     const wanted = applyFilter([...found.values()], this.#input)
     if (part === 'descriptor' || wanted.length === 0) return yield wanted
     const reports = onReport ? reportsFor(wanted, [...found.values()]) : []
@@ -183,10 +184,10 @@ export class ChartReading {
       await deposit()
       throw clientError('CLIENT_ACCESS_DENIED', { details: { request: toHex(request) } })
     }
-    const { keyWaitMs } = this.#options
-    const opening = { ...signed, ...(keyWaitMs !== undefined && { keyWaitMs }) }
+    const { keyWaitMs, partial = false } = this.#options
+    const opening = { ...signed, partial, ...(keyWaitMs !== undefined && { keyWaitMs }) }
     const deposited = deposit()
-    const [{ entries, faults }, older, source] = await Promise.all([
+    const [{ entries, faults, missing = [] }, older, source] = await Promise.all([
       deposited.then(() => openChartPage(client, decided, opening)),
       this.#older ??
         listOlderRecords(client, request, signed).then(
@@ -199,6 +200,11 @@ export class ChartReading {
     this.#older = older
     this.#source = source
     for (const fault of faults) this.#faults.set(`${fault.node} ${fault.code}`, fault)
+    for (const { record, code } of missing) {
+      // Its version in format 1 must not stand in for the newer one.
+      older.delete(toHex(record))
+      this.#missing.push({ subject, record, format: 2, source, code })
+    }
     return { entries, next }
   }
 

@@ -17,6 +17,7 @@ export interface FetchedRows {
   readonly originals: number
   readonly merged?: readonly string[] | undefined
   readonly home?: string | undefined
+  readonly lost?: ReadonlySet<number>
 }
 
 /** The newest head, and the rows from position `from` on. */
@@ -42,7 +43,8 @@ export async function fetchRows(
     const head = answer.head === null ? EMPTY : decode(chartHead, bytesOf('head', answer.head))
     for (const row of answer.rows) rows.push(row)
     const { originals, merged, home } = answer
-    if (from + rows.length >= head.revision) return { head, rows, originals, merged, home }
+    const lost = answer.lost && { lost: new Set(answer.lost) }
+    if (from + rows.length >= head.revision) return { head, rows, originals, merged, home, ...lost }
     if (answer.rows.length === 0)
       throw clientError('CLIENT_RESPONSE_INVALID', {
         details: { field: 'rows', rule: 'must reach the revision' },

@@ -28,8 +28,10 @@ export interface ChartInput
 }
 
 export interface ChartOptions extends SendOptions, WaitOptions {
-  /** The longest wait for keys, in ms. Default: 10 s for shares, and 8 s for a custodian. */
+  /** The longest wait for keys, in ms. Default: 10 s for shares (3 s if `partial`), 8 s for a custodian. */
   readonly keyWaitMs?: number
+  /** If some packs do not open, reads the rest and lists their records in `missing`. By default it throws. */
+  readonly partial?: boolean
   /** The most decisions for one pass over the chart. Default: no limit. */
   readonly pagesMax?: number
   /** The most content to read from one account. Default: no limit, but 512 MiB for one file. */
@@ -74,7 +76,10 @@ export interface MissingRecord {
   readonly record: Uint8Array
   readonly format: 1 | 2
   readonly source: ChartSource
-  /** The error code, such as `CLIENT_KEY_NOT_RELEASED` if the custodian is down. */
+  /**
+   * The error code, such as `CLIENT_KEY_NOT_RELEASED` if the custodian is down.
+   * `CLIENT_RECORD_LOST` means that its loss was accepted, so that trying again does not help.
+   */
   readonly code: string
 }
 

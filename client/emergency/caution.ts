@@ -8,3 +8,5 @@ export const EMERGENCY_CAUTION =
 /** Also shown with every summary. */
 export const SUMMARY_CAUTION =
   'Allergies, medication and conditions in older (format 1) records open only at the second step.'
+
+export const MISSING_CAUTION = 'Some records could not be opened, and are missing here.'

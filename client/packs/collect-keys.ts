@@ -54,12 +54,25 @@ export class ShareCollection {
     return [...this.#faults].map(([node, code]) => ({ node, code })).sort((a, b) => a.node - b.node)
   }
 
-  /** Returns the keys of each pack. Throws `CLIENT_SHARES_TOO_FEW`, or what the node throws. */
-  async collect(client: Client, signed: SignedOptions): Promise<Uint8Array[][]> {
+  /** The positions in the permit of the packs that lack shares. */
+  get lacking(): number[] {
+    return this.#valid.flatMap(({ size }, i) => (size < this.#needed(i) ? i : []))
+  }
+
+  /** Whether the holders that have yet to answer could complete a pack that lacks shares. */
+  get mayGrow(): boolean {
+    return this.lacking.some((i) => {
+      const awaited = this.#dealings[i]?.holders.filter(({ node }) => !this.#done.has(node))
+      return awaited === undefined || this.#valid[i]!.size + awaited.length >= this.#needed(i)
+    })
+  }
+
+  /** Asks for the shares that are lacking. Throws `CLIENT_SHARES_TOO_FEW`, or what the node throws. */
+  async collect(client: Client, signed: SignedOptions): Promise<void> {
     const request = toHex(this.#permit.opened.request)
     this.#unsigned.clear()
     // The node stops at the first answers that seem enough. If one is wrong, it asks the others.
-    for (let asked = -1; this.#shortfall() !== undefined;) {
+    for (let asked = -1; this.lacking.length > 0;) {
       const without = [...new Set([...this.#done, ...this.#unsigned])]
       if (without.length === asked || without.length > HOLDERS_MAX) break
       asked = without.length
@@ -68,27 +81,29 @@ export class ShareCollection {
         await client.callSigned('chart_shares', { request, without }, signed),
       )
     }
-    const shortfall = this.#shortfall()
-    if (shortfall !== undefined) {
+    const [first] = this.lacking
+    if (first !== undefined) {
+      const shortfall = { answered: this.#valid[first]!.size, needed: this.#needed(first) }
       throw clientError('CLIENT_SHARES_TOO_FEW', {
         retryable: true,
         details: { request, ...shortfall, faults: this.faults },
       })
     }
+  }
+
+  /** The keys of each pack, or undefined where shares are lacking. */
+  keys(): Promise<(Uint8Array[] | undefined)[]> {
     return Promise.all(
-      this.#valid.map((shares, i) =>
-        combineKeys([...shares.values()].slice(0, this.#dealings[i]!.threshold)),
+      this.#valid.map(async (shares, i) =>
+        shares.size < this.#needed(i)
+          ? undefined
+          : combineKeys([...shares.values()].slice(0, this.#needed(i))),
       ),
     )
   }
 
-  /** Of the first pack that lacks shares. */
-  #shortfall(): { readonly answered: number; readonly needed: number } | undefined {
-    const counts = this.#valid.map(({ size }, i) => ({
-      answered: size,
-      needed: this.#dealings[i]?.threshold ?? 1,
-    }))
-    return counts.find(({ answered, needed }) => answered < needed)
+  #needed(pack: number): number {
+    return this.#dealings[pack]?.threshold ?? 1
   }
 
   async #take(client: Client, { dealings, answers, refusals }: RpcSealedShares): Promise<void> {

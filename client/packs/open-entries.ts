@@ -1,19 +1,15 @@
 /** Turns a permit for packed entries into plaintext, every byte checked against the decision. */
-import { maybeFromBase64, toHex } from '../../primitives/bytes.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
 import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
-import { filePlace, openEntry, verifyServedPack } from '../../privacy/packs/pack-format.ts'
-import type { EntryBody, ServedEntry } from '../../privacy/packs/pack-format.ts'
+import { filePlace, openEntry, type EntryBody } from '../../privacy/packs/pack-format.ts'
 import { fetchChunkHashes, fetchChunks } from '../blob-fetch.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { clientError, isRetryable } from '../errors.ts'
-import { bytesOf } from '../hex.ts'
-import { beginningWith } from '../node-order.ts'
-import { sleep } from '../platform.ts'
+import { clientError } from '../errors.ts'
+import { CiphertextCollection } from './collect-ciphertext.ts'
 import { ShareCollection } from './collect-keys.ts'
 import type { Permit, ShareFault } from './collect-keys.ts'
+import { Gaps, type MissingEntry, type OpenOptions } from './gaps.ts'
 
-export const OPEN_DEFAULTS = { waitMs: 10_000, pauseMs: 250 } as const
+export type { OpenOptions }
 
 /** One decrypted entry. */
 export interface OpenedEntry {
@@ -28,127 +24,69 @@ export interface OpenedEntry {
   readonly body?: EntryBody
 }
 
-export interface OpenOptions extends SignedOptions {
-  /** How long to keep trying while too few members answer, in ms. */
-  readonly keyWaitMs?: number
+export interface OpenedPage {
+  readonly entries: OpenedEntry[]
+  readonly faults: ShareFault[]
+  /** Only with the option `partial`, and only if some entries did not open. */
+  readonly missing?: readonly MissingEntry[]
 }
 
-/** Throws `CLIENT_SHARES_TOO_FEW`, `RELEASE_REFUSED` if the permit no longer holds, and PACK_*. */
+/** The permit under which each large file was opened, to ask later whether the file is lost. */
+const permitsOfFiles = new WeakMap<EntryBody, Permit['opened']>()
+
+/**
+ * Throws `RELEASE_REFUSED` if the permit no longer holds. Without `partial` it also throws
+ * `CLIENT_SHARES_TOO_FEW`, `CLIENT_RECORD_LOST`, VAULT_* and PACK_*.
+ */
 export async function openEntries(
   client: Client,
   permit: Permit,
-  { keyWaitMs = OPEN_DEFAULTS.waitMs, ...signed }: OpenOptions = {},
-): Promise<{ readonly entries: OpenedEntry[]; readonly faults: ShareFault[] }> {
+  options: OpenOptions = {},
+): Promise<OpenedPage> {
   const { opened, part } = permit
   if (opened.packs.length === 0) return { entries: [], faults: [] }
   const shares = new ShareCollection(permit)
+  const ciphertext = new CiphertextCollection(permit)
   // When one half fails for good, the other stops too.
   const failed = new AbortController()
-  const options = {
-    ...signed,
-    signal: AbortSignal.any([failed.signal, ...(signed.signal ? [signed.signal] : [])]),
-  }
-  const [keys, served] = await Promise.all([
-    atAnyNode(client, keyWaitMs, options.signal, (node) => shares.collect(node, options)),
-    atAnyNode(client, keyWaitMs, options.signal, (node) => fetchServed(node, permit, options)),
+  const signal = AbortSignal.any([failed.signal, ...(options.signal ? [options.signal] : [])])
+  const gaps = new Gaps(client, opened, { ...options, signal })
+  const [keys] = await Promise.all([
+    gaps.fill(shares).then(() => shares.keys()),
+    gaps.fill(ciphertext),
   ]).catch((error: unknown) => {
     failed.abort(error)
     throw error
   })
-  const entries = opened.packs.flatMap(({ pack, slots }, p) =>
-    served[p]!.map((entry, i): OpenedEntry => {
-      const key = keys[p]![i]!
-      const { record, version } = entry
-      return { record, version, pack, slot: slots[i]!, key, ...openEntry(pack, entry, part, key) }
-    }),
-  )
-  return { entries, faults: shares.faults }
+  const entries = opened.packs.flatMap(({ pack, slots }, p) => {
+    const served = (keys[p] && ciphertext.packs[p]) ?? []
+    try {
+      return served.map((entry, i): OpenedEntry => {
+        const key = keys[p]![i]!
+        const { record, version } = entry
+        return { record, version, pack, slot: slots[i]!, key, ...openEntry(pack, entry, part, key) }
+      })
+    } catch (error) {
+      gaps.add([p], error)
+      return []
+    }
+  })
+  for (const { body } of entries)
+    if (body?.content.kind === 'file') permitsOfFiles.set(body, opened)
+  const missing = await gaps.missing()
+  return { entries, faults: shares.faults, ...(missing.length > 0 && { missing }) }
 }
 
 /** The records and versions that a permit opened. It needs no key. */
 export async function listEntries(
   client: Client,
   permit: Permit,
-  { keyWaitMs = OPEN_DEFAULTS.waitMs, ...signed }: OpenOptions = {},
-): Promise<Pick<OpenedEntry, 'record' | 'version'>[]> {
-  const signal = signed.signal ?? new AbortController().signal
-  const ask = (node: Client): ReturnType<typeof fetchServed> => fetchServed(node, permit, signed)
-  return (await atAnyNode(client, keyWaitMs, signal, ask)).flat()
-}
-
-async function fetchServed(
-  client: Client,
-  { opened, part }: Permit,
-  signed: SignedOptions,
-): Promise<(readonly ServedEntry[])[]> {
-  const request = toHex(opened.request)
-  const served: (readonly ServedEntry[])[] = []
-  while (served.length < opened.packs.length) {
-    const packs = await fetchPacks(client, { request, from: served.length }, signed)
-    if (packs.length === 0 || served.length + packs.length > opened.packs.length) {
-      throw clientError('CLIENT_RESPONSE_INVALID', {
-        details: { field: 'packs', rule: 'must be those of the decision' },
-      })
-    }
-    for (const bytes of packs)
-      served.push(verifyServedPack(opened.packs[served.length]!, part, bytes))
-  }
-  return served
-}
-
-async function fetchPacks(
-  client: Client,
-  params: { readonly request: string; readonly from: number },
-  signed: SignedOptions,
-): Promise<Uint8Array[]> {
-  try {
-    const { packs } = await client.callSigned(
-      'chart_entries',
-      { ...params, encoding: 'base64' },
-      signed,
-    )
-    return packs.map((text) => {
-      const bytes = typeof text === 'string' ? maybeFromBase64(text) : undefined
-      if (bytes !== undefined) return bytes
-      throw clientError('CLIENT_RESPONSE_INVALID', {
-        details: { field: 'packs', rule: 'must be base64' },
-      })
-    })
-  } catch (error) {
-    // An older node knows only hex.
-    if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
-    const { packs } = await client.callSigned('chart_entries', params, signed)
-    return packs.map((hex) => bytesOf('packs', hex))
-  }
-}
-
-/**
- * A node may be faulty, so each gets a turn. The rounds go on until `waitMs` has passed, or until
- * a round has only final errors. A refusal is preferred as the error, because it names the cause.
- */
-async function atAnyNode<T>(
-  client: Client,
-  waitMs: number,
-  signal: AbortSignal,
-  ask: (node: Client) => Promise<T>,
-): Promise<T> {
-  const nodes = client.transport.nodes()
-  const deadline = client.nowMs() + waitMs
-  for (;;) {
-    const errors: unknown[] = []
-    for (let turn = 0; turn < nodes.length; turn++) {
-      try {
-        return await ask(turn === 0 ? client : beginningWith(client, nodes, turn))
-      } catch (error) {
-        if (signal.aborted || !(error instanceof SteleError)) throw error
-        errors.push(error)
-      }
-    }
-    if (!errors.some(isRetryable) || client.nowMs() >= deadline) {
-      throw errors.find((error) => errorCode(error) === 'RELEASE_REFUSED') ?? errors[0]
-    }
-    await sleep(OPEN_DEFAULTS.pauseMs, signal)
-  }
+  options: OpenOptions = {},
+): Promise<{ entries: Pick<OpenedEntry, 'record' | 'version'>[]; missing: MissingEntry[] }> {
+  const ciphertext = new CiphertextCollection(permit)
+  const gaps = new Gaps(client, permit.opened, options)
+  await gaps.fill(ciphertext)
+  return { entries: ciphertext.packs.flatMap((each) => each ?? []), missing: await gaps.missing() }
 }
 
 /** The content of an entry whose body was opened. A large one is downloaded now. */
@@ -164,7 +102,7 @@ export function entryContent(
 /** The same content in verified pieces of at most 1 MiB. */
 export async function* entryStream(
   client: Client,
-  { pack, slot, body }: OpenedEntry,
+  { pack, slot, body, record, version }: OpenedEntry,
   signed: SignedOptions = {},
 ): AsyncGenerator<Uint8Array> {
   if (body === undefined) {
@@ -174,7 +112,14 @@ export async function* entryStream(
   }
   if (body.content.kind === 'inline') return yield body.content.value
   const file = body.content.value
-  const hashes = await fetchChunkHashes(client, file, signed)
-  const section = await openSection(filePlace(pack, slot), file, file.key, hashes)
-  yield* section.decrypt(fetchChunks(client, file, section, signed))
+  try {
+    const hashes = await fetchChunkHashes(client, file, signed)
+    const section = await openSection(filePlace(pack, slot), file, file.key, hashes)
+    yield* section.decrypt(fetchChunks(client, file, section, signed))
+  } catch (error) {
+    const opened = permitsOfFiles.get(body)
+    throw opened
+      ? await new Gaps(client, opened, signed).explain({ record, version }, error)
+      : error
+  }
 }

@@ -5,6 +5,7 @@ import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { isPackFault } from '../../primitives/pack-fault.ts'
 import { openChartPage, requestChart } from '../actions/request-chart.ts'
 import type { ChartDecision } from '../actions/request-chart.ts'
 import { signedOf } from '../charts/sources.ts'
@@ -49,7 +50,8 @@ export async function fetchHits(
     do {
       const decided: ChartDecision = await requestChart(client, { ...asked, after }, options)
       requests.push(decided.request)
-      const page = await openChartPage(client, decided, signed)
+      const page = await openChartPage(client, decided, { ...signed, partial: true })
+      for (const { record, code } of page.missing ?? []) codes.set(toHex(record), code)
       for (const fault of page.faults) faults.set(`${fault.node} ${fault.code}`, fault)
       for (const entry of page.entries) {
         const { record, version } = entry
@@ -57,7 +59,11 @@ export async function fetchHits(
         const size = content.kind === 'inline' ? content.value.length : Number(content.value.size)
         total += size
         if (total > bytesMax) throw clientError('CLIENT_CHART_TOO_LARGE', { details: { bytesMax } })
-        const bytes = await entryContent(client, entry, size, signed)
+        const bytes = await entryContent(client, entry, size, signed).catch((error: unknown) => {
+          if (!isPackFault(error)) throw error
+          codes.set(toHex(record), error.code)
+        })
+        if (bytes === undefined) continue
         const descriptor = parseDescriptor(entry.descriptor)
         read.set(toHex(record), {
           subject,

@@ -66,6 +66,7 @@ export const PERMISSIONS = {
     'charts.progress': 'write', 'charts.newestVersions': 'write', 'charts.olderVersions': 'write', 'charts.newLabels': 'write', 'charts.closings': 'write',
     'charts.closingRows': 'write', 'charts.undoHeights': 'write', 'charts.olderClosings': 'write', 'charts.volumes': 'write', 'charts.volumeNumbers': 'write',
     'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write', 'charts.redealCounts': 'write', 'charts.redeals': 'write',
+    'charts.losses': 'write', 'charts.lossCounts': 'write', 'charts.lossLists': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     'charts.heads': 'write', 'charts.rows': 'write', 'charts.packs': 'write', 'charts.dealings': 'write', 'charts.marks': 'write', 'charts.prefixes': 'write',
     'charts.subjectCounts': 'write', 'charts.subjects': 'write', 'charts.erasures': 'write', 'charts.erasureCount': 'write', 'charts.erasureList': 'write',

@@ -5,6 +5,7 @@ import { isDiskFull } from '../../host/disk-full.ts'
 import { stackOf } from '../../host/source-stacks.ts'
 import { awaitsRecovery } from '../../institution/retry.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
+import { RECORD_LOST } from '../../primitives/pack-fault.ts'
 import type { Logger } from '../../primitives/ports.ts'
 
 /** Its message goes to the caller and never to the log, so it may quote the caller's own input. */
@@ -41,6 +42,13 @@ export const barred = (reason: 'suspended' | 'role' | 'licence', message: string
 export const notFound = (message = 'not found'): Refusal =>
   new Refusal(404, 'GATEWAY_NOT_FOUND', message)
 export const tooLarge = (message: string): Refusal => new Refusal(413, 'GATEWAY_TOO_LARGE', message)
+/** Not 404 or 410, after which a client might delete what is now the only copy. */
+export const recordLost = (): Refusal =>
+  new Refusal(
+    409,
+    'GATEWAY_RECORD_LOST',
+    'a record that this request needs is lost for good; its source must send it again',
+  )
 
 const KEY_REFUSED =
   "the ledger refuses the institution's signature; if the operator key was rotated, install the new operator.json at the custodian and every gateway"
@@ -56,6 +64,7 @@ const ROTATION: ReadonlyMap<unknown, string> = new Map([
 export function refusalOf(error: unknown, logger: Logger): Refusal {
   if (error instanceof Refusal) return error
   const code = errorCode(error)
+  if (code === RECORD_LOST) return recordLost()
   if (code === 'FEATURE_OFF') return new Refusal(409, code, (error as Error).message)
   if (code === 'TX_COST_TOO_HIGH')
     return new Refusal(422, code, 'the request costs more than the ledger allows for a whole block')

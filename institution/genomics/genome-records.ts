@@ -113,7 +113,7 @@ async function planLimits(
   const digest = sha256(content)
   const last = historyOf(chart.log.chart, labels.record).at(-1)
   if (last !== undefined) {
-    const note = decodeGenomicNote((await chart.notesOf(last.pack.pack)).get(last.slot))
+    const note = decodeGenomicNote(await chart.noteOf(last))
     // Without its note, as after an erasure, a version may have been the patient's.
     if (kind === 'form' && (note?.kind !== 'form' || last.state === 'erased')) return 'kept'
     // An import that is run again must not bring back limits that were withdrawn.

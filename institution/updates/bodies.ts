@@ -1,11 +1,18 @@
 /** Opens stored resources with the custodian's keys, and keeps those last read or written in memory. */
 import { LRUCache } from 'lru-cache'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
 import { readEntries, type ReadParts } from '../../custodian/read-entries.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { flagsOf, recordIdOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import {
+  flagsOf,
+  placeNumberOf,
+  recordIdOf,
+  type ChartEntry,
+} from '../../primitives/calls/chart-log.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import type { StoredRecord } from '../record-import.ts'
 import { retry } from '../retry.ts'
 
@@ -35,12 +42,12 @@ export const keepBody = (subject: Uint8Array, version: Version, body: Body): voi
   void cache.set(keyOf(subject, version), body)
 
 /**
- * Leaves out what is closed, what is no resource, and what has no key here.
- * Throws `IMPORT_UPDATE_PENDING` if a blob is out of reach: a merge without it would lose data.
+ * Leaves out what is closed, what is no resource, what is lost, and what has no key here.
+ * Throws `IMPORT_UPDATE_PENDING` if a pack is out of reach: a merge without it would lose data.
  */
 export async function readBodies(
   { client, packs }: BodyParts,
-  { chart, rows }: ChartLog,
+  { chart, rows, lost }: ChartLog,
   entries: readonly ChartEntry[],
 ): Promise<Map<ChartEntry, Body>> {
   const versionOf = (entry: ChartEntry): Version => ({
@@ -48,10 +55,13 @@ export async function readBodies(
     version: entry.version,
     transaction: rows[entry.position]!.transaction,
   })
+  const isLost = (entry: ChartEntry): boolean => lost?.has(placeNumberOf(entry)) === true
   const bodies = new Map<ChartEntry, Body>()
   const missing = new Set<ChartEntry>()
   for (const entry of entries) {
     if (entry.state !== 'live' || isInternal(flagsOf(entry))) continue
+    // A copy in memory would make a lost record look stored.
+    if (isLost(entry)) cache.delete(keyOf(chart.subject, versionOf(entry)))
     const body = cache.get(keyOf(chart.subject, versionOf(entry)), { updateAgeOnGet: true })
     if (body === undefined) missing.add(entry)
     else bodies.set(entry, body)
@@ -72,12 +82,21 @@ export async function readBodies(
       keepBody(chart.subject, versionOf(entry), bodies.get(entry)!)
     }
   })
-  for (const entry of missing) {
-    const held = await packs.getIntact(entry.pack.pack)
-    if (held?.entries.some(({ slot }) => slot === entry.slot))
+  const unread = [...missing].filter((entry) => !isLost(entry))
+  for (const [{ pack }, list] of groupBy(unread, (entry) => entry.pack)) {
+    const held = new Set((await packs.getIntact(pack))?.entries.map(({ slot }) => slot))
+    if (list.some(({ slot }) => held.has(slot)) || (await awaitsNodes(client, pack)))
       throw pending('a record is out of reach')
   }
   return bodies
+}
+
+/** Whether a pack opens only with nodes that are away. A node of an earlier release cannot tell. */
+async function awaitsNodes(client: BodyParts['client'], pack: Uint8Array): Promise<boolean> {
+  const found = await client
+    .callSigned('custody_damage', { pack: toHex(pack) })
+    .catch(unlessBeforeUpgrade)
+  return found?.items.some(({ awaited }) => awaited.length > 0) === true
 }
 
 export function pending(reason: string): SteleError {

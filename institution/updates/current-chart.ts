@@ -24,7 +24,7 @@ const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Devic
 
 /** Part of the format. If `keysOf` changes, so must the version: older entries are then opened. */
 const keyed = (value: string): TagMeaning => ({ kind: 'source', system: 'urn:stele:key:1', value })
-const HAS_KEYS = keyed('all')
+export const HAS_KEYS = keyed('all')
 const typed = (type: string): TagMeaning => typeAndCodes(type, [])[0]!
 
 /** What lets a later message find the resource without opening any other. */
@@ -56,6 +56,8 @@ export class CurrentChart {
   readonly scope: RecordScope
   readonly #parts: BodyParts
   readonly #tagOf: Tagger
+  /** A current version → the one that stands in for it during a resend, if there is one. */
+  readonly #rewound = new Map<ChartEntry, ChartEntry | undefined>()
   readonly #scans = new Map<string, Promise<Untagged>>()
 
   constructor(parts: BodyParts, stored: StoredChart, scope: RecordScope) {
@@ -105,7 +107,33 @@ export class CurrentChart {
   async wasStored(reference: string): Promise<boolean> {
     const entry = this.#tagged(instanceOf(reference)).at(-1)
     if (entry?.state !== 'live') return entry !== undefined
-    return (await this.stored.notesOf(entry.pack.pack)).has(entry.slot)
+    return (await this.stored.noteOf(entry)) !== undefined
+  }
+
+  /**
+   * Prepares for the resend of a message or document, and returns whether some of what it stored is
+   * lost. `read` then gives the last version before it that is not lost, so that the message is
+   * merged as it was the first time. No other message builds on an outdated version.
+   */
+  rewindFor(original: string): boolean {
+    const { stored } = this
+    this.#rewound.clear()
+    const first = stored.log.lost && this.#tagged(instanceOf(original))[0]
+    if (first?.state !== 'live') return false
+    const isOwn = ({ pack }: ChartEntry): boolean => equalBytes(pack.import, first.pack.import)
+    const own = stored.log.chart.entries.filter((entry) => entry.state === 'live' && isOwn(entry))
+    if (!own.some((entry) => stored.isLost(entry) && stored.isLost(newestOf(entry)))) return false
+    // A large message has several packs. The rules would take what survived for another's results.
+    // If the import had other messages too, their versions cannot be told apart, and must stay.
+    const isAlone = own.filter((entry) => this.#has(entry, typed('DocumentReference'))).length === 1
+    const isUndone = (entry: ChartEntry): boolean =>
+      stored.isLost(entry) || (isAlone && isOwn(entry))
+    for (const entry of own.map(newestOf).filter(isUndone))
+      this.#rewound.set(
+        entry,
+        entry.history.findLast((each) => !isUndone(each)),
+      )
+    return true
   }
 
   /** A FHIR write over a converted record comes with the id and state that the record had before. */
@@ -147,9 +175,15 @@ export class CurrentChart {
 
   async #open(entries: readonly ChartEntry[]): Promise<Current[]> {
     const { log } = this.stored
-    const bodies = await readBodies(this.#parts, log, entries)
+    const sourceOf = (entry: ChartEntry): ChartEntry | undefined =>
+      this.#rewound.has(entry) ? this.#rewound.get(entry) : entry
+    const bodies = await readBodies(
+      this.#parts,
+      log,
+      entries.flatMap((entry) => sourceOf(entry) ?? []),
+    )
     return entries.flatMap((entry) => {
-      const { text, fullUrl } = bodies.get(entry) ?? {}
+      const { text, fullUrl } = bodies.get(sourceOf(entry)!) ?? {}
       const resource = text === undefined ? undefined : resourceIn(text)
       return resource ? { record: recordIdOf(log.chart, entry), entry, resource, fullUrl } : []
     })

@@ -42,7 +42,8 @@ export async function draftUpdate(
   // The name that every release gives it, by which an erasure also keeps it out.
   const stableName = (name: string): string => `${nameOf(sentPatient)} ${name}`
   if (view.known.has(original)) return undefined
-  for (const chart of view.charts) {
+  const restores = view.charts.map((chart) => chart.rewindFor(original)).includes(true)
+  for (const chart of restores ? [] : view.charts) {
     const inFormatOne = chart.stored.byName(chart.scope, stableName(original)).original
     if (inFormatOne !== undefined || (await chart.wasStored(original))) return undefined
   }

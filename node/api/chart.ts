@@ -17,6 +17,7 @@ import { shareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ChartPort, DealParams } from '../../rpc/methods/chart.ts'
 import type { OfferedPack } from '../../rpc/methods/chart-group.ts'
+import type { ChartGaps } from '../../rpc/shapes/damage.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type {
@@ -31,6 +32,7 @@ import type {
 } from '../../rpc/shapes/chart.ts'
 import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts'
 import type { GroupStatus, StagedPacks } from '../../rpc/shapes/chart-group.ts'
+import { lostPlaces, nameEntries } from '../charts/accepted-losses.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
 import { homeOf, mergedField, mergedWith } from '../charts/merged-accounts.ts'
@@ -120,12 +122,14 @@ export class NodeChart implements ChartPort {
     const head = reader.get(heads, id)
     const merged = mergedWith(reader, id)
     const home = homeOf(reader, id, merged)
+    const lost = lostPlaces(reader, id)
     return {
       head: head === undefined ? null : toHex(encode(chartHead, head)),
       rows: listRows(reader, id, from, isPaged),
       originals: recordCount(reader, id),
       ...mergedField(id, merged),
       ...(home && { home: toHex(home) }),
+      ...(lost.length > 0 && { lost }),
       asOf: this.#head.asOf,
     }
   }
@@ -213,6 +217,7 @@ export class NodeChart implements ChartPort {
     from: number,
     caller: Caller,
     encoding?: 'hex' | 'base64',
+    isPartial = false,
   ): Promise<ServedPacks> {
     const permit = await this.#permitOf(request, caller)
     await requireInForce(this.#node.parts, permit)
@@ -221,13 +226,20 @@ export class NodeChart implements ChartPort {
     const opened = permit.opened.packs.slice(from)
     const wanted = opened.map(({ pack }) => ({ ...this.#reader.get(packs, pack)!, pack }))
     const { member } = readAccount(this.#reader, permit.decision.subject)!
-    for await (const stored of this.#service.packs.loadAll(wanted, member)) {
-      const part = stored.serve(opened[served.length]!.slots, partOf(permit.decision))
+    for await (const stored of this.#service.packs.loadAll(wanted, member, isPartial)) {
+      const part =
+        stored?.serve(opened[served.length]!.slots, partOf(permit.decision)) ?? new Uint8Array()
       bytes += part.length
       if (served.length > 0 && bytes > SERVED_BYTES_MAX) break
       served.push(encoding === 'base64' ? toBase64(part) : toHex(part))
     }
     return { packs: served }
+  }
+
+  async gaps(request: string, caller: Caller): Promise<ChartGaps> {
+    const permit = await this.#permitOf(request, caller)
+    await requireInForce(this.#node.parts, permit)
+    return { packs: nameEntries(this.#reader, permit.decision.subject, permit.opened.packs) }
   }
 
   async access(subject: string, purpose: Purpose, caller: Caller): Promise<ChartAccess> {

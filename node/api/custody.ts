@@ -16,10 +16,12 @@ import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { sha256 } from '../../primitives/hash.ts'
+import { isLost } from '../../primitives/pack-health.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { Compactable } from '../../rpc/methods/compaction.ts'
 import type { CustodyPort, ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { CustodyCursor, WaitQuery } from '../../rpc/methods/custody-wait.ts'
+import type { DamageQuery } from '../../rpc/methods/damage.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type {
   ChangedCharts,
@@ -29,6 +31,8 @@ import type {
   ReadableCharts,
   SubjectPlace,
 } from '../../rpc/shapes/custody.ts'
+import type { DamagedPacks } from '../../rpc/shapes/damage.ts'
+import type { DamageScan } from '../charts/damage-scan.ts'
 import { pageOf } from '../records/pack-index.ts'
 import { allMembers } from '../records/pack-inventory.ts'
 import type { PackMonitor, Survey } from '../charts/pack-monitor.ts'
@@ -52,20 +56,23 @@ const holdingOf = ({ threshold, holders, live }: Group) => ({
   holders: [...holders],
   live: [...live],
 })
-const kindOf = (group: Group): string => JSON.stringify([group.custodian, holdingOf(group)])
+const kindOf = (group: Group): string =>
+  JSON.stringify([group.custodian, holdingOf(group), isLost(group)])
 
 export class NodeCustody implements CustodyPort {
   readonly #node: CustodyNode
   readonly #monitor: PackMonitor
   readonly #head: Head
+  readonly #scan: DamageScan
   readonly #turns = new Turns(32)
   /** Part of the cursor, because the count of changes starts again when the node does. */
   readonly #startId = toHex(systemRandom.bytes(8))
 
-  constructor(node: CustodyNode, monitor: PackMonitor, head: Head) {
+  constructor(node: CustodyNode, monitor: PackMonitor, head: Head, scan: DamageScan) {
     this.#node = node
     this.#monitor = monitor
     this.#head = head
+    this.#scan = scan
   }
 
   get #reader(): Reader {
@@ -84,7 +91,8 @@ export class NodeCustody implements CustodyPort {
       groups: [...groupBy(groups, kindOf).values()].map((alike) => {
         const { custodian, repairable, atRisk } = alike[0]!
         const count = alike.reduce((sum, each) => sum + each.count, 0)
-        return { custodian, packs: count, ...holdingOf(alike[0]!), repairable, atRisk }
+        const lost = isLost(alike[0]!) && { lost: true }
+        return { custodian, packs: count, ...holdingOf(alike[0]!), repairable, atRisk, ...lost }
       }),
       members: allMembers(reader).map((member) => {
         const found = reader.get(recoveries, member)
@@ -104,6 +112,11 @@ export class NodeCustody implements CustodyPort {
       }),
       asOf: this.#head.asOf,
     }
+  }
+
+  async damage(query: DamageQuery, caller: Caller): Promise<DamagedPacks> {
+    this.#requireInstitution(caller)
+    return this.#scan.page(caller.member, query)
   }
 
   async compactable(caller: Caller): Promise<Compactable> {

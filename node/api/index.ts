@@ -60,7 +60,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     visit: new NodeVisits(node),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),
-    custody: new NodeCustody(node, monitor, head),
+    custody: new NodeCustody(node, monitor, head, charts.damage),
     events: new NodeEvents(node, { chain, transactions, audit }),
   }
   return { ports, cluster }

@@ -11,6 +11,7 @@ import { findDecision } from '../records/decisions.ts'
 import { ledgerStateOf } from '../records/final-state.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
+import { DamageScan } from './damage-scan.ts'
 import { ErasureWorker } from './erasure-worker.ts'
 import { NoteService } from './note-service.ts'
 import { PackCache } from './pack-cache.ts'
@@ -27,6 +28,7 @@ export class ChartService {
   readonly network: ShareNetwork
   readonly stager: PackStager
   readonly packs: PackCache
+  readonly damage: DamageScan
   readonly erasures: ErasureWorker
 
   constructor(
@@ -48,6 +50,7 @@ export class ChartService {
     this.tagKeys = new TagKeyRelay(parts, changes, logger)
     this.holder = new ShareHolder(keys.attestation, { parts, store: this.store, vault })
     this.packs = new PackCache(vault.blobs)
+    this.damage = new DamageScan(parts, this.store, vault, logger)
     this.erasures = new ErasureWorker(
       { directory, node: parts.config.node, chain: parts.rules.chain },
       {
@@ -75,6 +78,7 @@ export class ChartService {
     this.network.start()
     this.stager.start()
     this.tagKeys.start()
+    this.damage.start()
     await this.notes.start()
   }
 

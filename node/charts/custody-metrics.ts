@@ -15,6 +15,10 @@ export function createCustodyMetrics(register: MetricsRegister) {
       'stele_packs_unreadable',
       'Those of `stele_packs` for which this node reaches fewer share holders than a read needs',
     ),
+    givenUp: register.gauge(
+      'stele_packs_given_up',
+      'Packs whose keys this institution has accepted as lost. While they do not open, no other metric of packs counts them',
+    ),
     spareHolders: register.gauge(
       'stele_packs_spare_holders',
       'How many more share holders may fail before one of `stele_packs` is unreadable; 0 without packs',

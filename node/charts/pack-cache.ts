@@ -2,6 +2,7 @@
 import { LRUCache } from 'lru-cache'
 import { concatBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { isPackFault } from '../../primitives/pack-fault.ts'
 import { chunkCount } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { loadPack, PACK_BYTES } from '../../privacy/packs/pack-format.ts'
@@ -24,19 +25,23 @@ export class PackCache {
   /**
    * Yields the packs in order, and loads several at once, because each that another member keeps
    * costs a round trip. `keeper` is asked first. Throws VAULT_*, or `PACK_DAMAGED` if the custodian
-   * registered something that is not a pack.
+   * registered something that is not a pack. With `isPartial` it yields undefined instead.
    */
   async *loadAll(
     wanted: readonly (BlobRef & { readonly pack: Uint8Array })[],
     keeper: number,
-  ): AsyncGenerator<StoredPack> {
+    isPartial = false,
+  ): AsyncGenerator<StoredPack | undefined> {
+    const skip = (error: unknown): undefined => {
+      if (!isPartial || !isPackFault(error)) throw error
+    }
     for (let next = 0; next < wanted.length;) {
-      const loading: Promise<StoredPack>[] = []
+      const loading: Promise<StoredPack | undefined>[] = []
       let bytes = 0n
       while (next < wanted.length && loading.length < AT_ONCE.packs && bytes < AT_ONCE.bytes) {
         const each = wanted[next++]!
         bytes += each.size
-        loading.push(this.load(each.pack, each, keeper))
+        loading.push(this.load(each.pack, each, keeper).catch(skip))
       }
       yield* await Promise.all(loading)
     }

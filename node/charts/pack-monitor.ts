@@ -23,7 +23,7 @@ import {
 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { isAtRisk, isRepairable } from '../../primitives/pack-health.ts'
+import { isAtRisk, isLost, isRepairable } from '../../primitives/pack-health.ts'
 import type { VoterSet } from '../../primitives/pack-health.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'
@@ -231,22 +231,27 @@ export class PackMonitor {
     const own = this.#reader.get(nodes, config.node)?.member
     const isPresent = (member: number): boolean =>
       rules.members.voters.some((voter) => voter.member === member)
-    const groups = this.#survey().groups.filter(
-      ({ custodian }) => custodian === own || !isPresent(custodian),
-    )
+    const all = this.#survey().groups
+    const kept = all.filter(({ custodian }) => custodian === own || !isPresent(custodian))
+    const groups = kept.filter((each) => !isLost(each))
     // Every round does this, so the custodian cannot miss packs that need repair.
     if (groups.some((each) => each.repairable && each.custodian === own))
       this.#node.changes.notify()
     const packsIn = (some: typeof groups): number => some.reduce((sum, { count }) => sum + count, 0)
     const atRisk = packsIn(groups.filter((each) => each.atRisk))
     const spares = new Set(groups.map(spareOf))
+    this.#metrics.givenUp.set(packsIn(kept.filter((each) => each.isGivenUp)))
     this.#metrics.total.set(packsIn(groups))
     this.#metrics.unreadable.set(packsIn(groups.filter((each) => spareOf(each) < 0)))
     this.#metrics.spareHolders.set(spares.size === 0 ? 0 : Math.min(...spares))
     const recovery = own === undefined ? undefined : this.#reader.get(recoveries, own)
     const isOpen = recovery !== undefined && BigInt(clock.nowMs()) < recovery.until
     this.#metrics.atRisk.set(atRisk)
-    this.#metrics.lost.set(this.#check.lostCount)
+    const lostHere = all.filter(
+      (each) =>
+        isLost(each) && each.holders.includes(config.node) && !each.live.includes(config.node),
+    )
+    this.#metrics.lost.set(Math.max(0, this.#check.lostCount - packsIn(lostHere)))
     this.#metrics.recoveryOpen.set(isOpen ? 1 : 0)
     const problems: string[] = []
     if (atRisk > 0) problems.push(`${atRisk} packs cannot spare a holder: see stele custody status`)

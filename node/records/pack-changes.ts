@@ -2,6 +2,7 @@
 import { origins } from '../../contracts/charts/compaction-tables.ts'
 import { erasedPositions, keptPages, packAt } from '../../contracts/charts/kept-packs.ts'
 import type { KeptPack } from '../../contracts/charts/kept-packs.ts'
+import { areKeysLost } from '../../contracts/charts/losses.ts'
 import { isMovable, isRetired } from '../../contracts/charts/placement.ts'
 import { dealings, heads, packs } from '../../contracts/charts/tables.ts'
 import { readAccount } from '../../contracts/index.ts'
@@ -95,8 +96,8 @@ export class PackChanges {
   }
 
   *#followChart(name: string, data: Uint8Array): Generator<void> {
-    if (name === 'dealt') {
-      const { pack } = decode(chartsEvents.dealt, data)
+    if (name === 'dealt' || name === 'lossAccepted') {
+      const { pack } = decode<{ pack: Uint8Array }>(chartsEvents[name], data)
       if (this.index.has(toHex(pack))) this.#place(pack)
     } else if (name === 'compaction') {
       yield* this.#followCompaction(decode(chartsEvents.compaction, data))
@@ -162,6 +163,7 @@ export class PackChanges {
       number,
       threshold,
       holders: nodes,
+      ...(areKeysLost(reader, pack) && { isGivenUp: true }),
     })
     this.#queueCheck(pack)
   }

@@ -43,13 +43,13 @@ export class PackIndex {
   }
 
   /** Call this and `delete` inside a transaction. */
-  set(pack: string, { enroller, number, threshold, holders }: Placement): void {
+  set(pack: string, { enroller, number, threshold, holders, isGivenUp }: Placement): void {
     const { sql } = this.#db
     this.delete(pack)
     const { id } = sql.get<{ id: number }>(
       `INSERT INTO placements (name, count) VALUES (?, 1)
        ON CONFLICT DO UPDATE SET count = count + 1 RETURNING id`,
-      JSON.stringify({ enroller, number, threshold, holders }),
+      JSON.stringify({ enroller, number, threshold, holders, isGivenUp }),
     )!
     sql.run('INSERT INTO packs VALUES (unhex(?), ?)', pack, id)
   }

@@ -125,6 +125,20 @@ tests:
               summary: a reaches too few share holders to open some of its packs; run stele custody status
               runbook_url: docs/operators/runbooks.md#steletoofewshareholders
 
+  - name: a loss is accepted
+    interval: 1m
+    input_series:
+      - { series: 'stele_packs_given_up{instance="a"}', values: '0x70 3x100' }
+    alert_rule_test:
+      - eval_time: 80m
+        alertname: SteleLossAccepted
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: keys of a were accepted as lost; unless you did that, the operator key is stolen
+              runbook_url: docs/operators/runbooks.md#stelelossaccepted
+      - { eval_time: 140m, alertname: SteleLossAccepted, exp_alerts: [] }
+
   - name: a custodian lacks its keys
     interval: 1m
     input_series:

@@ -53,12 +53,16 @@ export function OpenedRecords({
   const [titles, setTitles] = useState<ReadonlyMap<string, Descriptor>>()
   const readTitles = (): Promise<boolean> =>
     reading.run(async () => {
-      const pages = readChartPages(client, {
-        subject: decision.subject,
-        action: 'query',
-        purpose: 'PATRQT',
-        details: { ...details, reason: text.titlesReason },
-      })
+      const pages = readChartPages(
+        client,
+        {
+          subject: decision.subject,
+          action: 'query',
+          purpose: 'PATRQT',
+          details: { ...details, reason: text.titlesReason },
+        },
+        { partial: true },
+      )
       const found = new Map<string, Descriptor>()
       for await (const { resources } of pages)
         for (const { record, descriptor } of resources) found.set(toHex(record), descriptor)

@@ -9,7 +9,7 @@ const LISTED = /^(?:Patient|AllergyIntolerance|Condition|Medication\w*)$/
 
 /** Runs `read`, and calls `onPart` between its pages. It is never called after `read` has ended. */
 export async function withFirstPart<T>(
-  read: (options: { keep(resource: ChartResource): ChartResource }) => Promise<T>,
+  read: (options: { partial: true; keep(resource: ChartResource): ChartResource }) => Promise<T>,
   onPart: (chart: ShownChart) => void,
 ): Promise<T> {
   const listed = new Map<string, ChartResource>()
@@ -28,5 +28,5 @@ export async function withFirstPart<T>(
     if (count === LARGE || (count > LARGE && isListed)) timer ??= setTimeout(show)
     return resource
   }
-  return read({ keep }).finally(() => (isOver = true))
+  return read({ partial: true, keep }).finally(() => (isOver = true))
 }

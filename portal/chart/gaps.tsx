@@ -35,13 +35,16 @@ export function Gaps({ chart }: { readonly chart: ShownChart }): JSX.Element | n
   }))
   const refused = [...chart.failed, ...records].filter(isRefused)
   const failed = chart.failed.filter((each) => !isRefused(each))
-  const missing = records.filter((each) => !isRefused(each))
+  const isLost = ({ code }: { readonly code: string }): boolean => code === 'CLIENT_RECORD_LOST'
+  const lost = records.filter(isLost)
+  const missing = records.filter((each) => !isRefused(each) && !isLost(each))
   return (
     <Note tone="warning">
       <strong>{text.incomplete}</strong>
       {refused.length > 0 && <p>{text.refusedAt(placesOf(refused))}</p>}
       {failed.length > 0 && <p>{text.failedAt(placesOf(failed))}</p>}
       {missing.length > 0 && <p>{text.missingAt(missing.length, placesOf(missing))}</p>}
+      {lost.length > 0 && <p>{text.lostAt(lost.length, placesOf(lost))}</p>}
     </Note>
   )
 }

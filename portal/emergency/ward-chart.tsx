@@ -31,12 +31,16 @@ export function ReadForm(props: {
   const reading = useChange('read')
   const read = (): Promise<boolean> =>
     reading.run(async () => {
-      const { resources, missing, failed, added } = await readMergedChart(clientOf(session), {
-        accounts: accounts.map(({ subject, account }) => ({ subject, account })),
-        capacity: 'guardian',
-        purpose: 'FAMRQT',
-        details: { ...session.details, reason },
-      })
+      const { resources, missing, failed, added } = await readMergedChart(
+        clientOf(session),
+        {
+          accounts: accounts.map(({ subject, account }) => ({ subject, account })),
+          capacity: 'guardian',
+          purpose: 'FAMRQT',
+          details: { ...session.details, reason },
+        },
+        { partial: true },
+      )
       const unread = failed.map(({ subject, error }) => {
         const { member } = withAdded(accounts, added).find(
           (each) => toHex(each.subject) === toHex(subject),

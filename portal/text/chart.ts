@@ -48,7 +48,9 @@ export const text = {
   failedAt: (places: string): string => `We could not open the records at ${places}.`,
   refusedAt: (places: string): string => `You may not read some records at ${places}.`,
   missingAt: (n: number, places: string): string =>
-    `We could not open ${count(n, 'record')} from ${places}.`,
+    `We could not open ${count(n, 'record')} from ${places}. Try again later.`,
+  lostAt: (n: number, places: string): string =>
+    `${places} lost ${count(n, 'record')}. Trying again will not help. Ask there for a new copy.`,
   deviceRecords: (n: number): string =>
     `Not listed here: ${count(n, 'record')} from watches and other devices. The download has them.`,
   source: 'From',

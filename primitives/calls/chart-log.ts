@@ -301,3 +301,7 @@ function relabel({ histories }: Chart, labels: PackLabels, height: bigint): void
     entry.changedAt = height
   })
 }
+
+/** One number for an entry's place in the log. A compaction does not change it. */
+export const placeNumberOf = ({ position, slot }: Pick<ChartEntry, 'position' | 'slot'>): number =>
+  position * PACK_LIMITS.slots + slot

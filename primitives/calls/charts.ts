@@ -131,6 +131,12 @@ export const chartsCalls = {
   /** `signature`: by the member's governance key, over `keyRecoveryBytes`. */
   startRecovery: struct({ number: u32, key: sealKey, signature: signature64 }),
   endRecovery: struct({ number: u32 }),
+  /** `dealing`: the number of the dealing whose keys are lost. `slots`: those without ciphertext. */
+  acceptLoss: struct({
+    pack: packId,
+    dealing: optional(u32),
+    slots: array(u32, { max: PACK_LIMITS.slots }),
+  }),
   endRecoveryDelay: struct({ proposal: transactionId }),
   /** `signature`: by the voter's governance key, over `successionBytes`. */
   voteSuccessor: struct({ departed: memberId, successor: memberId, signature: signature64 }),
@@ -170,6 +176,7 @@ export const chartsEvents = {
   erasureSettled: struct({ erasure: transactionId, subject: accountId, undone: boolean }),
   recoveryStarted: struct({ member: memberId, number: u32, key: fixedBytes(32), from: u64 }),
   recoveryDelayEnded: struct({ member: memberId, number: u32, proposal: transactionId }),
+  lossAccepted: struct({ member: memberId, pack: packId }),
   recoveryEnded: struct({ member: memberId, number: u32 }),
   successorVoted: struct({
     departed: memberId,

@@ -10,8 +10,9 @@ import { accountId, auth, hash, oneOf, transactionId } from '../schema.ts'
 import { chartAccess, chartRecords } from '../shapes/chart-reader.ts'
 import type { ChartAccess, ChartRecords } from '../shapes/chart-reader.ts'
 import { callerOf } from '../signed.ts'
+import { gaps, type GapsPort } from './damage.ts'
 
-export interface ChartReaderPort {
+export interface ChartReaderPort extends GapsPort {
   access(subject: string, purpose: Purpose, caller: Caller): Promise<ChartAccess>
   records(request: string, after: string | undefined, caller: Caller): Promise<ChartRecords>
 }
@@ -73,4 +74,4 @@ const records = defineMethod({
     ports.chart.records(request, after, callerOf(context)),
 })
 
-export const chartReaderMethods = [access, records] as const
+export const chartReaderMethods = [access, records, gaps] as const

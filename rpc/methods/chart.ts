@@ -59,6 +59,7 @@ export interface ChartPort extends ChartGroupPort, ChartReaderPort {
     from: number,
     caller: Caller,
     encoding?: 'hex' | 'base64',
+    isPartial?: boolean,
   ): Promise<ServedPacks>
   erasures(): Promise<ErasureCount>
   erasureReceipts(erasure: string, caller: Caller): Promise<ErasureReceipts>
@@ -265,6 +266,9 @@ const entries = defineMethod({
     auth,
     from: Type.Optional(count('first pack; default: 0', PAGE_LIMITS.packsMax)),
     encoding: Type.Optional(oneOf(['hex', 'base64'], 'of the result; default: `hex`')),
+    partial: Type.Optional(
+      Type.Boolean({ description: 'return an empty string for a pack that no member can serve' }),
+    ),
   },
   result: servedPacks,
   errors: [
@@ -284,8 +288,8 @@ const entries = defineMethod({
   access: 'signed',
   rateClass: 'write',
   timeoutMs: ASKING_MS_MAX,
-  handle: (ports, { request, from = 0, encoding }, context) =>
-    ports.chart.entries(request, from, callerOf(context), encoding),
+  handle: (ports, { request, from = 0, encoding, partial }, context) =>
+    ports.chart.entries(request, from, callerOf(context), encoding, partial),
 })
 
 const erasures = defineMethod({

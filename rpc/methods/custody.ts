@@ -25,6 +25,7 @@ import type {
 import { callerOf } from '../signed.ts'
 import { compactable, type CompactionPort } from './compaction.ts'
 import { wait, type CustodyWaitPort } from './custody-wait.ts'
+import { damage, type DamagePort } from './damage.ts'
 
 export interface ReadableQuery {
   readonly reader: string
@@ -36,7 +37,7 @@ export interface ReadableQuery {
   readonly records?: readonly string[]
 }
 
-export interface CustodyPort extends CompactionPort, CustodyWaitPort {
+export interface CustodyPort extends CompactionPort, CustodyWaitPort, DamagePort {
   readable(query: ReadableQuery, caller: Caller): Promise<ReadableCharts>
   changed(after: number, caller: Caller): Promise<ChangedCharts>
   status(caller: Caller): Promise<CustodyStatus>
@@ -227,4 +228,5 @@ export const custodyMethods = [
   readable,
   changed,
   wait,
+  damage,
 ] as const

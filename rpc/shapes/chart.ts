@@ -29,6 +29,12 @@ export const chartChanges = record({
   originals: Type.Integer({ minimum: 0, description: 'how many format 1 records the subject has' }),
   ...mergedAccounts.properties,
   home: Type.Optional(hash('the claimed account among `merged` that takes the new records')),
+  lost: Type.Optional(
+    Type.Array(Type.Integer({ minimum: 0 }), {
+      description:
+        'the entries whose loss was accepted, each as 512 × its position in the log + its slot',
+    }),
+  ),
   asOf,
 })
 export type ChartChanges = Static<typeof chartChanges>

@@ -23,6 +23,7 @@ export const custodyStatus = record({
       packs: whole('number of packs'),
       ...holding,
       repairable: flag('a new dealing is possible and would be better'),
+      lost: Type.Optional(flag('they cannot be opened, and the custodian has accepted their loss')),
       atRisk: flag('no holder can be spared, although a new dealing would help'),
     }),
   ),

@@ -221,6 +221,7 @@ function* charts(world) {
     (caller) => ({ subject, withdrawals, signature: keyOf(caller).sign(reopening) }),
   ]
   yield ['charts.deal', { dealings: [{ pack, dealing: world.dealing(pack, 2) }] }]
+  yield ['charts.acceptLoss', { pack, dealing: 2, slots: [] }]
   const plan = world.planArgs()
   yield ['charts.planCompaction', plan]
   yield ['charts.activateCompaction', world.activationArgs(plan.pack)]

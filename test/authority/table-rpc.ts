@@ -144,7 +144,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
     },
     orElse: ['RELEASE_REFUSED'],
   }
-  for (const name of ['chart_entries', 'chart_records'])
+  for (const name of ['chart_entries', 'chart_gaps', 'chart_records'])
     yield rpc(name, { request }, { orElse: ['RELEASE_REFUSED'] })
   yield rpc('volume_next', sent.volume_next)
   yield rpc('visit_check', { reader: toHex(doctor.id), subject, purpose: 'TREAT' })
@@ -186,6 +186,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('custody_repairs')
   yield rpc('custody_compactable')
   yield rpc('custody_wait')
+  yield rpc('custody_damage', {})
   yield rpc('custody_changed', { after: 0 })
   yield rpc('custody_subjects', {}, { secret: [subject, 'institution'] })
   yield rpc('custody_readable', { reader: toHex(auditor.id), purpose: 'TREAT' })

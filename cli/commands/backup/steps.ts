@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { canEndDelay } from '../../../custodian/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
+import { commandText } from '../../support/command-text.ts'
 import type { Replacement } from './replacement.ts'
 
 export interface Step {
@@ -145,11 +146,6 @@ function voteSteps(
   const text = `The other nodes cannot finalize a vote without node ${old.node}. If it is lost, these steps cannot work: see docs/operators/membership.md#a-lost-majority`
   return [step('majority', text), ...steps]
 }
-
-const quoted = (word: string): string =>
-  /^[\w./:@=-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`
-
-const commandText = (command: readonly string[]): string => `stele ${command.map(quoted).join(' ')}`
 
 export const stepsText = (steps: readonly Step[]): string =>
   steps

@@ -114,7 +114,7 @@ export function register(program: Command): void {
     .option('--out <file>', 'write a FHIR Bundle to this new file, or to standard output with -')
     .option(
       '--wait <s>',
-      'seconds to wait for keys (default: 10, and 8 for the custodian of older records)',
+      'seconds to wait for keys (default: 3, and 8 for the custodian of older records)',
       integer(1, 600),
     )
     .addHelpText('after', HELP)
@@ -213,6 +213,7 @@ async function run(words: string[], options: ChartCommandOptions, command: Comma
       },
       {
         ...(wait !== undefined && { keyWaitMs: wait * 1000 }),
+        partial: true,
         onProgress,
         keep,
         ...(out === undefined && { onReport: keep }),

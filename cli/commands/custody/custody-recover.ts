@@ -7,14 +7,14 @@ import type { CustodianConfig } from '../../../custodian/config.ts'
 import { writeMark } from '../../../custodian/health/recovery-mark.ts'
 import type { CustodianKeys } from '../../../custodian/master-key.ts'
 import { endRecovery, openRecovery } from '../../../custodian/recovery.ts'
-import { mustOwnData } from '../../../host/files.ts'
 import { takeLock } from '../../../host/lock.ts'
 import type { Institution } from '../../../institution/institution.ts'
 import { openInstitution } from '../../../institution/institution.ts'
 import { readGovernanceKey } from '../../../keystore/governance-key.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { createSigner } from '../../../primitives/signature.ts'
-import { institutionOptions, openDesk, operatorPassphrase } from '../../support/command-options.ts'
+import { institutionOptions, operatorPassphrase } from '../../support/command-options.ts'
+import { commandText } from '../../support/command-text.ts'
 import { formatRestored } from '../../support/custody-text.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
@@ -82,38 +82,20 @@ delay when they vote on a replacement: see \`stele member propose replace --end-
 Every patient whose keys are restored sees that in the audit trail.`,
     )
     .action(recover)
-  institutionOptions(custody.command('accept-loss'))
-    .description('let the custodian work without the patients and keys that cannot be recovered')
-    .option('--yes', 'accept that each lost patient gets a second account')
-    .addHelpText(
-      'after',
-      `
-Examples:
-  stele custody accept-loss --config city-hospital/custodian.yaml --yes
-
-Run it as the custodian's user, and then restart the custodian. It deletes nothing, so a later
-recovery can still bring the keys back.`,
-    )
-    .action(acceptLoss)
 }
 
-const heightNow = async ({ client }: Institution): Promise<bigint> =>
+export const heightNow = async ({ client }: Institution): Promise<bigint> =>
   BigInt((await client.callSigned('custody_status', { consistency: 'linearizable' })).asOf.height)
 
-async function acceptLoss(options: CustodyOptions & { readonly yes?: boolean }): Promise<void> {
-  const message =
-    'each patient who is still missing would get a second account; add --yes to accept that'
-  if (options.yes !== true) throw new SteleError({ code: 'USAGE_NOT_CONFIRMED', message })
-  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
-  const { dataDir } = loadCustodianConfig(options.config)
-  mustOwnData(dataDir)
-  const desk = await openDesk(options)
-  const height = await heightNow(desk).finally(() => desk.close())
-  await mkdir(dataDir, { recursive: true, mode: 0o700 })
-  await writeMark(dataDir, height)
-  if (options.json === true) printJson({ height: Number(height) })
-  else print(`keys that are missing up to block ${height} count as lost; restart the custodian`)
-}
+/** A `custody` command with this run's configuration and nodes, since the own node may not run yet. */
+export const custodyCommand = ({ config, rpc }: CustodyOptions, ...words: string[]): string =>
+  commandText([
+    'custody',
+    ...words,
+    '--config',
+    config,
+    ...(rpc.length > 0 ? ['--rpc', ...rpc] : []),
+  ])
 
 async function recover(options: GovernanceOptions): Promise<void> {
   const { loadCustodianConfig } = await import('../../../custodian/config.ts')
@@ -158,15 +140,18 @@ async function recover(options: GovernanceOptions): Promise<void> {
     if (isComplete) await endRecovery(client, number)
     else process.exitCode = EXIT.failure
     const state = isComplete ? 'complete' : 'incomplete'
-    if (options.json === true) printJson({ state, number, from, until, ...report })
-    else print(formatRestored(report))
+    const steps = isComplete ? [] : [['losses'], ['accept-loss', '--yes'], ['cancel']]
+    const next = steps.map((words) => custodyCommand(options, ...words))
+    if (options.json === true)
+      printJson({ state, number, from, until, ...report, ...(!isComplete && { next }) })
+    else print(formatRestored(report, next))
   } finally {
     await desk.close()
   }
 }
 
 /** Opens the custodian's folder under its lock. Throws `CUSTODY_CUSTODIAN_RUNNING`. */
-async function withKeys<T>(
+export async function withKeys<T>(
   { dataDir }: CustodianConfig,
   masterKey: Uint8Array,
   task: (keys: CustodianKeys) => Promise<T>,

@@ -12,6 +12,7 @@ import { registerAddGateway } from './add-gateway.ts'
 import { registerCompactions } from './compactions.ts'
 import { governanceOptions, readGovernance, registerRecover } from './custody-recover.ts'
 import type { CustodyOptions, GovernanceOptions } from './custody-recover.ts'
+import { registerLosses } from './losses.ts'
 import { formatRepair, readStatus } from './repair-status.ts'
 import { memberNumber } from '../../support/references.ts'
 
@@ -42,6 +43,7 @@ Exits with 3 if a pack cannot be opened or is waiting for repair.`,
     )
     .action(status)
   registerRecover(custody)
+  registerLosses(custody)
   registerAddGateway(custody)
   institutionOptions(
     custody.command('cancel').description("cancel the institution's open key recovery"),

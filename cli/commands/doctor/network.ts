@@ -81,7 +81,12 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
   const [packs, spare] = [count('packs'), count('packs_spare_holders')]
   const status = '`stele custody status` names the holders.'
   const problems = [
-    [found.fail, 'packs_unreadable', 'with too few share holders to be read', 'Bring nodes back.'],
+    [
+      found.fail,
+      'packs_unreadable',
+      'with too few share holders to be read',
+      'Bring nodes back. If their shares are gone, see `stele custody losses`.',
+    ],
     [found.fail, 'packs_at_risk', 'waiting for repair', 'A running custodian deals them again.'],
     [found.warn, 'shares_lost', 'whose shares this node has lost', 'Custodians deal them again.'],
   ] as const
@@ -89,10 +94,12 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
     .filter(([, name]) => count(name) > 0)
     .map(([as, name, text, next]) => as(`packs ${text}: ${count(name)}`, `${next} ${status}`))
   if (findings.length > 0) return findings
-  if (packs === 0) return [found.ok('this institution has no packs')]
-  if (spare > 0) return [found.ok(`readable packs: ${packs}; holders to spare: ${spare}`)]
+  const givenUp = count('packs_given_up')
+  const lost = givenUp > 0 ? `; accepted as lost: ${givenUp} (see \`stele custody losses\`)` : ''
+  if (packs === 0) return [found.ok(`this institution has no packs${lost}`)]
+  if (spare > 0) return [found.ok(`readable packs: ${packs}; holders to spare: ${spare}${lost}`)]
   const next = `Stop no further node. A spare holder takes four members. ${status}`
-  return [found.warn(`readable packs: ${packs}; no holder can be spared`, next)]
+  return [found.warn(`readable packs: ${packs}; no holder can be spared${lost}`, next)]
 }
 
 /** Whether a stopped custodian has its key store. A running one compares it with the ledger. */

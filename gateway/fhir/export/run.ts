@@ -52,9 +52,11 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
     // A chart is read again from its start after an outage.
     const written = new Set<string>()
+    let attempts = 0
     const gaps = await patiently(async () => {
       const found: string[] = []
-      for await (const batch of readPatient(context, run, subject, found)) {
+      const mayRetry = attempts++ < RETRY_PAUSES_MS.length
+      for await (const batch of readPatient(context, run, subject, found, mayRetry)) {
         signal.throwIfAborted()
         for (const { type, id, json, record, version, subject: home } of batch) {
           const key = versionKey(record, version)
@@ -94,6 +96,7 @@ async function* readPatient(
   { caller, request: { types, sinceMs: since, filters } }: Run,
   subject: string,
   gaps: string[],
+  mayRetry: boolean,
 ): AsyncGenerator<Served[]> {
   await caller.recheck()
   // Asked now, so that a consent that has ended meanwhile leaves no denial in the trail.
@@ -114,6 +117,7 @@ async function* readPatient(
         (each) => kept.has(each) || !filters.some(({ type }) => type === each.type),
       )
     }
+    if (mayRetry) reading.requireInReach()
     gaps.push(...reading.issues.map(({ diagnostics }) => diagnostics))
   } catch (error) {
     // One chart that cannot be read must not cost the others.

@@ -1,5 +1,6 @@
 /** `Bundle/ID` of a posted document: its Composition, and the permitted records that this cites. */
 import { randomUUID } from 'node:crypto'
+import { CHART_URLS } from '../../../client/charts/bundle.ts'
 import type { Reading } from '../read/reading.ts'
 import { lastUpdatedOf, type Served } from '../read/served.ts'
 import { urlOf } from '../search/bundle.ts'
@@ -19,12 +20,17 @@ export async function documentOf(reading: Reading, composition: Served): Promise
     await reading.link(found)
     all.push(...found)
   }
-  reading.requireComplete()
+  reading.requireSettled()
+  const tag = reading.issues.map(({ code, diagnostics }) => ({
+    system: CHART_URLS.tag,
+    code,
+    display: diagnostics,
+  }))
   const [{ id, version }, lastUpdated] = [composition, lastUpdatedOf(composition)]
   const json = {
     resourceType: 'Bundle',
     id,
-    meta: { versionId: `${version}`, lastUpdated },
+    meta: { versionId: `${version}`, lastUpdated, ...(tag.length > 0 && { tag }) },
     identifier: { system: 'urn:ietf:rfc:3986', value: `urn:uuid:${randomUUID()}` },
     type: 'document',
     timestamp: new Date().toISOString(),

@@ -1,5 +1,7 @@
 /** Reads one resource: its newest version, an earlier one, or all of them. */
 import { fromHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { hasDeleted } from '../deletions.ts'
@@ -108,10 +110,18 @@ export async function history(
   const oldest = newest.size === undefined ? newest.version : 1
   const numbers = Array.from({ length: Math.min(count, first - oldest + 1) }, (_, at) => first - at)
   const versions: Served[] = []
+  const older = (version: number): Promise<Served | void> =>
+    versionOf(reading, newest, version).catch((error: unknown) => {
+      if (errorCode(error) !== RECORD_LOST) throw error
+      reading.warn(
+        'incomplete',
+        `version ${version} is missing, and lost for good (${RECORD_LOST})`,
+      )
+    })
   for (let at = 0; at < numbers.length; at += 10) {
     const part = numbers
       .slice(at, at + 10)
-      .map(async (each) => (each === newest.version ? newest : versionOf(reading, newest, each)))
+      .map(async (each) => (each === newest.version ? newest : older(each)))
     versions.push(...((await Promise.all(part)).filter((each) => each?.type === type) as Served[]))
   }
   const page = versions.filter((each) => (updatedMs(each) || Infinity) >= since.start)

@@ -38,6 +38,7 @@ export function readResource(
 
 /**
  * All matches, in no order. A gap is a 503, so an empty list means that the caller can see none.
+ * A record whose loss was accepted counts as absent, so that a conditional write can store it again.
  * The caller checks the scope. By default a patient's identifier is looked up here only.
  */
 export async function findResources(
@@ -50,7 +51,7 @@ export async function findResources(
   const [reading, known] = [new Reading(context, caller, VISIT), await parametersOf(type)]
   const found = await findMatches(reading, parseQuery(type, query, known), known, options)
   await reading.link(found)
-  reading.requireComplete()
+  reading.requireSettled()
   return found
 }
 
@@ -73,6 +74,8 @@ export interface Answer {
   readonly resource: FhirJson
   /** Set for a read, which has an ETag. */
   readonly served?: Served
+  /** For a read: other records of the chart did not open. A single resource has no place to say so. */
+  readonly hasGaps?: boolean
 }
 
 interface Asked {
@@ -110,7 +113,8 @@ async function read({ reading, type, id, params }: Asked, version = 0): Promise<
   const bare = !served && version === 0 && barePatient(reading.caller, type, id)
   if (bare) return { resource: bare }
   if (served === undefined) throw await absent(reading, type, id)
-  return { resource: subsetOf(served.json), served }
+  const hasGaps = reading.issues.some(({ code }) => code === 'incomplete')
+  return { resource: subsetOf(served.json), served, hasGaps }
 }
 
 async function vread(asked: Asked): Promise<Answer> {

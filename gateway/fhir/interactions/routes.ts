@@ -63,9 +63,10 @@ export function serveReads(app: FastifyInstance, context: GatewayContext): void 
         const posted = request.method === 'POST' ? postedBy(request, post) : undefined
         const prefer = request.headers['prefer']?.toString()
         const url = request.url.replace(/^.*?\/fhir\//, '')
-        const { resource, served } = await context
+        const { resource, served, hasGaps } = await context
           .service(Availability)
           .during('reads', () => answer(context, caller, url, posted, prefer))
+        if (hasGaps) reply.header('warning', '199 - "some records of this chart are missing"')
         if (served !== undefined) {
           const timeMs = updatedMs(served)
           reply.header('etag', etagOf(served))

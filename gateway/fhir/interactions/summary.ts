@@ -69,7 +69,8 @@ export async function summary(
   for (const hits of parts.values())
     for await (const batch of hits[0]!.chart.open(hits.map(({ row }) => row)))
       keep(await selection.finish(batch))
-  reading.requireRead()
+  reading.requireEachChart()
+  if (entries.length === 0) reading.requireInReach()
   const cautions = reading.issues.map(({ diagnostics }) => `May be incomplete: ${diagnostics}.`)
   return ipsOf(entries, { nowMs: Date.now(), convert: await loadUnits(), cautions })
 }

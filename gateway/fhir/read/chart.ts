@@ -4,6 +4,7 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { SteleError } from '../../../primitives/error.ts'
+import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
 import type { RpcVisitState } from '../../../primitives/rpc-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -48,6 +49,9 @@ interface Checked {
   readonly accounts: readonly string[] | undefined
 }
 
+const gapsIn = (pages: readonly Permitted[]): [id: string, code: string][] =>
+  pages.flatMap(({ missing = [] }) => missing).map(({ record, code }) => [toHex(record), code])
+
 export class Chart {
   readonly subject: Uint8Array
   readonly hex: string
@@ -55,6 +59,8 @@ export class Chart {
   readonly missing = new Map<string, string>()
   /** The opened records whose descriptors lack the id that their source gave them. */
   readonly unnamed = new Map<string, Target>()
+  /** It has permitted records, and none of them opens for now. */
+  isOutOfReach = false
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #options: ChartOptions
@@ -248,10 +254,13 @@ export class Chart {
     const packed = await this.#unlessDown(visit ? visit.lock.run(extent, list) : list())
     if (packed === undefined) return new Listing([])
     const { listing, permit } = packed
+    for (const [id, code] of listing.gaps) this.missing.set(id, code)
     const older = (
       told?.map((each) => ({ ...each, record: fromHex(each.record) })) ??
       (await this.#permits!.listOlder(permit!))
-    ).filter(({ record }) => !listing.byId.has(toHex(record)))
+    ).filter(({ record }) => !listing.byId.has(toHex(record)) && !listing.gaps.has(toHex(record)))
+    if (extent === 'listed' && listing.rows.length + older.length === 0)
+      this.isOutOfReach = [...listing.gaps.values()].some((code) => code !== RECORD_LOST)
     if (older.length === 0) return listing
     const items = await this.#permits!.older(
       older,
@@ -269,8 +278,11 @@ export class Chart {
     bodies: number,
   ): Promise<{ readonly listing: Listing; readonly permit?: Uint8Array } | undefined> {
     const [listed, asOf] = [visit?.[extent], visit?.seen ?? 0]
-    if (listed?.asOf === asOf) return listed
-    const changed = listed && visit!.changedAfter(listed.asOf)
+    // What was only out of reach is tried again by each request.
+    const gaps = [...(listed?.listing.gaps ?? [])]
+    const awaited = gaps.filter(([, code]) => code !== RECORD_LOST).map(([id]) => id)
+    if (listed?.asOf === asOf && awaited.length === 0) return listed
+    const changed = listed && new Set([...visit!.changedAfter(listed.asOf), ...awaited])
     const partAfter = (entries: number, bytes: number): EntryPart =>
       entries < bodies && bytes < HELD_BYTES_MAX / 4 ? 'body' : 'descriptor'
     const wanted = changed && [...changed].map((id) => ({ id, record: fromHex(id) }))
@@ -284,7 +296,11 @@ export class Chart {
     if (pages === undefined) return undefined
     const unchanged = listed?.listing.rows.filter(({ id }) => !changed!.has(id)) ?? []
     const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
-    const listing = new Listing([...unchanged, ...fetched])
+    const stillLost = gaps.filter(([id]) => !changed!.has(id))
+    const listing = new Listing(
+      [...unchanged, ...fetched],
+      new Map([...stillLost, ...gapsIn(pages)]),
+    )
     if (visit && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
       visit[extent] = { listing, asOf }
     this.#keep(visit, asOf, pages)
@@ -301,7 +317,9 @@ export class Chart {
     await forEachBounded(decisionsFor(wanted), DECISIONS_AT_ONCE, async (records) => {
       pages.push(await this.#permits?.packed(visit?.id, () => part, { records }))
     })
-    return pages.every((each) => each !== undefined) ? pages.flat() : undefined
+    if (!pages.every((each) => each !== undefined)) return undefined
+    for (const [id, code] of gapsIn(pages.flat())) this.missing.set(id, code)
+    return pages.flat()
   }
 
   async #bodies(wanted: readonly Wanted[]): Promise<Opened[]> {
@@ -316,7 +334,9 @@ export class Chart {
     }
     const packed = wanted.filter(({ id, format }) => format !== 1 && !found.get(id))
     if (packed.length > 0) take((await this.#named(visit, packed, 'body')) ?? [])
-    const older = wanted.filter(({ id }) => !found.get(id) && this.#mayBeOlder(id))
+    const older = wanted.filter(
+      ({ id }) => !found.get(id) && !this.missing.has(id) && this.#mayBeOlder(id),
+    )
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
       const read = this.#permits!.single(visit?.id, record, 0)
       // Only a listed record is known to be permitted, and may be reported as missing.

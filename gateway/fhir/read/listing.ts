@@ -29,14 +29,17 @@ export function certainTypeOf({ descriptor }: Row): string | undefined {
 export class Listing {
   readonly byId: ReadonlyMap<string, Row>
   readonly rows: readonly Row[]
+  /** The permitted records that have no row because their packs did not open, each with its code. */
+  readonly gaps: ReadonlyMap<string, string>
   /** By the type whose identifiers they hold. Those of the descriptors are under ''. */
   readonly names = new Map<string, Names>()
   weight: number
   readonly #byType: ReadonlyMap<string | undefined, readonly Row[]>
 
   /** Of two rows of one record, the later counts. */
-  constructor(rows: readonly Row[]) {
-    this.byId = new Map(rows.map((row) => [row.id, row]))
+  constructor(rows: readonly Row[], gaps: Listing['gaps'] = new Map()) {
+    this.gaps = gaps
+    this.byId = new Map(rows.filter(({ id }) => !gaps.has(id)).map((row) => [row.id, row]))
     this.rows = [...this.byId.values()]
     this.weight = this.rows.reduce((sum, { weight }) => sum + weight, 0)
     this.#byType = groupBy(this.rows, certainTypeOf)

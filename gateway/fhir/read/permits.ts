@@ -7,11 +7,13 @@ import { listOlderRecords, readOlderRecords } from '../../../client/charts/forma
 import type { OlderRecord } from '../../../client/charts/format-1.ts'
 import { decideChart } from '../../../client/packs/decide-chart.ts'
 import { parseDescriptor, type Descriptor } from '../../../client/packs/descriptor.ts'
+import type { MissingEntry } from '../../../client/packs/gaps.ts'
 import { entryContent, type OpenedEntry } from '../../../client/packs/open-entries.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { memoize } from '../../../primitives/memoize.ts'
+import { isPackFault, RECORD_LOST } from '../../../primitives/pack-fault.ts'
 import type { AuditDetails } from '../../../privacy/audit-details.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -30,7 +32,7 @@ const ROW_WEIGHT = 1700
 const DENIED = 'CLIENT_ACCESS_DENIED'
 /** After a permit. Either the consent has just ended or the nodes lag; a new decision tells which. */
 const REFUSED = 'RELEASE_REFUSED'
-const OUTAGES = new Set(['CLIENT_SHARES_TOO_FEW', 'CLIENT_KEY_NOT_RELEASED', REFUSED])
+const OUTAGES = new Set(['CLIENT_KEY_NOT_RELEASED', REFUSED])
 
 /** Joins batches, for work that needs them in memory together. */
 export async function collect(batches: AsyncIterable<readonly Served[]>): Promise<Served[]> {
@@ -72,7 +74,7 @@ async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promis
   } catch (error) {
     const code = errorCode(error) ?? ''
     if (code === DENIED) return undefined
-    if (!OUTAGES.has(code)) throw error
+    if (code === RECORD_LOST || !(OUTAGES.has(code) || isPackFault(error))) throw error
     const faults = ((error as SteleError).details['faults'] ?? []) as { code: string }[]
     const hasClosed = code === REFUSED || faults.some((each) => each.code === 'ENTRY_CLOSED')
     if (hasClosed && mayRepeat) return unlessDenied(read, false)
@@ -90,6 +92,8 @@ export interface Opened {
 export interface Permitted {
   readonly request: Uint8Array
   readonly items: readonly Opened[]
+  /** The permitted records whose packs did not open. */
+  readonly missing?: readonly MissingEntry[]
   /** The end of the permit, if the node watches these records for the visit. */
   readonly keptUntilMs: number | undefined
 }
@@ -133,7 +137,7 @@ export class Permits {
             this.#options,
           )
           const page = deposit().then(async () => {
-            const found = await this.#open(decided, visit)
+            const found = await this.#open(decided, visit, { partial: true })
             for (const { size } of found.items) bytes += size
             return found
           })
@@ -203,12 +207,16 @@ export class Permits {
     return [...first.values()]
   }
 
-  async #open(decided: Omit<ChartDecision, 'next'>, visit: string | undefined): Promise<Permitted> {
+  async #open(
+    decided: Omit<ChartDecision, 'next'>,
+    visit: string | undefined,
+    { partial = false } = {},
+  ): Promise<Permitted> {
     const { request, decision } = decided
     const params = { request: toHex(request), ...(visit && { visit }) }
     const own = decision.decision === 'permit' ? this.#context.service(OwnNode) : undefined
-    const [{ entries }, added] = await Promise.all([
-      openChartPage(this.#client, decided, this.#options),
+    const [{ entries, missing = [] }, added] = await Promise.all([
+      openChartPage(this.#client, decided, { ...this.#options, partial }),
       own?.ask((node, options) => node.callSigned('visit_add', params, options)),
     ])
     const told = new Map(added?.items.map((each) => [versionKey(each.record, each.version), each]))
@@ -231,7 +239,12 @@ export class Permits {
       }
       return { row, ...this.#contentOf(entry) }
     })
-    return { request, items, keptUntilMs: added?.kept ? Number(decision.until) : undefined }
+    return {
+      request,
+      items,
+      missing,
+      keptUntilMs: added?.kept ? Number(decision.until) : undefined,
+    }
   }
 
   #contentOf(entry: OpenedEntry): Omit<Opened, 'row'> {

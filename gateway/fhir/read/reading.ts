@@ -8,9 +8,11 @@ import { SteleError } from '../../../primitives/error.ts'
 import { genesisAccountId } from '../../../primitives/genesis.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { memoize } from '../../../primitives/memoize.ts'
+import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
+import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { forbidden } from '../../core/refusal.ts'
+import { forbidden, recordLost } from '../../core/refusal.ts'
 import type { OutcomeIssue } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
@@ -165,33 +167,54 @@ export class Reading {
 
   /** What the response lacks although the caller may see it. */
   get issues(): OutcomeIssue[] {
-    return [...this.#issues, ...this.#unread]
+    const gaps = new Set(this.#gaps.map(({ text }) => text))
+    const warning = { severity: 'warning', code: 'incomplete' } as const
+    return [...this.#issues, ...[...gaps].map((diagnostics) => ({ ...warning, diagnostics }))]
   }
 
-  get #unread(): OutcomeIssue[] {
-    const gapIn = (chart: Chart, cause: string): string => {
+  /** The type of a record that did not open is unknown, so only a token for every type gets a count. */
+  get #gaps(): { readonly text: string; readonly isLost: boolean }[] {
+    const gapIn = (chart: Chart, cause: string) => {
       const from = this.#joined.has(chart) ? ` from ${this.#joined.get(chart)}` : ''
-      return `records${from} could not be read (${cause})`
+      const isLost = cause === RECORD_LOST
+      const fate = isLost ? 'are missing, and lost for good' : 'could not be read'
+      return { text: `records${from} ${fate} (${cause})`, isLost }
     }
-    const gaps = [...this.#charts.values()].flatMap((chart) =>
+    const mayCount = (): boolean =>
+      this.filter === undefined &&
+      RESOURCE_TYPES.every((type) => this.caller.scopes.allows(type, 'r'))
+    const records = [...this.#charts.values()].flatMap((chart) =>
       [...chart.missing.values()].map((cause) => gapIn(chart, cause)),
     )
-    return [
-      ...[...groupBy(gaps, (gap) => gap)].map(([gap, { length }]) => `${length} permitted ${gap}`),
-      ...new Set([...(this.#outages ?? [])].map(([chart, cause]) => gapIn(chart, cause))),
-    ].map((diagnostics) => ({ severity: 'warning', code: 'incomplete', diagnostics }) as const)
+    const counted = [...groupBy(records, ({ text }) => text)].map(([text, alike]) => ({
+      text: mayCount() ? `${alike.length} permitted ${text}` : text,
+      isLost: alike[0]!.isLost,
+    }))
+    return [...counted, ...[...(this.#outages ?? [])].map(([chart, cause]) => gapIn(chart, cause))]
   }
 
   /** For callers that would take a gap for an absence. */
   requireComplete(): void {
-    const gap = this.issues.find(({ code }) => code === 'incomplete')
-    if (gap !== undefined) throw unavailable(gap.diagnostics)
+    this.requireSettled()
+    if (this.#gaps.length > 0) throw recordLost()
   }
 
-  /** As `requireComplete`, but a hospital that could not be searched passes. */
-  requireRead(): void {
-    const [gap] = this.#unread
-    if (gap !== undefined) throw unavailable(gap.diagnostics)
+  /** As `requireComplete`, but an accepted loss passes, because waiting would not end it. */
+  requireSettled(): void {
+    const gap =
+      this.#issues.find(({ code }) => code === 'incomplete')?.diagnostics ??
+      this.#gaps.find(({ isLost }) => !isLost)?.text
+    if (gap !== undefined) throw unavailable(gap)
+  }
+
+  /** For an answer that is empty: a chart of which nothing opens for now must not look empty. */
+  requireInReach(): void {
+    if ([...this.#charts.values()].some(({ isOutOfReach }) => isOutOfReach)) this.requireSettled()
+  }
+
+  /** Throws if the request for a whole chart failed. */
+  requireEachChart(): void {
+    if (this.#outages?.size) throw unavailable(this.#gaps.at(-1)!.text)
   }
 
   /** The permitted ones among resources named as `Type/id`, not linked yet. */

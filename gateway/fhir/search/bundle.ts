@@ -59,8 +59,14 @@ export class PageRequest {
       const query = new URLSearchParams({ ...(count && { _count: count }), _cursor: cursor })
       link.push({ relation: 'next', url: `${this.#url}?${query.toString()}` })
     }
+    if (entries.length === 0 && !total) this.#reading.requireInReach()
     const { issues } = this.#reading
-    const entry = issues.length === 0 ? entries : [...entries, outcomeEntry(outcomeOf(issues))]
+    const outcome = issues.length > 0 && outcomeOf(issues)
+    // Each entry of a history must have a request and a response, and may have no `search`.
+    const inHistory = { request: { method: 'GET', url }, response: { status: '200 OK', outcome } }
+    const entry = outcome
+      ? [...entries, type === 'history' ? inHistory : outcomeEntry(outcome)]
+      : entries
     return { resourceType: 'Bundle', type, total, link, ...(entry.length > 0 && { entry }) }
   }
 }

@@ -93,6 +93,7 @@ export async function readMatches(
     const isNamed = query.patientIdentifiers.every((tokens) =>
       tokens.some((token) => own.some((identifier) => matchesToken(token, identifier))),
     )
+    if (patient === undefined) reading.requireSettled()
     if (!isNamed) return []
   }
   const charts = query.type === 'Patient' ? await reading.chartsOf(chart.subject) : [chart]
@@ -101,7 +102,7 @@ export async function readMatches(
   const matches = await matching(reading, query, served)
   await reading.link(matches)
   // A format 1 record is no change, and its custodian's outage must not hold the others up.
-  if (wanted.some((record) => chart.missing.has(record))) reading.requireComplete()
+  if (records.some((record) => chart.missing.has(record))) reading.requireSettled()
   const places = new Map(wanted.map((record, at) => [record, at]))
   return matches.toSorted((a, b) => places.get(toHex(a.record))! - places.get(toHex(b.record))!)
 }

@@ -109,7 +109,7 @@ export class OpenChart {
   /** `meta.lastUpdated` of the newest version, if it has one. */
   async changedMsOf({ packed }: ChartRecord): Promise<number | undefined> {
     const entry = packed.at(-1)
-    const note = entry && (await this.stored.notesOf(entry.pack.pack)).get(entry.slot)
+    const note = entry && (await this.stored.noteOf(entry))
     const changedMs = (note && decodeNote(note)?.changedMs) ?? undefined
     return changedMs === undefined ? undefined : Number(changedMs)
   }

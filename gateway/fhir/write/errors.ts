@@ -14,6 +14,8 @@ export const FHIR_WRITE_ERRORS = {
     'The resource refers to an entry that was refused, or has a conditional reference without a match. Correct the target, and send both again.',
   GATEWAY_PRECONDITION_FAILED:
     '`If-Match` names another version than the current one, or a condition has several matches. Read the resource again, or narrow the condition.',
+  GATEWAY_RECORD_LOST:
+    'The record cannot be opened, and its institution has accepted the loss. Its source must send it again; `stele custody losses` lists what to send.',
   GATEWAY_RECORD_CLOSED:
     'The record was erased or withdrawn, so it is not served, or stored again with this content. Leave it out.',
 } as const

@@ -1,9 +1,10 @@
 /** What one request asks about stored data. Every search runs under the caller's account. */
+import { followChartLog } from '../../../client/charts/log-cache.ts'
 import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
 import { retry } from '../../../institution/retry.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
-import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { isBackupCopy } from '../../../primitives/calls/chart-log.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -64,13 +65,26 @@ export class Lookups {
   }
 
   /** An alias must not hide a record or an account of the ledger, nor replace another alias. */
-  async isFree({ type, alias }: Alias): Promise<boolean> {
-    if ((await this.alias(type, alias)) !== undefined) return false
+  async isFree({ type, alias, id }: Alias): Promise<boolean> {
+    const taken = await this.alias(type, alias)
+    if (taken !== undefined) return taken !== id && this.isOrphaned(type, alias)
     if (!isLedgerId(alias)) return true
     const subject = await (type === 'Patient'
       ? subjectOfPrefix(this.#context, fromHex(prefixOf(type, alias)))
       : subjectOfRecord(this.#context, fromHex(alias)))
     return subject === undefined
+  }
+
+  /**
+   * Whether an alias leads into a chart whose tag key is lost. Nothing can be written there, so the
+   * alias follows its resource into the patient's second account.
+   */
+  async isOrphaned(type: string, alias: string): Promise<boolean> {
+    if ((await this.chartOf(type, alias)) !== undefined) return false
+    const { client } = this.#context.institution
+    const subject = await subjectOf(this.#context, this.#caller, type, alias)
+    if (subject === undefined || equalBytes(subject, client.signer().id)) return false
+    return (await followChartLog(client, subject)).lost !== undefined
   }
 
   /** The account, if the id or alias names a patient of this institution. */

@@ -27,7 +27,7 @@ import { resolveReferences } from './references.ts'
 import { noPatient, notCollected } from './refusals.ts'
 import { rewrite } from './rewrite.ts'
 import type { Siblings } from './siblings.ts'
-import { findTarget, lastingNames, type Target } from './targets.ts'
+import { conditionTagsOf, findTarget, lastingNames, type Target } from './targets.ts'
 import { refusing, type Write } from './write.ts'
 
 const AT_ONCE = 8
@@ -187,6 +187,7 @@ export class Preparation {
       ...(floor ? atLeast(resource, floor) : resource),
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),
       by: this.#parts.by,
+      moreTags: conditionTagsOf(write),
       mayChange: AFFECTED_TYPES.filter((type) => this.#parts.lookups.mayUpdate(type)),
       onlyAfter: latestVersion(target.place),
     }

@@ -1,10 +1,14 @@
 /** Decides which record each write becomes a version of, and so its id. */
 import { randomUUID } from 'node:crypto'
+import { everTagged } from '../../../institution/log-index.ts'
+import { taggerOf } from '../../../institution/resource-entry.ts'
 import { latestVersion, type ChartRecord } from '../../../institution/stored-chart.ts'
 import { asText } from '../../../interop/fhir/json.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { bytesToText, fromHex, toHex } from '../../../primitives/bytes.ts'
+import { newestOf } from '../../../primitives/calls/chart-log.ts'
 import { isIdInChart } from '../../../primitives/calls/pack-labels.ts'
+import type { TagMeaning } from '../../../privacy/tags.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import type { OpenChart } from './chart.ts'
@@ -62,7 +66,8 @@ export async function findTarget(
     ? parts.keepsPatient(write)
     : !isUpdate &&
       (condition !== undefined || (chart.isDirectory && !parts.lookups.mayUpdate(type)))
-  return { homed, chart, place, id, keeps: keeps && version > 0 && state === 'live' }
+  const isStored = version > 0 && state === 'live' && !chart.stored.isLost(place.packed.at(-1))
+  return { homed, chart, place, id, keeps: keeps && isStored }
 }
 
 /** The record that the request names by a condition or an id. */
@@ -84,7 +89,9 @@ async function askedFor(
   const mayBeNew =
     record === id
       ? takesAnyId && (await lookups.chartOf(type, id)) === undefined
-      : isIdInChart(chart.scope.subject, fromHex(record)) || (isShared(type) && !chart.isDirectory)
+      : isIdInChart(chart.scope.subject, fromHex(record)) ||
+        (isShared(type) && !chart.isDirectory) ||
+        (await lookups.isOrphaned(type, id))
   if (!mayBeNew) throw notThisPatients(type)
   return undefined
 }
@@ -120,5 +127,23 @@ async function sentBefore(
     const found = findNamed(chart, name)
     if (found !== undefined) return found
   }
-  return chart.placeOf(names[0] ?? (write.randomName ??= randomUUID()))
+  return (
+    lostUnderCondition(write, chart) ??
+    chart.placeOf(names[0] ?? (write.randomName ??= randomUUID()))
+  )
+}
+
+/** A conditional write is tagged with its condition, because no search can match it once it is lost. */
+export const conditionTagsOf = ({ type, condition }: Write): TagMeaning[] =>
+  condition === undefined
+    ? []
+    : [{ kind: 'source', system: 'urn:stele:condition', value: `${type}?${condition}` }]
+
+/** The record whose newest version was written under the same condition, and is lost. */
+function lostUnderCondition(write: Write, { stored, scope }: OpenChart): ChartRecord | undefined {
+  if (stored.log.lost === undefined) return undefined
+  const [tag] = conditionTagsOf(write).map(taggerOf(scope.tags))
+  const entry = tag && everTagged(stored.log, tag).at(-1)
+  const isLost = entry?.state === 'live' && newestOf(entry) === entry && stored.isLost(entry)
+  return isLost ? stored.byKey(entry.key) : undefined
 }

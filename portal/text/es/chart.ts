@@ -48,7 +48,10 @@ export const text: typeof en.text = {
   incomplete: 'Faltan algunos registros en esta página.',
   failedAt: (places) => `No pudimos abrir los registros de ${places}.`,
   refusedAt: (places) => `No tiene permiso para leer algunos registros de ${places}.`,
-  missingAt: (n, places) => `No pudimos abrir ${records(n)} de ${places}.`,
+  missingAt: (n, places) =>
+    `No pudimos abrir ${records(n)} de ${places}. Intente de nuevo más tarde.`,
+  lostAt: (n, places) =>
+    `Se ${n === 1 ? 'perdió' : 'perdieron'} ${records(n)} de ${places}. No sirve intentar de nuevo. Pida allí una copia nueva.`,
   deviceRecords: (n) =>
     `Esta lista no incluye ${records(n)} de relojes y otros aparatos. La descarga sí.`,
   source: 'De',

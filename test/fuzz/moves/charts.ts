@@ -134,6 +134,12 @@ export const storing = {
     const dealings = [{ pack, dealing: dealingOf(s, d, pack, number) }]
     return { by: s.custodian(subject), args: { dealings } }
   }),
+  'charts.acceptLoss': often(0.5, (s, d) => {
+    const { id: pack, subject } = d.pick(s.all('pack'))
+    const number = s.reader.get(tables.dealings, pack)?.current.number ?? 1
+    const args = { pack, dealing: d.chance(0.7) ? number : null, slots: [d.below(512)] }
+    return { by: s.custodian(subject), args }
+  }),
   'charts.setAuditors': often(0.5, (s, d) => {
     const by = institution(s, d)
     const own = s.accounts('auditor').filter(({ member }) => member === by.member)

@@ -1,0 +1,152 @@
+/**
+ * Decides what a reader gets when some packs of a permit do not open. Every reader goes through here.
+ *
+ * - Each pack is always tried. An accepted loss only ends the waiting, and changes the error code.
+ * - A caller that did not ask for a `partial` result gets an error, never a part.
+ * - Gaps are named from the permit, so they tell nothing of the records that it withheld.
+ */
+import { toHex } from '../../primitives/bytes.ts'
+import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { isPackFault, RECORD_LOST } from '../../primitives/pack-fault.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { clientError, isRetryable } from '../errors.ts'
+import { bytesOf } from '../hex.ts'
+import { beginningWith } from '../node-order.ts'
+import { sleep } from '../platform.ts'
+
+/** A reader that can do without some packs waits less for them than for an answer at all. */
+const OPEN_DEFAULTS = { waitMs: 10_000, gapWaitMs: 3_000, pauseMs: 250 } as const
+
+export interface OpenOptions extends SignedOptions {
+  /** How long to keep trying while too few members answer, in ms. */
+  readonly keyWaitMs?: number
+  /** Returns the entries that open, and lists the others in `missing`. By default it throws. */
+  readonly partial?: boolean
+}
+
+/** A permitted entry that did not open. The decision proves that it exists; the rest is a node's word. */
+export interface MissingEntry {
+  readonly record: Uint8Array
+  readonly version: number
+  /** `CLIENT_RECORD_LOST` if its loss was accepted. With any other code, it may open later. */
+  readonly code: string
+}
+
+/** The shares or the ciphertext of a permit's packs. */
+interface Collection {
+  /** The positions in the permit of the packs that are not complete. */
+  readonly lacking: readonly number[]
+  readonly mayGrow: boolean
+  collect(client: Client, signed: SignedOptions): Promise<void>
+}
+
+type Named = Readonly<{ record: string; version: number; accepted: boolean }>
+
+export class Gaps {
+  readonly #client: Client
+  readonly #opened: OpenedEvent
+  readonly #waitMs: number | undefined
+  readonly #isPartial: boolean
+  readonly #signed: SignedOptions
+  /** Position of a pack in the permit → why it did not open. */
+  readonly #errors = new Map<number, SteleError>()
+
+  constructor(client: Client, opened: OpenedEvent, options: OpenOptions) {
+    const { keyWaitMs, partial = false, ...signed } = options
+    this.#client = client
+    this.#opened = opened
+    this.#waitMs = keyWaitMs
+    this.#isPartial = partial
+    this.#signed = signed
+  }
+
+  /** Notes that these packs did not open. Rethrows an error that is not about single packs. */
+  add(packs: readonly number[], error: unknown): void {
+    if (!isPackFault(error)) throw error
+    for (const at of packs) this.#errors.set(at, error)
+  }
+
+  /**
+   * Fills a collection as far as it can. A node may be faulty, so each gets a turn. The rounds go on
+   * until the time is up, or until another cannot help.
+   */
+  async fill(collection: Collection): Promise<void> {
+    const client = this.#client
+    const nodes = client.transport.nodes()
+    const startMs = client.nowMs()
+    const isLate = (error: unknown): boolean => {
+      const isGap = this.#isPartial && isPackFault(error)
+      const waitMs = this.#waitMs ?? OPEN_DEFAULTS[isGap ? 'gapWaitMs' : 'waitMs']
+      return client.nowMs() >= startMs + waitMs
+    }
+    for (;;) {
+      const errors: unknown[] = []
+      for (let turn = 0; turn < nodes.length; turn++) {
+        try {
+          const node = turn === 0 ? client : beginningWith(client, nodes, turn)
+          return await collection.collect(node, this.#signed)
+        } catch (error) {
+          if (this.#signed.signal?.aborted === true || !(error instanceof SteleError)) throw error
+          errors.push(error)
+          // A frozen holder delays every node's answer. A second opinion must then be enough.
+          if (this.#isPartial && turn > 0 && isPackFault(error) && isLate(error)) break
+        }
+      }
+      // A refusal is preferred as the error, because it names the cause.
+      const error =
+        errors.find((each) => errorCode(each) === 'RELEASE_REFUSED') ??
+        errors.find(isPackFault) ??
+        errors[0]
+      const mayHelp = errors.some(isRetryable) && collection.mayGrow && !isLate(error)
+      if (!mayHelp || (isPackFault(error) && (await this.#areLost(collection.lacking))))
+        return this.add(collection.lacking, error)
+      await sleep(OPEN_DEFAULTS.pauseMs, this.#signed.signal)
+    }
+  }
+
+  /** The entries of the packs that were added. Throws instead, unless the result may be partial. */
+  async missing(): Promise<MissingEntry[]> {
+    const failed = [...this.#errors]
+    if (failed.length === 0) return []
+    const named = await this.#named()
+    const outage = failed.find(([at]) => !named?.[at]!.every(({ accepted }) => accepted))
+    if (named === undefined || !this.#isPartial) throw outage?.[1] ?? clientError(RECORD_LOST)
+    return failed.flatMap(([at, { code }]) =>
+      named[at]!.map(({ record, version, accepted }) => ({
+        record: bytesOf('record', record, 32),
+        version,
+        code: accepted ? RECORD_LOST : code,
+      })),
+    )
+  }
+
+  /** The error to throw for a large file of the permit, whose download failed with `cause`. */
+  async explain({ record, version }: Omit<MissingEntry, 'code'>, cause: unknown): Promise<unknown> {
+    const named = isPackFault(cause) ? await this.#named() : undefined
+    const id = toHex(record)
+    const entry = named?.flat().find((each) => each.record === id && each.version === version)
+    return entry?.accepted ? clientError(RECORD_LOST, { cause }) : cause
+  }
+
+  async #areLost(packs: readonly number[]): Promise<boolean> {
+    const named = await this.#named()
+    return packs.every((at) => named?.[at]!.every(({ accepted }) => accepted))
+  }
+
+  /**
+   * Undefined if the node cannot tell: it runs an earlier release, or the permit has ended. The
+   * reading then fails with its first error, so a revocation never passes for damage.
+   */
+  async #named(): Promise<readonly (readonly Named[])[] | undefined> {
+    const params = { request: toHex(this.#opened.request) }
+    try {
+      const { packs } = await this.#client.callSigned('chart_gaps', params, this.#signed)
+      const fits = this.#opened.packs.every(({ slots }, at) => packs[at]?.length === slots.length)
+      return fits ? packs : undefined
+    } catch (error) {
+      if (this.#signed.signal?.aborted === true || !(error instanceof SteleError)) throw error
+      return undefined
+    }
+  }
+}
