@@ -2,6 +2,7 @@
 // sources again after an edit. Like launch.js, this is plain JavaScript.
 import { spawnSync } from 'node:child_process'
 import { accessSync, constants, existsSync, openSync, readFileSync, statSync } from 'node:fs'
+import * as modules from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
@@ -66,4 +67,19 @@ export function findProgram() {
   // A later build removes the bundles that no process holds open.
   openSync(folder, 'r')
   return moduleAt(join(folder, 'main.js'), name)
+}
+
+/**
+ * Imports the module that `findProgram` named. The parts of a bundle lie in one folder and import
+ * each other thousands of times, so Node is spared its search for links and package scopes.
+ */
+export function importProgram(url) {
+  const folder = new URL('./', url).href
+  function resolve(specifier, context, next) {
+    const isPart = context.parentURL?.startsWith(folder) && /^\.\/[\w.-]+\.js$/.test(specifier)
+    if (!isPart) return next(specifier, context)
+    return { url: folder + specifier.slice(2), format: 'module', shortCircuit: true }
+  }
+  if (url.endsWith('.js')) modules.registerHooks({ resolve })
+  return import(url)
 }

@@ -2,7 +2,7 @@
 // tenth of a second, and does without when every TypeScript file comes out of the compile cache.
 import * as modules from 'node:module'
 import { compileCacheFolder } from '../host/compile-cache.js'
-import { findProgram } from './find-program.js'
+import { findProgram, importProgram } from './find-program.js'
 
 const [major] = process.versions.node.split('.').map(Number)
 if (major < 24) {
@@ -26,7 +26,7 @@ async function loadProgram() {
   // Each bundle of a checkout has its own part, which is removed with it.
   const compiled = compileCacheFolder()
   if (compiled !== undefined) modules.enableCompileCache(`${compiled}/${name}`)
-  return import(url)
+  return importProgram(url)
 }
 loadProgram().then(async ({ runCli }) => { process.exitCode = await runCli(process.argv) }).catch((error) => {
   process.stderr.write(`stele: ${error.message}\n`)

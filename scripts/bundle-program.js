@@ -54,6 +54,20 @@ function ownSources(onInput) {
   }
 }
 
+/**
+ * Importing `node:http` reads all its exports, and `WebSocket` loads the whole of Node's `fetch`
+ * library. That takes a tenth of a command's time. Through CommonJS, an export is read when it is used.
+ */
+const LAZY_HTTP = '\0lazy-http.cjs'
+const lazyHttp = {
+  name: 'lazy-http',
+  resolveId: { filter: { id: /^(?:node:)?http$/ }, handler: () => LAZY_HTTP },
+  load: {
+    filter: { id: /lazy-http\.cjs$/ },
+    handler: () => "module.exports = process.getBuiltinModule('node:http')",
+  },
+}
+
 /** Writes the bundle into `folder`, with `main.js` as the command line. */
 export async function bundleProgram(folder, onInput) {
   const { output } = await build({
@@ -61,7 +75,7 @@ export async function bundleProgram(folder, onInput) {
     input: { main: MAIN },
     platform: 'node',
     external: [EXTERNAL, ...OPTIONAL],
-    plugins: [ownSources(onInput)],
+    plugins: [lazyHttp, ownSources(onInput)],
     onLog(level, log) {
       if (log.code === 'UNRESOLVED_IMPORT') throw new Error(log.message)
     },

@@ -1,7 +1,7 @@
 /** A process that runs one command line after another, as told by its parent: starting Node costs more than most commands. */
-import { findProgram } from '../../cli/find-program.js'
+import { findProgram, importProgram } from '../../cli/find-program.js'
 
-const { runCli } = await import(findProgram().url)
+const { runCli } = await importProgram(findProgram().url)
 
 process.stdout.setMaxListeners(0)
 
