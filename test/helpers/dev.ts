@@ -103,7 +103,8 @@ async function describe({ name, metrics, folder }: DevNode, ending: number | 'ki
 
 /** Asks until the answer satisfies; errors while asking count as "not yet". Throws with the last answer, and how the nodes are, after `timeoutMs`, which only ends a hang. */
 export async function eventually<T>(ask: () => Promise<T>, satisfies: (answer: T) => boolean, timeoutMs = 90_000): Promise<T> {
-  const deadline = performance.now() + timeoutMs
+  const start = performance.now()
+  const deadline = start + timeoutMs
   let last: unknown
   for (;;) {
     try {
@@ -114,6 +115,8 @@ export async function eventually<T>(ask: () => Promise<T>, satisfies: (answer: T
       last = error
     }
     if (performance.now() > deadline) throw new Error([`waited in vain; last: ${last instanceof Error ? `${String(last)} (${String(last.cause)})` : JSON.stringify(last)}`, ...await Promise.all([...reports].map((report) => report()))].join('\n'))
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    // Each question is work for the network, so a long wait asks less often.
+    const pauseMs = Math.min(250, Math.max(50, (performance.now() - start) / 20))
+    await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 }

@@ -3,6 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { HEAP_FLAGS } from './runner/heap.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'stele-home-'))
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
@@ -14,9 +15,23 @@ process.env['NODE_COMPILE_CACHE'] ??= resolve(
   '../../node_modules/.cache/compiled',
 )
 
-/** These processes end too soon to gain from a small heap or from V8's slowest compiler. */
-const V8_FLAGS = ['--min-semi-space-size=16', '--initial-old-space-size=256', '--max-opt=2']
+const preload = (path) => `--import=${import.meta.resolve(path)}`
+
+/**
+ * These processes end too soon to gain from a small heap or from V8's slowest compiler. They also
+ * outnumber the cores, so V8's helper threads only add work.
+ */
+const V8_FLAGS = [
+  ...HEAP_FLAGS,
+  '--max-opt=2',
+  '--no-flush-bytecode',
+  '--no-memory-reducer',
+  '--no-concurrent-recompilation',
+  '--single-threaded-gc',
+]
 /** For each process that runs commands. */
-export const NODE_FLAGS = [`--import=${import.meta.resolve('./remember-keys.js')}`, ...V8_FLAGS]
+export const NODE_FLAGS = [preload('./remember-keys.js'), preload('./short-life.js'), ...V8_FLAGS]
+/** For a demo or a simulator that a test runs from its sources. It then loads as fast as a test file. */
+export const SCRIPT_FLAGS = [preload('./bundles/use-libraries.ts'), ...HEAP_FLAGS]
 
 process.env['STELE_NODE_FLAGS'] ??= NODE_FLAGS.join(' ')

@@ -1,7 +1,7 @@
 // The network of `stele up` for a test: a node, a custodian and a gateway for each member, and the
 // sample people.
 import assert from 'node:assert/strict'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startDevGateway } from '../../cli/demo/sample-gateways.ts'
 import { SampleNetwork } from '../../cli/demo/sample-network.ts'
@@ -72,7 +72,8 @@ export async function startOwnNetwork(t, { directory, members = 4 } = {}) {
   // Heartbeats at the usual rate take a third of a core from the test.
   const consensus = { tickMs: 300, electionTicks: 7 }
   const options = { members, consensus, signal, onProgress: () => {}, onWarning: console.error }
-  if (network.isTemporary) await copyEnrolledFolder(network.directory, options)
+  const isNew = !existsSync(join(network.directory, 'genesis.json'))
+  if (isNew) await copyEnrolledFolder(network.directory, options)
   await network.start(options)
   const folderOf = (member) => network.nodes[member - 1].folder
   const urls = network.nodes.map(({ rpc }) => rpc)

@@ -69,7 +69,7 @@ export async function startSearchScene(t) {
         config,
         genesis,
         operator,
-        masterKey: await masterKeyOf(config, passphrase),
+        masterKey: await masterKeyOf(config, passphrase, KEYSTORE_TEST_COST),
       }
       const custodian = new Custodian(settings, { logger: fileLogger(folder), serveUpdate })
       custodians.push(custodian)

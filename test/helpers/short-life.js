@@ -1,0 +1,10 @@
+// Preloaded into the processes of a test, which need two things less than a hospital's do.
+// test/docs/quick-start.long.test.ts runs a network without it.
+import { editOnLoad } from './edit-on-load.js'
+
+// New key files get the cost of a development network's. A file names its cost, so every process
+// still opens every file. test/keystore/cost.medium.test.ts checks both costs.
+editOnLoad(/\/keystore\d*\.[jt]s$/, '= KEYSTORE_COST)', '= KEYSTORE_TEST_COST)')
+
+// A node would shrink its heap and optimize more code, which undoes the V8 flags in home.ts.
+editOnLoad(/\/tune-v8\.[jt]s$/, /function settleAfterStart\(.*\{/, '$& return;')
