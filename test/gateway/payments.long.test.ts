@@ -7,6 +7,7 @@ import { createWallet } from '../../client/wallet.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { setScene } from '../../examples/payments/scene.ts'
 import { STEPS } from '../../examples/payments/steps.ts'
+import { demoCommands } from '../helpers/demo-commands.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -16,6 +17,7 @@ const STUDY = new URL('../../examples/payments/rewarded-study.yaml', import.meta
 
 const net = await startSampleNetwork(t)
 const scene = await setScene(net.network, () => {})
+scene.stele = demoCommands(t, net.network.directory, { answers: [1] })
 const at = (member) => ({ member, portal: net.gateway(member).portal })
 const office = (member) => net.institution(member).client
 

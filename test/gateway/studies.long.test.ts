@@ -24,6 +24,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { compareWithSql } from '../datasets/studies/on-network.ts'
 import { EXAMPLES, syntheaBundles } from '../datasets/studies/sources.ts'
 import { sqlRows } from '../datasets/studies/sql-rows.ts'
+import { demoCommands } from '../helpers/demo-commands.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
@@ -38,8 +39,10 @@ const example = (name) =>
 const TABLE = example('blood-sugar')
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest('hex')
 
+process.env['STELE_NODE_FLAGS'] += ` --import=${import.meta.resolve('./short-silence.js')}`
 const net = await startSampleNetwork(t)
 const scene = await setScene(net.network, () => {})
+scene.stele = demoCommands(t, net.network.directory)
 const at = (member) => ({ member, portal: net.gateway(member).portal })
 const { client: researcher } = await net.person('lindqvist')
 const stewards = await Promise.all(['weber', 'moreau', 'novak'].map((name) => net.person(name)))
