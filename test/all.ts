@@ -1,12 +1,14 @@
-// Runs a tier of tests in two lanes, the longest files first, and reports the slowest. It starts
-// plain `node`, because the hooks that tap loads for coverage and mocks cost half a second per process.
+// Runs a tier of tests in two lanes, the longest files first, and reports the slowest. A spare lane
+// runs the slower files that start no node. The runner starts plain `node`, because the hooks that
+// tap loads for coverage and mocks cost half a second per process.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../cli/find-program.js'
 import { librariesBundle } from './helpers/bundles/bundle.ts'
-import { filesOf, jobsOf, ROOT, strayFiles } from './helpers/runner/jobs.ts'
+import { HEAP_FLAGS } from './helpers/runner/heap.ts'
+import { filesOf, fitsSpareLane, jobsOf, ROOT, strayFiles } from './helpers/runner/jobs.ts'
 import { reservePorts } from './helpers/runner/ports.ts'
 import { hangLimitMsOf, readTimes, removedFiles } from './helpers/runner/times.ts'
 import { secondsOf, timesFileOf, unmeasured } from './helpers/runner/times.ts'
@@ -15,6 +17,7 @@ const TIER = process.env['STELE_TEST_TIER'] ?? 'short'
 /** Narrows a run to the paths that match. */
 const ONLY = new RegExp(process.env['STELE_TEST_ONLY'] ?? '')
 const TIMES = timesFileOf(TIER)
+const LANES = Number(process.env['TAP_JOBS'] ?? 2)
 const SLOWEST_SHOWN = 10
 /** Holds what the processes of this run prepare once for all of them. */
 const RUN_FOLDER = mkdtempSync(join(tmpdir(), 'stele-run-'))
@@ -24,8 +27,7 @@ function run(files: readonly string[], index: number, ports: string): Promise<un
   const name = files.length === 1 ? files[0]! : `${files[0]} and ${files.length - 1} more`
   const node = [
     process.execPath,
-    '--min-semi-space-size=16',
-    '--initial-old-space-size=256',
+    ...HEAP_FLAGS,
     `--import=${join(ROOT, 'test/helpers/without-domains.ts')}`,
   ]
   const limits = files.map(hangLimitMsOf)
@@ -43,7 +45,7 @@ function run(files: readonly string[], index: number, ports: string): Promise<un
   return t.spawn('env', args, options, name)
 }
 
-t.jobs = Number(process.env['TAP_JOBS'] ?? 2)
+t.jobs = LANES + 1
 t.setTimeout(0)
 const files = filesOf(TIER).filter((file) => ONLY.test(file))
 if (files.length === 0) throw new Error(`no test file of the tier "${TIER}" matches ${ONLY}`)
@@ -54,12 +56,19 @@ librariesBundle()
 findProgram()
 
 const lengthOf = (job) => job.reduce((sum, file) => sum + secondsOf(file), 0)
-const waiting = jobsOf(files).sort((a, b) => lengthOf(b) - lengthOf(a))
-async function lane() {
+const jobs = jobsOf(files).sort((a, b) => lengthOf(b) - lengthOf(a))
+const spareJobs = jobs.filter(fitsSpareLane)
+const otherJobs = jobs.filter((job) => !fitsSpareLane(job))
+async function lane(nextJob) {
   const ports = await reservePorts()
-  while (waiting.length > 0) await run(waiting.shift(), waiting.length, ports)
+  for (let job = nextJob(); job !== undefined; job = nextJob())
+    await run(job, jobs.indexOf(job), ports)
 }
-await Promise.all(Array.from({ length: t.jobs }, lane))
+const lanes = Array.from({ length: LANES }, () =>
+  lane(() => otherJobs.shift() ?? spareJobs.shift()),
+)
+if (LANES > 1 && spareJobs.length > 0) lanes.push(lane(() => spareJobs.shift()))
+await Promise.all(lanes)
 
 const times = readTimes(TIMES)
 const unfinished = files.filter((file) => !times.has(file))

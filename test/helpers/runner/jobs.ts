@@ -56,7 +56,9 @@ const GROUPS = [
   ),
   ['join', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
-  ['payments', 'crashes'].map((name) => `test/gateway/${name}.long.test.ts`),
+  ['gateway/payments', 'e2e/drugs-demo', 'gateway/crashes'].map(
+    (name) => `test/${name}.long.test.ts`,
+  ),
   ['emergency', 'anonymous'].map((name) => `test/e2e/${name}.long.test.ts`),
   ['validator', 'hl7v2', 'ccda', 'gateway', 'clients'].map(
     (name) => `test/outside/${name}.interop.ts`,
@@ -73,6 +75,16 @@ const GROUPS = [
     'e2e/hl7v2-import',
     'cli/member-upgrade',
   ].map((name) => `test/${name}.long.test.ts`),
+]
+
+/** The slower files that start no node. They have a lane of their own, which uses the pauses of the networks. */
+const WITHOUT_NETWORK = [
+  /^test\/(?:attacks|cedar|conformance|contracts|datasets|fuzz|history|host|interop)\//,
+  /^test\/(?:keystore|primitives|privacy|rpc|sim|state|wearables)\//,
+  /^test\/(?:authority|client|compat|gateway|institution|vault)\/.*\.medium\./,
+  /^test\/(?:cli\/record-check-|client\/large-directory|custodian\/resting|gateway\/database).*\.long\./,
+  /^test\/(?:deploy\/helm|outside\/pyx12|package\/contents|package\/program|s3\/store|type-level)\./,
+  /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,
 ]
 
 const SOURCES = globSync('test/**/*.{ts,tsx,js,mjs,mts}', { cwd: ROOT }).sort()
@@ -96,6 +108,10 @@ export function filesOf(name) {
   if (name === 'full') return TEST_FILES.filter((file) => textOf(file).includes("/size.ts'"))
   return TEST_FILES.filter((file) => tierOf(file) === name)
 }
+
+/** The short tier never pauses for long, so a further lane would gain nothing there. */
+export const fitsSpareLane = (job) =>
+  job.every((file) => tierOf(file) !== 'short' && WITHOUT_NETWORK.some((path) => path.test(file)))
 
 /** Files of one pool may share a process. The medium tier has a pool for each folder. */
 function poolOf(file) {
