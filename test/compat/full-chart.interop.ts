@@ -14,7 +14,7 @@ import { remoteState } from '../../datasets/remote-state.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { hex, texts } from './fixture.ts'
 import { weightOf } from './full/requests.ts'
-import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
+import { CUSTODIAN_CONFIG, MEMBERS, shortenVotes, Stele, waitUntil } from './network.ts'
 import { importFrom, THIS_CHECKOUT } from './release.ts'
 import { createReleasedNetwork, openReleasedHospital, PACK_ENTRIES } from './released-hospital.ts'
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
@@ -153,6 +153,7 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
     t.has(await hospital.call('node_info', {}), { protocol: 2 })
   })
 
+  shortenVotes(100)
   const votes = MEMBERS.slice(0, 3).map((name, at) => {
     after.configure(`${name}/custodian.yaml`, { rpc: nodes[at].rpc })
     const keys = ['--config', `${name}/custodian.yaml`, '--governance', `${name}/governance.json`]

@@ -149,6 +149,12 @@ export class Stele {
   }
 }
 
+/** From now on, a vote on an upgrade lapses after at most so many blocks. */
+export function shortenVotes(blocks: number): void {
+  const preload = new URL(`short-vote.js?blocks=${blocks}`, import.meta.url)
+  process.env['STELE_NODE_FLAGS'] += ` --import=${preload}`
+}
+
 /** Polls until `check` returns true. An error in `check` ends the wait. */
 export async function waitUntil(what: string, check: () => Promise<boolean>): Promise<void> {
   const deadline = performance.now() + WAIT_MS_MAX
