@@ -4,14 +4,14 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import { NODE_FLAGS } from '../helpers/home.ts'
+import { SCRIPT_FLAGS } from '../helpers/home.ts'
 
 const MAIN = resolve(import.meta.dirname, '../../bench/main.ts')
 
 /** Runs the benchmark with its folders in `directory`; the runner's preloads stay out of it. */
 async function bench(directory: string, ...args: string[]): Promise<{ stdout: string; stderr: string }> {
   const { NODE_OPTIONS: _preloads, ...env } = process.env
-  return promisify(execFile)(process.execPath, [...NODE_FLAGS, MAIN, ...args], { env: { ...env, TMPDIR: directory }, timeout: 280_000 })
+  return promisify(execFile)(process.execPath, [...SCRIPT_FLAGS, MAIN, ...args], { env: { ...env, TMPDIR: directory }, timeout: 280_000 })
 }
 
 t.test('a wrong flag ends it before anything is started', async (t) => {

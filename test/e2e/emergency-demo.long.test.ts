@@ -4,13 +4,15 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { SCRIPT_FLAGS } from '../helpers/home.ts'
 import { processesOf } from '../helpers/up.ts'
 
 t.setTimeout(290_000)
 
 const folder = shortFolder(t)
 const { NODE_OPTIONS: _preloads, ...env } = process.env
-const { status, stdout, stderr } = spawnSync(process.execPath, ['examples/emergency/demo.ts'], {
+const args = [...SCRIPT_FLAGS, 'examples/emergency/demo.ts']
+const { status, stdout, stderr } = spawnSync(process.execPath, args, {
   cwd: join(import.meta.dirname, '../..'),
   env: { ...env, TMPDIR: folder },
   encoding: 'utf8',

@@ -6,13 +6,14 @@ import { join } from 'node:path'
 import t from 'tap'
 import type { Report } from '../nemesis/report.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { SCRIPT_FLAGS } from '../helpers/home.ts'
 
 const MAIN = join(import.meta.dirname, '../nemesis/main.ts')
 
 t.setTimeout(290_000)
 
 t.test('eighteen seconds of faults', async (t) => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [MAIN, '--minutes', '0.3', '--seed', '400', '--json'], { encoding: 'utf8' })
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...SCRIPT_FLAGS, MAIN, '--minutes', '0.3', '--seed', '400', '--json'], { encoding: 'utf8' })
   t.equal(status, 0, stderr)
   const { violations, history, faults, operations, acknowledged, transactions, fullDisks, leftOut } = JSON.parse(stdout) as Report
   t.strictSame(violations, [])
@@ -29,7 +30,7 @@ t.test('eighteen seconds of faults', async (t) => {
 
 t.test('Ctrl-C leaves nothing running', async (t) => {
   const folder = join(testDirectory(t), 'run')
-  const child = spawn(process.execPath, [MAIN, '--minutes', '5', '--nodes', '3', '--seed', '1', '--out', folder], { stdio: ['ignore', 'ignore', 'pipe'] })
+  const child = spawn(process.execPath, [...SCRIPT_FLAGS, MAIN, '--minutes', '5', '--nodes', '3', '--seed', '1', '--out', folder], { stdio: ['ignore', 'ignore', 'pipe'] })
   let said = ''
   await new Promise<void>((resolve) => child.stderr.setEncoding('utf8').on('data', (text: string) => {
     said += text

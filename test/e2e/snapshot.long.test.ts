@@ -23,7 +23,7 @@ const validUntil = (): bigint => BigInt(Date.now() + LIFETIME_MS - 500)
 
 t.setTimeout(290_000)
 
-/** Two clients that send enrolments, one after the other: enough for some thirty blocks a second, and no more than the machine has to spare. */
+/** Two clients that send enrolments, one after the other: some thirty blocks a second until the chain is long enough, and then fewer. */
 function startLoad(processes: ProcessCluster): { readonly acknowledged: () => number; stop(): Promise<void> } {
   let running = true
   let acknowledged = 0
@@ -32,7 +32,7 @@ function startLoad(processes: ProcessCluster): { readonly acknowledged: () => nu
       const { transaction } = enrolmentOf(processes.chain, processes.members[i]!, 'service', { validUntil: validUntil() })
       const sent = await callRpc(processes.nodes[i]!.rpc, 'tx_send', { transaction: toHex(transaction.bytes), wait: 'committed', timeoutMs: 5_000 }).catch(() => undefined) // An election refuses for a moment.
       if (sent?.status === 'committed' || sent?.status === 'final') acknowledged++
-      await new Promise((resolve) => setTimeout(resolve, 30))
+      await new Promise((resolve) => setTimeout(resolve, acknowledged > 100 ? 200 : 30))
     }
   })
   return {

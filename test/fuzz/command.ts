@@ -3,10 +3,12 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { SCRIPT_FLAGS } from '../helpers/home.ts'
 
 export async function fuzz(...args) {
   const { NODE_OPTIONS: _preloads, ...env } = process.env
-  const child = spawn(process.execPath, [join(import.meta.dirname, 'main.ts'), ...args], { env })
+  const command = [...SCRIPT_FLAGS, join(import.meta.dirname, 'main.ts'), ...args]
+  const child = spawn(process.execPath, command, { env })
   const [stdout, stderr, [status]] = await Promise.all([
     text(child.stdout),
     text(child.stderr),

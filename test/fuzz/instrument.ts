@@ -2,8 +2,11 @@
 //
 // A step is one call of a function or one turn of a loop, in contracts/ or primitives/. The count
 // uses neither the cost meter nor a clock. It does not see inside built-in functions or Cedar.
+import { hash } from 'node:crypto'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
-import { parseAst } from 'vite'
+import { join } from 'node:path'
+import { parseAst } from 'rolldown/parseAst'
 
 const ROOT = new URL('../../', import.meta.url).href
 const COUNTED = /^(?:contracts|primitives)\/.*\.ts$/
@@ -30,6 +33,18 @@ function withCounters(source) {
   return `const __steps = globalThis.steleSteps;${parts.join('')}${source.slice(inserts.at(-1)?.[0] ?? 0)}`
 }
 
+/** Under the test runner, the fuzzer's processes parse each source only once between them. */
+function withSharedCounters(source) {
+  const folder = process.env['STELE_TEST_RUN_FOLDER']
+  if (folder === undefined) return withCounters(source)
+  const path = join(folder, `counted-${hash('sha256', source)}`)
+  if (!existsSync(path)) {
+    writeFileSync(`${path}.${process.pid}`, withCounters(source))
+    renameSync(`${path}.${process.pid}`, path)
+  }
+  return readFileSync(path, 'utf8')
+}
+
 /** Throws if the source has changed, so that the edit no longer fits exactly once. */
 export function edited(source, { file, find, put }) {
   const parts = source.split(find)
@@ -47,7 +62,7 @@ export function instrument(edits = []) {
       const own = edits.filter(({ file }) => file === path)
       if (own.length === 0 && !COUNTED.test(path)) return loaded
       const source = own.reduce(edited, String(loaded.source))
-      return { ...loaded, source: COUNTED.test(path) ? withCounters(source) : source }
+      return { ...loaded, source: COUNTED.test(path) ? withSharedCounters(source) : source }
     },
   })
 }

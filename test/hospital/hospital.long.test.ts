@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
+import { SCRIPT_FLAGS } from '../helpers/home.ts'
 import { bySize } from '../helpers/size.ts'
 
 const SEED = process.env['STELE_TEST_SEED'] ?? 1
@@ -13,7 +14,7 @@ t.setTimeout(0)
 const args = `--json --seed ${SEED} --messages ${messages} --kills ${kills}`.split(' ')
 const { NODE_OPTIONS: _preloads, ...env } = process.env
 const { error, stdout } = await new Promise((resolve) => {
-  const command = [join(import.meta.dirname, 'main.ts'), ...args]
+  const command = [...SCRIPT_FLAGS, join(import.meta.dirname, 'main.ts'), ...args]
   execFile(process.execPath, command, { env }, (error, stdout) => resolve({ error, stdout }))
 })
 if (stdout === '') throw error

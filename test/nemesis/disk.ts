@@ -12,7 +12,7 @@ export const isInNamespace = (): boolean => process.env[INSIDE] !== undefined
 export function namespaceCommand(): { readonly file: string; readonly args: readonly string[]; readonly env: NodeJS.ProcessEnv } | undefined {
   const trial = spawnSync('unshare', [...NAMESPACE, 'sh', '-c', 'mount -t tmpfs -o size=64k tmpfs /mnt'], { stdio: 'ignore' })
   if (trial.status !== 0) return undefined
-  return { file: 'unshare', args: [...NAMESPACE, process.execPath, ...process.argv.slice(1)], env: { ...process.env, [INSIDE]: '1' } }
+  return { file: 'unshare', args: [...NAMESPACE, process.execPath, ...process.execArgv, ...process.argv.slice(1)], env: { ...process.env, [INSIDE]: '1' } }
 }
 
 /** A small disk in memory that can be filled. */
