@@ -28,6 +28,9 @@ const FILE_MIB = bySize({ usual: 512, full: 1024 })
 const PEAK_MIB_MAX = 512
 const RESOURCES = 29
 
+// The flags of other tests trade memory for time, and this test measures a user's memory.
+process.env['STELE_NODE_FLAGS'] = ''
+
 t.setTimeout(0)
 t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
   const cleanup = new Cleanup()
