@@ -40,6 +40,8 @@ const LONG = { timeout: bySize({ usual: 600_000, full: 3_600_000 }) }
 /** The other files of the group leave this hospital little to compact or recover. */
 const MEMBER = 3
 const WRITERS = 16
+/** The writes that the gateway admits at once, until its first crash. */
+const ADMITTED = bySize({ usual: 128, full: LOAD_LIMITS.requests })
 const SYSTEM = 'urn:example:crashes'
 
 t.setTimeout(0)
@@ -51,9 +53,13 @@ const range = (length) => Array.from({ length }, (_, n) => n)
 const proven = (work) => remoteState(client, 'linearizable').read(work)
 const [choices, faults] = [new SeededRandom(SEED), new SeededRandom(SEED)]
 const patients = await Promise.all(range(3).map(() => enrolPatient(net, MEMBER, 4096)))
-// It listens from its first crash on.
 const [port] = await freePorts(1)
 await setYamlValue(net.gateway(MEMBER).config, ['mllp'], { port, client: 'development' })
+const flags = process.env['STELE_NODE_FLAGS']
+const preload = new URL(`few-writes.js?requests=${ADMITTED}`, import.meta.url)
+process.env['STELE_NODE_FLAGS'] = `${flags} --import=${preload}`
+await net.restartGateway(MEMBER)
+process.env['STELE_NODE_FLAGS'] = flags
 
 const kill = (child) => (child.process.kill('SIGKILL'), child.exited)
 const custodian = () => network.custodians[MEMBER - 1]
@@ -168,7 +174,7 @@ await put(observation(patients[0], 'first'))
 await t.test('overload is refused while the admitted writes still wait', LONG, async (t) => {
   const isOverload = ({ text }) => text.includes('too many writes')
   custodian().process.kill('SIGSTOP')
-  const flood = range(LOAD_LIMITS.requests + 1).map(() => put(observation(patients[0]), isOverload))
+  const flood = range(ADMITTED + 1).map(() => put(observation(patients[0]), isOverload))
   t.equal(await Promise.race(flood).finally(() => custodian().process.kill('SIGCONT')), false)
   t.ok((await Promise.all(flood)).includes(true))
 })
