@@ -8,6 +8,7 @@ import './bundles/use-libraries.ts'
 import './home.ts'
 import { processorSeconds } from './runner/processor-time.ts'
 import { startSharing } from './shared.ts'
+import './short-life.js'
 
 /** For each file, the time after which it counts as hung. */
 const LIMITS_MS = process.env['STELE_TEST_LIMITS_MS']!.split(',').map(Number)

@@ -18,8 +18,11 @@ const ENDINGS = {
  * modules. The numbers are small enough that both processors stay busy until the end.
  */
 const FILES_PER_PROCESS_MAX = { short: 50, medium: 20 }
-/** Files of those tiers that get a process of their own: slow ones, and one that patches a library. */
-const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/yamux-windows\.test\.ts$/
+/**
+ * Files of those tiers that get a process of their own: slow ones, one that patches a library,
+ * and one that starts nodes although its neighbours run in the spare lane.
+ */
+const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/(?:yamux-windows|announcer\.medium)\.test\.ts$/
 
 /**
  * The files of a group run in this order in one process, and share its sample network and its HAPI
@@ -81,7 +84,7 @@ const GROUPS = [
 const WITHOUT_NETWORK = [
   /^test\/(?:attacks|cedar|conformance|contracts|datasets|fuzz|history|host|interop)\//,
   /^test\/(?:keystore|primitives|privacy|rpc|sim|state|wearables)\//,
-  /^test\/(?:authority|client|compat|gateway|institution|vault)\/.*\.medium\./,
+  /^test\/(?:authority|client|compat|custodian|gateway|institution|vault)\/(?!announcer).*\.medium\./,
   /^test\/(?:cli\/record-check-|client\/large-directory|custodian\/resting|gateway\/database).*\.long\./,
   /^test\/(?:deploy\/helm|outside\/pyx12|package\/contents|package\/program|s3\/store|type-level)\./,
   /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,
