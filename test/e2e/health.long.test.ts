@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { LAUNCHER, startChild } from '../../cli/devnet/children.ts'
@@ -52,6 +53,8 @@ const probed = (port, pattern, path = '/readyz') =>
 /** One line for each finding, once `pattern` matches them. */
 async function doctor(pattern, ...args) {
   const ask = async () => {
+    // Each run connects to every node, and a node resets the eleventh connection of a second.
+    await sleep(250)
     const { code, stdout } = await shell.run('doctor', '--config', folder, '--json', ...args)
     const lines = JSON.parse(stdout).findings.map((each) => Object.values(each).join(' | '))
     return { code, text: lines.join('\n') }
