@@ -128,8 +128,9 @@ export class NodeMailbox implements MailboxPort {
     const entry = { ...address, sealed: fromHex(sealed), untilMs: kind === 'key' ? Number(decision.until) : null }
     const member = this.#member
     if (member !== undefined && this.#vault.mayPost(member, address)) {
-      await this.#vault.office.put(entry)
-      return true
+      const { delivered, waiting, refused } = await this.#vault.office.put(entry)
+      // Details that no other member has yet would be lost with this machine, so the caller must leave them elsewhere too.
+      return kind !== 'details' || delivered.length > 0 || waiting.length + refused.length === 0
     }
     // The others would refuse it from this member. The caller's own may be down, so it is kept here.
     await this.#vault.mailbox.put({ ...entry, origin: this.#node.parts.config.node })

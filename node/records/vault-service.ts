@@ -40,6 +40,8 @@ const TRAIL = { method: 'trail', timeoutMs: 2_000 }
 /** Before it, a node may go back to a release that neither reads nor erases the groups of a bucket. */
 const GROUPING_PROTOCOL = 3
 const RETRY_MS = 5_000
+/** Whatever the chain requires, a single copy would be lost with its machine. */
+const COPIES_MIN = 2
 /** How long the messages of a question that links persons wait for the other sites, ms; by so much may the clocks of members differ, too. */
 const JOINT_KEPT_MS = 86_400_000
 
@@ -71,7 +73,7 @@ export class VaultService {
       nodes: () => rules.members.voters.filter((voter) => voter.node !== config.node),
       request: (to, message, signal) => network.sync.request(to, METHOD, message, { signal, timeoutMs: REPLICATION_DEFAULTS.requestTimeoutMs }),
     })
-    this.replicator = new Replicator({ ...REPLICATION_DEFAULTS, get copies() { return rules.limits.replication }, node: config.node, get member() { return memberOfNode(readerOf(world.view()), config.node).member } }, { store: this.store, client, receipts: this.receipts, logger, metrics })
+    this.replicator = new Replicator({ ...REPLICATION_DEFAULTS, get copies() { return Math.max(COPIES_MIN, rules.limits.replication) }, node: config.node, get member() { return memberOfNode(readerOf(world.view()), config.node).member } }, { store: this.store, client, receipts: this.receipts, logger, metrics })
     // Rejects where the block is pruned, as its callers expect: a throw would pass them by.
     const mayPost: MayPost = async (member, address, untilMs) => {
       // Its sender may have flushed the decision a moment before this node; refused, the copy would come only with the next retry.
@@ -85,7 +87,7 @@ export class VaultService {
     this.copies = new RecordCopies({
       inventory: this.inventory,
       isKept: (blob) => this.trail.names(blob),
-      world, store: this.store, reader, self: config.node, nodes: () => rules.members.voters, copies: () => rules.limits.replication, logger,
+      world, store: this.store, reader, self: config.node, nodes: () => rules.members.voters, copies: () => Math.max(COPIES_MIN, rules.limits.replication), logger,
       timeMs: () => Number(node.parts.store.block(world.height)?.header.timeMs ?? 0n),
       nowMs: () => clock.nowMs(),
       whenFinal: (signal) => whenFinal(node.parts, signal),

@@ -104,7 +104,7 @@ const mailboxPut = defineMethod({
   summary: 'Stores a mailbox entry: a sealed key, sealed audit details, masked counts for the other contributors to a joint release, or part of an aggregate.',
   description: 'For an aggregate, `request` is the transaction that paid for it. The requester stores the question in section 0. Each institution stores its sealed share, with its member number as the section. The owner of the data set stores the sealed answer in section 0. Institutions that link persons report this under the id of the answer, whichever transaction paid for it. Send masked counts and parts of aggregates to the node of the caller\'s own institution.',
   params: { request: transactionId, section, kind: mailboxKind, sealed: hexUpTo(64 * 1024, 'sealed bytes'), auth },
-  result: record({ stored: Type.Boolean(), spread: Type.Boolean({ description: 'whether the other members get copies. They accept details and keys only from a node of the caller\'s own institution, so store those there too' }) }),
+  result: record({ stored: Type.Boolean(), spread: Type.Boolean({ description: 'whether the other members get copies; for details, whether one has a copy already. They accept details and keys only from a node of the caller\'s own institution, so store those there too' }) }),
   errors: [...refusals, 'MAILBOX_FORBIDDEN', 'MAILBOX_CONFLICT', 'MAILBOX_FULL', 'VAULT_DISK_FULL'],
   examples: [{ name: 'a key', params: { request: SAMPLE.transaction, section: 1, kind: 'key', sealed: SAMPLE.bytes, auth: SAMPLE.auth }, result: { stored: true, spread: true } }],
   access: 'signed',
