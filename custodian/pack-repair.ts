@@ -12,7 +12,7 @@ import type { Changes } from '../host/changes.ts'
 import { repeat } from '../host/repeat.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { toHex } from '../primitives/bytes.ts'
-import { CHART_LIMITS, dealingHash } from '../primitives/calls/charts.ts'
+import { CHART_LIMITS, dealingHash, signersOf } from '../primitives/calls/charts.ts'
 import type { Dealing, SignedDealing } from '../primitives/calls/charts.ts'
 import { SteleError } from '../primitives/error.ts'
 import { isRepairable } from '../primitives/pack-health.ts'
@@ -45,6 +45,12 @@ const ATTEMPTS = 3
 const BYTES = { call: 56_000, dealing: 100, holder: 130 } as const
 
 type Repair = Omit<RpcPackRepairs['items'][number], 'subject'>
+
+/** What a pass knows about the holders. Each dealing corrects it. */
+interface PassHolders {
+  now: Holders
+  hasHandoff: boolean
+}
 
 export interface RepairParts {
   readonly client: Client
@@ -137,7 +143,7 @@ export class PackRepair {
     if (page.items.length === 0) return state === unless.unless ? undefined : this.#finish(state, 0)
     await erasuresApplied()
     const counts = { dealt: 0, left: 0 }
-    const holders = { now: await findHolders(client, { signal }) }
+    const holders = { now: await findHolders(client, { signal }), hasHandoff: true }
     const toSkip = new Map(this.#withoutKeys)
     const dealtMax = PASS_SECONDS * this.#options.packsPerSecond
     // After a change of state the positions in the list mean nothing, so the next pass starts over.
@@ -187,13 +193,13 @@ export class PackRepair {
   /** Stops after `POLL_MS`, because packs in greater danger may have appeared. */
   async #workOn(
     items: readonly Repair[],
-    holders: { now: Holders },
+    holders: PassHolders,
     counts: { dealt: number; left: number },
   ): Promise<void> {
     const size = Math.min(
       this.#options.packsPerSecond,
       CHART_LIMITS.dealingsPerCallMax,
-      Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * holders.now.nodes.length)),
+      Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * holders.now.voters.length)),
     )
     const untilMs = this.#time.nowMs() + POLL_MS
     for (let at = 0; at < items.length && this.#time.nowMs() < untilMs; at += size) {
@@ -206,7 +212,7 @@ export class PackRepair {
   }
 
   /** One pack can fail the whole transaction, so a batch that fails is tried in halves. */
-  async #attempt(batch: readonly Repair[], holders: { now: Holders }): Promise<number> {
+  async #attempt(batch: readonly Repair[], holders: PassHolders): Promise<number> {
     try {
       const { dealt, withoutKeys } = await this.#repair(batch, holders)
       for (const group of withoutKeys.map(groupOf))
@@ -251,7 +257,10 @@ export class PackRepair {
   async dealOver(packs: readonly { pack: Uint8Array; current: Dealing }[]): Promise<boolean> {
     const { client, erasuresApplied } = this.#parts
     await erasuresApplied()
-    const holders = { now: await findHolders(client, { signal: this.#stop.signal }) }
+    const holders = {
+      now: await findHolders(client, { signal: this.#stop.signal }),
+      hasHandoff: true,
+    }
     let isDone = true
     for (const { pack, current } of packs) {
       const { number, threshold } = current
@@ -264,12 +273,16 @@ export class PackRepair {
   }
 
   /** Deals what it can of the batch in one transaction. */
-  async #repair(batch: readonly Repair[], holders: { now: Holders }) {
+  async #repair(batch: readonly Repair[], holders: PassHolders) {
     const { client } = this.#parts
     const { signal } = this.#stop
     const voters = client.chain.members.voters.map(({ node }) => node)
     const helps = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
-      isRepairable(item, { voters, answering: nodes.map(({ node }) => node) })
+      isRepairable(item, {
+        voters,
+        answering: nodes.map(({ node }) => node),
+        hasHandoff: holders.hasHandoff,
+      })
     const due = batch.filter(
       (item) => helps(item, holders.now.nodes) && this.#countOf(item.pack) < DEALINGS_PER_HOUR_MAX,
     )
@@ -282,13 +295,14 @@ export class PackRepair {
       const keys = found[i]!
       if (typeof keys === 'string' || !helps(item, holders.now.nodes)) return
       const dealing = await dealKeys(client, keys, item.number + 1, holders.now, { signal })
-      // A holder that did not store these shares is left out for the rest of the pass.
-      const stored = new Set(dealing.holders.map(({ node }) => node))
+      if (dealing.holders.length < voters.length) holders.hasHandoff = false
+      // A holder that did not store these shares is not waited for in the rest of the pass.
+      const stored = new Set(signersOf(dealing).map(({ node }) => node))
       holders.now = {
         ...holders.now,
         nodes: holders.now.nodes.filter(({ node }) => stored.has(node)),
       }
-      if (helps(item, dealing.holders)) dealings.push({ pack: keys.pack, dealing })
+      if (helps(item, signersOf(dealing))) dealings.push({ pack: keys.pack, dealing })
     })
     if (dealings.length === 0) return { dealt: 0, withoutKeys }
     for (const { dealing } of dealings)

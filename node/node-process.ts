@@ -169,7 +169,7 @@ export class NodeProcess {
     await charts.start()
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
     await searchKeys.start()
-    const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys.store, blobs: this.#vault.blobs, inventory: this.#vault.inventory, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
+    const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys, blobs: this.#vault.blobs, inventory: this.#vault.inventory, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
     this.#indexCleanup = new IndexCleanup({ world: this.#node.parts.world, ledger: ledgerStateOf(this.#node.parts), inventory: this.#vault.inventory, blobs: this.#vault.copies, keys: searchKeys.store, clock: this.#node.parts.clock, logger: this.#logger })
     this.#indexCleanup.start()
     this.#monitor = new PackMonitor(this.#node, { inventory: this.#vault.inventory, store: charts.store, logger: this.#logger, metrics: this.#register })

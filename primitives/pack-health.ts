@@ -19,16 +19,22 @@ export interface VoterSet {
   readonly voters: readonly number[]
   /** The voters that can take shares now. */
   readonly answering: readonly number[]
+  /** Whether a dealing leaves boxes for the other voters, as it does from protocol 4 on. */
+  readonly hasHandoff?: boolean
 }
 
 /** Whether a new dealing among the voters that answer is possible, and better than this one. */
-export function isRepairable(pack: PackHolding, { voters, answering }: VoterSet): boolean {
+export function isRepairable(
+  pack: PackHolding,
+  { voters, answering, hasHandoff }: VoterSet,
+): boolean {
   const threshold = releaseQuorum(voters.length)
   return (
     !isLost(pack) &&
     answering.length >= threshold &&
     (pack.threshold !== threshold ||
       answering.some((node) => !pack.live.includes(node)) ||
+      (hasHandoff === true && voters.some((node) => !pack.holders.includes(node))) ||
       pack.holders.some((node) => !voters.includes(node)))
   )
 }

@@ -301,6 +301,22 @@ export interface RpcGroupStatus {
   readonly items: ReadonlyArray<RpcTxStatus | null>
 }
 
+export interface RpcKeptBox {
+  /** the holders that have the box on disk */
+  readonly keepers: readonly number[]
+  /** the nodes that refused, each with its reason or `UNREACHABLE` */
+  readonly refusals: readonly {
+    /** node, from 1; never reused */
+    readonly node: number
+    readonly code: string
+  }[]
+}
+
+export interface RpcKeptBoxes {
+  /** one for each box */
+  readonly items: readonly RpcKeptBox[]
+}
+
 export interface RpcStagedPack {
   readonly shares: RpcShareReceipts
   /** all the receipts that the ledger requires for the blob, or none */
@@ -1904,6 +1920,14 @@ export interface SignedMethods {
     }
     readonly result: RpcStagedPacks
   }
+  /** Has the holders of a dealing keep the sealed shares of a voter that gave no receipt. */
+  chart_keep: {
+    readonly params: {
+      /** up to 32 boxes, of any packs */
+      readonly offers: readonly string[]
+    }
+    readonly result: RpcKeptBoxes
+  }
   /** Submits several transactions together, and waits up to two seconds for their commit. */
   chart_commit: {
     readonly params: {
@@ -2185,6 +2209,20 @@ export interface SignedMethods {
     }
     readonly result: RpcShareReceipts
   }
+  /** Has the holders of the search keys keep the sealed shares of the voters that gave no receipt. */
+  index_keep: {
+    readonly params: {
+      /** the encoded dealing */
+      readonly dealing: string
+      readonly shares: readonly {
+        /** node, from 1; never reused */
+        readonly node: number
+        /** sealed shares */
+        readonly sealed: string
+      }[]
+    }
+    readonly result: RpcKeptBox
+  }
   /** Lists the caller's patients whose charts changed in the next 256 blocks. */
   index_changes: {
     readonly params: {
@@ -2272,7 +2310,7 @@ export interface SignedMethods {
     }
     readonly result: {
       readonly stored: boolean
-      /** whether the other members get copies. They accept details and keys only from a node of the caller's own institution, so store those there too */
+      /** whether the other members get copies; for details, whether one has a copy already. They accept details and keys only from a node of the caller's own institution, so store those there too */
       readonly spread: boolean
     }
   }

@@ -1,12 +1,16 @@
 /** The custodian's side of a dealing: split a pack's keys, and collect the holders' receipts. */
-import { toHex } from '../../primitives/bytes.ts'
+import { toBase64, toHex } from '../../primitives/bytes.ts'
 import { shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import type { SignedDealing } from '../../primitives/calls/charts.ts'
-import type { RpcShareHolders, RpcShareReceipts } from '../../primitives/rpc-types.ts'
+import { encode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import type { RpcKeptBox, RpcShareHolders, RpcShareReceipts } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { rootsOf, splitKeys } from '../../privacy/packs/key-shares.ts'
 import type { ShareSet } from '../../privacy/packs/key-shares.ts'
+import { boxOffer, sealBox } from '../../privacy/packs/share-box.ts'
 import { holderKeyBytes, sealShareSet } from '../../privacy/packs/share-messages.ts'
 import { followMembers } from '../actions/follow-members.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -29,14 +33,16 @@ export interface PackKeys {
   }[]
 }
 
-/** The voters that can take shares now. */
+interface Voter {
+  readonly node: number
+  readonly attestationKey: Uint8Array
+}
+
 export interface Holders {
   readonly threshold: number
-  readonly nodes: readonly {
-    readonly node: number
-    readonly key: Uint8Array
-    readonly attestationKey: Uint8Array
-  }[]
+  readonly voters: readonly Voter[]
+  /** The voters that can take shares now, with their sealing keys. */
+  readonly nodes: readonly (Voter & { readonly key: Uint8Array })[]
 }
 
 /**
@@ -59,7 +65,8 @@ export async function findHolders(client: Client, signed: SignedOptions = {}): P
 }
 
 function verifiedHolders({ chain }: Client, { items }: RpcShareHolders): Holders {
-  const nodes = chain.members.voters.flatMap(({ node, attestationKey }) => {
+  const { voters } = chain.members
+  const nodes = voters.flatMap(({ node, attestationKey }) => {
     const item = items.find((each) => each.node === node)
     if (item === undefined) return []
     const key = bytesOf('key', item.key, 32)
@@ -68,29 +75,28 @@ function verifiedHolders({ chain }: Client, { items }: RpcShareHolders): Holders
       ? [{ node, key, attestationKey }]
       : []
   })
-  return { threshold: releaseQuorum(chain.members.voters.length), nodes }
+  return { threshold: releaseQuorum(voters.length), voters, nodes }
 }
 
-/** One holder's part of a dealing. */
-export interface DealtShares {
-  readonly node: number
-  readonly attestationKey: Uint8Array
+/** One voter's part of a dealing. */
+export interface DealtShares extends Voter {
   readonly set: ShareSet
-  readonly sealed: Uint8Array
 }
 
+/** Splits the keys for every voter, and seals the shares of those that can take them now. */
 export async function sealShares(
   { chain, random }: Client,
   { pack, entries }: PackKeys,
   number: number,
-  { threshold, nodes }: Holders,
-): Promise<DealtShares[]> {
-  const sets = await splitKeys({ pack, number, threshold }, entries, nodes.length, random)
-  const sealing = nodes.map(async ({ node, key, attestationKey }, i) => {
-    const set = sets[i]!
-    return { node, attestationKey, set, sealed: await sealShareSet(chain.id, key, set) }
+  { threshold, voters, nodes }: Holders,
+): Promise<{ dealt: DealtShares[]; deliveries: { node: number; sealed: Uint8Array }[] }> {
+  const sets = await splitKeys({ pack, number, threshold }, entries, voters.length, random)
+  const dealt = voters.map((voter, i) => ({ ...voter, set: sets[i]! }))
+  const sealing = nodes.map(async ({ node, key }) => {
+    const { set } = dealt.find((each) => each.node === node)!
+    return { node, sealed: await sealShareSet(chain.id, key, set) }
   })
-  return Promise.all(sealing)
+  return { dealt, deliveries: await Promise.all(sealing) }
 }
 
 /** The holders whose receipts verify, and the reasons of the others. */
@@ -121,24 +127,78 @@ export async function dealKeys(
   to: Holders,
   signed: SignedOptions = {},
 ): Promise<SignedDealing> {
-  const { threshold } = to
-  const dealt = await sealShares(client, keys, number, to)
-  const holders: SignedDealing['holders'] = []
-  const refusals: RpcShareHolders['refusals'][number][] = []
-  for (let first = 0; first < dealt.length; first += HOLDERS_PER_REQUEST) {
-    const batch = dealt.slice(first, first + HOLDERS_PER_REQUEST)
+  const { dealt, deliveries } = await sealShares(client, keys, number, to)
+  const answers: RpcShareReceipts[] = []
+  for (let first = 0; first < deliveries.length; first += HOLDERS_PER_REQUEST) {
+    const batch = deliveries.slice(first, first + HOLDERS_PER_REQUEST)
     const shares = batch.map(({ node, sealed }) => ({ node, sealed: toHex(sealed) }))
     const params = { subject: toHex(keys.subject), pack: toHex(keys.pack), number, shares }
-    const answer = await atOwnNode(client, (node) => node.callSigned('chart_deal', params, signed))
-    const checked = checkReceipts(client, batch, answer)
-    holders.push(...checked.signers)
-    refusals.push(...checked.refusals)
+    answers.push(await atOwnNode(client, (node) => node.callSigned('chart_deal', params, signed)))
   }
-  if (holders.length < threshold) throw tooFew(holders.length, threshold, refusals)
-  return { number, threshold, holders }
+  const { signers, refusals } = checkReceipts(client, dealt, {
+    receipts: answers.flatMap((each) => each.receipts),
+    refusals: answers.flatMap((each) => each.refusals),
+  })
+  if (signers.length < to.threshold) throw tooFew(signers.length, to.threshold, refusals)
+  const send: SendBox = async (offer) => (await sendBoxes(client, [offer], signed))[0]
+  return completeDealing(client, { dealt, signers }, send, signed)
 }
 
-function tooFew(answered: number, needed: number, refusals: RpcShareHolders['refusals']): Error {
+/** Gives undefined on a network that has not switched to protocol 4. */
+type SendBox = (offer: string) => Promise<RpcKeptBox | undefined>
+
+/** One result for each offer, or none before protocol 4. */
+export async function sendBoxes(
+  client: Client,
+  offers: readonly string[],
+  signed: SignedOptions,
+): Promise<readonly RpcKeptBox[]> {
+  const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...signed }
+  try {
+    const params = { offers: [...offers] }
+    return (await atOwnNode(client, (node) => node.callSigned('chart_keep', params, options))).items
+  } catch (error) {
+    if (isBeforeHandoff(error)) return []
+    throw error
+  }
+}
+
+export const isBeforeHandoff = (error: unknown): boolean =>
+  errorCode(error) === 'UPGRADE_VOTE_MISSING' || errorCode(error) === 'RPC_METHOD_UNKNOWN'
+
+/**
+ * Every dealing ends here. With its signers alone, it might not survive the loss of the custodian's
+ * machine, which also holds one of the shares. So the signers first store a box for each other
+ * voter. Throws `CLIENT_HOLDERS_TOO_FEW`.
+ */
+export async function completeDealing(
+  client: Client,
+  { dealt, signers }: { dealt: readonly DealtShares[]; signers: SignedDealing['holders'] },
+  send: SendBox,
+  signed: SignedOptions,
+): Promise<SignedDealing> {
+  const { pack, number, threshold } = dealt[0]!.set
+  const dealing = { number, threshold, holders: signers.map(({ node, root }) => ({ node, root })) }
+  const completing = dealt.map(async ({ set, ...voter }) => {
+    const signer = signers.find(({ node }) => node === voter.node)
+    if (signer !== undefined) return [signer]
+    const box = await sealBox(client.chain.id, voter, set, client.random)
+    const kept = await send(toBase64(encode(boxOffer, { pack, dealing, box })))
+    if (kept === undefined) return []
+    if (kept.keepers.length >= threshold)
+      return [{ node: voter.node, root: rootsOf(set).root, signature: new Uint8Array(64) }]
+    // The voter may have been replaced, or have a new key. The next attempt must know that.
+    await followMembers(client, signed)
+    throw tooFew(kept.keepers.length, threshold, kept.refusals)
+  })
+  return { number, threshold, holders: (await Promise.all(completing)).flat() }
+}
+
+export function tooFew(
+  answered: number,
+  needed: number,
+  refusals: RpcShareHolders['refusals'],
+): Error {
   return clientError('CLIENT_HOLDERS_TOO_FEW', {
     retryable: true,
     details: { answered, needed, refusals },

@@ -6,13 +6,18 @@ import { toBase64, toHex } from '../../primitives/bytes.ts'
 import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
-import type { RpcParams, RpcStagedPack, RpcTxStatus } from '../../primitives/rpc-types.ts'
+import type {
+  RpcKeptBox,
+  RpcParams,
+  RpcStagedPack,
+  RpcTxStatus,
+} from '../../primitives/rpc-types.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import type { Account } from '../account.ts'
 import { commitTransaction } from '../actions/commit-transaction.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { bytesOf } from '../hex.ts'
-import { checkReceipts, findHolders, sealShares } from './deal-keys.ts'
+import { checkReceipts, completeDealing, findHolders, sealShares, sendBoxes } from './deal-keys.ts'
 import type { Holders, PackKeys } from './deal-keys.ts'
 import { atOwnNode } from './own-node.ts'
 import { Rounds } from './rounds.ts'
@@ -33,12 +38,10 @@ const SHARE_OVERHEAD_BYTES = 32
 const OLD_NODE_MS = 60_000
 /** With these refusals, a holder shows that it has another key by now. */
 const KEY_CHANGED = ['SEAL_OPEN_FAILED', 'RECEIPT_INVALID']
+const GOES_ON_ALONE = ['CLIENT_HOLDERS_TOO_FEW', 'RPC_BODY_TOO_LARGE']
 
 type Offer = RpcParams<'chart_stage'>['packs'][number]
 type Staged = RpcStagedPack & { readonly voters: readonly number[] }
-
-/** Holders, and the voters at the time when they were found. */
-export type KnownHolders = Holders & { readonly voters: readonly number[] }
 
 const groups = new WeakMap<Client, WeakMap<Account, GroupCommit>>()
 
@@ -58,7 +61,7 @@ export function groupOf(
 export class GroupCommit {
   readonly #client: Client
   readonly #signed: SignedOptions
-  readonly #finding = new Rounds<null, KnownHolders>(LIMITS, async (callers, signal) => {
+  readonly #finding = new Rounds<null, Holders>(LIMITS, async (callers, signal) => {
     const holders = this.#holders ?? (await this.#findHolders(signal))
     return callers.map(() => holders)
   })
@@ -66,12 +69,15 @@ export class GroupCommit {
     { ...LIMITS, gatherMs: GATHER_MS },
     (offers, signal) => this.#stageAll(offers, signal),
   )
+  readonly #keeping = new Rounds<string, RpcKeptBox | undefined>(LIMITS, (offers, signal) =>
+    sendBoxes(this.#client, offers, { ...this.#signed, signal }),
+  )
   readonly #committing = new Rounds<Transaction, number | undefined>(
     LIMITS,
     (transactions, signal) => this.#commitAll(transactions, signal),
   )
   /** Kept only while every voter is among them. */
-  #holders: KnownHolders | undefined
+  #holders: Holders | undefined
   #oldUntilMs = 0
 
   constructor(client: Client, signed: SignedOptions) {
@@ -80,7 +86,7 @@ export class GroupCommit {
   }
 
   /** Throws as `findHolders` does. */
-  async holders(signal?: AbortSignal): Promise<KnownHolders> {
+  async holders(signal?: AbortSignal): Promise<Holders> {
     return this.#holders ?? this.#finding.join(null, 0, signal)
   }
 
@@ -90,12 +96,12 @@ export class GroupCommit {
    */
   async stage(
     keys: PackKeys,
-    holders: KnownHolders,
+    holders: Holders,
     blob: Uint8Array | undefined,
     signal?: AbortSignal,
   ): Promise<Partial<Pick<RegisterPackArgs, 'dealing' | 'receipts'>>> {
-    const dealt = this.#isNodeOld ? [] : await sealShares(this.#client, keys, 1, holders)
-    const shares = dealt.map(({ node, sealed }) => ({ node, sealed: toBase64(sealed) }))
+    const { dealt, deliveries } = await sealShares(this.#client, keys, 1, holders)
+    const shares = deliveries.map(({ node, sealed }) => ({ node, sealed: toBase64(sealed) }))
     const offer = {
       subject: toHex(keys.subject),
       pack: toHex(keys.pack),
@@ -106,7 +112,7 @@ export class GroupCommit {
       (sum, { sealed }) => sum + sealed.length + SHARE_OVERHEAD_BYTES,
       offer.blob?.length ?? 0,
     )
-    const canJoin = dealt.length > 0 && bytes <= LIMITS.bytesMax
+    const canJoin = !this.#isNodeOld && bytes <= LIMITS.bytesMax
     const staged = canJoin ? await this.#staging.join(offer, bytes, signal) : undefined
     if (staged === undefined) {
       this.#holders = undefined
@@ -114,18 +120,23 @@ export class GroupCommit {
     }
     const { signers, refusals } = checkReceipts(this.#client, dealt, staged.shares)
     const isOutdated =
-      String(staged.voters) !== String(holders.voters) ||
+      String(staged.voters) !== String(holders.voters.map(({ node }) => node)) ||
       refusals.some(({ code }) => KEY_CHANGED.includes(code))
     if (isOutdated || signers.length < dealt.length) this.#holders = undefined
-    const { threshold } = holders
     const receipts = staged.copies.map(({ node, signature }) => ({
       node,
       signature: bytesOf('copies.signature', signature, 64),
     }))
-    return {
-      ...(!isOutdated &&
-        signers.length >= threshold && { dealing: { number: 1, threshold, holders: signers } }),
-      ...(receipts.length > 0 && { receipts }),
+    const stored = receipts.length > 0 ? { receipts } : {}
+    if (isOutdated || signers.length < holders.threshold) return stored
+    const send = (box: string) => this.#keeping.join(box, box.length, signal)
+    const signed = { ...this.#signed, ...(signal && { signal }) }
+    try {
+      const dealing = await completeDealing(this.#client, { dealt, signers }, send, signed)
+      return { ...stored, dealing }
+    } catch (error) {
+      if (!GOES_ON_ALONE.includes(errorCode(error) ?? '')) throw error
+      return stored
     }
   }
 
@@ -141,9 +152,8 @@ export class GroupCommit {
     return this.#client.nowMs() < this.#oldUntilMs
   }
 
-  async #findHolders(signal: AbortSignal): Promise<KnownHolders> {
-    const found = await findHolders(this.#client, { ...this.#signed, signal })
-    const holders = { ...found, voters: this.#client.chain.members.voters.map(({ node }) => node) }
+  async #findHolders(signal: AbortSignal): Promise<Holders> {
+    const holders = await findHolders(this.#client, { ...this.#signed, signal })
     if (holders.nodes.length === holders.voters.length) this.#holders = holders
     return holders
   }

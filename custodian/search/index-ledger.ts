@@ -1,11 +1,11 @@
 /** The custodian's requests and transactions for its index: dealings and segments. */
+import { followMembers } from '../../client/actions/follow-members.ts'
 import { uploadRecord } from '../../client/actions/register-record.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { memorySpool } from '../../client/cipher-spool.ts'
 import type { Client } from '../../client/create-client.ts'
-import { clientError } from '../../client/errors.ts'
 import { bytesOf } from '../../client/hex.ts'
-import { findHolders } from '../../client/packs/deal-keys.ts'
+import { findHolders, isBeforeHandoff, tooFew } from '../../client/packs/deal-keys.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import {
   indexRow,
@@ -19,9 +19,10 @@ import { decode, encode } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { rootOfHashes } from '../../primitives/merkle.ts'
 import { isRepairable } from '../../primitives/pack-health.ts'
-import type { RpcIndexCharts, RpcIndexState } from '../../primitives/rpc-types.ts'
+import type { RpcIndexCharts, RpcIndexState, RpcParams } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { BLOB_LIMITS, blobId, chunkCount, chunkHash } from '../../privacy/blob.ts'
+import { boxKeyOf } from '../../privacy/packs/share-box.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { sealKeyShares } from '../../privacy/search/key-messages.ts'
 import { splitKey } from '../../privacy/search/oprf.ts'
@@ -97,19 +98,22 @@ export class IndexLedger {
   /** Gives the voters fresh shares. They take effect with `deal`. Throws `CLIENT_HOLDERS_TOO_FEW`. */
   async deliver(keys: readonly bigint[], number: number): Promise<DealArgs> {
     const client = this.#client
-    const { threshold, nodes } = await findHolders(client, this.#call)
-    const [group, ids] = [await loadGroup(), nodes.map(({ node }) => node)]
+    // A box must be sealed to the present key of a voter that may not answer.
+    await followMembers(client, this.#call)
+    const { threshold, voters, nodes } = await findHolders(client, this.#call)
+    const group = await loadGroup()
+    const ids = voters.map(({ node }) => node)
     const splits = keys.map((key) => splitKey(group, key, threshold, ids, client.random))
     const dealing = { number, threshold, commitments: splits.map((each) => each.commitments) }
     const place = { chain: client.chain.id, member: this.#member, dealing }
-    const shares = await Promise.all(
-      nodes.map(async ({ node, key }, i) => {
-        const own = splits.map((each) => each.shares[i]!)
+    const sealFor = async (recipients: readonly { node: number; key: Uint8Array }[]) => {
+      const sealing = recipients.map(async ({ node, key }) => {
+        const own = splits.map((each) => each.shares[ids.indexOf(node)]!)
         return { node, sealed: toHex(await sealKeyShares(key, place, own)) }
-      }),
-    )
-    const params = { dealing: toHex(encode(keyDealing, dealing)), shares }
-    const answer = await client.callSigned('index_deal', params, this.#call)
+      })
+      return { dealing: toHex(encode(keyDealing, dealing)), shares: await Promise.all(sealing) }
+    }
+    const answer = await client.callSigned('index_deal', await sealFor(nodes), this.#call)
     const message = keyReceiptBytes(place.chain, place.member, dealing)
     const receipts = nodes
       .flatMap(({ node, attestationKey }) => {
@@ -118,10 +122,22 @@ export class IndexLedger {
         return signature && verify(attestationKey, message, signature) ? [{ node, signature }] : []
       })
       .sort((a, b) => a.node - b.node)
-    if (receipts.length >= threshold)
-      return { dealing, receipts, handleKey: client.random.bytes(32) }
-    const details = { answered: receipts.length, needed: threshold, refusals: answer.refusals }
-    throw clientError('CLIENT_HOLDERS_TOO_FEW', { retryable: true, details })
+    if (receipts.length < threshold) throw tooFew(receipts.length, threshold, answer.refusals)
+    const absent = voters
+      .filter((voter) => receipts.every(({ node }) => node !== voter.node))
+      .map(({ node, attestationKey }) => ({ node, key: boxKeyOf(attestationKey) }))
+    if (absent.length > 0) await this.#leaveBoxes(await sealFor(absent), threshold)
+    return { dealing, receipts, handleKey: client.random.bytes(32) }
+  }
+
+  /** As for a pack's keys, so that the index can be searched after this machine is lost. */
+  async #leaveBoxes(params: RpcParams<'index_keep'>, needed: number): Promise<void> {
+    try {
+      const { keepers, refusals } = await this.#client.callSigned('index_keep', params, this.#call)
+      if (keepers.length < needed) throw tooFew(keepers.length, needed, refusals)
+    } catch (error) {
+      if (!isBeforeHandoff(error)) throw error
+    }
   }
 
   async upload(id: Uint8Array, bytes: Uint8Array): Promise<StoredSegment> {

@@ -36,6 +36,7 @@ export const ALERTS: Readonly<Record<string, string>> = {
   stele_p2p_frames_dropped_total: 'Steady growth, except for reason `unreachable`: warn. A peer or the network is too slow.',
   stele_evidence_total: 'Any increase: page. A member equivocated ([runbook](../operators/runbooks.md#divergence-and-membership)).',
   stele_attestation_contradictions_total: 'Any increase: page. A member follows a different history ([runbook](../operators/runbooks.md#conflicting-attestations)).',
+  stele_packs_without_spare: 'Above 0 for 15 min, with four or more voters: page. Bring the missing node back ([runbook](../operators/runbooks.md#stelepackswithoutspare)).',
   stele_packs_at_risk: 'Above 0 for 10 min: page. One more failure makes records unreadable ([runbook](../operators/keys.md#repair)).',
   stele_packs_unreadable: 'Above 0 for 1 min: page ([runbook](../operators/runbooks.md#steletoofewshareholders)).',
   stele_clock_offset_seconds: 'Over 0.5 either way for 10 min: warn. Over 5 for 1 min: page ([runbook](../operators/runbooks.md#steleclockwrong)).',

@@ -1,14 +1,19 @@
-/** `chart_stage` and `chart_commit`, for a caller that chart.ts has checked. */
+/** `chart_stage`, `chart_keep` and `chart_commit`, for a caller that chart.ts has checked. */
 import { setMaxListeners } from 'node:events'
 import { fromHex, maybeFromBase64, toHex } from '../../primitives/bytes.ts'
+import { decode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { BOX_BYTES_MAX, boxOffer } from '../../privacy/packs/share-box.ts'
+import type { BoxOffer } from '../../privacy/packs/share-box.ts'
 import { SEAL_LIMITS } from '../../privacy/seal.ts'
 import { isPublicError } from '../../rpc/error-map.ts'
 import type { OfferedPack } from '../../rpc/methods/chart-group.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import { rpcError } from '../../rpc/refuse.ts'
-import type { GroupStatus, StagedPacks } from '../../rpc/shapes/chart-group.ts'
+import type { GroupStatus, KeptBoxes, StagedPacks } from '../../rpc/shapes/chart-group.ts'
 import type { PackStager, Receipt } from '../charts/pack-stager.ts'
+import type { ShareNetwork } from '../charts/share-network.ts'
 
 /** Short, because the whole group waits for its slowest transaction. */
 const COMMIT_WAIT_MS = 2_000
@@ -17,9 +22,7 @@ function decoded(text: string, path: string, bytesMax: number): Uint8Array {
   const bytes = maybeFromBase64(text)
   if (bytes !== undefined && bytes.length > 0 && bytes.length <= bytesMax) return bytes
   throw rpcError('RPC_PARAMS_INVALID', 'the parameters break the schema of the method', {
-    issues: [
-      { path: `/params/packs/${path}`, message: `must be 1 to ${bytesMax} bytes as base64` },
-    ],
+    issues: [{ path: `/params/${path}`, message: `must be 1 to ${bytesMax} bytes as base64` }],
   })
 }
 
@@ -33,16 +36,37 @@ export async function stageGroup(
     shares: new Map(
       shares.map(({ node, sealed }, s) => [
         node,
-        decoded(sealed, `${p}/shares/${s}/sealed`, SEAL_LIMITS.sealedBytesMax),
+        decoded(sealed, `packs/${p}/shares/${s}/sealed`, SEAL_LIMITS.sealedBytesMax),
       ]),
     ),
-    blob: blob === undefined ? null : decoded(blob, `${p}/blob`, GROUP_LIMITS.blobBytesMax),
+    blob: blob === undefined ? null : decoded(blob, `packs/${p}/blob`, GROUP_LIMITS.blobBytesMax),
   }))
   const json = ({ node, signature }: Receipt) => ({ node, signature: toHex(signature) })
   return (await stager.stage(packs)).map(({ shares, refusals, copies }) => ({
     shares: { receipts: shares.map(json), refusals },
     copies: copies.map(json),
   }))
+}
+
+function parseOffer(text: string, at: number): BoxOffer {
+  const bytes = decoded(text, `offers/${at}`, BOX_BYTES_MAX)
+  try {
+    return decode(boxOffer, bytes)
+  } catch (cause) {
+    const message = `item ${at} of the parameter \`offers\` is not an encoded box`
+    throw new SteleError({ code: 'RPC_PARAMS_INVALID', message, cause })
+  }
+}
+
+export async function keepBoxes(
+  network: ShareNetwork,
+  offers: readonly string[],
+): Promise<KeptBoxes> {
+  const keeping = offers.map(parseOffer).map(async (offer) => {
+    const { answers, refusals } = await network.keep(offer)
+    return { keepers: answers.map(({ node }) => node), refusals: [...refusals] }
+  })
+  return { items: await Promise.all(keeping) }
 }
 
 /** Transactions that arrive in one turn of the event loop are verified and proposed together. */

@@ -12,7 +12,7 @@ import { dealing } from '../../primitives/calls/charts.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { CHARTS_PROTOCOL } from '../../primitives/protocol.ts'
+import { CHARTS_PROTOCOL, HANDOFF_PROTOCOL } from '../../primitives/protocol.ts'
 import { shareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ChartPort, DealParams } from '../../rpc/methods/chart.ts'
@@ -31,15 +31,15 @@ import type {
   ShareReceipts,
 } from '../../rpc/shapes/chart.ts'
 import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts'
-import type { GroupStatus, StagedPacks } from '../../rpc/shapes/chart-group.ts'
 import { lostPlaces, nameEntries } from '../charts/accepted-losses.ts'
+import type { GroupStatus, KeptBoxes, StagedPacks } from '../../rpc/shapes/chart-group.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
 import { homeOf, mergedField, mergedWith } from '../charts/merged-accounts.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
-import { commitGroup, stageGroup } from './chart-group.ts'
+import { commitGroup, keepBoxes, stageGroup } from './chart-group.ts'
 import { ChartReader } from './chart-reader.ts'
 import { listRows } from './chart-rows.ts'
 import type { Head } from './head.ts'
@@ -57,17 +57,24 @@ const notFound = (): SteleError =>
     message: 'there is no such thing, or the caller may not see it',
   })
 
-/** Throws `UPGRADE_VOTE_MISSING` unless the next block runs the contracts for charts. */
-export function requireCharts({ executor, world }: Pick<PermitParts, 'executor' | 'world'>): void {
+type TipParts = Pick<PermitParts, 'executor' | 'world'>
+
+/** Throws `UPGRADE_VOTE_MISSING` unless the next block runs the protocol that brings a feature. */
+function requireProtocol({ executor, world }: TipParts, needed: number, feature: string): void {
   const protocol = protocolAt(readerOf(world.view()), BigInt(executor.tip.height + 1))
-  if (protocol >= CHARTS_PROTOCOL) return
+  if (protocol >= needed) return
   throw new SteleError({
     code: 'UPGRADE_VOTE_MISSING',
-    message:
-      'this network has not switched to charts yet; its members must vote with `stele member upgrade`',
-    details: { protocol, needed: CHARTS_PROTOCOL },
+    message: `this network has not switched to ${feature} yet; its members must vote with \`stele member upgrade\``,
+    details: { protocol, needed },
   })
 }
+
+export const requireCharts = (parts: TipParts): void =>
+  requireProtocol(parts, CHARTS_PROTOCOL, 'charts')
+
+export const requireHandoff = (parts: TipParts): void =>
+  requireProtocol(parts, HANDOFF_PROTOCOL, 'the handoff of key shares')
 
 /** Whether the caller is the subject, or acts for the institution that keeps the subject's chart. */
 export function maySeeChart(reader: Reader, subject: Uint8Array, caller: Caller): boolean {
@@ -175,6 +182,12 @@ export class NodeChart implements ChartPort {
     this.#requireOwnInstitution(caller)
     const items = await stageGroup(this.#service.stager, offered)
     return { voters: this.#node.parts.rules.members.voters.map(({ node }) => node), items }
+  }
+
+  async keep(offers: readonly string[], caller: Caller): Promise<KeptBoxes> {
+    this.#requireOwnInstitution(caller)
+    requireHandoff(this.#node.parts)
+    return keepBoxes(this.#service.network, offers)
   }
 
   async commit(

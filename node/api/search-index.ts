@@ -16,6 +16,7 @@ import { LARGE_INDEX_PROTOCOL } from '../../primitives/protocol.ts'
 import type { IndexPort, SealedKeyShares } from '../../rpc/methods/search-index.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { ShareReceipts } from '../../rpc/shapes/chart.ts'
+import type { KeptBox } from '../../rpc/shapes/chart-group.ts'
 import type {
   IndexChanges,
   IndexCharts,
@@ -25,7 +26,7 @@ import type {
 import { allMembers } from '../records/pack-inventory.ts'
 import { changedCharts } from '../charts/readable-charts.ts'
 import type { SearchKeyHolder } from '../search/key-holder.ts'
-import { requireCharts } from './chart.ts'
+import { requireCharts, requireHandoff } from './chart.ts'
 import type { NodeView } from './node-view.ts'
 
 type IndexNode = NodeView<'config' | 'executor' | 'rules' | 'store' | 'world'>
@@ -72,6 +73,18 @@ export class NodeIndex implements IndexPort {
     )
     const receipts = answers.map(({ node, value }) => ({ node, signature: toHex(value) }))
     return { receipts, refusals: [...refusals] }
+  }
+
+  async keep(
+    dealing: string,
+    shares: readonly SealedKeyShares[],
+    caller: Caller,
+  ): Promise<KeptBox> {
+    this.#readerFor(caller)
+    requireHandoff(this.#node.parts)
+    const boxes = shares.map(({ node, sealed }) => ({ node, sealed: fromHex(sealed) }))
+    const { answers, refusals } = await this.#holder.keep(parseDealing(dealing), boxes)
+    return { keepers: answers.map(({ node }) => node), refusals: [...refusals] }
   }
 
   async changes(after: number | undefined, caller: Caller): Promise<IndexChanges> {

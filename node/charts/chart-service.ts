@@ -12,7 +12,9 @@ import { ledgerStateOf } from '../records/final-state.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { DamageScan } from './damage-scan.ts'
+import { BoxKeeper } from './box-keeper.ts'
 import { ErasureWorker } from './erasure-worker.ts'
+import { Handoff } from './handoff.ts'
 import { NoteService } from './note-service.ts'
 import { PackCache } from './pack-cache.ts'
 import { PackStager } from './pack-stager.ts'
@@ -25,6 +27,7 @@ export class ChartService {
   readonly notes: NoteService
   readonly tagKeys: TagKeyRelay
   readonly holder: ShareHolder
+  readonly handoff: Handoff
   readonly network: ShareNetwork
   readonly stager: PackStager
   readonly packs: PackCache
@@ -48,7 +51,22 @@ export class ChartService {
     this.store = new ShareStore({ directory, indexPath }, shareStoreKey(keys.attestation))
     this.notes = new NoteService(parts, logger)
     this.tagKeys = new TagKeyRelay(parts, changes, logger)
-    this.holder = new ShareHolder(keys.attestation, { parts, store: this.store, vault })
+    this.holder = new ShareHolder(keys.attestation, {
+      parts,
+      store: this.store,
+      vault,
+      fetchBoxes: (packs, isDone) => this.handoff.fetch(packs, isDone),
+    })
+    const keeper = new BoxKeeper(parts, this.store)
+    this.handoff = new Handoff({
+      parts,
+      store: this.store,
+      keeper,
+      holder: this.holder,
+      onTaken: (pack) => vault.inventory.map.queueCheck(pack),
+      logger,
+      changes,
+    })
     this.packs = new PackCache(vault.blobs)
     this.damage = new DamageScan(parts, this.store, vault, logger)
     this.erasures = new ErasureWorker(
@@ -68,7 +86,7 @@ export class ChartService {
         logger,
       },
     )
-    this.network = new ShareNetwork(parts, this.holder, this.erasures, logger)
+    this.network = new ShareNetwork(parts, this.holder, { erasures: this.erasures, keeper }, logger)
     this.stager = new PackStager(parts, this.network, vault, logger)
   }
 
@@ -76,6 +94,7 @@ export class ChartService {
     await this.store.start()
     await this.erasures.start()
     this.network.start()
+    this.handoff.start()
     this.stager.start()
     this.tagKeys.start()
     this.damage.start()
@@ -83,7 +102,7 @@ export class ChartService {
   }
 
   async stop(): Promise<void> {
-    await this.erasures.stop()
+    await Promise.all([this.handoff.stop(), this.erasures.stop()])
     await Promise.all([this.notes.stop(), this.store.stop()])
   }
 }

@@ -19,6 +19,10 @@ export function createCustodyMetrics(register: MetricsRegister) {
       'stele_packs_given_up',
       'Packs whose keys this institution has accepted as lost. While they do not open, no other metric of packs counts them',
     ),
+    withoutSpare: register.gauge(
+      'stele_packs_without_spare',
+      'Those of `stele_packs` that one more lost machine would destroy, unless a holder that is away returns',
+    ),
     spareHolders: register.gauge(
       'stele_packs_spare_holders',
       'How many more share holders may fail before one of `stele_packs` is unreadable; 0 without packs',

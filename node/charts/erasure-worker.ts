@@ -16,10 +16,10 @@ import { erasesUnregistered } from '../../primitives/calls/erasures.ts'
 import type { ErasureScope } from '../../primitives/calls/erasures.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Signer } from '../../primitives/signature.ts'
-import { eraseShares } from '../../privacy/packs/key-shares.ts'
 import { ErasureCursor } from '../../vault/disk/erasure-cursor.ts'
 import type { Mailbox } from '../../vault/mailbox/mailbox.ts'
-import type { HeldPack, HeldSet } from '../../vault/shares/share-store.ts'
+import { keepSlots } from '../../vault/shares/held-pack.ts'
+import type { HeldPack, HeldSet } from '../../vault/shares/held-pack.ts'
 import type { RecordCopies } from '../records/record-copies.ts'
 import { erasedBlobs, erasedSections, listEnd, packsErasedAt, scopeAt } from './erasure-state.ts'
 import type { PackInventory } from '../records/pack-inventory.ts'
@@ -205,7 +205,7 @@ export class ErasureWorker {
     if (kept.size === 0) return this.#parts.shares.delete(pack)
     const isClean = ({ set }: HeldSet): boolean =>
       set.slots.every((slot) => kept.has(slot) || set.erased.includes(slot))
-    const clean = (held: HeldSet): HeldSet => ({ ...held, set: eraseShares(held.set, kept) })
+    const clean = (held: HeldSet): HeldSet => keepSlots(held, kept)
     await this.#erase(pack, (held) =>
       held.sets.every(isClean) ? held : { ...held, sets: held.sets.map(clean) },
     )

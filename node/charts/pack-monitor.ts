@@ -7,6 +7,7 @@ import { custodianMember } from '../../contracts/charts/read.ts'
 import { alarmCounts, recoveries } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
 import { repeat } from '../../host/repeat.ts'
 import { systemRandom } from '../../host/system.ts'
@@ -26,6 +27,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { isAtRisk, isLost, isRepairable } from '../../primitives/pack-health.ts'
 import type { VoterSet } from '../../primitives/pack-health.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
+import { HANDOFF_PROTOCOL } from '../../primitives/protocol.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { createCustodyMetrics } from './custody-metrics.ts'
@@ -83,6 +85,7 @@ export class PackMonitor {
   problems: readonly string[] = []
   readonly #node: Pick<SteleNode, 'changes' | 'parts'>
   readonly #inventory: PackInventory
+  readonly #store: ShareStore
   readonly #check: ShareCheck
   readonly #metrics: ReturnType<typeof createCustodyMetrics>
   readonly #logger: Logger
@@ -101,6 +104,7 @@ export class PackMonitor {
     this.#logger = logger
     this.#metrics = createCustodyMetrics(metrics)
     this.#inventory = inventory
+    this.#store = store
     this.#check = new ShareCheck({ node: parts.config.node, inventory, store, logger })
   }
 
@@ -144,11 +148,15 @@ export class PackMonitor {
     const answered = present.filter(({ node }) => this.#reports.has(node))
     const reportOf = (node: number): KnownReport => this.#reports.get(node)!
     const answering = answered.map(({ node }) => node)
-    const set = { voters: present.map(({ node }) => node), answering }
-    const lost = new Map(answering.map((node) => [node, reportOf(node).lost]))
+    const hasHandoff =
+      protocolAt(reader, BigInt(this.#node.parts.world.height + 1)) >= HANDOFF_PROTOCOL
+    const set = { voters: present.map(({ node }) => node), answering, hasHandoff }
+    const lost = new Map(answering.map((node) => [node, this.#lackingAt(node)]))
     return {
       ...set,
-      checking: answering.filter((node) => !reportOf(node).isComplete),
+      checking: answering.filter(
+        (node) => !reportOf(node).isComplete || lost.get(node)!.size >= LOST_MAX,
+      ),
       custodians: answered.flatMap(({ node, member }) =>
         reportOf(node).hasCustodian ? [member] : [],
       ),
@@ -159,6 +167,14 @@ export class PackMonitor {
         atRisk: isAtRisk(group, set),
       })),
     }
+  }
+
+  /** A node that is still catching up cannot report the boxes that wait for it, so they are added. */
+  #lackingAt(node: number): LostShares {
+    const { lost } = this.#reports.get(node)!
+    const boxes = this.#store.index.boxesFor(node, LOST_MAX)
+    if (boxes.length === 0) return lost
+    return new Map([...boxes.map(({ pack, number }) => [toHex(pack), number] as const), ...lost])
   }
 
   /** Hands out packs for one compaction. `changes` grows with each step of the member's compactions. */
@@ -243,6 +259,7 @@ export class PackMonitor {
     this.#metrics.givenUp.set(packsIn(kept.filter((each) => each.isGivenUp)))
     this.#metrics.total.set(packsIn(groups))
     this.#metrics.unreadable.set(packsIn(groups.filter((each) => spareOf(each) < 0)))
+    this.#metrics.withoutSpare.set(packsIn(groups.filter((each) => spareOf(each) <= 0)))
     this.#metrics.spareHolders.set(spares.size === 0 ? 0 : Math.min(...spares))
     const recovery = own === undefined ? undefined : this.#reader.get(recoveries, own)
     const isOpen = recovery !== undefined && BigInt(clock.nowMs()) < recovery.until

@@ -13,7 +13,8 @@ import { UNREGISTERED_KEPT_MS } from '../../primitives/calls/erasures.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
 import { namesIn } from '../../vault/disk/disk.ts'
-import type { HeldSet, ShareStore } from '../../vault/shares/share-store.ts'
+import type { HeldSet } from '../../vault/shares/held-pack.ts'
+import type { ShareStore } from '../../vault/shares/share-store.ts'
 import type { LedgerState } from '../records/final-state.ts'
 
 export interface CleanupParts {

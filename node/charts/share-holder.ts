@@ -16,7 +16,9 @@ import { poll } from '../../primitives/retry.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import type { Signer } from '../../primitives/signature.ts'
 import { recipientsOf } from '../../privacy/audit-details.ts'
-import { eraseShares, releaseShares, rootsOf } from '../../privacy/packs/key-shares.ts'
+import { releaseShares, rootsOf } from '../../privacy/packs/key-shares.ts'
+import { boxKeys, openBox } from '../../privacy/packs/share-box.ts'
+import type { ShareBox } from '../../privacy/packs/share-box.ts'
 import {
   holderKeyBytes,
   holderKeys,
@@ -26,8 +28,9 @@ import {
 } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { SealKeyPair } from '../../privacy/seal.ts'
-import { SETS_PER_PACK_MAX } from '../../vault/shares/share-store.ts'
-import type { HeldSet, ShareStore } from '../../vault/shares/share-store.ts'
+import { keepSlots, SETS_PER_PACK_MAX } from '../../vault/shares/held-pack.ts'
+import type { HeldSet } from '../../vault/shares/held-pack.ts'
+import type { ShareStore } from '../../vault/shares/share-store.ts'
 import type { VaultService } from '../records/vault-service.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import { finalPermit, releaseRefused, requireInForce } from './permits.ts'
@@ -55,6 +58,29 @@ export function dealingOf(reader: Reader, { pack, dealing }: OpenedPack): Dealin
   )
 }
 
+export function dealingByNumber(
+  reader: Reader,
+  pack: Uint8Array,
+  number: number,
+): Dealing | undefined {
+  const row = reader.get(dealings, pack)
+  return [row?.current, row?.previous].find((each) => each?.number === number) ?? undefined
+}
+
+export const rootIn = (dealing: Dealing | undefined, node: number): Uint8Array | undefined =>
+  dealing?.holders.find((holder) => holder.node === node)?.root
+
+export const refusal = (pack: Uint8Array, message: string): SteleError =>
+  new SteleError({ code: 'SHARES_REFUSED', message, details: { pack: toHex(pack) } })
+
+interface HolderCollaborators {
+  readonly parts: HolderParts
+  readonly store: ShareStore
+  readonly vault: Pick<VaultService, 'mailbox' | 'office'>
+  /** Asks the other voters for this node's boxes of these packs, until `isDone` or all have tried. */
+  readonly fetchBoxes: (packs: Uint8Array[], isDone: () => Promise<boolean>) => Promise<void>
+}
+
 export class ShareHolder {
   /** This node's sealing key, signed with its attestation key. */
   readonly announcement: { readonly key: Uint8Array; readonly signature: Uint8Array }
@@ -63,20 +89,20 @@ export class ShareHolder {
   readonly #vault: Pick<VaultService, 'mailbox' | 'office'>
   readonly #signer: Signer
   readonly #keys: SealKeyPair
+  readonly #boxKeys: SealKeyPair
+  readonly #fetchBoxes: HolderCollaborators['fetchBoxes']
 
   constructor(
     attestationSeed: Uint8Array,
-    {
-      parts,
-      store,
-      vault,
-    }: { parts: HolderParts; store: ShareStore; vault: Pick<VaultService, 'mailbox' | 'office'> },
+    { parts, store, vault, fetchBoxes }: HolderCollaborators,
   ) {
     this.#parts = parts
     this.#store = store
     this.#vault = vault
     this.#signer = createSigner(attestationSeed)
     this.#keys = holderKeys(attestationSeed)
+    this.#boxKeys = boxKeys(attestationSeed)
+    this.#fetchBoxes = fetchBoxes
     const key = this.#keys.publicKey
     const signature = this.#signer.sign(holderKeyBytes(parts.rules.chain, parts.config.node, key))
     this.announcement = { key, signature }
@@ -88,9 +114,7 @@ export class ShareHolder {
 
   /** Stores shares that the node of `member` sent, and signs a receipt. Throws `SHARES_REFUSED`. */
   async accept(member: number, { subject, pack, number, sealed }: Delivery): Promise<Uint8Array> {
-    const { clock, rules } = this.#parts
-    const refuse = (message: string): SteleError =>
-      new SteleError({ code: 'SHARES_REFUSED', message, details: { pack: toHex(pack) } })
+    const { rules } = this.#parts
     const enroller = await poll(async () => readAccount(this.#reader, subject)?.member, {
       ...ENROLMENT_WAIT,
       until: (found) => found !== undefined,
@@ -100,28 +124,52 @@ export class ShareHolder {
       custodianMember(this.#reader, enroller) !== member ||
       !isIdInChart(subject, pack)
     ) {
-      throw refuse('the sender does not keep the chart of this pack')
+      throw refusal(pack, 'the sender does not keep the chart of this pack')
     }
     const set = await openShareSet(this.#keys, { chain: rules.chain, pack, number }, sealed)
     if (!equalBytes(set.pack, pack) || set.number !== number || set.erased.length > 0) {
-      throw refuse('the shares are of another dealing')
+      throw refusal(pack, 'the shares are of another dealing')
     }
     const roots = rootsOf(set)
-    await this.#store.update(pack, (held) => {
-      // The state is read under the pack's lock, so that no erasure can come in between.
-      if (this.#reader.get(heads, subject)?.erased === true) throw refuse('the chart was erased')
-      if (isRetired(this.#reader, pack)) throw refuse('a compaction has retired the pack')
-      const isKnown = this.#reader.get(packRows, pack) !== undefined
-      const kept = isKnown ? keptFinder(this.#reader)(pack) : undefined
-      const added = {
-        set: kept === undefined ? set : eraseShares(set, new Set(kept)),
-        roots,
-        storedAtMs: BigInt(clock.nowMs()),
-      }
-      const others = (held?.sets ?? []).filter((each) => !equalBytes(each.roots.root, roots.root))
-      return { subject, sets: [...this.#worthKeeping(pack, others), added] }
-    })
+    await this.#add(subject, { set, roots })
     return this.#signer.sign(shareReceiptBytes(rules.chain, pack, set, roots.root))
+  }
+
+  /**
+   * Stores the shares in a box, whoever sent it, if the ledger names their root for this node in
+   * dealing `number`. Throws `SHARES_REFUSED`, and as `openBox` does.
+   */
+  async acceptBox(pack: Uint8Array, number: number, box: ShareBox): Promise<void> {
+    const { config, rules } = this.#parts
+    const root = rootIn(dealingByNumber(this.#reader, pack, number), config.node)
+    const subject = this.#reader.get(packRows, pack)?.subject
+    if (root === undefined || subject === undefined)
+      throw refusal(pack, 'the ledger names no such shares for this node')
+    if ((await this.#store.find(pack, root)) !== undefined) return
+    const set = await openBox(this.#boxKeys, { chain: rules.chain, pack }, box)
+    const roots = rootsOf(set)
+    if (!equalBytes(roots.root, root)) throw refusal(pack, 'the shares are of another dealing')
+    await this.#add(subject, { set, roots })
+  }
+
+  #add(subject: Uint8Array, { set, roots }: Pick<HeldSet, 'set' | 'roots'>): Promise<void> {
+    const { pack } = set
+    return this.#store.update(pack, (held) => {
+      // The state is read under the pack's lock, so that no erasure can come in between.
+      const reader = this.#reader
+      if (reader.get(heads, subject)?.erased === true) throw refusal(pack, 'the chart was erased')
+      if (isRetired(reader, pack)) throw refusal(pack, 'a compaction has retired the pack')
+      const isKnown = reader.get(packRows, pack) !== undefined
+      const kept = new Set(isKnown ? keptFinder(reader)(pack) : set.slots)
+      // The root would not show that a keeper has left an entry out.
+      if (set.erased.some((slot) => kept.has(slot)))
+        throw refusal(pack, 'the shares lack an entry that is not erased')
+      const same = held?.sets.find((each) => equalBytes(each.roots.root, roots.root))
+      const others = (held?.sets ?? []).filter((each) => each !== same)
+      const added = { ...same, set, roots, storedAtMs: BigInt(this.#parts.clock.nowMs()) }
+      const left = isKnown ? keepSlots(added, kept) : added
+      return { subject, sets: [...this.#worthKeeping(pack, others), left] }
+    })
   }
 
   /** Makes room for one more set: those on the ledger stay, then the newest attempts. */
@@ -143,21 +191,37 @@ export class ShareHolder {
     const { decision, opened } = permit
     if (decision.decision !== 'permit') throw releaseRefused(request, 'PERMIT_NONE')
     await this.#requireDetails(permit)
-    const packs = await Promise.all(
-      opened.packs.map(async (each) => {
-        const root = dealingOf(this.#reader, each)?.holders.find(
-          (holder) => holder.node === node,
-        )?.root
-        const held = root && (await this.#store.find(each.pack, root))
-        return (held && releaseShares(held.set, held.roots, partOf(decision), each.slots)) ?? null
-      }),
-    )
+    const sets = await this.#setsOf(opened.packs)
+    const packs = opened.packs.map(({ slots }, i) => {
+      const held = sets[i]
+      return (held && releaseShares(held.set, held.roots, partOf(decision), slots)) ?? null
+    })
     const place = { chain: rules.chain, request, readerKey: decision.readerKey, node }
     const sealed = await sealRelease(place, packs)
     // The check comes last, so that a revocation during the work above still counts.
     await requireInForce(this.#parts, permit)
     const signature = this.#signer.sign(shareAnswerBytes(place, sealed))
     return { node, held: packs.map((each) => each !== null), sealed, signature }
+  }
+
+  /** A reader does not wait for the boxes that this node has yet to get: they are fetched now. */
+  async #setsOf(packs: readonly OpenedPack[]): Promise<(HeldSet | undefined)[]> {
+    const roots = packs.map((each) =>
+      rootIn(dealingOf(this.#reader, each), this.#parts.config.node),
+    )
+    const sets: (HeldSet | undefined)[] = []
+    const findMissing = async (): Promise<Uint8Array[]> => {
+      const finding = packs.map(async ({ pack }, i) => {
+        const found = sets[i] ?? (roots[i] && (await this.#store.find(pack, roots[i])))
+        sets[i] ??= found
+      })
+      await Promise.all(finding)
+      return packs.filter((_, i) => roots[i] && !sets[i]).map(({ pack }) => pack)
+    }
+    const missing = await findMissing()
+    if (missing.length > 0)
+      await this.#fetchBoxes(missing, async () => (await findMissing()).length === 0)
+    return sets
   }
 
   /** Keeps its own copy of the details, so that they outlast the node that they came from. */

@@ -1,6 +1,7 @@
 /** Carries key shares between nodes. It passes on sealed bytes and keeps none of them. */
 import {
   array,
+  boolean,
   decode,
   encode,
   fixedBytes,
@@ -13,15 +14,24 @@ import type { Infer } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
+import { boxOffer } from '../../privacy/packs/share-box.ts'
+import type { BoxOffer } from '../../privacy/packs/share-box.ts'
 import { sealedSetBytes, shareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
+import type { BoxKeeper } from './box-keeper.ts'
 import type { ErasureWorker } from './erasure-worker.ts'
 import type { Delivery, ShareHolder } from './share-holder.ts'
 import { Stragglers } from './stragglers.ts'
 
 const METHOD = 'shares'
-export const TIMEOUT_MS = { key: 1_500, deliver: 10_000, release: 8_000, erased: 2_500 } as const
+export const TIMEOUT_MS = {
+  key: 1_500,
+  deliver: 10_000,
+  keep: 10_000,
+  release: 8_000,
+  erased: 2_500,
+} as const
 
 const id = fixedBytes(32)
 const signature = fixedBytes(64)
@@ -31,6 +41,7 @@ const question = variant({
   deliver: struct({ subject: id, pack: id, number: u32, sealed: sealedSetBytes }),
   release: id,
   erased: id,
+  keep: boxOffer,
 })
 export type Question = Infer<typeof question>
 
@@ -40,6 +51,7 @@ export const answer = variant({
   release: shareAnswer,
   refused: text({ max: 64, pattern: /^[A-Z_]+$/ }),
   erased: signature,
+  keep: boolean,
 })
 type Answer = Infer<typeof answer>
 type ValueOf<K> = Extract<Answer, { kind: K }>['value']
@@ -60,15 +72,20 @@ export class ShareNetwork {
   readonly #parts: Pick<NodeParts, 'config' | 'network' | 'rules'>
   readonly #holder: ShareHolder
   readonly #erasures: Pick<ErasureWorker, 'receipt'>
+  readonly #keeper: Pick<BoxKeeper, 'keep'>
   readonly #logger: Logger
 
   constructor(
     parts: Pick<NodeParts, 'config' | 'network' | 'rules'>,
     holder: ShareHolder,
-    erasures: Pick<ErasureWorker, 'receipt'>,
+    {
+      erasures,
+      keeper,
+    }: { erasures: Pick<ErasureWorker, 'receipt'>; keeper: Pick<BoxKeeper, 'keep'> },
     logger: Logger,
   ) {
     this.#erasures = erasures
+    this.#keeper = keeper
     this.#parts = parts
     this.#holder = holder
     this.#logger = logger
@@ -95,7 +112,7 @@ export class ShareNetwork {
   }
 
   /** Once a quorum has answered, it waits only briefly for the others. */
-  async #fromQuorum<K extends 'key' | 'deliver'>(
+  async #fromQuorum<K extends 'key' | 'deliver' | 'keep'>(
     kind: K,
     questions: ReadonlyMap<number, Question>,
   ): Promise<Gathered<ValueOf<K>>> {
@@ -124,6 +141,12 @@ export class ShareNetwork {
       'deliver',
       new Map(deliveries.map(({ node, ...value }) => [node, { kind: 'deliver', value }])),
     )
+  }
+
+  /** Has the holders that the offer names keep its box. */
+  keep(offer: BoxOffer): Promise<Gathered<boolean>> {
+    const asked: Question = { kind: 'keep', value: offer }
+    return this.#fromQuorum('keep', new Map(offer.dealing.holders.map(({ node }) => [node, asked])))
   }
 
   /** Asks `nodes` for their shares, until `isEnough` or until all have answered. */
@@ -201,6 +224,9 @@ export class ShareNetwork {
           return { kind: 'key', value: this.#holder.announcement }
         case 'deliver':
           return { kind: 'deliver', value: await this.#holder.accept(peer.member, asked.value) }
+        case 'keep':
+          await this.#keeper.keep(peer.member, asked.value)
+          return { kind: 'keep', value: true }
         case 'release':
           return { kind: 'release', value: await this.#holder.release(asked.value) }
         case 'erased': {

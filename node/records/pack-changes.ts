@@ -165,15 +165,16 @@ export class PackChanges {
       holders: nodes,
       ...(areKeysLost(reader, pack) && { isGivenUp: true }),
     })
-    this.#queueCheck(pack)
+    this.queueCheck(pack)
   }
 
   #forget(pack: Uint8Array): void {
     this.index.delete(toHex(pack))
-    this.#queueCheck(pack)
+    this.queueCheck(pack)
   }
 
-  #queueCheck(pack: Uint8Array): void {
+  /** Has the node look for its shares of this pack again. */
+  queueCheck(pack: Uint8Array): void {
     this.#db.sql.run('INSERT INTO unchecked (pack) VALUES (?)', pack)
   }
 }

@@ -65,8 +65,9 @@ export class PackIndex {
   }
 
   /**
-   * The groups with the fewest spare holders come first. `answers` has the voters that answer. The
-   * cost grows with the reported packs, not with all.
+   * The groups that were dealt without a spare holder come first, since no returning node makes them
+   * safe. Then come those with the fewest spare holders now. `answers` has the voters that answer.
+   * The cost grows with the reported packs, not with all.
    */
   groups(answers: ReadonlyMap<number, LostShares>): PackGroup[] {
     const reported = this.#locate(answers)
@@ -93,7 +94,10 @@ export class PackIndex {
           this.#select(filter, id, JSON.stringify(lost), limit, skip)
         return [...reduced, { ...placement, live, count: count - lost.length, packs }]
       })
-    return groups.filter(({ count }) => count > 0).sort((a, b) => spareOf(a) - spareOf(b))
+    const rankOf = ({ holders, threshold }: PackGroup): number => Number(holders.length > threshold)
+    return groups
+      .filter(({ count }) => count > 0)
+      .sort((a, b) => rankOf(a) - rankOf(b) || spareOf(a) - spareOf(b))
   }
 
   /** Placement → its packs that some node reports. */

@@ -59,7 +59,10 @@ export class PackInventory {
   }
 
   /** Call `catchUp` first. It is another object after the map was emptied. */
-  get map(): Pick<PackChanges, 'compactionSteps' | 'grantors' | 'index' | 'small' | 'uses'> {
+  get map(): Pick<
+    PackChanges,
+    'compactionSteps' | 'grantors' | 'index' | 'queueCheck' | 'small' | 'uses'
+  > {
     return this.#map
   }
 

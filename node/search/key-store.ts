@@ -1,12 +1,16 @@
-/** A node's shares of the institutions' search keys: one encrypted file for each institution. */
-import { equalBytes, u32Bytes } from '../../primitives/bytes.ts'
+/**
+ * A node's shares of the institutions' search keys: one encrypted file for each institution, and one
+ * for the boxes of each dealing that a voter missed.
+ */
+import { concatBytes, equalBytes, u32Bytes } from '../../primitives/bytes.ts'
 import { keyDealing } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
 import { array, bytes, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { decodeScalars, encodeScalars } from '../../privacy/search/key-messages.ts'
+import { decodeScalars, encodeScalars, keyBoxes } from '../../privacy/search/key-messages.ts'
+import type { KeyBoxes } from '../../privacy/search/key-messages.ts'
 import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 
@@ -18,6 +22,8 @@ type HeldSet = Infer<typeof heldSet>
 const heldSets = array(heldSet, { max: ATTEMPTS_MAX + 2 })
 
 const idOf = (dealing: KeyDealing): Uint8Array => sha256(encode(keyDealing, dealing))
+
+const boxesId = (member: number, id: Uint8Array): Uint8Array => concatBytes(u32Bytes(member), id)
 
 export class SearchKeyStore {
   readonly #files: EncryptedFiles
@@ -63,6 +69,21 @@ export class SearchKeyStore {
     })
   }
 
+  /** Keeps the first boxes of a dealing for as long as its shares. False if it has no such shares. */
+  keep(member: number, dealing: KeyDealing, boxes: KeyBoxes): Promise<boolean> {
+    return this.#locks.run(String(member), async () => {
+      if ((await this.shares(member, dealing)) === undefined) return false
+      if ((await this.boxes(member, dealing)).length === 0)
+        await this.#files.put(boxesId(member, idOf(dealing)), encode(keyBoxes, boxes))
+      return true
+    })
+  }
+
+  async boxes(member: number, dealing: KeyDealing): Promise<KeyBoxes> {
+    const value = await this.#files.get(boxesId(member, idOf(dealing)))
+    return value === undefined ? [] : decode(keyBoxes, value)
+  }
+
   /** Destroys the shares of dealings before `number`. */
   dropBefore(member: number, number: number): Promise<void> {
     return this.#update(member, (held) =>
@@ -76,6 +97,8 @@ export class SearchKeyStore {
     return this.#locks.run(String(member), async () => {
       const before = await this.#read(member)
       const after = change(before)
+      const dropped = before.filter(({ id }) => !after.some((each) => equalBytes(each.id, id)))
+      for (const { id } of dropped) await this.#files.delete(boxesId(member, id))
       if (after !== before) await this.#files.put(u32Bytes(member), encode(heldSets, after))
     })
   }

@@ -52,7 +52,7 @@ export type ReleasedShares = Infer<typeof releasedShares>
 
 type DealingName = Pick<ShareSet, 'pack' | 'number' | 'threshold'>
 
-const item = (all: Uint8Array, i: number): Uint8Array =>
+export const shareAt = (all: Uint8Array, i: number): Uint8Array =>
   all.subarray(i * ENTRY_KEY_BYTES, (i + 1) * ENTRY_KEY_BYTES)
 
 const leafOf = (slot: number, share: Uint8Array): Uint8Array => hash('share', u32Bytes(slot), share)
@@ -61,7 +61,7 @@ function treeOf(set: ShareSet, part: EntryPart): SlotTree {
   const { seed, shares } = set[part]
   const erased = new Set(set.erased)
   const leaves = set.slots.map((slot, i) =>
-    erased.has(slot) ? item(shares, i) : leafOf(slot, item(shares, i)),
+    erased.has(slot) ? shareAt(shares, i) : leafOf(slot, shareAt(shares, i)),
   )
   return slotTree(seed, set.slots, leaves)
 }
@@ -115,7 +115,7 @@ export function eraseShares(set: ShareSet, kept: ReadonlySet<number>): ShareSet 
   const without = ({ seed, shares }: ShareSet[EntryPart]): ShareSet[EntryPart] => {
     const stays = (slot: number): boolean => kept.has(slot) || already.has(slot)
     const items = set.slots.map((slot, i) =>
-      stays(slot) ? item(shares, i) : leafOf(slot, item(shares, i)),
+      stays(slot) ? shareAt(shares, i) : leafOf(slot, shareAt(shares, i)),
     )
     return { seed, shares: concatBytes(...items) }
   }
@@ -135,7 +135,7 @@ export function releaseShares(
   if (!slots.every((slot) => positions.has(slot))) return undefined
   return {
     x: set.x,
-    shares: concatBytes(...slots.map((slot) => item(set[part].shares, positions.get(slot)!))),
+    shares: concatBytes(...slots.map((slot) => shareAt(set[part].shares, positions.get(slot)!))),
     proof: treeOf(set, part).prove(slots),
     otherRoot: roots[part === 'body' ? 'descriptor' : 'body'],
   }
@@ -153,7 +153,7 @@ export function areSharesValid(
   if (expected === undefined || shares.length !== slots.length * ENTRY_KEY_BYTES) return false
   const own = rootOfProof(
     slots,
-    slots.map((slot, i) => leafOf(slot, item(shares, i))),
+    slots.map((slot, i) => leafOf(slot, shareAt(shares, i))),
     proof,
   )
   if (own === undefined) return false
@@ -164,5 +164,5 @@ export function areSharesValid(
 /** One key for each slot, from as many valid releases as the threshold. */
 export async function combineKeys(released: readonly ReleasedShares[]): Promise<Uint8Array[]> {
   const secret = combine(released)
-  return Array.from({ length: secret.length / ENTRY_KEY_BYTES }, (_, i) => item(secret, i))
+  return Array.from({ length: secret.length / ENTRY_KEY_BYTES }, (_, i) => shareAt(secret, i))
 }

@@ -1,9 +1,11 @@
 /** How the shares of an institution's search keys travel from its custodian to a holder. */
 import { equalBytes } from '../../primitives/bytes.ts'
+import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { keyReceiptBytes } from '../../primitives/calls/search.ts'
 import type { KeyDealing } from '../../primitives/calls/search.ts'
-import { array, bytes, decode, encode, fixedBytes } from '../../primitives/codec.ts'
+import { array, bytes, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { open, seal } from '../seal.ts'
 import type { SealContext, SealKeyPair } from '../seal.ts'
@@ -12,6 +14,10 @@ import type { Group } from './group.ts'
 import { publicShare } from './oprf.ts'
 
 export const sealedKeyShares = bytes({ max: 512 })
+
+/** The shares of the voters that were away from a dealing, each sealed to its `boxKeyOf`. */
+export const keyBoxes = array(struct({ node: u32, sealed: sealedKeyShares }), { max: HOLDERS_MAX })
+export type KeyBoxes = Infer<typeof keyBoxes>
 
 const scalars = array(fixedBytes(32), { min: SEARCH_FIELDS.length, max: SEARCH_FIELDS.length })
 

@@ -1,4 +1,4 @@
-/** The two requests of a group commit. `storeEntries` uses them. */
+/** The requests of a group commit. `storeEntries` uses them. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
@@ -6,8 +6,8 @@ import type { Caller } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
 import { accountId, auth, hash, hexUpTo, nodeNumber, record } from '../schema.ts'
-import { groupStatus, stagedPacks } from '../shapes/chart-group.ts'
-import type { GroupStatus, StagedPacks } from '../shapes/chart-group.ts'
+import { groupStatus, keptBoxes, stagedPacks } from '../shapes/chart-group.ts'
+import type { GroupStatus, KeptBoxes, StagedPacks } from '../shapes/chart-group.ts'
 import { callerOf } from '../signed.ts'
 
 /** No pattern: decoding checks it in a fraction of the time. */
@@ -26,6 +26,7 @@ export type OfferedPack = Static<typeof offeredPack>
 
 export interface ChartGroupPort {
   stage(packs: readonly OfferedPack[], caller: Caller): Promise<StagedPacks>
+  keep(offers: readonly string[], caller: Caller): Promise<KeptBoxes>
   commit(transactions: readonly string[], caller: Caller, signal: AbortSignal): Promise<GroupStatus>
 }
 
@@ -71,6 +72,33 @@ const stage = defineMethod({
   handle: (ports, { packs }, context) => ports.chart.stage(packs, callerOf(context)),
 })
 
+const keep = defineMethod({
+  name: 'chart_keep',
+  summary: 'Has the holders of a dealing keep the sealed shares of a voter that gave no receipt.',
+  description:
+    "For the node's own institution, under protocol 4. Call it before the dealing is registered. The keepers hand each box over when its voter returns. Calling this again is harmless.",
+  params: {
+    offers: Type.Array(base64('an encoded box with its pack and keepers, up to 112 KiB'), {
+      ...ONE_ROUND,
+      description: 'up to 32 boxes, of any packs',
+    }),
+    auth,
+  },
+  result: keptBoxes,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'UPGRADE_VOTE_MISSING'],
+  examples: [
+    {
+      name: 'node 3 is away',
+      params: { offers: ['v8rV4Ov2'], auth: SAMPLE.auth },
+      result: { items: [{ keepers: [1, 2, 4], refusals: [] }] },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'write',
+  timeoutMs: GROUP_LIMITS.stageMsMax,
+  handle: (ports, { offers }, context) => ports.chart.keep(offers, callerOf(context)),
+})
+
 const commit = defineMethod({
   name: 'chart_commit',
   summary: 'Submits several transactions together, and waits up to two seconds for their commit.',
@@ -98,4 +126,4 @@ const commit = defineMethod({
     ports.chart.commit(transactions, callerOf(context), context.signal),
 })
 
-export const chartGroupMethods = [stage, commit] as const
+export const chartGroupMethods = [stage, keep, commit] as const

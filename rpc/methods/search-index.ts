@@ -7,6 +7,8 @@ import { SAMPLE } from '../samples.ts'
 import { accountId, auth, hash, hexUpTo, nodeNumber, record } from '../schema.ts'
 import { shareReceipts } from '../shapes/chart.ts'
 import type { ShareReceipts } from '../shapes/chart.ts'
+import { keptBox } from '../shapes/chart-group.ts'
+import type { KeptBox } from '../shapes/chart-group.ts'
 import { indexChanges, indexCharts, indexPacks, indexState } from '../shapes/search-index.ts'
 import type { IndexChanges, IndexCharts, IndexPacks, IndexState } from '../shapes/search-index.ts'
 import { callerOf } from '../signed.ts'
@@ -19,6 +21,7 @@ export interface SealedKeyShares {
 export interface IndexPort {
   state(survey: boolean, caller: Caller): Promise<IndexState>
   deal(dealing: string, shares: readonly SealedKeyShares[], caller: Caller): Promise<ShareReceipts>
+  keep(dealing: string, shares: readonly SealedKeyShares[], caller: Caller): Promise<KeptBox>
   charts(subjects: readonly string[], caller: Caller): Promise<IndexCharts>
   changes(after: number | undefined, caller: Caller): Promise<IndexChanges>
   packs(packs: readonly string[], caller: Caller): Promise<IndexPacks>
@@ -66,18 +69,20 @@ const state = defineMethod({
   },
 })
 
+const dealParams = {
+  dealing: hexUpTo(32 * 1024, 'the encoded dealing'),
+  shares: Type.Array(record({ node: nodeNumber, sealed: hexUpTo(512, 'sealed shares') }), {
+    minItems: 1,
+    maxItems: 64,
+  }),
+  auth,
+}
+
 const deal = defineMethod({
   name: 'index_deal',
   summary: "Delivers sealed shares of the search keys, and returns the holders' receipts.",
   description: `${FOR_WHOM} A holder signs once its shares match the commitments and are on disk.`,
-  params: {
-    dealing: hexUpTo(32 * 1024, 'the encoded dealing'),
-    shares: Type.Array(record({ node: nodeNumber, sealed: hexUpTo(512, 'sealed shares') }), {
-      minItems: 1,
-      maxItems: 64,
-    }),
-    auth,
-  },
+  params: dealParams,
   result: shareReceipts,
   errors,
   examples: [
@@ -96,6 +101,32 @@ const deal = defineMethod({
   timeoutMs: 15_000,
   handle: (ports, params, context) =>
     ports.index.deal(params.dealing, params.shares, callerOf(context)),
+})
+
+const keep = defineMethod({
+  name: 'index_keep',
+  summary:
+    'Has the holders of the search keys keep the sealed shares of the voters that gave no receipt.',
+  description: `${FOR_WHOM} It needs protocol 4. Such a voter fetches its shares when a search needs them.`,
+  params: dealParams,
+  result: keptBox,
+  errors,
+  examples: [
+    {
+      name: 'node 3 is away',
+      params: {
+        dealing: SAMPLE.bytes,
+        shares: [{ node: 3, sealed: SAMPLE.bytes }],
+        auth: SAMPLE.auth,
+      },
+      result: { keepers: [1, 2, 4], refusals: [] },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'write',
+  timeoutMs: 15_000,
+  handle: (ports, params, context) =>
+    ports.index.keep(params.dealing, params.shares, callerOf(context)),
 })
 
 const changes = defineMethod({
@@ -165,4 +196,4 @@ const packs = defineMethod({
   handle: (ports, params, context) => ports.index.packs(params.packs, callerOf(context)),
 })
 
-export const indexMethods = [state, deal, changes, charts, packs] as const
+export const indexMethods = [state, deal, keep, changes, charts, packs] as const

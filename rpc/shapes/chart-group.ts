@@ -18,6 +18,15 @@ export const stagedPacks = record({
 })
 export type StagedPacks = Static<typeof stagedPacks>
 
+export const keptBox = record({
+  keepers: Type.Array(nodeNumber, { description: 'the holders that have the box on disk' }),
+  refusals: shareReceipts.properties.refusals,
+})
+export type KeptBox = Static<typeof keptBox>
+
+export const keptBoxes = record({ items: Type.Array(keptBox, { description: 'one for each box' }) })
+export type KeptBoxes = Static<typeof keptBoxes>
+
 export const groupStatus = record({
   items: Type.Array(nullable(txStatus), {
     description: 'one for each transaction; null if the node refused it',

@@ -5,6 +5,7 @@ import * as stele from '../../client/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { indexRow, keyDealing } from '../../primitives/calls/search.ts'
 import { decode, encode } from '../../primitives/codec.ts'
+import { boxOffer } from '../../privacy/packs/share-box.ts'
 import { signPart } from '../../primitives/staff-directory-parts.ts'
 import { sequences } from '../../contracts/identity/accounts.ts'
 import { blobId, chunkHash } from '../../privacy/blob.ts'
@@ -175,12 +176,20 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   const dealing = toHex(encode(keyDealing, decode(indexRow, fromHex(row)).dealing))
   const shares = [{ node: 1, sealed: random(100) }]
   yield rpc('index_deal', { dealing, shares })
+  yield rpc('index_keep', { dealing, shares })
   yield rpc('index_changes', { after: 0 })
   yield rpc('index_charts', { subjects: [subject] })
   yield rpc('index_packs', { packs: [random()] })
   yield rpc('chart_holders')
   yield rpc('chart_deal', { subject, pack: random(), number: 1, shares })
   yield rpc('chart_stage', { packs: [{ subject, pack: random(), shares }] })
+  const id = fromHex(random())
+  const offer = {
+    pack: id,
+    dealing: { number: 1, threshold: 1, holders: [{ node: 1, root: id }] },
+    box: { node: 2, attestationKey: id, header: id, entries: [] },
+  }
+  yield rpc('chart_keep', { offers: [Buffer.from(encode(boxOffer, offer)).toString('base64')] })
   yield rpc('chart_commit', { transactions: [random(100)] })
   yield rpc('custody_status')
   yield rpc('custody_repairs')

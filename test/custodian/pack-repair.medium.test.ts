@@ -74,6 +74,7 @@ function scene(count = 1, packsPerSecond = 50) {
       }
       return { receipts, refusals: [] }
     },
+    chart_keep: () => seen.keepers && { items: [{ keepers: seen.keepers, refusals: [] }] },
     tx_send: ({ transaction }) => {
       const { dealings } = decode(
         chartsCalls.deal,
@@ -164,6 +165,18 @@ t.test('a holder that refuses its shares causes no transaction and few dealings'
   await repair.pass()
   t.same(seen.calls, [])
   t.ok(seen.slots.length <= 4)
+})
+
+t.test('under protocol 4, a missing holder that is still away gets a box', async (t) => {
+  const { seen, repair } = scene(6)
+  seen.refusing = [4]
+  seen.keepers = [1, 2, 3]
+  await repair.pass()
+  const holders = seen.calls.flat().map(({ dealing }) => dealing.holders.map(({ node }) => node))
+  t.same(
+    holders,
+    Array.from({ length: 6 }, () => [1, 2, 3, 4]),
+  )
 })
 
 t.test('a holder that always claims a loss causes ten dealings an hour', async (t) => {

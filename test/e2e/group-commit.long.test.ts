@@ -166,18 +166,20 @@ t.test("a peer's false storage receipt never reaches a transaction", async (t) =
 })
 
 t.test('writes pass a hung holder, which takes shares again once it answers', async (t) => {
-  const { client } = watched()
+  const { client, calls } = watched()
   await write(client, patients[0])
   const woken = Promise.withResolvers()
   const asked = watchPeers(t, (_, send, node) => node === 4 && woken.promise.then(() => send()))
   stragglers.patienceMs.usual = usualMs
   const stored = [...(await writeAll(client)), ...(await writeAll(client))]
   stragglers.patienceMs.usual = LONG_MS
-  t.same([distinct(stored, 'holders'), distinct(stored, 'copies')], [['1,2,3'], ['1,2,3']])
+  t.same([distinct(stored, 'holders'), distinct(stored, 'copies')], [['1,2,3,4'], ['1,2,3']])
   t.equal(asked.filter((each) => each === 'stage 4').length, 1)
   woken.resolve()
   await until(() => !stragglers.has(last.id))
-  t.same((await write(client, patients[0])).holders, [1, 2, 3, 4])
+  const { pack } = await write(client, patients[0])
+  t.ok(await last.charts.store.get(pack))
+  t.notOk(calls.slice(calls.lastIndexOf('chart_stage')).includes('chart_keep'))
 })
 
 t.test('bad base64 is refused, and an unknown patient is passed over', async (t) => {

@@ -8,12 +8,14 @@ import { packs } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { SteleError } from '../../primitives/error.ts'
 import { combineKeys, releaseShares } from '../../privacy/packs/key-shares.ts'
 import { descriptorKeyOf, openEntry, verifyServedPack } from '../../privacy/packs/pack-format.ts'
 import { shareStoreKey } from '../../privacy/packs/share-messages.ts'
 import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { until } from '../helpers/cluster.ts'
+import { eventually } from '../helpers/dev.ts'
 import { releaseRegardless } from '../helpers/dishonest-holder.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
 
@@ -163,6 +165,54 @@ t.test('the disks and keys of two members decrypt nothing, and those of three al
     t.ok(holds(kept.pack), `the search finds what member ${id} does store`)
     t.equal(secrets.filter(holds).length, 0, `member ${id} stores no key or plaintext`)
   }
+})
+
+t.test('a box counts once it is delivered, and a reader does not wait for that', async (t) => {
+  const [hospital] = institutions
+  const other = await enrol(1, 'patient')
+  await grant(other, doctor)
+  const fail = () => Promise.reject(new Error('the node is away'))
+  const held = nodes.map(({ charts }) => t.capture(charts.handoff, 'pass', async () => {}))
+  t.capture(nodes[2].charts.holder, 'accept', fail)
+  const entry = { ...entries[0], record: idInChart(other.id, new Uint8Array(16)) }
+  const input = { subject: other.id, custodian: 1, revision: 0, kinds: [], entries: [entry] }
+  await storeEntries(hospital, input, { async keepPack() {} })
+  const { groups } = await hospital.callSigned('custody_status', { consistency: 'linearizable' })
+  t.same(
+    [groups[0].holders, groups[0].live],
+    [
+      [1, 2, 3, 4],
+      [1, 2, 4],
+    ],
+  )
+  const untilWithoutSpare = (count) =>
+    eventually(
+      async () => (await fetch(`${nodes[0].metrics}/metrics`)).text(),
+      (text) => text.includes(`\nstele_packs_without_spare ${count}\n`),
+    )
+  await untilWithoutSpare(1)
+
+  t.capture(nodes[0].charts.holder, 'release', fail)
+  const asked = { subject: other.id, purpose: 'TREAT', details: DETAILS }
+  const page = await openChartPage(doctor.client, await requestChart(doctor.client, asked))
+  t.equal(toHex(page.entries[0].body.content.value), toHex(entry.content))
+  for (const each of held) each.restore()
+  await untilWithoutSpare(0)
+})
+
+t.test('the details of a denial reach a second member, also if none takes a copy', async (t) => {
+  const stranger = await enrol(2, 'clinician')
+  const { sync } = faulty.parts.network
+  const send = sync.request.bind(sync)
+  const lost = new SteleError({ code: 'P2P_TIMED_OUT', message: 'no answer', retryable: true })
+  t.capture(sync, 'request', (node, method, ...rest) =>
+    method === 'vault' ? Promise.reject(lost) : send(node, method, ...rest),
+  )
+  const asked = { subject: patient.id, purpose: 'TREAT', details: DETAILS }
+  const { decision } = await requestChart(stranger.client, asked)
+  const list = () =>
+    patient.client.callSigned('vault_mailbox_list', { request: toHex(decision.request) })
+  t.match(await eventually(list, ({ items }) => items.length > 0), { items: [{ kind: 'details' }] })
 })
 
 t.test('a node that has lost its shares is named', async (t) => {

@@ -1,6 +1,6 @@
 /**
- * Lists the packs in a share folder by chart. It may name a pack that is gone, but once it is
- * complete it misses none. A stamp in the folder ties the two together.
+ * Lists the packs in a share folder by chart, and its boxes by node. It may name one that is gone,
+ * but once it is complete it misses none. A stamp in the folder ties the two together.
  */
 import { randomUUID } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
@@ -9,6 +9,7 @@ import { replaceFile } from '../../host/durable-file.ts'
 import { firstHalf, idInChart, secondHalf } from '../../primitives/calls/pack-labels.ts'
 import { isMissing } from '../disk/disk.ts'
 import { IndexDb } from '../disk/index-db.ts'
+import type { HeldSet } from './held-pack.ts'
 
 /** The folder is listed in this many parts, by the first byte of the objects' names. */
 const BUCKETS = 256
@@ -19,6 +20,19 @@ const schema = `
   CREATE INDEX due ON held (chart, key) WHERE due = 1;
   CREATE TABLE folder (listing TEXT, bucket INTEGER, stamp TEXT, next TEXT);
   INSERT INTO folder VALUES ('', 0, NULL, NULL)`
+
+/** An index without these belongs to a folder without boxes, so it need not be built again. */
+const BOX_TABLES = [
+  `CREATE TABLE IF NOT EXISTS boxes (
+    pack BLOB, node INTEGER, number INTEGER, PRIMARY KEY (pack, node)) WITHOUT ROWID`,
+  'CREATE INDEX IF NOT EXISTS boxes_by_node ON boxes (node, pack, number)',
+]
+
+/** A pack, and the number of its newest dealing with a box for some node. */
+export interface BoxedPack {
+  readonly pack: Uint8Array
+  readonly number: number
+}
 
 interface Folder {
   readonly listing: string
@@ -50,6 +64,7 @@ export class ShareIndex {
 
   constructor(path: string, directory: string) {
     this.#db = IndexDb.open(path, { version: 1, schema })
+    for (const statement of BOX_TABLES) this.#db.run(statement)
     // Every start empties this folder, so a release without the index leaves no stamp behind.
     this.#stampPath = join(directory, 'temporary', 'stamp')
   }
@@ -109,7 +124,37 @@ export class ShareIndex {
   /** Call it after the shares are destroyed. */
   remove(pack: Uint8Array): void {
     this.#db.run('DELETE FROM held WHERE chart = ? AND key = ?', ...keyOf(pack))
+    this.setBoxes(pack, [])
     this.#needsStamp = true
+  }
+
+  /** Call it before the boxes are written. */
+  addBoxes(pack: Uint8Array, sets: readonly HeldSet[]): void {
+    for (const { set, boxes = [] } of sets) {
+      for (const { node } of boxes)
+        this.#db.run('REPLACE INTO boxes VALUES (?, ?, ?)', pack, node, set.number)
+    }
+  }
+
+  /** Call it with the sets that are on disk. */
+  setBoxes(pack: Uint8Array, sets: readonly HeldSet[]): void {
+    this.#db.transaction(() => {
+      this.#db.run('DELETE FROM boxes WHERE pack = ?', pack)
+      this.addBoxes(pack, sets)
+    })
+  }
+
+  /** The nodes for which boxes wait. */
+  *awaitedNodes(): Generator<number> {
+    const sql = 'SELECT node FROM boxes WHERE node > ? ORDER BY node LIMIT 1'
+    let row = this.#db.get<{ node: number }>(sql, 0)
+    for (; row !== undefined; row = this.#db.get(sql, row.node)) yield row.node
+  }
+
+  /** In the order of the packs' ids. */
+  boxesFor(node: number, limit: number, after: Uint8Array = Uint8Array.of(0)): BoxedPack[] {
+    const sql = 'SELECT pack, number FROM boxes WHERE node = ? AND pack > ? ORDER BY pack LIMIT ?'
+    return this.#db.all<BoxedPack>(sql, node, after, limit)
   }
 
   /** Says whether the next clean-up must look at a pack. */

@@ -1,29 +1,11 @@
 /** A node's key shares on disk: one encrypted object for each pack, with the dealings that it holds. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { array, decode, encode, fixedBytes, struct, u64 } from '../../primitives/codec.ts'
-import type { Infer } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { shareSet } from '../../privacy/packs/key-shares.ts'
 import { EncryptedFiles } from '../disk/encrypted-files.ts'
 import { KeyedLock } from '../disk/keyed-lock.ts'
+import { decodeHeld, encodeHeld, hasBoxes, HELD_BYTES_MAX } from './held-pack.ts'
+import type { HeldPack, HeldSet } from './held-pack.ts'
 import { ShareIndex } from './share-index.ts'
-
-/** The current dealing, the one before it, and attempts that are not on the ledger yet. */
-export const SETS_PER_PACK_MAX = 5
-
-const hash32 = fixedBytes(32)
-const heldSet = struct({
-  set: shareSet,
-  roots: struct({ root: hash32, descriptor: hash32, body: hash32 }),
-  storedAtMs: u64,
-})
-export type HeldSet = Infer<typeof heldSet>
-
-const heldPack = struct({
-  subject: fixedBytes(32),
-  sets: array(heldSet, { max: SETS_PER_PACK_MAX }),
-})
-export type HeldPack = Infer<typeof heldPack>
 
 export interface ShareStoreOptions {
   readonly directory: string
@@ -39,7 +21,10 @@ export class ShareStore {
 
   constructor(options: ShareStoreOptions, key: Uint8Array) {
     this.#options = options
-    this.#files = new EncryptedFiles({ directory: options.directory, appended: true }, key)
+    this.#files = new EncryptedFiles(
+      { directory: options.directory, appended: true, valueBytesMax: HELD_BYTES_MAX },
+      key,
+    )
   }
 
   get index(): ShareIndex {
@@ -77,8 +62,9 @@ export class ShareStore {
     await this.#stamp(index, false)
     for (let bucket; (bucket = index.nextBucket) !== undefined; await pause()) {
       const { listing } = index
-      for await (const { id } of this.#files.entries(onDamaged, bucket)) {
+      for await (const { id, value } of this.#files.entries(onDamaged, bucket)) {
         index.add(id)
+        index.addBoxes(id, decodeHeld(value).sets)
         await pause()
       }
       index.listed(listing, bucket)
@@ -94,7 +80,7 @@ export class ShareStore {
 
   async get(pack: Uint8Array): Promise<HeldPack | undefined> {
     const value = await this.#files.get(pack)
-    return value === undefined ? undefined : decode(heldPack, value)
+    return value === undefined ? undefined : decodeHeld(value)
   }
 
   /** The set that the ledger knows by this root. */
@@ -116,7 +102,9 @@ export class ShareStore {
       if (after === before) return
       if (after === undefined || after.sets.length === 0) return this.#destroy(pack)
       this.index.add(pack)
-      await this.#files.put(pack, encode(heldPack, after))
+      this.index.addBoxes(pack, after.sets)
+      await this.#files.put(pack, encodeHeld(after))
+      if (hasBoxes(before)) this.index.setBoxes(pack, after.sets)
     })
   }
 
@@ -135,7 +123,7 @@ export class ShareStore {
     onDamaged?: (error: unknown) => void,
   ): AsyncGenerator<HeldPack & { readonly pack: Uint8Array }> {
     for await (const { id, value } of this.#files.entries(onDamaged))
-      yield { ...decode(heldPack, value), pack: id }
+      yield { ...decodeHeld(value), pack: id }
   }
 }
 

@@ -67,6 +67,8 @@ t.test('groups split by who lost what, and ignore reports on earlier dealings', 
     const page = pageOf(index.groups(answers), skip, 2).map(({ pack }) => pack)
     t.same(page, order.slice(skip, skip + 2), 'the most endangered come first')
   }
+  index.set('ff', { ...placement, number: 1, holders: [1, 2, 3] })
+  t.equal(pageOf(index.groups(answers), 0, 1)[0].pack, 'ff', 'but one that lacks a holder leads')
 })
 
 t.test('a large map counts and pages its packs without reading them all', async (t) => {

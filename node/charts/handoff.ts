@@ -1,0 +1,173 @@
+/** Hands the boxes that this node keeps to their holders, and takes those that others kept for it. */
+import type { Changes } from '../../host/changes.ts'
+import { repeat } from '../../host/repeat.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { array, boolean, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { shareBox } from '../../privacy/packs/share-box.ts'
+import type { ShareStore } from '../../vault/shares/share-store.ts'
+import type { NodeParts } from '../runtime/node-parts.ts'
+import type { BoxKeeper, DueBox } from './box-keeper.ts'
+import type { ShareHolder } from './share-holder.ts'
+
+const METHODS = { handOver: 'boxes', ask: 'boxes-wanted' } as const
+const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 2_000 } as const
+/** A fetch must end before the release that waits for it times out. */
+const TIMEOUT_MS = { handOver: 10_000, ask: 4_000 } as const
+/** So many boxes of full packs fit in one message. */
+const BOXES_AT_ONCE = 10
+const PACKS_PER_PAGE = 40
+/** One node's turn, so that a long backlog does not hold up the others. */
+const PAGES_PER_TURN = 64
+
+const parcel = array(struct({ pack: fixedBytes(32), number: u32, box: shareBox }), {
+  max: BOXES_AT_ONCE,
+})
+/** For each box, whether the holder has its shares on disk. */
+const confirmations = array(boolean, { max: BOXES_AT_ONCE })
+const wantedPacks = array(fixedBytes(32), { max: PAGE_LIMITS.packsMax })
+
+export interface HandoffParts {
+  readonly parts: Pick<NodeParts, 'config' | 'network' | 'rules'>
+  readonly store: Pick<ShareStore, 'index'>
+  readonly keeper: BoxKeeper
+  readonly holder: Pick<ShareHolder, 'acceptBox'>
+  /** Called when shares have arrived that this node may have reported as lost. */
+  readonly onTaken: (pack: Uint8Array) => void
+  readonly logger: Logger
+  readonly changes?: Changes
+}
+
+export class Handoff {
+  readonly #with: HandoffParts
+  readonly #stop = new AbortController()
+  /** Node → the pack at which its last turn ended. Boxes that it refuses thus block no others. */
+  readonly #cursors = new Map<number, Uint8Array | undefined>()
+  #running: Promise<void> | undefined
+
+  constructor(collaborators: HandoffParts) {
+    this.#with = collaborators
+  }
+
+  /** Answers the other nodes. */
+  listen(): void {
+    const { parts } = this.#with
+    parts.network.sync.handle(METHODS.handOver, async (from, body) => {
+      const boxes = this.#isVoter(from) ? decode(parcel, body) : []
+      return encode(confirmations, await Promise.all(boxes.map((box) => this.#take(from, box))))
+    })
+    parts.network.sync.handle(METHODS.ask, async (from, body) => {
+      if (this.#isVoter(from)) await this.#handOver(from, decode(wantedPacks, body))
+      return encode(boolean, true)
+    })
+  }
+
+  start(): void {
+    const { store, logger, changes } = this.#with
+    this.listen()
+    const failure = 'key shares could not be handed over'
+    const hasWorkLeft = (): boolean => store.index.awaitedNodes().next().done !== true
+    const context = { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft }
+    this.#running ??= repeat(SCHEDULE, context, () => this.pass())
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  /** Gives a turn to each node that is back. The turn of one that has left deletes its boxes. */
+  async pass(): Promise<void> {
+    const { parts, store } = this.#with
+    const connected = parts.network.peers.connectedNodes()
+    for (const node of store.index.awaitedNodes())
+      if (connected.includes(node) || !this.#isVoter(node)) await this.#turnOf(node)
+  }
+
+  /** Asks the other voters to hand over these packs' boxes now, until `isDone` or all have tried. */
+  fetch(packs: Uint8Array[], isDone: () => Promise<boolean>): Promise<void> {
+    const { config, rules } = this.#with.parts
+    const others = rules.members.voters.filter(({ node }) => node !== config.node)
+    return new Promise((resolve, reject) => {
+      const asking = others.map(async ({ node }) => {
+        await this.#request(node, 'ask', encode(wantedPacks, packs))
+        if (await isDone()) resolve()
+      })
+      Promise.all(asking).then(() => resolve(), reject)
+    })
+  }
+
+  async #turnOf(node: number): Promise<void> {
+    const { store, logger } = this.#with
+    let count = 0
+    for (let pages = 0; pages < PAGES_PER_TURN && !this.#stop.signal.aborted; pages++) {
+      const page = store.index.boxesFor(node, PACKS_PER_PAGE, this.#cursors.get(node))
+      const packs = page.map(({ pack }) => pack)
+      this.#cursors.set(node, packs[PACKS_PER_PAGE - 1])
+      const { offered, taken } = await this.#handOver(node, packs)
+      count += taken
+      // A node that takes nothing is hung, full, or still behind.
+      if (packs.length < PACKS_PER_PAGE || (offered > 0 && taken === 0)) break
+    }
+    if (count > 0) logger.info({ holder: node, count }, 'key shares were handed over')
+  }
+
+  async #handOver(
+    node: number,
+    packs: readonly Uint8Array[],
+  ): Promise<{ readonly offered: number; readonly taken: number }> {
+    const { keeper, logger } = this.#with
+    const finding = packs.map((pack) =>
+      keeper.due(pack, node).catch((error: unknown) => {
+        if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+        logger.error({ error }, 'a share file is damaged')
+        return []
+      }),
+    )
+    const due = (await Promise.all(finding)).flat()
+    const taken: DueBox[] = []
+    for (let at = 0; at < due.length; at += BOXES_AT_ONCE) {
+      const sent = due.slice(at, at + BOXES_AT_ONCE)
+      const answer = await this.#request(node, 'handOver', encode(parcel, sent))
+      if (answer === undefined) break
+      const confirmed = decode(confirmations, answer)
+      taken.push(...sent.filter((_, i) => confirmed[i]))
+    }
+    await Promise.all(taken.map((box) => keeper.forget(box)))
+    return { offered: due.length, taken: taken.length }
+  }
+
+  async #take(from: number, { pack, number, box }: DueBox): Promise<boolean> {
+    const { holder, onTaken, logger } = this.#with
+    try {
+      await holder.acceptBox(pack, number, box)
+      onTaken(pack)
+      return true
+    } catch (error) {
+      if (!(error instanceof SteleError)) throw error
+      // This is usual while the node catches up. If it lasts, the pack is listed for repair.
+      logger.debug({ code: error.code, from }, 'a box of key shares was not taken')
+      return false
+    }
+  }
+
+  async #request(
+    node: number,
+    kind: keyof typeof METHODS,
+    body: Uint8Array,
+  ): Promise<Uint8Array | undefined> {
+    const { parts, logger } = this.#with
+    const options = { timeoutMs: TIMEOUT_MS[kind], signal: this.#stop.signal }
+    try {
+      return await parts.network.sync.request(node, METHODS[kind], body, options)
+    } catch (error) {
+      logger.debug({ node, code: errorCode(error) }, 'a holder of key shares did not answer')
+      return undefined
+    }
+  }
+
+  #isVoter(id: number): boolean {
+    return this.#with.parts.rules.members.voters.some(({ node }) => node === id)
+  }
+}
