@@ -4,6 +4,7 @@ import { ownPassphrase } from '../../keystore/key-passphrase.ts'
 import { readNewPassphrase } from '../../keystore/new-passphrase.ts'
 import type { SetupOptions } from '../setup/answers.ts'
 import { print, printJson, say, table } from '../support/output.ts'
+import { SMALL_NETWORK_ADVICE, SMALL_NETWORK_RISK } from '../support/small-network.ts'
 import { usage } from '../support/usage.ts'
 
 type Options = SetupOptions & {
@@ -92,5 +93,8 @@ async function create(options: Options): Promise<void> {
 ${table([...Object.entries(site.urls), ['offline', site.offline]])}
 
 Next, with the same --dir: \`stele network found\`, or \`stele network join CODE\`.
-Then take the offline folder off this machine, and keep two copies. No backup opens without it.`)
+Then take the offline folder off this machine, and keep two copies. No backup opens without it.
+
+Plan for four members or more: ${SMALL_NETWORK_RISK}.
+${SMALL_NETWORK_ADVICE}`)
 }

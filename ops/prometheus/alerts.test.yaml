@@ -139,6 +139,23 @@ tests:
               runbook_url: docs/operators/runbooks.md#stelelossaccepted
       - { eval_time: 140m, alertname: SteleLossAccepted, exp_alerts: [] }
 
+  - name: packs have no spare holder, which is no news in a small network
+    interval: 1m
+    input_series:
+      - { series: 'stele_packs_without_spare{instance="a"}', values: '0x4 11x30' }
+      - { series: 'stele_raft_voters{instance="a"}', values: '4x60' }
+      - { series: 'stele_packs_without_spare{instance="small"}', values: '5x60' }
+      - { series: 'stele_raft_voters{instance="small"}', values: '3x60' }
+    alert_rule_test:
+      - { eval_time: 19m, alertname: StelePacksWithoutSpare, exp_alerts: [] }
+      - eval_time: 21m
+        alertname: StelePacksWithoutSpare
+        exp_alerts:
+          - exp_labels: { severity: page, instance: a }
+            exp_annotations:
+              summary: one more lost machine could destroy 11 packs of a; run stele custody status
+              runbook_url: docs/operators/runbooks.md#stelepackswithoutspare
+
   - name: a custodian lacks its keys
     interval: 1m
     input_series:

@@ -4,6 +4,7 @@ import { chmodSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:f
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
+import { checkDurability } from '../../cli/commands/doctor/durability.ts'
 import { examine } from '../../cli/commands/doctor/examine.ts'
 import { judgeDisk } from '../../cli/commands/doctor/files.ts'
 import { formatFindings } from '../../cli/commands/doctor/finding.ts'
@@ -169,4 +170,11 @@ t.test('rules that wait for the vote, and read-back accounts without an approval
   ])
   t.match(findings[0], { status: 'warn', text: /aa reads every chart/, next: /member upgrade/ })
   t.match(findings[1], { status: 'warn', text: /bb is not approved/, next: /read-back approve/ })
+})
+
+t.test('a network that a lost machine can harm is told why', async (t) => {
+  const of = (protocol, voters) => checkDurability({ value: { protocol, quorum: { voters } } })
+  t.match(of(4, 4), [{ status: /^ok$/ }])
+  t.match(of(3, 4), [{ status: /^warn$/, text: /until protocol 4/, next: /member upgrade/ }])
+  t.match(of(4, 3), [{ status: /^warn$/, text: /fewer than four members/ }])
 })

@@ -3,6 +3,7 @@ import { askCluster, askMetrics } from './ask.ts'
 import { checkAuthority } from './authority.ts'
 import { checkBackup } from './backup.ts'
 import { checkClock } from './clock.ts'
+import { checkDurability } from './durability.ts'
 import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
 import type { Finding } from './finding.ts'
 import { checkKeyStore, checkPeers, checkShares, checkVersions } from './network.ts'
@@ -35,6 +36,7 @@ export async function examine(
     ...(await checkBackup(site)),
     ...peers,
     ...checkShares(metrics),
+    ...checkDurability(cluster),
     ...checkVersions(cluster),
     ...checkAuthority(cluster),
   ]

@@ -99,7 +99,8 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
   if (packs === 0) return [found.ok(`this institution has no packs${lost}`)]
   if (spare > 0) return [found.ok(`readable packs: ${packs}; holders to spare: ${spare}${lost}`)]
   const next = `Stop no further node. A spare holder takes four members. ${status}`
-  return [found.warn(`readable packs: ${packs}; no holder can be spared${lost}`, next)]
+  const risk = `one more lost machine could destroy ${count('packs_without_spare')}`
+  return [found.warn(`readable packs: ${packs}; no holder can be spared, so ${risk}${lost}`, next)]
 }
 
 /** Whether a stopped custodian has its key store. A running one compares it with the ledger. */

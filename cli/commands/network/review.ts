@@ -7,6 +7,7 @@ import { chainIdOf, type GenesisMember } from '../../../primitives/genesis.ts'
 import { mustMatch, networkFingerprint, shortFingerprint } from '../../support/fingerprint.ts'
 import { cardHash } from '../../support/membership-change.ts'
 import { plain, print, printJson, say, table } from '../../support/output.ts'
+import { MEMBERS_FOR_A_SPARE, SMALL_NETWORK_RISK } from '../../support/small-network.ts'
 import type { Offer } from './messages.ts'
 
 export interface ReviewOptions {
@@ -76,10 +77,7 @@ export async function review(
     print(`\n${table([['MEMBER', 'NAME', 'ADDRESS'], ...rows])}\n`)
     report(options, 'fingerprint', { network, fingerprint })
   }
-  if (members.length < 4)
-    say(
-      'warning: with fewer than four members, one failure stops all reading, and a lost disk can destroy records',
-    )
+  if (members.length < MEMBERS_FOR_A_SPARE) say(`warning: ${SMALL_NETWORK_RISK}`)
   if (options.fingerprint !== undefined) return mustMatch(options.fingerprint, fingerprint)
   const who = roster === null ? 'every institution on this list' : 'the other institution'
   if (
