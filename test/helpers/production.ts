@@ -1,12 +1,12 @@
 // Four institutions on a production network: TLS, a status token each, and twelve real processes.
 import { randomUUID } from 'node:crypto'
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { approveDevClients } from '../../cli/demo/approve-clients.ts'
 import { startChild } from '../../cli/devnet/children.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
-import { composeGenesis } from '../../cli/support/member-file.ts'
+import { composeGenesis, writeMemberFile } from '../../cli/support/member-file.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -38,12 +38,13 @@ const PORTS = [...ROLES, 'p2p', 'rpc', 'portal', 'fhir', 'mllp']
 const HOST = '127.0.0.1'
 const TOKEN_MS = 120_000
 
-async function planSite(directory, member) {
+async function planSite(directory, member, node = member) {
   const free = await freePorts(PORTS.length)
   const ports = Object.fromEntries(PORTS.map((name, i) => [name, free[i]]))
   const name = `hospital-${member}`
   return {
     member,
+    node,
     name,
     ports,
     folder: join(directory, name),
@@ -59,14 +60,14 @@ async function planSite(directory, member) {
 
 /** What `stele keygen` writes, with a cheap key derivation, and then the gateway's files. */
 async function writeSite(site, sites, authority) {
-  const { member, name, folder, ports, passphrase, addresses } = site
+  const { member, node, name, folder, ports, passphrase, addresses } = site
   const write = (file, text) => writeFileSync(join(folder, file), text, { mode: 0o600 })
   makePrivateFolder(folder)
   write('passphrase', passphrase)
   const { config, custodian } = writeMemberConfigs({
     folder,
     member,
-    node: member,
+    node,
     genesis: 'genesis.json',
     passphraseFile: 'passphrase',
     listen: addresses,
@@ -100,15 +101,16 @@ async function writeSite(site, sites, authority) {
     admin: { port: ports.gateway },
     clients: [{ ...feed, scopes: 'system/*.cruds', role: 'physician', readBack: true }],
   })
-  return createMemberKeys({ ...site, node: member, cost: KEYSTORE_TEST_COST })
+  return createMemberKeys({ ...site, cost: KEYSTORE_TEST_COST })
 }
 
 class ProductionNetwork {
   #institutions = []
   #tokens = new Map()
 
-  constructor(sites, ca) {
-    Object.assign(this, { sites, ca, env: { STELE_TLS_CA: ca } })
+  constructor(sites, authority) {
+    const { ca } = authority
+    Object.assign(this, { sites, authority, ca, env: { STELE_TLS_CA: ca } })
   }
 
   site = (member = 1) => this.sites[member - 1]
@@ -200,6 +202,18 @@ class ProductionNetwork {
     await this.ready(member, 'gateway')
   }
 
+  /** Writes the folder of a member that is to join. Its node also needs `peers.json` there. */
+  async addSite(member, node) {
+    const site = await planSite(dirname(this.folderOf(1)), member, node)
+    const { folder } = site
+    this.sites.push(site)
+    const card = join(folder, 'member.json')
+    writeMemberFile(card, await writeSite(site, this.sites, this.authority))
+    cpSync(join(this.folderOf(1), 'genesis.json'), join(folder, 'genesis.json'))
+    await setYamlValue(this.configOf(member, 'node'), ['p2p', 'peers'], 'peers.json')
+    return { folder, card }
+  }
+
   async stop() {
     await Promise.all(this.#institutions.map((each) => each.close()))
     await Promise.all(
@@ -216,16 +230,17 @@ class ProductionNetwork {
 export async function startProduction(
   t,
   directory,
-  { members = MEMBERS.length, serving = MEMBERS, configure } = {},
+  { members = MEMBERS.length, serving = MEMBERS, protocol, configure } = {},
 ) {
   const authority = createAuthority(directory)
   const sites = []
   for (const member of MEMBERS.slice(0, members)) sites.push(await planSite(directory, member))
   const founders = await Promise.all(sites.map((site) => writeSite(site, sites, authority)))
   const { genesis } = composeGenesis('region', 'production', Date.now(), founders)
-  for (const { folder } of sites) writeGenesis(join(folder, 'genesis.json'), genesis)
+  for (const { folder } of sites)
+    writeGenesis(join(folder, 'genesis.json'), { ...genesis, v: protocol ?? genesis.v })
 
-  const net = new ProductionNetwork(sites, authority.ca)
+  const net = new ProductionNetwork(sites, authority)
   const trusted = getCACertificates()
   setDefaultCACertificates([...trusted, readFileSync(authority.ca, 'utf8')])
   t.teardown(async () => {

@@ -15,15 +15,19 @@ const READER = 2
 const LANES = Array.from({ length: 14 })
 
 /** The keys follow from the account, so that a kept network can be compared again. */
-async function claimAndConsent({ chain, transport, institution }, account) {
-  const { client, door } = institution(HOSPITAL)
+export async function claimAndConsent(
+  { chain, transport, institution },
+  account,
+  { keeper = HOSPITAL, reader = READER } = {},
+) {
+  const { client, door } = institution(keeper)
   const keys = keysFromSeeds(
     ...['sign', 'seal'].map((use) => hash('sha256', use + toHex(account), 'buffer')),
   )
   const signKey = ed25519KeyId(keys.signer.publicKey)
   await claimAccount(client, { account, signKey, sealKey: keys.sealKeys.publicKey })
   const patient = createClient({ chain, transport, account: { id: account, ...keys } })
-  const terms = { grantee: { member: READER }, purposes: ['TREAT'], days: 2 }
+  const terms = { grantee: { member: reader }, purposes: ['TREAT'], days: 2 }
   await grantConsent(patient, terms, createTagDictionary(await door.tagKey(account)))
   return patient
 }

@@ -1,6 +1,9 @@
 // The list of outages, without a network. outages.long.test.ts plays some of them.
+import { readFileSync } from 'node:fs'
+import { matchesGlob } from 'node:path'
 import t from 'tap'
 import { CASES } from './cases.ts'
+import { pairsOf } from './pairs.ts'
 
 /** Stands in for the network, and records what is done to its processes. */
 function recorder() {
@@ -30,4 +33,13 @@ t.test('each of the twelve processes is killed and frozen alone, and then cured'
 
 t.test('each case has a name of its own, by which the command chooses it', async (t) => {
   t.equal(new Set(CASES.map(({ name }) => name)).size, CASES.length)
+})
+
+t.test("each case belongs to one row of the operators' table, and no row names none", async (t) => {
+  const page = readFileSync(new URL('../../docs/operators/failures.md', import.meta.url), 'utf8')
+  const patterns = [...page.matchAll(/\| `([\w*-]+)` \|$/gm)].map(([, pattern]) => pattern)
+  const names = [...CASES, ...pairsOf(1)].map(({ name }) => name)
+  const rows = patterns.map((pattern) => names.filter((name) => matchesGlob(name, pattern)))
+  t.same(rows.flat().sort(), names.sort())
+  t.ok(rows.every(({ length }) => length > 0))
 })

@@ -7,7 +7,7 @@ const ROLES = ['node', 'custodian', 'gateway']
 const NO_ANSWER = /^0 /
 
 /** Each begins a fault, and returns its cure. */
-const FAULTS = {
+export const FAULTS = {
   async kill(net, member, role) {
     await net.kill(member, role)
     return () => net.start(member, role)

@@ -5,20 +5,28 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { CASES } from './cases.ts'
 import { enterNamespace, whyNoNamespace } from './namespace.ts'
+import { pairsOf } from './pairs.ts'
 
 const HELP = `Kills, freezes and cuts off each process of four production institutions in turn, under the simulated
-hospital's feed. It also fills disks, and takes the network down.
+hospital's feed. It also fills disks, and takes the network down. In a pair of faults, one node is away
+while another institution is killed or destroyed. The pairs come last.
 
 Usage: npm run sim:outages -- [options] [PATTERN...]
 
-  PATTERN       A regular expression for the cases to play, in the order given. Default: all.
+  PATTERN       A regular expression for the cases to play, in the order given. Default: all single faults.
+                One that starts with "pair" chooses among the pairs.
+  --pairs N     Play N of the 48 pairs, chosen by the seed.
+  --without handoff
+                Run under protocol 3, which keeps no shares for an absent node. A pair must then fail.
   --list        Print the chosen cases, and start nothing.
-  --seed N      Fixes the patients and messages, but not the timing. Default: 1.
+  --seed N      Fixes the patients, the messages and the pairs, but not the timing. Default: 1.
   --messages N  Messages of the feed in each case. Default: 20.
 
 Examples:
   npm run sim:outages -- kill-node-1 freeze-node-2
   npm run sim:outages -- '^cut' disk
+  npm run sim:outages -- --pairs 30 --messages 4
+  npm run sim:outages -- pair-freeze-destroy-writes --without handoff
 
 Exit code: 0 all held, 1 something did not, 2 wrong options or a missing tool.`
 
@@ -28,19 +36,33 @@ function readOptions() {
     options: {
       seed: { type: 'string', default: '1' },
       messages: { type: 'string', default: '20' },
+      pairs: { type: 'string' },
+      without: { type: 'string' },
       list: { type: 'boolean' },
       help: { type: 'boolean', short: 'h' },
     },
   })
-  for (const name of ['seed', 'messages'])
-    if (!/^[1-9]\d{0,8}$/.test(values[name]))
+  for (const name of ['seed', 'messages', 'pairs'])
+    if (name in values && !/^[1-9]\d{0,8}$/.test(values[name]))
       throw new Error(`--${name} needs a positive whole number`)
-  const outages = (positionals.length > 0 ? positionals : ['']).flatMap((pattern) => {
-    const found = CASES.filter(({ name }) => new RegExp(pattern).test(name))
+  if (![undefined, 'handoff'].includes(values.without))
+    throw new Error('--without takes only "handoff"')
+  const pairs = pairsOf(Number(values.seed))
+  const patterns = positionals.length > 0 || values.pairs ? positionals : ['']
+  const chosen = patterns.flatMap((pattern) => {
+    const found = (/^\^?pair/.test(pattern) ? pairs : CASES).filter(({ name }) =>
+      new RegExp(pattern).test(name),
+    )
     if (found.length === 0) throw new Error(`no case matches "${pattern}"`)
     return found
   })
-  return { ...values, outages, seed: Number(values.seed), share: Number(values.messages) }
+  const outages = [
+    ...chosen.filter((each) => CASES.includes(each)),
+    ...chosen.filter((each) => pairs.includes(each)),
+    ...pairs.slice(0, Number(values.pairs ?? 0)),
+  ]
+  const protocol = values.without && 3
+  return { ...values, outages, protocol, seed: Number(values.seed), share: Number(values.messages) }
 }
 
 function exit(code, text) {

@@ -4,20 +4,29 @@ import t from 'tap'
 import { bySize } from '../helpers/size.ts'
 import { CASES } from './cases.ts'
 import { whyNoNamespace } from './namespace.ts'
+import { pairsOf } from './pairs.ts'
 
+const ALL = [...CASES, ...pairsOf(1)]
 const { names, messages } = bySize({
   usual: {
-    names: ['kill-node-1', 'freeze-node-2', 'cut-custodian-2', 'disk-custodian', 'network-kill'],
+    names: [
+      'kill-node-1',
+      'freeze-node-2',
+      'cut-custodian-2',
+      'disk-custodian',
+      'network-kill',
+      'pair-freeze-destroy-writes',
+    ],
     messages: 6,
   },
-  full: { names: CASES.map(({ name }) => name), messages: 20 },
+  full: { names: ALL.map(({ name }) => name), messages: 20 },
 })
 
 t.setTimeout(0)
 const skip = whyNoNamespace()
 if (skip) t.test('dropped packets and full disks', { skip })
 const chosen = names.filter(
-  (name) => !skip || !CASES.find((each) => each.name === name).needsNamespace,
+  (name) => !skip || !ALL.find((each) => each.name === name).needsNamespace,
 )
 const { NODE_OPTIONS: _preloads, ...env } = process.env
 const { error, stdout, stderr } = await new Promise((resolve) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '../helpers/dev.ts'
 import { newClerk } from '../helpers/feed.ts'
-import { MEMBERS, ROLES, startProduction } from '../helpers/production.ts'
+import { ROLES, startProduction } from '../helpers/production.ts'
 import { compare } from '../hospital/compare.ts'
 import { Connection, HOSPITAL, PATIENCE_MS, persist } from '../hospital/engine.ts'
 import { review, sendAll } from '../hospital/feed.ts'
@@ -12,7 +12,10 @@ import { simulate } from '../hospital/model/hospital.ts'
 import { newRun } from '../hospital/run.ts'
 import { SmallDisk } from '../nemesis/disk.ts'
 import { DISK_MIB } from './cases.ts'
+import { checkProbes, checkRefusal, untilAllHold } from './checks.ts'
 import { isInside, startInGroups } from './namespace.ts'
+import { Operator } from './operator.ts'
+import { playPair } from './play-pair.ts'
 import { Ward } from './ward.ts'
 
 const CONNECTIONS = 4
@@ -47,23 +50,9 @@ function startFeed(run) {
   }
 }
 
-function checkProbes(net, { affected = [], probes } = {}) {
-  const check = (member, role) => {
-    const expected = (affected.includes(member) && probes[role]) || /^200 /
-    const ask = async () => ({ member, role, ...(await net.probe(member, role, 7_000)) })
-    return eventually(ask, ({ status, text }) => expected.test(`${status} ${text}`))
-  }
-  const rolesOf = (member) => ROLES.filter((role) => net.child(member, role))
-  return Promise.all(
-    MEMBERS.flatMap((member) => rolesOf(member).map((role) => check(member, role))),
-  )
-}
-
-async function checkRefusal({ net, member }, refusal, ...request) {
-  const { status, text, headers } = await net.fhir(member, ...request)
-  assert.match(text, refusal)
-  assert.equal(status, 503)
-  assert.ok(headers.has('retry-after'))
+function timed(say) {
+  const startMs = performance.now()
+  return (what) => say(`  ${((performance.now() - startMs) / 1000).toFixed(1)} s: ${what}`)
 }
 
 async function play({ net, wards, feed, share }, outage, say) {
@@ -71,8 +60,7 @@ async function play({ net, wards, feed, share }, outage, say) {
   await feed.send(1)
   await Promise.all(wards.map(({ member }) => persist(() => net.signInAgain(member))))
   const cure = await outage.begin(net)
-  const startMs = performance.now()
-  const tell = (what) => say(`  ${((performance.now() - startMs) / 1000).toFixed(1)} s: ${what}`)
+  const tell = timed(say)
   const fed = feed.send(share).then(() => tell('the feed has sent its share'))
   const probed = checkProbes(net, outage).then(() => tell('every probe is true'))
   const delayed = [fed]
@@ -110,24 +98,23 @@ async function play({ net, wards, feed, share }, outage, say) {
   tell('the fault ends')
   await Promise.all([...delayed, checkProbes(net)])
   tell('all is ready')
-  // A record written during a node's outage has three holders, and needs them all until it is repaired.
-  const { client } = net.institution(HOSPITAL)
-  const lacking = async () => {
-    const { groups } = await client.callSigned('custody_status', { consistency: 'linearizable' })
-    return groups.filter(({ live }) => live.length < MEMBERS.length)
-  }
-  tell(`${(await eventually(lacking, () => true)).length} groups of records lack a holder`)
-  await eventually(lacking, ({ length }) => length === 0, PATIENCE_MS)
+  await untilAllHold(net)
   tell('every node holds its shares')
 }
 
 /** Throws if a promise is broken. `t` needs only `teardown`. */
-export async function runOutages(t, { outages, folder, seed, share }, say) {
+export async function runOutages(t, { outages, folder, seed, share, protocol }, say) {
   // The second hospital reads the charts at the end.
   const serving = [...new Set([HOSPITAL, 2, ...outages.flatMap((each) => each.serving)])]
   function configure(net) {
     if (!isInside()) return
     startInGroups(net)
+    net.nodeDisks = {}
+    for (const { absence, away } of outages) {
+      if (absence !== 'full' || net.nodeDisks[away]) continue
+      net.nodeDisks[away] = new SmallDisk(join(net.folderOf(away), FOLDERS.node), DISK_MIB)
+      t.teardown(() => net.nodeDisks[away].unmount())
+    }
     net.disks = {}
     for (const role of ROLES.filter((each) =>
       outages.some(({ name }) => name === `disk-${each}`),
@@ -136,26 +123,34 @@ export async function runOutages(t, { outages, folder, seed, share }, say) {
       t.teardown(() => net.disks[role].unmount())
     }
   }
-  const net = await startProduction(t, folder, { serving, configure })
+  const net = await startProduction(t, folder, { serving, protocol, configure })
   const clerk = await newClerk(net.institution(HOSPITAL))
   net.person = async () => ({ client: clerk })
   const wards = serving.map((member) => new Ward(net, member))
   await Promise.all(wards.map((ward) => ward.write().then(() => ward.verify())))
 
-  let wanted = outages.length * (share + 2 * CONNECTIONS)
+  const pairs = outages.filter(({ loss }) => loss !== undefined)
+  const operator = new Operator(net)
+  const firstBackups = {}
+  for (const { victim } of pairs.filter(({ loss }) => loss === 'rewind'))
+    firstBackups[victim] ??= await operator.backUp(victim)
+
+  let wanted = (outages.length + pairs.length) * (share + 2 * CONNECTIONS)
   const stories = simulate(seed, wanted).filter(
     ({ messages }) => (wanted -= messages.length) > -messages.length,
   )
   const run = newRun(net, stories, say)
   const feed = startFeed(run)
+  const scene = { net, wards, feed, share, operator, firstBackups, shared: [] }
   for (const [at, outage] of outages.entries()) {
     say(`${outage.name} (${at + 1} of ${outages.length}), at ${Math.round(process.uptime())} s`)
     assert.ok(run.counts.sent < run.counts.messages, 'the feed has messages left')
-    await play({ net, wards, feed, share }, outage, say)
+    await (pairs.includes(outage) ? playPair(scene, outage, timed(say)) : play(scene, outage, say))
   }
   say('Comparing the charts with the truth')
   await Promise.all([feed.send(Infinity), feed.done])
   await Promise.all([compare(run), ...wards.map((ward) => ward.verify())])
+  for (const ward of scene.shared) await ward.verifyAtReader()
   assert.deepEqual(run.faults, {})
   return run.counts
 }

@@ -1,6 +1,8 @@
 // One patient at one hospital, whose results show whether that hospital can write and read.
 import assert from 'node:assert/strict'
+import { fromHex } from '../../primitives/bytes.ts'
 import { newNumber, pid, resultOf } from '../helpers/feed.ts'
+import { claimAndConsent } from '../hospital/compare.ts'
 import { Connection, persist, request } from '../hospital/engine.ts'
 
 export class Ward {
@@ -27,21 +29,39 @@ export class Ward {
     assert.equal(outcome, 'accepted', answer)
   }
 
-  async #search(query) {
-    const { status, json, text } = await persist(() => request(this.net, this.member, 'GET', query))
+  async #search(query, member = this.member) {
+    const { status, json, text } = await persist(() => request(this.net, member, 'GET', query))
     assert.equal(status, 200, text)
     return (json.entry ?? []).map(({ resource }) => resource)
   }
 
-  async read() {
-    const results = await this.#search(`Observation?patient=${this.#patient}&_count=200`)
+  async read(member = this.member) {
+    const results = await this.#search(`Observation?patient=${this.#patient}&_count=200`, member)
+    const warnings = results.filter(({ resourceType }) => resourceType !== 'Observation')
+    assert.equal(warnings.length, 0, JSON.stringify(warnings))
     return results.map(({ valueQuantity }) => valueQuantity.value).sort((a, b) => a - b)
   }
 
-  async verify() {
+  async #find() {
     const patients = await this.#search(`Patient?identifier=${this.#number.split('^')[0]}`)
     assert.equal(patients.length, 1)
-    this.#patient = patients[0].id
+    return patients[0].id
+  }
+
+  async verify() {
+    this.#patient = await this.#find()
     assert.deepEqual(await this.read(), this.#values, 'each result is stored once')
+  }
+
+  /** The patient consents to another hospital's reading. */
+  async shareWith(reader) {
+    this.#patient = await this.#find()
+    this.reader = reader
+    const between = { keeper: this.member, reader }
+    await persist(() => claimAndConsent(this.net, fromHex(this.#patient), between))
+  }
+
+  async verifyAtReader() {
+    assert.deepEqual(await this.read(this.reader), this.#values, 'the reader gets each result')
   }
 }

@@ -1,0 +1,34 @@
+// What must be true of the network during an outage, and after it.
+import assert from 'node:assert/strict'
+import { eventually } from '../helpers/dev.ts'
+import { MEMBERS, ROLES } from '../helpers/production.ts'
+import { HOSPITAL, PATIENCE_MS } from '../hospital/engine.ts'
+
+export function checkProbes(net, { affected = [], probes } = {}) {
+  const check = (member, role) => {
+    const expected = (affected.includes(member) && probes[role]) || /^200 /
+    const ask = async () => ({ member, role, ...(await net.probe(member, role, 7_000)) })
+    return eventually(ask, ({ status, text }) => expected.test(`${status} ${text}`))
+  }
+  const rolesOf = (member) => ROLES.filter((role) => net.child(member, role))
+  return Promise.all(
+    MEMBERS.flatMap((member) => rolesOf(member).map((role) => check(member, role))),
+  )
+}
+
+export async function checkRefusal({ net, member }, refusal, ...request) {
+  const { status, text, headers } = await net.fhir(member, ...request)
+  assert.match(text, refusal)
+  assert.equal(status, 503)
+  assert.ok(headers.has('retry-after'))
+}
+
+/** Waits until every voter has its shares of every pack. Only then can the next node be spared. */
+export function untilAllHold(net) {
+  const { client } = net.institution(HOSPITAL)
+  const ask = () => client.callSigned('custody_status', { consistency: 'linearizable' })
+  const isWhole = ({ voters, groups, checking }) =>
+    checking.length === 0 &&
+    groups.every(({ live, repairable }) => live.length === voters.length && !repairable)
+  return eventually(ask, isWhole, PATIENCE_MS)
+}

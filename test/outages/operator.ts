@@ -1,0 +1,110 @@
+// What operators do on the command line: back up, restore by the printed steps, and change members.
+import assert from 'node:assert/strict'
+import { execFile } from 'node:child_process'
+import { cpSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { LAUNCHER } from '../../cli/devnet/children.ts'
+import { eventually } from '../helpers/dev.ts'
+import { MEMBERS } from '../helpers/production.ts'
+import { PATIENCE_MS } from '../hospital/engine.ts'
+
+const OWN_KEYS = ['--config', 'custodian.yaml', '--governance', 'governance.json']
+/** What a backup does not hold, or a restore moves. */
+const KEPT_SAFE = ['passphrase', 'status-token', 'tls', 'governance.json']
+
+export class Operator {
+  #net
+
+  constructor(net) {
+    this.#net = net
+    for (const member of MEMBERS) {
+      for (const name of KEPT_SAFE)
+        cpSync(join(net.folderOf(member), name), this.#safe(member, name), { recursive: true })
+    }
+  }
+
+  #safe = (member, name = '') => join(`${this.#net.folderOf(member)}-safe`, name)
+
+  /** Returns what the command printed. */
+  async #stele(cwd, args, expected = 0) {
+    const options = { cwd, env: { ...process.env, ...this.#net.env } }
+    const { code, stdout, stderr } = await new Promise((resolve) =>
+      execFile(LAUNCHER, args, options, (error, stdout, stderr) =>
+        resolve({ code: error === null ? 0 : error.code, stdout, stderr }),
+      ),
+    )
+    assert.equal(code, expected, `stele ${args.join(' ')}\n${stdout}${stderr}`)
+    return stdout.trim()
+  }
+
+  #at = (member, ...rest) => this.#stele(this.#net.folderOf(member), ...rest)
+
+  membership = () => this.#net.institution().client.call('cluster_membership', {})
+
+  async #vote(command, members) {
+    for (const member of members) await this.#at(member, command)
+  }
+
+  async backUp(member) {
+    const to = ['--to', this.#safe(member), '--passphrase-file', 'passphrase']
+    const printed = await this.#at(member, ['backup', '--config', 'config.yaml', ...to, '--json'])
+    return JSON.parse(printed).location
+  }
+
+  destroy(member) {
+    const folder = this.#net.folderOf(member)
+    for (const disk of Object.values(this.#net.disks ?? {}))
+      if (disk.path.startsWith(folder)) disk.unmount()
+    rmSync(folder, { recursive: true })
+  }
+
+  /** Follows the steps up to the start of the custodian. */
+  async restore(member, backup) {
+    const net = this.#net
+    const others = MEMBERS.filter((each) => each !== member)
+    const secret = this.#safe(member, 'passphrase')
+    const source = ['--rpc', net.site(others[0]).rpc, '--rpc-ca', net.ca]
+    const secrets = ['', 'operator-', 'node-'].flatMap((key) => [`--${key}passphrase-file`, secret])
+    const restore = ['restore', backup, '--out', net.folderOf(member), '--json']
+    const printed = await this.#stele(this.#safe(member), [...restore, ...source, ...secrets])
+    for (const name of KEPT_SAFE)
+      cpSync(this.#safe(member, name), join(net.folderOf(member), name), { recursive: true })
+    const { needed } = await this.membership()
+    let proposal
+    for (const { id, command } of JSON.parse(printed).steps.filter((step) => step.command)) {
+      if (id === 'custodian') return
+      if (id === 'node') await net.start(member, 'node')
+      else if (id === 'propose') proposal = await this.#at(member, command)
+      else if (id === 'vote')
+        await this.#vote(command.with(command.indexOf('ID'), proposal), others.slice(0, needed - 1))
+      else await this.#at(member, command, id === 'recover' ? 3 : 0)
+    }
+  }
+
+  /** Passes the vote on a further member, whose node does not run yet. Returns its number. */
+  async admit() {
+    const { nextMember, nextNode, needed } = await this.membership()
+    const { folder, card } = await this.#net.addSite(nextMember, nextNode)
+    await this.#pass(['add', '--card', card], needed)
+    const from = ['--rpc', this.#net.site(1).rpc, '--tls-from', 'custodian.yaml']
+    await eventually(this.membership, ({ learners }) => learners.includes(nextNode))
+    await this.#at(1, ['member', 'peers', ...from, '--out', join(folder, 'peers.json')])
+    return nextMember
+  }
+
+  async remove(member) {
+    await this.#pass(['remove', '--member', String(member)], (await this.membership()).needed)
+    await this.untilVoters(MEMBERS.length)
+    await this.#net.kill(member, 'node')
+  }
+
+  untilVoters(count) {
+    const isDone = ({ voters, underWay }) => voters.length === count && underWay === null
+    return eventually(this.membership, isDone, PATIENCE_MS)
+  }
+
+  async #pass(change, needed) {
+    const id = await this.#at(1, ['member', 'propose', ...change, ...OWN_KEYS])
+    await this.#vote(['member', 'vote', id, ...OWN_KEYS], MEMBERS.slice(1, needed))
+  }
+}
