@@ -3,6 +3,7 @@
  *
  * The routine checks of shares and blobs may be a day old, which is too old for the decision to give
  * a pack up. A voter that does not answer may still have its part, and is reported as awaited.
+ * So is one whose shares still wait in a box.
  */
 import { compactions } from '../../contracts/charts/compaction-tables.ts'
 import { KeptSlots } from '../../contracts/charts/kept-packs.ts'
@@ -10,6 +11,7 @@ import { losses } from '../../contracts/charts/losses.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
 import { dealings, packs } from '../../contracts/charts/tables.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { HOLDERS_MAX } from '../../primitives/calls/charts.ts'
 import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
 import { array, boolean, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
@@ -33,6 +35,8 @@ const SILENT_MS = 20_000
 const question = array(struct({ pack: fixedBytes(32), dealing: u32 }), { max: PAGE.own })
 const holding = struct({
   hasShares: boolean,
+  /** The holders for which the node keeps a box of this dealing. */
+  boxesFor: array(u32, { max: HOLDERS_MAX }),
   hasBlob: boolean,
   hasFiles: array(boolean, { max: PACK_LIMITS.filesMax }),
 })
@@ -91,13 +95,13 @@ export class DamageScan {
     const items = asked.flatMap((each, at) => {
       const held = answers.flatMap((list) => list?.[at] ?? [])
       const silent = voters.filter((voter, i) => !answers[i]?.[at] && voter.member !== member)
-      return (
-        this.#judge(
-          each,
-          held,
-          silent.map(({ node }) => node),
-        ) ?? []
+      const boxed = voters.filter(
+        ({ node }, i) =>
+          answers[i]?.[at]?.hasShares === false &&
+          held.some(({ boxesFor }) => boxesFor.includes(node)),
       )
+      const awaited = [...silent, ...boxed].map(({ node }) => node)
+      return this.#judge(each, held, awaited) ?? []
     })
     return { items, next }
   }
@@ -106,7 +110,7 @@ export class DamageScan {
   #judge(
     { pack, dealing }: Question[number],
     held: readonly Holding[],
-    silent: readonly number[],
+    awaited: readonly number[],
   ): DamagedPacks['items'][number] | undefined {
     const { reader } = this.#vault.inventory
     const { subject, files } = reader.get(packs, pack)!
@@ -121,8 +125,8 @@ export class DamageScan {
     const withoutCiphertext = slots.filter(
       (slot) => lacksBlob || lostFiles.some((file) => file.slot === slot),
     )
-    const silentHolders = silent.filter((node) => holders.some((each) => each.node === node))
-    const wouldSuffice = lacksShares && shares + silentHolders.length >= threshold
+    const awaitedHolders = awaited.filter((node) => holders.some((each) => each.node === node))
+    const wouldSuffice = lacksShares && shares + awaitedHolders.length >= threshold
     const [entries] = nameEntries(reader, subject, [{ pack, slots }])
     return {
       subject: toHex(subject),
@@ -130,7 +134,7 @@ export class DamageScan {
       dealing,
       lacksShares,
       withoutCiphertext,
-      awaited: withoutCiphertext.length > 0 ? [...silent] : wouldSuffice ? silentHolders : [],
+      awaited: withoutCiphertext.length > 0 ? [...awaited] : wouldSuffice ? awaitedHolders : [],
       moved: movedTo(reader, pack) !== undefined,
       undoable: reader.get(compactions, pack)?.state === 'active',
       entries: entries!.map((entry, at) => ({ slot: slots[at]!, ...entry })),
@@ -160,9 +164,10 @@ export class DamageScan {
     const found: Promise<Holding>[] = []
     const look = async (pack: Uint8Array, root: Uint8Array | undefined): Promise<Holding> => {
       const { blob, files } = inventory.reader.get(packs, pack)!
+      const own = root && (await this.#shares.find(pack, root).catch(falseIfGone))
       return {
-        hasShares:
-          root !== undefined && (await this.#shares.find(pack, root).then(Boolean, falseIfGone)),
+        hasShares: Boolean(own),
+        boxesFor: own ? (own.boxes ?? []).map(({ node }) => node) : [],
         hasBlob: await store.verify(blob).then((damaged) => damaged.length === 0, falseIfGone),
         // A file may have gigabytes, so it is not read.
         hasFiles: await Promise.all(files.map((file) => store.has(file.blob).catch(falseIfGone))),

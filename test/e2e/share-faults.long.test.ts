@@ -176,7 +176,7 @@ t.test('a box counts once it is delivered, and a reader does not wait for that',
   t.capture(nodes[2].charts.holder, 'accept', fail)
   const entry = { ...entries[0], record: idInChart(other.id, new Uint8Array(16)) }
   const input = { subject: other.id, custodian: 1, revision: 0, kinds: [], entries: [entry] }
-  await storeEntries(hospital, input, { async keepPack() {} })
+  const [{ pack, height }] = await storeEntries(hospital, input, { async keepPack() {} })
   const { groups } = await hospital.callSigned('custody_status', { consistency: 'linearizable' })
   t.same(
     [groups[0].holders, groups[0].live],
@@ -192,10 +192,16 @@ t.test('a box counts once it is delivered, and a reader does not wait for that',
     )
   await untilWithoutSpare(1)
 
-  t.capture(nodes[0].charts.holder, 'release', fail)
+  await until(() => nodes.every(({ parts }) => parts.world.height >= height))
+  const { store } = nodes[0].charts
+  const ownShares = await store.get(pack)
+  await store.delete(pack)
+  const { items } = await hospital.callSigned('custody_damage', { pack: toHex(pack) })
+  t.same(items[0].awaited, [3], 'nobody may give the pack up meanwhile')
   const asked = { subject: other.id, purpose: 'TREAT', details: DETAILS }
   const page = await openChartPage(doctor.client, await requestChart(doctor.client, asked))
   t.equal(toHex(page.entries[0].body.content.value), toHex(entry.content))
+  await store.update(pack, () => ownShares)
   for (const each of held) each.restore()
   await untilWithoutSpare(0)
 })

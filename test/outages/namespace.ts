@@ -43,7 +43,12 @@ export function whyNoNamespace() {
 /** Replaces this process by the same command in new namespaces, where it returns. */
 export function enterNamespace() {
   if (isInside()) return void run(['ip', 'link', 'set', 'lo', 'up'])
-  const command = ['env', 'unshare', ...UNSHARE, ...process.argv]
+  const command = [
+    'env',
+    'unshare',
+    ...UNSHARE,
+    ...process.argv.toSpliced(1, 0, ...process.execArgv),
+  ]
   process.execve('/usr/bin/env', command, { ...process.env, [OUTER]: current().join() })
 }
 

@@ -1,6 +1,7 @@
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
+import { SCRIPT_FLAGS } from '../helpers/home.ts'
 import { bySize } from '../helpers/size.ts'
 import { CASES } from './cases.ts'
 import { whyNoNamespace } from './namespace.ts'
@@ -31,7 +32,7 @@ const chosen = names.filter(
 const { NODE_OPTIONS: _preloads, ...env } = process.env
 const { error, stdout, stderr } = await new Promise((resolve) => {
   const command = [join(import.meta.dirname, 'main.ts'), `--messages=${messages}`, ...chosen]
-  execFile(process.execPath, command, { env }, (error, stdout, stderr) =>
+  execFile(process.execPath, [...SCRIPT_FLAGS, ...command], { env }, (error, stdout, stderr) =>
     resolve({ error, stdout, stderr }),
   )
 })
