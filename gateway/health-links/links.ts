@@ -19,7 +19,7 @@ export interface LinkParts {
   /** By the link's id. */
   readonly files: Store<{ readonly account: string; readonly file: string }>
   /** Keeps a link ended, even if an older copy of the stores comes back. */
-  readonly marks?: Pick<NetworkMarks, 'has' | 'add'>
+  readonly marks?: Pick<NetworkMarks, 'has' | 'add' | 'confirm'>
   /** The keys whose links may work now. Throws if the ledger cannot be asked. */
   keysOf(account: string): Promise<readonly string[]>
   isErased(account: string): Promise<boolean>
@@ -104,6 +104,7 @@ export class HealthLinks {
       const link = links.get(id)
       if (link === undefined) throw notFound()
       await this.#save(account, links, end(link, 'revoked'))
+      await this.#parts.marks?.confirm()
     })
   }
 

@@ -24,6 +24,7 @@ import { addToLog } from '../core/request-log.ts'
 import { CLOSED, hex, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
 import { methodsFor } from '../core/staff-methods.ts'
+import { NetworkMarks } from '../rollback/network-marks.ts'
 import { checkSettings, settingsSchema } from './client-settings.ts'
 
 const LIMITS = { present: 512, ever: 4096, history: 50, bytes: 32 * 1024 } as const
@@ -47,7 +48,7 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
     ...entry,
     account: await accountOf(context, entry.settings.id),
   })
-  function change(
+  async function change(
     id: string,
     signer: Signer,
     task: () => Promise<FhirClient>,
@@ -55,7 +56,10 @@ export function serveClients(api: PortalApi, context: GatewayContext): void {
     addToLog(signer, { client: id })
     if (context.config.clients.some((each) => each.id === id))
       throw conflict(`the client ${id} is in the configuration file, and can be changed only there`)
-    return context.locks.run('registering clients', task).then(withAccount)
+    const entry = await context.locks.run('registering clients', task)
+    // Other changes must not fail once they are in force, or a new secret would never be shown.
+    if (entry.state === 'removed') await context.service(NetworkMarks).confirm()
+    return withAccount(entry)
   }
 
   define('client_list', nothing, async () => {

@@ -95,6 +95,7 @@ export class Invitations {
       if (account && !(await isUnclaimed(client, account))) throw alreadyClaimed()
       for (const [id, earlier] of await this.#all())
         if (personOf(earlier) === personOf(stored) && !earlier.hasJoined) await this.#close(id)
+      await this.#context.service(NetworkMarks).confirm()
       const token = newLinkToken()
       await this.#store.put(idOf(token), stored)
       this.#watched.set(idOf(token), stored)
@@ -118,13 +119,14 @@ export class Invitations {
   }
 
   /** `authorise` throws if the caller may not cancel that kind. */
-  cancel(id: string, authorise: (kind: Invitee['kind']) => void): Promise<void> {
-    return this.#change(id, async (stored) => {
+  async cancel(id: string, authorise: (kind: Invitee['kind']) => void): Promise<void> {
+    await this.#change(id, async (stored) => {
       if (stored === undefined) return
       authorise(stored.invitee.kind)
       if (stored.hasJoined) throw used()
       await this.#close(id)
     })
+    await this.#context.service(NetworkMarks).confirm()
   }
 
   preview({ token, birthDate }: InvitationSecret): Promise<InvitationPreview> {

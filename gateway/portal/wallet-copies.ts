@@ -113,6 +113,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
 
   api.signed('ownWalletCopy', nothing, async (_, signer) => {
     const account = await livingOwnerOf(signer)
+    await copies.confirm(account, toHex(signer.key))
     const { version = 0, copy, codeBox, key } = (await copies.get(account)) ?? {}
     return (await isOfLostKey(context, account, key)) ? { version } : { version, copy, codeBox }
   })

@@ -3,12 +3,24 @@
  *
  * Replacing a code leaves a mark on the network, which is named after the old copy and holds the
  * new one. If a rollback brings the old copy back, it so leads to the newest code's copy.
+ * Marks are never removed, so a patient's copy is also sealed with her tag key, which her erasure
+ * destroys.
  */
+import { fromHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { hmacSha256 } from '../../primitives/hmac.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
-import { once } from '../rollback/once.ts'
+import { finishesWithin, once } from '../rollback/once.ts'
 import { Position } from '../rollback/position.ts'
+import { seal, unseal } from '../rollback/sealed.ts'
+
+/** Each new code leaves a copy on the nodes for good. */
+const CODES_PER_DAY_MAX = 20
+const CUSTODIAN_WAIT_MS = 2_000
 
 export interface Copy {
   readonly id: string
@@ -20,6 +32,10 @@ export interface Copy {
   readonly key?: string
   /** The version at which its code replaced another. The owner may return to an earlier code. */
   readonly since?: number | undefined
+  /** When the account's latest codes were made. */
+  readonly codeTimesMs?: readonly number[] | undefined
+  /** The mark that ends the code before it may not be on the network yet. */
+  readonly isUnconfirmed?: boolean
 }
 
 const markOf = (account: string, { id, since = 0 }: Copy): string =>
@@ -65,13 +81,25 @@ export class WalletCopyStore {
   /** `next` gets the present copy, and throws to keep it. */
   async replace(account: string, next: (held: Copy | undefined) => Promise<Copy>): Promise<void> {
     const copies = await this.#copies()
-    await copies.exclusive(account, async () => {
+    const key = await copies.exclusive(account, async () => {
       const held = await this.#current(account)
       const given = await next(held)
       const hasNewCode = held !== undefined && held.id !== given.id
-      const copy = { ...given, since: hasNewCode ? given.version : held?.since }
-      if (hasNewCode) await this.#marks.add(markOf(account, held), copy)
+      const copy = hasNewCode ? await this.#endCode(account, held, given) : { ...held, ...given }
       await this.#write(account, held, copy)
+      return copy.key
+    })
+    await this.confirm(account, key)
+  }
+
+  /** Throws a 503 while a rollback could revive a code that `key` has replaced. */
+  async confirm(account: string, key: string | undefined): Promise<void> {
+    const copies = await this.#copies()
+    await copies.exclusive(account, async () => {
+      const copy = await copies.get(account)
+      if (!copy?.isUnconfirmed || copy.key !== key) return
+      await this.#marks.confirm()
+      await copies.put(account, { ...copy, isUnconfirmed: false })
     })
   }
 
@@ -80,11 +108,57 @@ export class WalletCopyStore {
     await copies.exclusive(account, async () => this.#write(account, await copies.get(account)))
   }
 
+  /**
+   * Returns the copy to store. A new code under a new key shuts out a lost device, which neither an
+   * outage nor the limit may stop. Its mark may then hold no copy, and need not be confirmed,
+   * because the old copy ends with the old key.
+   */
+  async #endCode(account: string, held: Copy, given: Copy): Promise<Copy> {
+    const hasNewKey = held.key !== given.key
+    const recent = (held.codeTimesMs ?? []).filter((ms) => Math.abs(Date.now() - ms) < DAY_MS)
+    const codeTimesMs = [...recent, Date.now()].slice(-CODES_PER_DAY_MAX)
+    const copy = { ...given, since: given.version, codeTimesMs }
+    let key: Uint8Array | undefined
+    if (recent.length < CODES_PER_DAY_MAX) {
+      const asking = this.#sealingKey(account, held)
+      key = await (hasNewKey ? this.#unlessAway(asking) : asking)
+    } else if (!hasNewKey)
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many new recovery codes; try tomorrow')
+    await this.#marks.add(markOf(account, held), key && seal(key, fromHex(account), copy))
+    return { ...copy, isUnconfirmed: !hasNewKey }
+  }
+
+  /** Undefined if the mark of `replaced` holds no copy that still opens. */
+  async #successorOf(account: string, replaced: Copy): Promise<Copy | undefined> {
+    const sealed = await this.#marks.read<string | null>(markOf(account, replaced))
+    if (!sealed) return undefined
+    const key = await this.#sealingKey(account, replaced)
+    return key && unseal<Copy>(key, fromHex(account), sealed)
+  }
+
+  /** Undefined for an erased patient. It asks for staff too, to fail before their old code ends. */
+  async #sealingKey(account: string, { isPatient }: Copy): Promise<Uint8Array | undefined> {
+    const secret = this.#context.secret('wallet copies in marks')
+    const tagKey = await this.#context.institution.door.tagKey(fromHex(account))
+    return isPatient ? tagKey && hmacSha256(secret, tagKey) : secret
+  }
+
+  async #unlessAway<T>(asking: Promise<T>): Promise<T | undefined> {
+    let code: string | undefined
+    try {
+      if (await finishesWithin(CUSTODIAN_WAIT_MS, asking)) return await asking
+    } catch (error) {
+      code = errorCode(error)
+    }
+    this.#context.logger.warn({ code }, 'a new wallet copy is stored only at the gateway')
+    return undefined
+  }
+
   async #current(account: string): Promise<Copy | undefined> {
     const stored = await (await this.#copies()).get(account)
     let copy = stored
     while (copy !== undefined && (await this.#marks.has(markOf(account, copy))))
-      copy = await this.#marks.read<Copy>(markOf(account, copy))
+      copy = await this.#successorOf(account, copy)
     // If the newer copy cannot be read now, the old one stays, unserved, as the way to it.
     if (copy !== undefined && copy !== stored) await this.#write(account, stored, copy)
     return copy

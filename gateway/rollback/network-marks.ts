@@ -20,8 +20,9 @@ import { listMarks, markRecord, mayOpen, storeMarks, UNREAD_WAIT_MS } from './ma
 import { finishesWithin, once } from './once.ts'
 import { seal, unseal } from './sealed.ts'
 
-const SEND = { waitMs: 10_000, pauseMs: 2_000, marksMax: 256 } as const
+const SEND = { waitMs: 10_000, confirmMs: 5_000, pauseMs: 2_000, marksMax: 256 } as const
 const VALUE_BYTES_MAX = 1024 * 1024
+const OWN_CHART = { listMarks, mayOpen, storeMarks }
 
 export class NetworkMarks {
   readonly #context: GatewayContext
@@ -31,17 +32,20 @@ export class NetworkMarks {
   readonly #unsent = new Map<string, string>()
   /** Undefined in a context that does none of a gateway's work, such as a standby's. */
   #list: (() => Promise<void>) | undefined
-  #unreadSinceMs: number | undefined
+  /** Record id → when its value first failed to open, oldest first, for those that still fail. */
+  readonly #unreadSinceMs = new Map<string, number>()
+  readonly #chart: typeof OWN_CHART
 
-  constructor(context: GatewayContext) {
+  constructor(context: GatewayContext, chart = OWN_CHART) {
     this.#context = context
+    this.#chart = chart
   }
 
   /** Enough for `has` and `read`. It opens no store, so a command can call it beside a gateway. */
   connect(): void {
     const { institution, signal } = this.#context
     this.#list = once(async () => {
-      for (const record of await listMarks(institution, signal)) this.#known.add(record)
+      for (const record of await this.#chart.listMarks(institution, signal)) this.#known.add(record)
     })
   }
 
@@ -68,11 +72,14 @@ export class NetworkMarks {
     if (sealed === undefined) {
       const asked = { records: [record], isContent: true }
       const [found] = await this.#context.institution.door.readHeld(asked)
-      if (found === undefined && (await mayOpen(this.#context.institution, record))) {
-        this.#unreadSinceMs ??= performance.now()
-        if (performance.now() - this.#unreadSinceMs < UNREAD_WAIT_MS)
+      if (found === undefined && (await this.#chart.mayOpen(this.#context.institution, record))) {
+        if (!this.#unreadSinceMs.has(toHex(record)))
+          this.#unreadSinceMs.set(toHex(record), performance.now())
+        // All share one wait, or each lost value would delay a rebuilding again.
+        const [oldestMs] = this.#unreadSinceMs.values()
+        if (performance.now() - oldestMs! < UNREAD_WAIT_MS)
           throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'newer data cannot be read yet; try again')
-      }
+      } else this.#unreadSinceMs.delete(toHex(record))
       sealed = new TextDecoder().decode(found?.bytes)
     }
     return unseal<T>(this.#keyOf(name), record, sealed)
@@ -80,7 +87,8 @@ export class NetworkMarks {
 
   /**
    * The mark is in force when this returns, and as a rule on the network. In an outage it is sent
-   * later, because ending somebody's access must not wait for the custodian.
+   * later, because ending somebody's access must not wait for the custodian. Call `confirm` before
+   * telling a person that the ending is done.
    */
   async add(name: string, value: unknown = null): Promise<void> {
     if (this.#list === undefined) return
@@ -92,9 +100,26 @@ export class NetworkMarks {
       this.#known.add(record)
       this.#unsent.set(record, sealed)
     }
-    await finishesWithin(SEND.waitMs, this.#send()).catch((error: unknown) =>
-      this.#context.logger.warn({ code: errorCode(error) }, 'a mark is not on the network yet'),
-    )
+    await this.#trySending(SEND.waitMs)
+  }
+
+  /**
+   * Throws a 503 unless the marks added so far are on the network, or its protocol has no room for
+   * them. It covers all marks, because a repeated request no longer finds what it has ended.
+   */
+  async confirm(): Promise<void> {
+    const waiting = [...this.#unsent.keys()]
+    if (await this.#trySending(SEND.confirmMs)) return
+    if (!waiting.some((record) => this.#unsent.has(record))) return
+    const message = 'the change is in force, but the network has not recorded it yet; try again'
+    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
+  }
+
+  #trySending(waitMs: number): Promise<boolean> {
+    return finishesWithin(waitMs, this.#send()).catch((error: unknown) => {
+      this.#context.logger.warn({ code: errorCode(error) }, 'a mark is not on the network yet')
+      return false
+    })
   }
 
   async #send(): Promise<void> {
@@ -103,7 +128,7 @@ export class NetworkMarks {
     await locks.run(chartLock(toHex(institution.client.signer().id)), async () => {
       while (this.#unsent.size > 0) {
         const marks = [...this.#unsent].slice(0, SEND.marksMax)
-        const isStored = await retry(() => storeMarks(institution, marks, signal), {
+        const isStored = await retry(() => this.#chart.storeMarks(institution, marks, signal), {
           when: (error) => resultOf(error) === 'CHART_CHANGED',
           attempts: 5,
         })

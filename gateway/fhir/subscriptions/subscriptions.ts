@@ -99,12 +99,12 @@ export class Subscriptions {
     })
   }
 
-  /** Nothing is sent once this returns. */
+  /** Nothing is sent once this returns. The 404 of a repeated request also counts as done. */
   delete(caller: Caller, id: string): Promise<void> {
     return this.#exclusive(caller.grant, async () => {
       await this.#marks.add(markOf(this.get(caller, id)))
       await this.#remove(id)
-    })
+    }).finally(() => this.#marks.confirm())
   }
 
   async #put(
