@@ -10,7 +10,7 @@ import { verify } from '../../primitives/signature.ts'
 import { releaseQuorum } from '../../primitives/signed-head.ts'
 import { rootsOf, splitKeys } from '../../privacy/packs/key-shares.ts'
 import type { ShareSet } from '../../privacy/packs/key-shares.ts'
-import { boxOffer, sealBox } from '../../privacy/packs/share-box.ts'
+import { boxOffer, canTakeBox, sealBox } from '../../privacy/packs/share-box.ts'
 import { holderKeyBytes, sealShareSet } from '../../privacy/packs/share-messages.ts'
 import { followMembers } from '../actions/follow-members.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -182,6 +182,7 @@ export async function completeDealing(
   const completing = dealt.map(async ({ set, ...voter }) => {
     const signer = signers.find(({ node }) => node === voter.node)
     if (signer !== undefined) return [signer]
+    if (!canTakeBox(voter)) return []
     const box = await sealBox(client.chain.id, voter, set, client.random)
     const kept = await send(toBase64(encode(boxOffer, { pack, dealing, box })))
     if (kept === undefined) return []

@@ -22,7 +22,7 @@ import { isRepairable } from '../../primitives/pack-health.ts'
 import type { RpcIndexCharts, RpcIndexState, RpcParams } from '../../primitives/rpc-types.ts'
 import { verify } from '../../primitives/signature.ts'
 import { BLOB_LIMITS, blobId, chunkCount, chunkHash } from '../../privacy/blob.ts'
-import { boxKeyOf } from '../../privacy/packs/share-box.ts'
+import { boxKeyOf, canTakeBox } from '../../privacy/packs/share-box.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { sealKeyShares } from '../../privacy/search/key-messages.ts'
 import { splitKey } from '../../privacy/search/oprf.ts'
@@ -125,6 +125,7 @@ export class IndexLedger {
     if (receipts.length < threshold) throw tooFew(receipts.length, threshold, answer.refusals)
     const absent = voters
       .filter((voter) => receipts.every(({ node }) => node !== voter.node))
+      .filter(canTakeBox)
       .map(({ node, attestationKey }) => ({ node, key: boxKeyOf(attestationKey) }))
     if (absent.length > 0) await this.#leaveBoxes(await sealFor(absent), threshold)
     return { dealing, receipts, handleKey: client.random.bytes(32) }

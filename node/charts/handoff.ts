@@ -3,6 +3,7 @@ import type { Changes } from '../../host/changes.ts'
 import { repeat } from '../../host/repeat.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { array, boolean, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
+import type { Schema } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { shareBox } from '../../privacy/packs/share-box.ts'
@@ -91,7 +92,7 @@ export class Handoff {
     const others = rules.members.voters.filter(({ node }) => node !== config.node)
     return new Promise((resolve, reject) => {
       const asking = others.map(async ({ node }) => {
-        await this.#request(node, 'ask', encode(wantedPacks, packs))
+        await this.#request(node, 'ask', encode(wantedPacks, packs), boolean)
         if (await isDone()) resolve()
       })
       Promise.all(asking).then(() => resolve(), reject)
@@ -129,9 +130,8 @@ export class Handoff {
     const taken: DueBox[] = []
     for (let at = 0; at < due.length; at += BOXES_AT_ONCE) {
       const sent = due.slice(at, at + BOXES_AT_ONCE)
-      const answer = await this.#request(node, 'handOver', encode(parcel, sent))
-      if (answer === undefined) break
-      const confirmed = decode(confirmations, answer)
+      const confirmed = await this.#request(node, 'handOver', encode(parcel, sent), confirmations)
+      if (confirmed === undefined) break
       taken.push(...sent.filter((_, i) => confirmed[i]))
     }
     await Promise.all(taken.map((box) => keeper.forget(box)))
@@ -152,15 +152,17 @@ export class Handoff {
     }
   }
 
-  async #request(
+  /** A malformed answer counts as none, so that one node cannot end the others' turns. */
+  async #request<T>(
     node: number,
     kind: keyof typeof METHODS,
     body: Uint8Array,
-  ): Promise<Uint8Array | undefined> {
+    answer: Schema<T>,
+  ): Promise<T | undefined> {
     const { parts, logger } = this.#with
     const options = { timeoutMs: TIMEOUT_MS[kind], signal: this.#stop.signal }
     try {
-      return await parts.network.sync.request(node, METHODS[kind], body, options)
+      return decode(answer, await parts.network.sync.request(node, METHODS[kind], body, options))
     } catch (error) {
       logger.debug({ node, code: errorCode(error) }, 'a holder of key shares did not answer')
       return undefined

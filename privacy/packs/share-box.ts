@@ -47,6 +47,11 @@ const boxHeader = struct({ secret: fixedBytes(32), hashes: shareSet })
 export const boxKeyOf = (attestationKey: Uint8Array): Uint8Array =>
   ed25519.utils.toMontgomery(attestationKey)
 
+/** The ledger accepts any 32 bytes as a node's key. One that no seed gives could open no box. */
+export const canTakeBox = ({ attestationKey }: Pick<ShareBox, 'attestationKey'>): boolean =>
+  ed25519.utils.isValidPublicKey(attestationKey, false) &&
+  !ed25519.Point.fromBytes(attestationKey).isSmallOrder()
+
 export function boxKeys(attestationSeed: Uint8Array): SealKeyPair {
   const secretKey = ed25519.utils.toMontgomerySecret(attestationSeed)
   return { secretKey, publicKey: sealPublicKey(secretKey) }

@@ -1,6 +1,7 @@
 // An acknowledged pack survives the loss of any one machine, whichever node was away from its dealing.
 import assert from 'node:assert/strict'
 import t from 'tap'
+import { dealKeys, findHolders } from '../../../client/packs/deal-keys.ts'
 import { systemRandom } from '../../../host/system.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { splitKeys } from '../../../privacy/packs/key-shares.ts'
@@ -194,4 +195,30 @@ t.test('a new key voids the boxes, and no more are taken for the old one', async
   await scene.node(2).handoff.pass()
   t.same(await scene.boxesAt(2), [])
   await t.rejects(scene.write(['c']), { code: 'CLIENT_HOLDERS_TOO_FEW' })
+})
+
+t.test('a voter whose key takes no box stops no write', async (t) => {
+  const scene = await Holders.start(t)
+  // The first two are points of small order, and the third is no point.
+  for (const y of [0, 1, 2]) {
+    const { client } = scene
+    const { members } = client.chain
+    const attestationKey = new Uint8Array(32).fill(y, 0, 1)
+    members.voters = members.voters.with(2, { ...members.voters[2], attestationKey })
+    const { holders } = await dealKeys(client, scene.newKeys(1), 1, await findHolders(client))
+    t.same(
+      holders.map(({ node }) => node),
+      [1, 2, 4],
+    )
+  }
+})
+
+t.test("a holder that answers nonsense does not hold up another's boxes", async (t) => {
+  const { scene } = await boxed(t)
+  scene.setAway(4)
+  const keys = await scene.write(['c'])
+  scene.setAway(0)
+  scene.node(3).handlers.set('boxes', async () => Uint8Array.of(0xc1))
+  await scene.node(2).handoff.pass()
+  t.same(await scene.open(keys, [1, 2, 4]), keysOf(keys))
 })
