@@ -21,7 +21,7 @@ const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 10_000 } as const
 
 export interface ForeignDealingsParts {
   readonly client: Client
-  readonly repair: Pick<PackRepair, 'made' | 'dealOver'>
+  readonly repair: Pick<PackRepair, 'made' | 'dealOver' | 'hasKeysOfAny'>
   readonly logger: Logger
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
@@ -84,7 +84,11 @@ export class ForeignDealings {
           : []
       }),
     )
-    if (foreign.some(({ isGivenUp }) => !isGivenUp)) {
+    // A thief can declare his own dealing lost, so that excuses it only if the keys are gone.
+    const isSuspect =
+      foreign.some(({ isGivenUp }) => !isGivenUp) ||
+      (foreign.length > 0 && (await repair.hasKeysOfAny(foreign.map(({ pack }) => pack))))
+    if (isSuspect) {
       logger.error(
         { packs: foreign.length },
         'key shares were replaced without this custodian, which deals them again; the operator key may be stolen',
@@ -92,7 +96,7 @@ export class ForeignDealings {
     } else if (foreign.length > 0) {
       logger.warn(
         { packs: foreign.length },
-        'the loss of keys was accepted; this custodian deals them again if it has them',
+        'the loss of keys was accepted, and this custodian does not have them',
       )
     }
     if (foreign.length > 0 && !(await repair.dealOver(foreign))) return false

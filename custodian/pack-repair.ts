@@ -253,6 +253,12 @@ export class PackRepair {
       )
   }
 
+  /** Whether the folder has all the keys of at least one of these packs. */
+  async hasKeysOfAny(packs: readonly Uint8Array[]): Promise<boolean> {
+    const found = await this.#keysOf(packs.map((pack) => ({ pack: toHex(pack) })))
+    return found.some((keys) => typeof keys !== 'string')
+  }
+
   /** Replaces dealings whose shares are not trusted. False if a pack has to be tried again. */
   async dealOver(packs: readonly { pack: Uint8Array; current: Dealing }[]): Promise<boolean> {
     const { client, erasuresApplied } = this.#parts
@@ -316,7 +322,7 @@ export class PackRepair {
     return { dealt: dealings.length, withoutKeys }
   }
 
-  #keysOf(items: readonly Repair[]): Promise<KeysToDeal[]> {
+  #keysOf(items: readonly Pick<Repair, 'pack'>[]): Promise<KeysToDeal[]> {
     const { client, packs } = this.#parts
     const state = remoteState(client, 'rising', { signal: this.#stop.signal })
     const ids = items.map(({ pack }) => bytesOf('pack', pack, 32))

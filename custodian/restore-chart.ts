@@ -21,6 +21,7 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { firstDirectoryKey } from './directory-key.ts'
+import { readMark } from './health/recovery-mark.ts'
 import { itemsOf, labelsOf } from './labels/items.ts'
 import { readMemo, type MemoEntry } from './labels/memo.ts'
 import type { CustodianKeys } from './master-key.ts'
@@ -45,7 +46,7 @@ export interface RestoreParts {
 
 export interface RestoredChart {
   readonly packs: number
-  /** Packs that did not open and whose loss is not accepted, each with the error code. */
+  /** Packs that did not open and whose loss is not accepted here, each with the error code. */
   readonly failed: readonly { readonly pack: string; readonly code: string }[]
   /** The chart has no backup copy, and the custodian has no tag key for it. */
   readonly lacksTagKey: boolean
@@ -88,9 +89,10 @@ export async function restoreChart(
     await applyCopies(keys, log, opened)
     await applyMemos(keys, subject, opened)
     for (const pack of batch) {
-      const code =
-        codes.get(pack) ?? pack.entries.map((each) => opened.missing.get(each)).find(Boolean)
-      if (code !== undefined && code !== RECORD_LOST) failed.push({ pack: toHex(pack.id), code })
+      const gaps = pack.entries.flatMap((each) => opened.missing.get(each) ?? [])
+      const code = codes.get(pack) ?? gaps.find((each) => each !== RECORD_LOST) ?? gaps[0]
+      const isGivenUp = code === RECORD_LOST && (await isBeforeMark(keys, pack))
+      if (code !== undefined && !isGivenUp) failed.push({ pack: toHex(pack.id), code })
       const entries = pack.entries.flatMap((entry) => {
         const found = opened.entries.get(entry)
         return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
@@ -104,6 +106,15 @@ export async function restoreChart(
   if (equalBytes(subject, client.signer().id) && (await keys.tagKey(subject)) === undefined)
     await keys.putTagKey(subject, firstDirectoryKey(client.signer()))
   return { packs, failed, lacksTagKey: (await keys.tagKey(subject)) === undefined }
+}
+
+/**
+ * Whether this folder's operator has given up what was missing at the pack's time. A node's word that
+ * a loss was accepted must not end a recovery, because a stolen operator key can declare one.
+ */
+async function isBeforeMark({ directory }: CustodianKeys, { entries }: Pack): Promise<boolean> {
+  const mark = await readMark(directory)
+  return mark !== 'unfinished' && entries.some(({ changedAt }) => changedAt <= mark)
 }
 
 /** Whether the chart has a backup, and the folder's patient file is missing, damaged or partial. */
