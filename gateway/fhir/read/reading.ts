@@ -172,6 +172,11 @@ export class Reading {
     return [...this.#issues, ...[...gaps].map((diagnostics) => ({ ...warning, diagnostics }))]
   }
 
+  /** Whether a permitted record or chart did not open. */
+  get hasGaps(): boolean {
+    return this.#gaps.length > 0
+  }
+
   /** The type of a record that did not open is unknown, so only a token for every type gets a count. */
   get #gaps(): { readonly text: string; readonly isLost: boolean }[] {
     const gapIn = (chart: Chart, cause: string) => {

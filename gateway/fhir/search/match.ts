@@ -80,9 +80,9 @@ export async function matchPatient(
     found.push(...named.filter(({ id }) => found.every((each) => each.id !== id)))
   }
   const scored = found.map((served) => ({ served, score: scoreOf(patient, served.json) }))
-  // Without an identifier, a match is certain only if it has no rival.
+  // Without an identifier, a match is certain only if it has no rival. A missing record may be one.
   const close = scored.filter(({ score }) => score === SCORES.withContact)
-  if (close.length > 1 || found.length >= limit)
+  if (close.length > 1 || found.length >= limit || reading.hasGaps)
     for (const each of close) each.score = SCORES.nameAndBirthDate
   const onlyCertain = params.get('onlyCertainMatches') === 'true'
   const best = scored
