@@ -1,9 +1,8 @@
 /** The functions of hpke-native.ts, on Web Crypto. */
-import { x25519 } from '@noble/curves/ed25519.js'
 import { concatBytes } from '../primitives/bytes.ts'
 import { plainBytes } from './web-crypto.ts'
 
-export const publicKeyOf = (secretKey: Uint8Array): Uint8Array => x25519.getPublicKey(secretKey)
+export { publicKeyOf } from './x25519-keys.ts'
 
 export async function sealBase(
   publicKey: Uint8Array,

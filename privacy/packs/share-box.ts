@@ -3,7 +3,6 @@
  * Each entry's shares are sealed separately, so that a keeper can erase one entry.
  */
 import { decryptOnce, encryptOnce } from '#cipher'
-import { ed25519 } from '@noble/curves/ed25519.js'
 import { concatBytes, u32Bytes } from '../../primitives/bytes.ts'
 import { dealing } from '../../primitives/calls/charts.ts'
 import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
@@ -14,6 +13,7 @@ import { hash } from '../../primitives/hash.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { open, seal, sealPublicKey } from '../seal.ts'
 import type { SealContext, SealKeyPair } from '../seal.ts'
+import { fromSigningKey, fromSigningSeed } from '../x25519-keys.ts'
 import { eraseShares, shareAt, shareSet } from './key-shares.ts'
 import type { ShareSet } from './key-shares.ts'
 import { ENTRY_KEY_BYTES } from './pack-format.ts'
@@ -42,18 +42,16 @@ const boxHeader = struct({ secret: fixedBytes(32), hashes: shareSet })
 
 /**
  * The X25519 form of a node's attestation key. The ledger has that key, so a custodian can seal to
- * a node that it has never reached.
+ * a node that it has never reached. Check `canTakeBox` first.
  */
-export const boxKeyOf = (attestationKey: Uint8Array): Uint8Array =>
-  ed25519.utils.toMontgomery(attestationKey)
+export const boxKeyOf = (attestationKey: Uint8Array): Uint8Array => fromSigningKey(attestationKey)!
 
 /** The ledger accepts any 32 bytes as a node's key. One that no seed gives could open no box. */
 export const canTakeBox = ({ attestationKey }: Pick<ShareBox, 'attestationKey'>): boolean =>
-  ed25519.utils.isValidPublicKey(attestationKey, false) &&
-  !ed25519.Point.fromBytes(attestationKey).isSmallOrder()
+  fromSigningKey(attestationKey) !== undefined
 
 export function boxKeys(attestationSeed: Uint8Array): SealKeyPair {
-  const secretKey = ed25519.utils.toMontgomerySecret(attestationSeed)
+  const secretKey = fromSigningSeed(attestationSeed)
   return { secretKey, publicKey: sealPublicKey(secretKey) }
 }
 
