@@ -84,6 +84,7 @@ export function ChartViewer(props: Props): JSX.Element {
       <Page key="sources" title={summaryText.sources} back={() => history.back()}>
         {heading}
         {cautions}
+        <Gaps chart={chart} />
         <OverTime trends={reading.trends().filter(({ items }) => items.some(isDrawn))} />
         <RecordList items={chosen} onOpen={(next) => open([next])} />
       </Page>
@@ -101,6 +102,7 @@ export function ChartViewer(props: Props): JSX.Element {
       >
         {heading}
         {cautions}
+        <Gaps chart={chart} />
         <RecordView item={item} trends={reading.trends()} onOpen={(next) => open([next])} />
         <div class="actions">
           {json && (

@@ -9,6 +9,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir, type OutcomeIssue } from '../http.ts'
 import { locate } from '../locate.ts'
+import { unavailable } from '../read/permits.ts'
 import { Reading } from '../read/reading.ts'
 import { readEverything, type Served } from '../interactions/interactions.ts'
 import { patientsWith } from '../search/indexes.ts'
@@ -49,7 +50,9 @@ export async function reportConflicts(
     read((await locate({ context, caller }, 'Patient', name)).id)
 
   const own = await readNamed((request.params as { id: string }).id)
-  if (own.length === 0) throw notFound()
+  const gap = issues.find(({ code }) => code === 'incomplete')
+  // A chart that does not open must not pass for an unknown patient.
+  if (own.length === 0) throw gap === undefined ? notFound() : unavailable(gap.diagnostics)
   for (const name of named) {
     if ((await readNamed(name)).length > 0) continue
     const diagnostics = `nothing of Patient/${name} could be read, so it was not compared`
