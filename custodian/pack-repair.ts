@@ -83,7 +83,11 @@ export class PackRepair {
   readonly #parts: RepairParts
   readonly #time: typeof TIME
   readonly #stop = new AbortController()
-  readonly #dealt = { since: 0, counts: new LRUCache<string, number>({ max: COUNTED_MAX }) }
+  readonly #dealt = {
+    since: 0,
+    voters: '',
+    counts: new LRUCache<string, number>({ max: COUNTED_MAX }),
+  }
   /** The node's state after a pass that left packs unrepaired. */
   #stuck: { readonly state: string; readonly until: number } | undefined
   #retryMs: number = RETRY_MS.first
@@ -329,8 +333,12 @@ export class PackRepair {
     return keysToDeal(state, packs, ids)
   }
 
+  /** The counts start again after a change of voters, which no single holder can cause. */
   #countOf(pack: string): number {
-    if (this.#time.nowMs() - this.#dealt.since > HOUR_MS) {
+    const { members } = this.#parts.client.chain
+    const voters = members.voters.map(({ attestationKey }) => toHex(attestationKey)).join()
+    if (this.#time.nowMs() - this.#dealt.since > HOUR_MS || voters !== this.#dealt.voters) {
+      this.#dealt.voters = voters
       this.#dealt.since = this.#time.nowMs()
       this.#dealt.counts.clear()
     }

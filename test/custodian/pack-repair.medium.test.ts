@@ -75,6 +75,7 @@ function scene(count = 1, packsPerSecond = 50) {
       return { receipts, refusals: [] }
     },
     chart_keep: () => seen.keepers && { items: [{ keepers: seen.keepers, refusals: [] }] },
+    chain_members: () => ({ links: [] }),
     tx_send: ({ transaction }) => {
       const { dealings } = decode(
         chartsCalls.deal,
@@ -94,7 +95,20 @@ function scene(count = 1, packsPerSecond = 50) {
   }
   const options = { directory: mkdtempSync(`${root}/`), member: 1, packsPerSecond }
   const open = (changes) => new PackRepair(options, { ...parts, ...changes }, time)
-  return { world, subject, held, listed, endangered, node, show, seen, time, open, repair: open() }
+  return {
+    chain,
+    world,
+    subject,
+    held,
+    listed,
+    endangered,
+    node,
+    show,
+    seen,
+    time,
+    open,
+    repair: open(),
+  }
 }
 
 t.test(
@@ -180,10 +194,16 @@ t.test('under protocol 4, a missing holder that is still away gets a box', async
 })
 
 t.test('a holder that always claims a loss causes ten dealings an hour', async (t) => {
-  const { seen, repair } = scene()
+  const { chain, seen, time, repair } = scene()
   seen.forgetful = true
   for (let i = 0; i < 12; i++) await repair.pass()
   t.equal(seen.calls.length, 10)
+
+  const { members } = chain
+  t.intercept(chain, 'members', { value: { ...members, voters: members.voters.slice(1) } })
+  time.ms += 600_000
+  await repair.pass()
+  t.ok(seen.calls.length > 10, 'but it cannot block the repair after a change of members')
 })
 
 t.test('dealing keeps its rate, turns to endangered packs, and shows its progress', async (t) => {
