@@ -728,6 +728,8 @@ export interface RpcCustodyStatus {
   readonly answering: readonly number[]
   /** the voters that have not finished checking their shares */
   readonly checking: readonly number[]
+  /** the voters that still fetch ciphertext after a change of voters */
+  readonly copying?: readonly number[]
   readonly groups: readonly {
     /** the member that keeps these packs */
     readonly custodian: number

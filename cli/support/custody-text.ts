@@ -34,7 +34,7 @@ function stateOf({ live, threshold, repairable, atRisk, lost }: Group): string {
 }
 
 export function formatCustody(status: RpcCustodyStatus, member: number, nowMs: number): string {
-  const { groups, members, voters, answering, checking } = status
+  const { groups, members, voters, answering, checking, copying = [] } = status
   const rows = groups.map((group) => [
     ...[group.custodian, group.packs, group.threshold].map(String),
     group.holders.join(' '),
@@ -46,6 +46,7 @@ export function formatCustody(status: RpcCustodyStatus, member: number, nowMs: n
   const silent = voters.filter((node) => !answering.includes(node))
   if (silent.length > 0) lines.push(bad(`nodes that do not answer: ${silent.join(', ')}`))
   if (checking.length > 0) lines.push(`nodes still checking their shares: ${checking.join(', ')}`)
+  if (copying.length > 0) lines.push(`nodes still copying ciphertext: ${copying.join(', ')}`)
   for (const each of members) {
     const kept = groups.filter(({ custodian }) => custodian === each.member)
     const name = `member ${each.member}`
@@ -128,7 +129,7 @@ function nodeLosingShares(change: MembershipChange, membership: RpcMembership): 
 export function shareWarnings(
   change: MembershipChange,
   membership: RpcMembership,
-  { groups, members, checking }: RpcCustodyStatus,
+  { groups, members, checking, copying = [] }: RpcCustodyStatus,
 ): string[] {
   const node = nodeLosingShares(change, membership)
   if (node === undefined) return []
@@ -162,6 +163,10 @@ export function shareWarnings(
   if (checking.length > 0)
     warnings.push(
       `nodes ${checking.join(', ')} are still checking their key shares, so packs may have fewer holders than they report`,
+    )
+  if (copying.length > 0)
+    warnings.push(
+      `nodes ${copying.join(', ')} are still copying ciphertext after the last change, so records may have too few copies`,
     )
   return warnings
 }

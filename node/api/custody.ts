@@ -83,11 +83,13 @@ export class NodeCustody implements CustodyPort {
     this.#requireInstitution(caller)
     await this.#monitor.askVoters()
     const { voters, answering, checking, custodians, groups } = await this.#monitor.survey()
+    const copying = await this.#monitor.copying(answering)
     const reader = this.#reader
     return {
       voters: [...voters],
       answering: [...answering],
       checking: [...checking],
+      copying,
       groups: [...groupBy(groups, kindOf).values()].map((alike) => {
         const { custodian, repairable, atRisk } = alike[0]!
         const count = alike.reduce((sum, each) => sum + each.count, 0)

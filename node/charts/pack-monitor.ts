@@ -31,6 +31,7 @@ import { HANDOFF_PROTOCOL } from '../../primitives/protocol.ts'
 import type { ShareStore } from '../../vault/shares/share-store.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
 import { createCustodyMetrics } from './custody-metrics.ts'
+import { answerRenewals, nodesStillCopying } from '../records/copy-renewal.ts'
 import { spareOf } from '../records/pack-index.ts'
 import type { LostShares, PackGroup } from '../records/pack-index.ts'
 import { allMembers } from '../records/pack-inventory.ts'
@@ -119,6 +120,7 @@ export class PackMonitor {
     network.sync.handle(METHOD, (_from, body) =>
       Promise.resolve(encode(report, this.#ownReport(decode(version, body)))),
     )
+    answerRenewals(this.#node.parts, this.#inventory)
     this.#running = repeat(
       { firstMs: 0, intervalMs: ROUND_MS, retryMs: ROUND_MS },
       { signal, logger: this.#logger, failure: 'the key shares could not be checked' },
@@ -187,6 +189,15 @@ export class PackMonitor {
       .filter(([enroller]) => custodianMember(reader, enroller) === member)
       .reduce((sum, [, count]) => sum + count, 0)
     return { changes, due: this.#inventory.map.small.take(reader, member) }
+  }
+
+  /** Those of these voters that still fetch the ciphertext of a node that has left. */
+  copying(voters: readonly number[]): Promise<number[]> {
+    return nodesStillCopying(
+      this.#node.parts,
+      { inventory: this.#inventory, logger: this.#logger },
+      voters,
+    )
   }
 
   /** Asks every voter now. */

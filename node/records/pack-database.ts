@@ -40,6 +40,9 @@ interface Cursors {
   copies: WalkPlace
   names: WalkPlace
   orphans: string
+  /** The sets of voters for which the pass `copies` last began, and last ended. */
+  copyingFor: number
+  copiedFor: number
   /** Of `ShareCheck`. `recheck` is present while all shares are being checked. */
   listing: string
   recheck: string

@@ -11,6 +11,7 @@ import type { BlobStore, VaultNode } from '../../vault/ports.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
 import type { PackInventory } from './pack-inventory.ts'
 import { storedFor } from './blob-uses.ts'
+import { voterSetOf } from './copy-renewal.ts'
 import { partWalked, WALK_START, walkStored } from './stored-walk.ts'
 import type { WalkStep } from './stored-walk.ts'
 
@@ -55,9 +56,15 @@ export class RecordCopies {
 
   /** Looks at every version once, from where an interrupted pass stopped; `pause` is awaited after each page of them and each blob that was fetched. Resolves with how many came, and how many nobody could give. */
   async complete(signal: AbortSignal, pause: Pause): Promise<{ readonly fetched: number; readonly missing: number }> {
-    const { store, reader, self, nodes, copies, logger } = this.#ports
+    const { inventory, store, reader, self, nodes, copies, logger } = this.#ports
     const count = { fetched: 0, missing: 0 }
+    await inventory.catchUp()
+    const voters = voterSetOf(inventory)
+    // With other voters, the part that was done already may have other keepers too.
+    if ((inventory.db.cursor('copyingFor') ?? 1) !== voters) inventory.db.setCursor('copies', undefined)
+    inventory.db.setCursor('copyingFor', voters)
     for await (const steps of this.#slices('copies', signal, pause)) {
+      if (voterSetOf(inventory) !== voters) return count
       const wanted = steps.flatMap((step) => this.#storedIn(step))
         .filter((version) => holdersOf(version, nodes(), copies()).includes(self))
         .flatMap(({ record, blobs }) => blobs.map((blob) => ({ record, blob })))
@@ -77,6 +84,7 @@ export class RecordCopies {
         await pause()
       }
     }
+    inventory.db.setCursor('copiedFor', voters)
     return count
   }
 

@@ -1,3 +1,4 @@
+import type { Changes } from '../../host/changes.ts'
 import { repeat } from '../../host/repeat.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError, errorCode } from '../../primitives/error.ts'
@@ -5,6 +6,7 @@ import type { Clock, Logger } from '../../primitives/ports.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import type { BlobReader } from '../../vault/replication/blob-reader.ts'
 import { readProgress, writeProgress } from '../../vault/disk/progress-file.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
 import type { VaultMetrics } from '../../vault/metrics.ts'
 import type { BlobStore, Pace } from '../../vault/ports.ts'
 import type { VaultRepair } from '../../vault/replication/repair.ts'
@@ -26,12 +28,13 @@ export interface BlobRepairOptions {
 const COMPLETING_REST_FACTOR = 4
 /** A pass that failed goes on after this long. */
 const RETRY_MS = 10 * 60_000
+const RENEWAL = { firstMs: 1_000, intervalMs: 1_000, retryMs: 30_000 }
 const TIDY = { firstMs: 30_000, intervalMs: 30_000, retryMs: 30_000 }
 
 export const BLOB_REPAIR_DEFAULTS: BlobRepairOptions = { scrubFirstMs: 5 * 60_000, scrubIntervalMs: 24 * 3_600_000, scrubReadsPerSecond: 100, scrubBytesPerSecond: 16 * 1024 * 1024, scrubSliceReads: 1_000 }
 
 /** `copies`: removes what no record names, then brings in what this node is to keep and lacks. */
-export interface BlobRepairPorts { readonly store: BlobStore; readonly reader: BlobReader; readonly repair: VaultRepair; readonly copies?: Pick<RecordCopies, 'complete' | 'removeUnnamed'>; readonly clock: Pick<Clock, 'monotonicMs'>; readonly logger: Logger; readonly metrics?: VaultMetrics; readonly tidy?: (signal: AbortSignal) => Promise<void> }
+export interface BlobRepairPorts { readonly store: BlobStore; readonly reader: BlobReader; readonly repair: VaultRepair; readonly copies?: Pick<RecordCopies, 'complete' | 'removeUnnamed'>; readonly clock: Pick<Clock, 'monotonicMs'>; readonly logger: Logger; readonly metrics?: VaultMetrics; readonly tidy?: (signal: AbortSignal) => Promise<void>; readonly renewal?: { readonly isDue: () => boolean; readonly changes: Changes } }
 
 /** Reads blobs wherever they are: what this node lacks, or has damaged, is read from another member and proved by the blob's id; damage is mended here. */
 export class BlobRepair {
@@ -47,9 +50,11 @@ export class BlobRepair {
   readonly #mending = new Map<string, Promise<void>>()
   readonly #metrics: VaultMetrics | undefined
   readonly #tidy: BlobRepairPorts['tidy']
+  readonly #renewal: BlobRepairPorts['renewal']
+  readonly #passes = new KeyedLock()
   #running: Promise<unknown> | undefined
 
-  constructor(options: BlobRepairOptions, { store, reader, repair, copies, clock, logger, metrics, tidy }: BlobRepairPorts) {
+  constructor(options: BlobRepairOptions, { store, reader, repair, copies, clock, logger, metrics, tidy, renewal }: BlobRepairPorts) {
     this.#options = options
     this.#store = store
     this.#reader = reader
@@ -59,6 +64,7 @@ export class BlobRepair {
     this.#logger = logger
     this.#metrics = metrics
     this.#tidy = tidy
+    this.#renewal = renewal
   }
 
   /** Begins scrubbing and completing copies in the background; side by side, since a scrub may take days and a lost copy is not to wait for it. */
@@ -66,7 +72,8 @@ export class BlobRepair {
     this.#running ??= Promise.all([
       this.#forEver(() => this.#scrub()),
       this.#forEver(() => this.#removeUnnamed()),
-      this.#forEver(() => this.#complete()),
+      this.#forEver(() => this.#passes.run('copies', () => this.#complete())),
+      repeat(RENEWAL, { signal: this.#stop.signal, logger: this.#logger, failure: 'copies could not be renewed', changes: this.#renewal?.changes, hasWorkLeft: () => this.#renewal?.isDue() === true }, () => this.#renew()),
       repeat(TIDY, { signal: this.#stop.signal, logger: this.#logger, failure: 'small blobs could not be grouped' }, async () => this.#tidy?.(this.#stop.signal)),
     ])
   }
@@ -179,6 +186,13 @@ export class BlobRepair {
       this.#told(error, 'blobs that were never registered could not be removed')
       return false
     }
+  }
+
+  /** After a change of voters, the copies do not wait for the daily pass. */
+  #renew(): Promise<void> {
+    return this.#passes.run('copies', async () => {
+      if (this.#renewal?.isDue() === true && !(await this.#complete())) await this.#rest(RENEWAL.retryMs)
+    })
   }
 
   async #complete(): Promise<boolean> {

@@ -30,6 +30,7 @@ import type { NodeKeys } from '../../keystore/keys.ts'
 import { BLOB_REPAIR_DEFAULTS, BlobRepair } from './repair-blobs.ts'
 import { memberOfNode } from '../membership/roster.ts'
 import { whenFinal } from './final-state.ts'
+import { isRenewalDue } from './copy-renewal.ts'
 import { PackInventory } from './pack-inventory.ts'
 import { RecordCopies } from './record-copies.ts'
 import type { SteleNode } from '../runtime/stele-node.ts'
@@ -92,7 +93,7 @@ export class VaultService {
       nowMs: () => clock.nowMs(),
       whenFinal: (signal) => whenFinal(node.parts, signal),
     })
-    this.blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubPath: join(directory, 'scrub') }, { metrics, tidy: (signal) => this.tidy(signal), store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, clock, logger })
+    this.blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubPath: join(directory, 'scrub') }, { metrics, tidy: (signal) => this.tidy(signal), store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, renewal: { isDue: () => isRenewalDue(this.inventory), changes: node.changes }, clock, logger })
     this.trail = new Trail(config, {
       world, store: node.parts.store, rules, blobs: this.store, reader: this.blobs, mailbox: this.mailbox, office: this.office, clock, logger,
       askAll: (question) => client.nodes().map((peer) => network.sync.request(peer.node, TRAIL.method, question, { timeoutMs: TRAIL.timeoutMs })),

@@ -17,6 +17,7 @@ export const custodyStatus = record({
   voters: nodes('the voters'),
   answering: nodes('the voters that answered'),
   checking: nodes('the voters that have not finished checking their shares'),
+  copying: Type.Optional(nodes('the voters that still fetch ciphertext after a change of voters')),
   groups: Type.Array(
     record({
       custodian: whole('the member that keeps these packs'),

@@ -23,12 +23,12 @@ export async function checkRefusal({ net, member }, refusal, ...request) {
   assert.ok(headers.has('retry-after'))
 }
 
-/** Waits until every voter has its shares of every pack. Only then can the next node be spared. */
+/** Waits until every voter has its shares and copies. Only then can the next node be spared. */
 export function untilAllHold(net) {
   const { client } = net.institution(HOSPITAL)
   const ask = () => client.callSigned('custody_status', { consistency: 'linearizable' })
-  const isWhole = ({ voters, groups, checking }) =>
-    checking.length === 0 &&
+  const isWhole = ({ voters, groups, checking, copying }) =>
+    checking.length + copying.length === 0 &&
     groups.every(({ live, repairable }) => live.length === voters.length && !repairable)
   return eventually(ask, isWhole, PATIENCE_MS)
 }

@@ -39,7 +39,8 @@ Examples:
 Examples:
   stele custody status --config city-hospital/custodian.yaml
 
-Exits with 3 if a pack cannot be opened or is waiting for repair.`,
+Exits with 3 if a pack cannot be opened or is waiting for repair, and with --all also while a node
+still copies ciphertext after a change of members.`,
     )
     .action(status)
   registerRecover(custody)
@@ -95,7 +96,8 @@ async function status(options: CustodyOptions & { readonly all?: boolean }): Pro
   const shown = options.all === true ? whole : { ...whole, groups: ownGroups(whole, desk.member) }
   if (options.json === true) printJson({ member: desk.member, ...shown, repair })
   else print([formatCustody(shown, desk.member, Date.now()), ...formatRepair(repair)].join('\n'))
-  if (!shown.groups.every(isSound)) process.exitCode = EXIT.notReady
+  const isCopying = options.all === true && (shown.copying ?? []).length > 0
+  if (isCopying || !shown.groups.every(isSound)) process.exitCode = EXIT.notReady
 }
 
 async function cancel(options: CustodyOptions): Promise<void> {

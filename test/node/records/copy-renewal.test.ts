@@ -1,0 +1,67 @@
+// A copy that left with its node is made again at once, and not by the next daily pass.
+import t from 'tap'
+import { readMemberSet } from '../../../contracts/membership/members.ts'
+import { Changes } from '../../../host/changes.ts'
+import { isRenewalDue, nodesStillCopying } from '../../../node/records/copy-renewal.ts'
+import { RecordCopies } from '../../../node/records/record-copies.ts'
+import { BLOB_REPAIR_DEFAULTS, BlobRepair } from '../../../node/records/repair-blobs.ts'
+import { encode, u32 } from '../../../primitives/codec.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { silentLogger as logger } from '../../../primitives/ports.ts'
+import { ChartWorld } from '../../helpers/chart-world.ts'
+import { bytes32, sectionOf } from '../../helpers/contract-world.ts'
+import { eventually } from '../../helpers/dev.ts'
+import { testDirectory } from '../../helpers/directory.ts'
+import { followedChain } from '../../helpers/followed-chain.ts'
+import { voteOnReplacement } from '../../helpers/replacement-vote.ts'
+import { createCluster } from '../../vault/cluster.ts'
+import { createClock, makeBlob, putAll } from '../../vault/fixtures.ts'
+
+t.test('a replacement node fetches its copies, and is listed until it has them', async (t) => {
+  const clock = { ...createClock(), monotonicMs: () => performance.now() }
+  const { vaults, stop } = await createCluster(testDirectory(t), 2, clock)
+  const world = new ChartWorld()
+  const made = makeBlob(0, 100)
+  await putAll(vaults[0].store, made)
+  const args = world.registration(world.patient.account, bytes32('a'), [
+    sectionOf('a', [], made.ref),
+  ])
+  world.call(world.hospital, 'records', 'register', args)
+  t.notOk(isRenewalDue(followedChain(world).open()), 'the founders owe nothing')
+
+  voteOnReplacement(world, [
+    [2, null],
+    [3, null],
+    [4, null],
+  ])
+  const chain = followedChain(world)
+  const inventory = chain.open()
+  // Node 2 is done, node 3 is not, and node 4 runs an earlier release.
+  async function request(node) {
+    if (node === 4) throw new SteleError({ code: 'P2P_METHOD_UNKNOWN', message: 'unknown' })
+    return encode(u32, node === 2 ? 2 : 1)
+  }
+  const parts = { config: { node: 5 }, network: { sync: { request } } }
+  const copying = () => nodesStillCopying(parts, { inventory, logger }, [2, 3, 4, 5])
+  t.same(await copying(), [3, 5])
+
+  const { store, reader } = vaults[1]
+  const nodes = () => readMemberSet(world.reader).voters
+  const copies = new RecordCopies({
+    world: chain.world,
+    inventory,
+    store,
+    reader,
+    self: 5,
+    nodes,
+    copies: () => 3,
+    timeMs: Date.now,
+    logger,
+  })
+  const renewal = { isDue: () => isRenewalDue(inventory), changes: new Changes() }
+  const blobs = new BlobRepair(BLOB_REPAIR_DEFAULTS, { copies, renewal, clock, logger })
+  t.teardown(() => blobs.stop().then(stop))
+  blobs.start()
+  t.same(await eventually(copying, (listed) => !listed.includes(5)), [3])
+  t.ok(await store.has(made.ref.blob))
+})
