@@ -364,7 +364,9 @@ await t.test(
       join(folder, 'governance.json'),
     ]
     const { stdout, stderr } = await shell.run(...recover)
-    assert.ok(stdout.includes(`not restored (${gone.length})`), stdout + stderr)
+    // The new folder has not accepted the previous test's losses, which came by the same routes.
+    const earlier = patients.flatMap(({ packs }) => packs).length
+    assert.ok(stdout.includes(`not restored (${earlier + gone.length})`), stdout + stderr)
     const outcomes = []
     for (const [, hint] of stdout.matchAll(/^ {2}stele (.+)$/gm))
       outcomes.push(await shell.run(...hint.split(' ')))
