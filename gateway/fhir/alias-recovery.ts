@@ -5,6 +5,7 @@
  * memos above that height, which as a rule are those of a few seconds. An alias is stored before its
  * record, so one that is missing proves a rollback. Until then, no id counts as unknown.
  */
+import { followChartLog } from '../../client/charts/log-cache.ts'
 import { isRetryable } from '../../client/errors.ts'
 import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
 import { subjectPages } from '../../custodian/restore-custodian.ts'
@@ -22,6 +23,7 @@ import { Position, WENT_BACK } from '../rollback/position.ts'
 import { unseal } from '../rollback/sealed.ts'
 import { Aliases, type AliasMemo } from './aliases.ts'
 import { isLedgerId, SOURCE } from './ids.ts'
+import { subjectOfPrefix } from './ledger.ts'
 
 /**
  * The height is written to these two keys in turn, and the lower one counts. So a height that is
@@ -124,6 +126,11 @@ export class AliasRecovery {
     const tagKey = await institution.door.tagKey(subject)
     if (tagKey === undefined) return true
     const tag = createTagDictionary(tagKey).tagOf({ kind: 'source', ...SOURCE })
+    const moves = new Map<string, boolean>()
+    const hasLeft = async (prefix: string): Promise<boolean> => {
+      if (!moves.has(prefix)) moves.set(prefix, await this.#haveMoved(prefix, subject))
+      return moves.get(prefix)!
+    }
     let isWhole = true
     for (let from: number | null = 0; from !== null;) {
       signal.throwIfAborted()
@@ -137,7 +144,7 @@ export class AliasRecovery {
         return { space, type, alias, id, isOneWay, isProof: otherId === undefined }
       })
       for (const [space, ofSpace] of Map.groupBy(memos, (each) => each.space)) {
-        const missing = await aliases.missing(space, ofSpace)
+        const missing = await aliases.missing(space, ofSpace, hasLeft)
         if (missing.some(({ isProof }) => isProof) && !this.#position.isRebuilding)
           await this.#position.notice('the charts have ids that the gateway lacks')
         await aliases.setInSpace(space, missing)
@@ -146,6 +153,20 @@ export class AliasRecovery {
       from = page.next
     }
     return isWhole
+  }
+
+  /**
+   * Whether an alias that both charts have had belongs to `to`. An alias leaves only a chart whose
+   * tag key is erased or lost. A patient's card may have brought a lost key back since.
+   */
+  async #haveMoved(fromPrefix: string, to: Uint8Array): Promise<boolean> {
+    const { client, door } = this.#context.institution
+    const from = await subjectOfPrefix(this.#context, fromHex(fromPrefix))
+    if (from === undefined) return false
+    if ((await door.tagKey(from)) === undefined) return true
+    const hasLoss = async (subject: Uint8Array): Promise<boolean> =>
+      (await followChartLog(client, subject)).lost !== undefined
+    return (await hasLoss(from)) && !(await hasLoss(to))
   }
 
   async #noteHeight(): Promise<void> {

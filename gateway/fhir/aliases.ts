@@ -64,8 +64,15 @@ export class Aliases {
     return this.setInSpace(this.spaceOf(caller), aliases)
   }
 
-  /** Those that are not stored. An alias that leads to another record is left alone. */
-  async missing<T extends Alias>(space: string, aliases: readonly T[]): Promise<T[]> {
+  /**
+   * Those that are not stored. An alias that leads to another record is left alone, unless
+   * `hasLeft` says that it has moved out of that record's chart.
+   */
+  async missing<T extends Alias>(
+    space: string,
+    aliases: readonly T[],
+    hasLeft: (prefix: string) => Promise<boolean>,
+  ): Promise<T[]> {
     const store = await this.#store()
     const missing: T[] = []
     for (const [prefix, ofChart] of groupBy(aliases, ({ type, id }) => prefixOf(type, id))) {
@@ -75,6 +82,8 @@ export class Aliases {
         const found = isOneWay ? id : await store.get(`${space} ${type}/${alias}`)
         const isListed = list.get(`${space} ${type}/${id}`) !== undefined
         if (found === undefined || (found === id && !isListed)) missing.push(each)
+        else if (found !== id && (await hasLeft(prefixOf(type, found as string))))
+          missing.push(each)
       }
     }
     return missing
@@ -102,7 +111,9 @@ export class Aliases {
   async resolve(caller: Asker, type: string, idOrAlias: string): Promise<string | undefined> {
     if (!isFhirId(idOrAlias)) return undefined
     const name = `${type}/${idOrAlias}`
-    if ((await this.#own(caller, name)) === undefined) await this.requireComplete?.(idOrAlias)
+    // A known alias waits for a rebuild too, because it may have moved since the copy.
+    const isKnown = (await this.#own(caller, name)) !== undefined
+    await this.requireComplete?.(isKnown ? undefined : idOrAlias)
     const id = (await this.#own(caller, name)) ?? (await this.#shared(caller, name))
     return id ?? (isLedgerId(idOrAlias) ? idOrAlias : undefined)
   }

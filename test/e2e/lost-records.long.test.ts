@@ -2,7 +2,7 @@
 // the lost records again.
 import assert from 'node:assert/strict'
 import { randomBytes, randomUUID } from 'node:crypto'
-import { copyFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
@@ -418,11 +418,24 @@ await t.test(
       /version 2 is missing/,
     )
 
+    await net.restartGateway((data) => cpSync(data, `${data}.older`, { recursive: true }))
     // Her tag key is lost too, so she gets a second account.
     await enrolLate()
     await ROUTES.put({ id: 'late', number: 'late-result' }, 1)
     t.match(await contentOf({ id: 'late' }), { resources: { length: 2 }, warnings: { length: 0 } })
     t.match(await send('GET', 'Observation/late-result'), { valueQuantity: { value: 1 } })
+
+    // In the older copy, her ids still lead into the lost chart.
+    await net.restartGateway((data) => {
+      rmSync(data, { recursive: true })
+      renameSync(`${data}.older`, data)
+    })
+    const { json } = await eventually(
+      () => net.fhir(1, 'GET', 'Observation?patient=late'),
+      ({ status }) => status !== 503,
+    )
+    t.match(json.entry, { length: 1, 0: { resource: { id: 'late-result' } } })
+    t.match(await net.fhir(1, 'GET', 'Observation/late-result'), { status: 200 })
   },
 )
 

@@ -9,6 +9,7 @@ import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { packs } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
+import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { VaultService } from '../../node/records/vault-service.ts'
 import { startChartNetwork } from './chart-network.ts'
@@ -81,6 +82,14 @@ export async function startDamagedNetwork(t) {
     for (const { charts } of nodes) charts.packs.clear()
   }
 
+  /** Calls `change` with the data folder of the first gateway while that is stopped. */
+  async function restartGateway(change) {
+    await gateways[0].child.stop()
+    const config = loadGatewayConfig(gateways[0].config)
+    change(config.file(config.dataDir))
+    gateways[0] = await startDevGateway(folders[0])
+  }
+
   return {
     ...network,
     nodes,
@@ -91,6 +100,7 @@ export async function startDamagedNetwork(t) {
     fhir,
     settled,
     destroy,
+    restartGateway,
     packsOf: async (subject) =>
       (await getChartLog(network.institutions[0], subject)).rows.flatMap(
         ({ change }) => change.value.pack ?? [],
