@@ -88,7 +88,7 @@ export function formatRestored(report: RestoreReport, next: readonly string[] = 
       lostRecords.map(({ subject, record }) => `record ${record} of ${subject}`),
     ),
     ...section(
-      'patients without a tag key; once the node and the custodian run, enrol a card from `stele wallet card`',
+      'patients without a tag key; their next message makes a second account without their consents and refusals, so first see docs/operators/lost-records.md#patients-without-a-tag-key',
       withoutTagKey,
     ),
     ...section(
