@@ -21,12 +21,13 @@ registerHooks({
   resolve(name, context, next) {
     const isReader = /request-chart|log-cache/.test(name)
     return next(
-      isReader && context.parentURL.endsWith('/restore-chart.ts') ? READER : name,
+      isReader && context.parentURL.endsWith('/restore-chart.ts?own') ? READER : name,
       context,
     )
   },
 })
-const { restoreChart } = await import('../../custodian/restore-chart.ts')
+// The query gives this file its own copy of the module, which other files of its process load too.
+const { restoreChart } = await import('../../custodian/restore-chart.ts?own')
 
 const NAMES = ['a', 'b']
 
