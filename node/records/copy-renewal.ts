@@ -4,7 +4,7 @@
  */
 import { governanceTable } from '../../contracts/membership/tables.ts'
 import { decode, encode, u32 } from '../../primitives/codec.ts'
-import { errorCode } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
 import type { PackInventory } from './pack-inventory.ts'
@@ -22,6 +22,16 @@ const renewedFor = ({ db }: Inventory): number => db.cursor('copiedFor') ?? 1
 
 export const isRenewalDue = (inventory: Inventory): boolean =>
   renewedFor(inventory) < voterSetOf(inventory)
+
+/**
+ * Whether a fetch failed because every other voter said that it has no intact copy. Waiting does
+ * not bring such a blob back, so it must not hold up every later change of members.
+ */
+export function isLostEverywhere(error: unknown): boolean {
+  if (!(error instanceof SteleError) || error.details['failures'] === undefined) return false
+  const answers = Object.values(error.details['failures'] as Record<number, string>)
+  return answers.every((code) => code === 'VAULT_NOT_FOUND' || code === 'VAULT_DAMAGED')
+}
 
 export function answerRenewals({ network }: Parts, inventory: Inventory): void {
   network.sync.handle(METHOD, async () => encode(u32, renewedFor(inventory)))

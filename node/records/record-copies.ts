@@ -11,7 +11,7 @@ import type { BlobStore, VaultNode } from '../../vault/ports.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
 import type { PackInventory } from './pack-inventory.ts'
 import { storedFor } from './blob-uses.ts'
-import { voterSetOf } from './copy-renewal.ts'
+import { isLostEverywhere, isRenewalDue, voterSetOf } from './copy-renewal.ts'
 import { partWalked, WALK_START, walkStored } from './stored-walk.ts'
 import type { WalkStep } from './stored-walk.ts'
 
@@ -79,12 +79,14 @@ export class RecordCopies {
           const code = errorCode(error)
           if (code === 'VAULT_QUOTA' || code === 'VAULT_DISK_FULL') throw error // So would all that follow.
           count.missing++
+          // The blob may come later, so this pass no longer counts as the renewal, even after a restart.
+          if (isRenewalDue(inventory) && !isLostEverywhere(error)) inventory.db.setCursor('copyingFor', undefined)
           logger.debug({ blob: toHex(blob), record: toHex(record), code }, 'a copy that this node is to keep cannot be had now')
         }
         await pause()
       }
     }
-    inventory.db.setCursor('copiedFor', voters)
+    if (inventory.db.cursor('copyingFor') === voters) inventory.db.setCursor('copiedFor', voters)
     return count
   }
 

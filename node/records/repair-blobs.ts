@@ -199,6 +199,10 @@ export class BlobRepair {
     try {
       const completed = await this.#copies?.complete(this.#stop.signal, this.#pace('copies'))
       if (completed !== undefined && completed.fetched > 0) this.#logger.info({ ...completed }, 'copies of records were completed')
+      if (completed !== undefined && completed.missing > 0 && this.#renewal?.isDue() === true) {
+        this.#logger.warn({ ...completed }, 'some copies could not be fetched after a change of voters; the node tries again shortly')
+        return false
+      }
       if (completed !== undefined && completed.missing > 0) this.#logger.warn({ ...completed }, 'blobs that this node is to keep cannot be had now; it looks again tomorrow')
       this.#metrics?.passProgress.set(1, { pass: 'copies' })
       return true

@@ -17,9 +17,11 @@ import { voteOnReplacement } from '../../helpers/replacement-vote.ts'
 import { createCluster } from '../../vault/cluster.ts'
 import { createClock, makeBlob, putAll } from '../../vault/fixtures.ts'
 
-t.test('a replacement node fetches its copies, and is listed until it has them', async (t) => {
+/** Node 5 has replaced node 1, and lacks a blob that the first vault has. */
+async function afterReplacement(t) {
   const clock = { ...createClock(), monotonicMs: () => performance.now() }
-  const { vaults, stop } = await createCluster(testDirectory(t), 2, clock)
+  const cluster = await createCluster(testDirectory(t), 3, clock)
+  const { vaults, stop } = cluster
   const world = new ChartWorld()
   const made = makeBlob(0, 100)
   await putAll(vaults[0].store, made)
@@ -61,7 +63,28 @@ t.test('a replacement node fetches its copies, and is listed until it has them',
   const renewal = { isDue: () => isRenewalDue(inventory), changes: new Changes() }
   const blobs = new BlobRepair(BLOB_REPAIR_DEFAULTS, { copies, renewal, clock, logger })
   t.teardown(() => blobs.stop().then(stop))
+  return { cluster, made, store, copies, blobs, copying }
+}
+
+t.test('a replacement node fetches its copies, and is listed until it has them', async (t) => {
+  const { made, store, blobs, copying } = await afterReplacement(t)
   blobs.start()
   t.same(await eventually(copying, (listed) => !listed.includes(5)), [3])
   t.ok(await store.has(made.ref.blob))
 })
+
+for (const isLost of [false, true]) {
+  const blob = isLost ? 'a lost blob' : 'a blob'
+  t.test(`a node stays listed only while a peer that may have ${blob} is away`, async (t) => {
+    const { cluster, made, store, copies, copying } = await afterReplacement(t)
+    const pass = () => copies.complete(new AbortController().signal, async () => {})
+    if (isLost) await cluster.vaults[0].store.delete(made.ref.blob)
+    cluster.down.add(1)
+    t.same(await pass(), { fetched: 0, missing: 1 })
+    t.same(await copying(), [3, 5])
+    cluster.down.clear()
+    await pass()
+    t.same(await copying(), [3])
+    t.equal(await store.has(made.ref.blob), !isLost)
+  })
+}
