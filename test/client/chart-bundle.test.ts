@@ -135,3 +135,12 @@ t.test('a node that sent a wrong share is named; one that was down is not accuse
   t.equal(lines.length, 1)
   t.match(lines[0], /^warning: node 3: SHARE_WRONG/)
 })
+
+t.test('a missing share promises no repair of a record that is lost', async (t) => {
+  const [hint, loss] = chartWarnings({
+    faults: [{ node: 2, code: 'SHARE_MISSING' }],
+    missing: [{ source: { member: 1, name: 'City' }, format: 2, code: 'CLIENT_RECORD_LOST' }],
+  })
+  t.match(hint, /only if it still has the keys/)
+  t.match(loss, /lost for good/)
+})
