@@ -12,6 +12,10 @@ const LISTED_MAX = 20
 /** A custodian deals so many packs again within seconds. */
 const QUICK_REPAIR_MAX = 500
 
+/** Shown wherever the operator is asked for `accept-loss --yes`. */
+export const SECOND_ACCOUNT_WARNING =
+  "A patient's consents, refusals and opt-out from break-glass do not apply to the second account that she gets if her tag key is lost. Hold back her messages before you accept the loss; see docs/operators/lost-records.md#patients-without-a-tag-key"
+
 const packsIn = (groups: readonly Group[]): number =>
   groups.reduce((sum, { packs }) => sum + packs, 0)
 
@@ -97,6 +101,7 @@ export function formatRestored(report: RestoreReport, next: readonly string[] = 
         ({ subject, pack, code }) => `${pack ? `pack ${pack}` : 'chart'} of ${subject}: ${code}`,
       ),
     ),
+    ...(failed.length === 0 ? [] : [SECOND_ACCOUNT_WARNING]),
     failed.length === 0
       ? good('the recovery has ended; start the custodian')
       : bad(

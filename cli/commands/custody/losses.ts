@@ -21,6 +21,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import { LOSS_PROTOCOL } from '../../../primitives/protocol.ts'
 import { retry } from '../../../primitives/retry.ts'
 import { institutionOptions, operatorPassphrase } from '../../support/command-options.ts'
+import { SECOND_ACCOUNT_WARNING } from '../../support/custody-text.ts'
 import { plain, print, printJson, say, table } from '../../support/output.ts'
 import { custodyCommand, heightNow, withKeys, type CustodyOptions } from './custody-recover.ts'
 
@@ -60,7 +61,10 @@ Examples:
 
 Run it as the custodian's user, and then restart the custodian. Readers are told that these records
 are lost, and sources can send them again. It deletes nothing, so a later recovery can still bring
-the keys back. It is safe to repeat.`,
+the keys back. It is safe to repeat.
+
+A patient's consents, refusals and opt-out from break-glass do not apply to her second account.
+Hold back her messages first; see docs/operators/lost-records.md#patients-without-a-tag-key.`,
     )
     .action(accept)
 }
@@ -153,7 +157,7 @@ function list(options: CustodyOptions & { readonly source: string[] }): Promise<
     for (const remedy of remediesFor(damaged, options)) say(remedy)
     if (items.some(({ state }) => state === 'lost'))
       say(
-        `before the sources send these again, run: ${custodyCommand(options, 'accept-loss', '--yes')}`,
+        `${SECOND_ACCOUNT_WARNING}\nbefore the sources send these again, run: ${custodyCommand(options, 'accept-loss', '--yes')}`,
       )
   })
 }
@@ -174,8 +178,7 @@ async function publish({ client }: Institution, losses: readonly Loss[]): Promis
 }
 
 async function accept(options: CustodyOptions & { readonly yes?: boolean }): Promise<void> {
-  const message =
-    'each patient who is still missing would get a second account; add --yes to accept that'
+  const message = `each patient who is still missing would get a second account; add --yes to accept that. ${SECOND_ACCOUNT_WARNING}`
   if (options.yes !== true) throw new SteleError({ code: 'USAGE_NOT_CONFIRMED', message })
   await withSite(options, async (site) => {
     const {
