@@ -3,7 +3,10 @@ import assert from 'node:assert/strict'
 import { fromHex } from '../../primitives/bytes.ts'
 import { newNumber, pid, resultOf } from '../helpers/feed.ts'
 import { claimAndConsent } from '../hospital/compare.ts'
-import { Connection, persist, request } from '../hospital/engine.ts'
+import { Connection, PATIENCE_MS, persist, request } from '../hospital/engine.ts'
+
+/** Another hospital gives up before the feed does, so that a failed run names the unreadable chart. */
+const READER_PATIENCE_MS = PATIENCE_MS / 2
 
 export class Ward {
   #number = newNumber('Ward')
@@ -30,7 +33,9 @@ export class Ward {
   }
 
   async #search(query, member = this.member) {
-    const { status, json, text } = await persist(() => request(this.net, member, 'GET', query))
+    const send = () => request(this.net, member, 'GET', query)
+    const patienceMs = member === this.member ? PATIENCE_MS : READER_PATIENCE_MS
+    const { status, json, text } = await persist(send, undefined, patienceMs)
     assert.equal(status, 200, text)
     return (json.entry ?? []).map(({ resource }) => resource)
   }
