@@ -19,9 +19,10 @@ import {
   texts,
 } from './fixture.ts'
 import type { Expected } from './fixture.ts'
-import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
+import { CUSTODIAN_CONFIG, MEMBERS, shortenVotes, waitUntil } from './network.ts'
 import { unpackFolder } from './archive.ts'
-import { RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts'
+import { RELEASE, RELEASE_FOLDER } from './release.ts'
+import { SteleWithSharedCommands } from './shared-commands.ts'
 
 const TIMEOUT = { timeout: 290_000 }
 const GENESIS = ['--genesis', 'genesis.json']
@@ -29,11 +30,12 @@ const GENESIS = ['--genesis', 'genesis.json']
 const expected = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'expected.json'), 'utf8')) as Expected
 
 t.setTimeout(TIMEOUT.timeout)
+shortenVotes(30)
 
 t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
   // Not tap's test directory: that path can be too long for the custodian's Unix socket.
   const folder = mkdtempSync(join(tmpdir(), 'stele-compat-'))
-  const stele = new Stele(THIS_CHECKOUT, folder)
+  const stele = new SteleWithSharedCommands(folder)
   t.teardown(() => stele.stop().finally(() => rmSync(folder, { recursive: true })))
   unpackFolder(join(RELEASE_FOLDER, 'network.tar.gz'), folder)
 

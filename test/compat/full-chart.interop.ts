@@ -73,6 +73,8 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
   })
   await createReleasedNetwork(checkout, folder)
   for (const name of MEMBERS) before.configure(`${name}/config.yaml`, { 'consensus.tickMs': 300 })
+  // A start that fails fills the compile cache, so that the four nodes need not each strip the types.
+  await assert.rejects(before.run('start', '--config', 'missing.yaml'), /CONFIG_UNREADABLE/)
   const nodes = await before.startNetwork()
   released = await openReleasedHospital(checkout, folder)
   const { old, hospital, doctor, door } = released
@@ -153,7 +155,7 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
     t.has(await hospital.call('node_info', {}), { protocol: 2 })
   })
 
-  shortenVotes(100)
+  shortenVotes(40)
   const votes = MEMBERS.slice(0, 3).map((name, at) => {
     after.configure(`${name}/custodian.yaml`, { rpc: nodes[at].rpc })
     const keys = ['--config', `${name}/custodian.yaml`, '--governance', `${name}/governance.json`]

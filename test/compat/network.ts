@@ -149,7 +149,7 @@ export class Stele {
   }
 }
 
-/** From now on, a vote on an upgrade lapses after at most so many blocks. */
+/** From now on, a vote on an upgrade lapses after so many blocks. */
 export function shortenVotes(blocks: number): void {
   const preload = new URL(`short-vote.js?blocks=${blocks}`, import.meta.url)
   process.env['STELE_NODE_FLAGS'] += ` --import=${preload}`
@@ -158,9 +158,10 @@ export function shortenVotes(blocks: number): void {
 /** Polls until `check` returns true. An error in `check` ends the wait. */
 export async function waitUntil(what: string, check: () => Promise<boolean>): Promise<void> {
   const deadline = performance.now() + WAIT_MS_MAX
-  while (!(await check())) {
+  // Many checks make the nodes work, so a long wait asks less often.
+  for (let pauseMs = 50; !(await check()); pauseMs = Math.min(1.5 * pauseMs, 500)) {
     if (performance.now() > deadline) throw new Error(`timed out waiting for ${what}`)
-    await sleep(50)
+    await sleep(pauseMs)
   }
 }
 

@@ -5,4 +5,4 @@ import { editOnLoad } from '../helpers/edit-on-load.js'
 
 const blocks = new URL(import.meta.url).searchParams.get('blocks')
 const MODULE = /\/(?:protocol-upgrade|member)\d*\.[jt]s$/
-editOnLoad(MODULE, /(?<=const VOTING_BLOCKS = \{\s*min: \d+,\s*max: )\w+/, blocks)
+editOnLoad(MODULE, 'await votingBlocks(client)', blocks)

@@ -1,11 +1,13 @@
 /** Opens the network that release 0.2.0 wrote, and reads all of it with today's code. */
 import t from 'tap'
+import { shortenVotes } from '../network.ts'
 import { compareReadings, TIMEOUT } from './compare.ts'
 import { MEMBERS } from './open.ts'
 import * as readings from './readings.ts'
 import { switchProtocol } from './switch-protocol.ts'
 
 t.setTimeout(TIMEOUT.timeout)
+shortenVotes(100)
 
 t.test("today's code reads a network of 4deff9f4", TIMEOUT, async (t) => {
   const fixture = await compareReadings(t, '4deff9f4', readings, async ({ stele }) => {

@@ -10,7 +10,8 @@ import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { unpackFolder } from '../archive.ts'
 import { Stele } from '../network.ts'
 import { setClock } from '../past-clock.ts'
-import { folderOf, importFrom, type Release } from '../release.ts'
+import { folderOf, importFrom, THIS_CHECKOUT, type Release } from '../release.ts'
+import { SteleWithSharedCommands } from '../shared-commands.ts'
 import { loadDatabases } from './database.ts'
 
 export const archiveOf = (release: Release): string => join(folderOf(release), 'network.tar.gz')
@@ -48,7 +49,10 @@ export class Fixture {
   readonly #teardowns = new AsyncDisposableStack()
 
   private constructor(checkout: string) {
-    this.stele = new Stele(checkout, this.folder)
+    this.stele =
+      checkout === THIS_CHECKOUT
+        ? new SteleWithSharedCommands(this.folder)
+        : new Stele(checkout, this.folder)
     process.env['STELE_CONTEXTS'] = join(this.folder, 'contexts.json')
   }
 

@@ -1,5 +1,5 @@
 /** Switches the running fixture to protocol 4, with each way in which a member can take part. */
-import { shortenVotes, waitUntil } from '../network.ts'
+import { waitUntil } from '../network.ts'
 import { MEMBERS, type Fixture } from './open.ts'
 import { requestToken, sendResult, weightOf } from './requests.ts'
 
@@ -50,7 +50,6 @@ export async function switchProtocol(t, f: Fixture): Promise<void> {
 
   const listed = await f.stele.json('identity', 'read-back', 'list', ...config(1))
   const system = listed.accounts.find(({ client }) => client === 'development')
-  shortenVotes(200)
   const first = await upgrade(1, '--confirm', system.account)
   t.match(first, { state: 'voting', readBack: { decided: true } })
   t.strictSame(

@@ -2,10 +2,11 @@
 import t from 'tap'
 import { compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS } from '../full/open.ts'
-import { waitUntil } from '../network.ts'
+import { shortenVotes, waitUntil } from '../network.ts'
 import * as readings from './readings.ts'
 
 t.setTimeout(TIMEOUT.timeout)
+shortenVotes(100)
 
 t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
   const f = await compareReadings(t, '0b3c5777', readings)
