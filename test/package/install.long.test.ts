@@ -1,6 +1,15 @@
 // Goal: the package works for someone who installs it into an empty project outside the checkout.
 // Method: the real npm, with the machine's own Node on the PATH. Needs the npm registry or cache.
-import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  globSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { build } from 'esbuild'
@@ -38,10 +47,16 @@ const tsc = (project, ...args) =>
     process.execPath,
     join(ROOT, 'node_modules/typescript/bin/tsc'),
     '--strict',
+    // Parallel checkers repeat each other's work. The package's declarations are still checked.
+    '--singleThreaded',
+    '--skipDefaultLibCheck',
     '--target',
     'es2022',
     ...args,
   )
+
+const filesLike = (...patterns) =>
+  globSync(patterns, { cwd: ROOT }).filter((path) => statSync(join(ROOT, path)).isFile())
 
 const git = (...args) => run(ROOT, 'git', ...args)
 const isCommitted =
@@ -68,6 +83,17 @@ t.test('installed from a tarball', async (t) => {
   )
   const paths = packed.files.map(({ path }) => path)
   t.ok(paths.includes('docs/errors.md'), 'the manual is shipped')
+  const wanted = [
+    'CHANGELOG.md',
+    'ops/systemd/stele.service',
+    'docs/operators/installation.md',
+    ...filesLike('ops/**', 'docs/**/*.md', 'docs/examples/*', 'docs/images/*'),
+  ]
+  t.strictSame(
+    wanted.filter((path) => !paths.includes(path)),
+    [],
+    'the package has ops/, the changelog, and every page with its examples',
+  )
   const WHOLE_FOLDERS = /^(dist|ops|docs\/examples|docs\/images)\/|^docs\/.*\.md$/
   t.strictSame(paths.filter((path) => !WHOLE_FOLDERS.test(path)).sort(), [
     'CHANGELOG.md',

@@ -86,7 +86,7 @@ const WITHOUT_NETWORK = [
   /^test\/(?:keystore|primitives|privacy|rpc|sim|state|wearables)\//,
   /^test\/(?:authority|client|compat|custodian|gateway|institution|vault)\/(?!announcer).*\.medium\./,
   /^test\/(?:cli\/record-check-|client\/large-directory|custodian\/resting|gateway\/database).*\.long\./,
-  /^test\/(?:deploy\/helm|outside\/pyx12|package\/contents|package\/program|s3\/store|type-level)\./,
+  /^test\/(?:deploy\/helm|outside\/pyx12|package\/program|s3\/store|type-level)\./,
   /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,
 ]
 
