@@ -23,9 +23,11 @@ import { objectsIn } from '../vault/object-files.ts'
 import { archivedTrail } from './trail-case.ts'
 
 const MIB = 1024 * 1024
-const FILE_MIB = bySize({ usual: 512, full: 1024 })
-/** No more than the file, so no process can have held it. */
+/** Above the 256 MiB that the SDK may keep in memory. */
+const FILE_MIB = bySize({ usual: 320, full: 1024 })
 const PEAK_MIB_MAX = 512
+/** No more than the file, so no command can have held it. */
+const COMMAND_MIB_MAX = Math.min(FILE_MIB, PEAK_MIB_MAX)
 const RESOURCES = 29
 
 // The flags of other tests trade memory for time, and this test measures a user's memory.
@@ -52,8 +54,13 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
     const { code, stdout, stderr } = await spawnStele([...args, '--json'], { cwd: folder, env })
     if (code !== 0) throw new Error(`${args.join(' ')}: ${stdout} ${stderr}`)
     const peak = Math.round(Number(/peak KiB: (\d+)/.exec(stderr)[1]) / 1024)
-    t.ok(peak < PEAK_MIB_MAX, `${args[0]} ${args[1]} peaked at ${peak} MiB`)
+    t.ok(peak < COMMAND_MIB_MAX, `${args[0]} ${args[1]} peaked at ${peak} MiB`)
     return JSON.parse(stdout)
+  }
+
+  function nodeMib(field) {
+    const status = readFileSync(`/proc/${network.nodes[0].process.pid}/status`, 'utf8')
+    return Math.round(Number(new RegExp(`${field}:\\s+(\\d+)`).exec(status)[1]) / 1024)
   }
 
   const moved = await site.importConsenting(1, RESOURCES)
@@ -85,6 +92,7 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
   )
   const about = ['--subject', toHex(subject)]
   const put = ['record', 'put', '--config', 'custodian.yaml', '--file', 'scan']
+  const resting = nodeMib('VmRSS')
   const { record } = await measured(...put, ...about)
   rmSync(path('scan'))
   const large = (await objects()).filter(isLarge)
@@ -121,9 +129,9 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
   for await (const piece of createReadStream(path('read'), { highWaterMark: MIB }))
     read.update(piece)
   t.equal(read.digest('hex'), written.digest('hex'), `${FILE_MIB} MiB came back unchanged`)
-  const status = readFileSync(`/proc/${network.nodes[0].process.pid}/status`, 'utf8')
-  const peak = Math.round(Number(/VmHWM:\s+(\d+)/.exec(status)[1]) / 1024)
+  const peak = nodeMib('VmHWM')
   t.ok(peak < PEAK_MIB_MAX, `the node peaked at ${peak} MiB`)
+  t.ok(peak - resting < FILE_MIB, `it grew by ${peak - resting} MiB, so it never held the file`)
 
   const { erasures } = await eraseRecords(hospital.client, [fromHex(record)], { subject })
   t.match(await getErasureStatus(hospital.client, erasures[0].id, { waitMs: 300_000 }), {
