@@ -49,7 +49,8 @@ async function startNetwork(directory, running) {
   const folders = MEMBER_NAMES.slice(0, 3).map((name) => join(directory, name))
   const [own] = folders
   writeFileSync(join(directory, 'token'), randomBytes(24).toString('hex'))
-  process.env['STELE_NODE_FLAGS'] = `--import ${import.meta.resolve('../helpers/shifted-clock.ts')}`
+  process.env['STELE_NODE_FLAGS'] +=
+    ` --import=${import.meta.resolve('../helpers/shifted-clock.ts')}`
   const network = await startDevNetwork({
     nodes: 3,
     directory,
