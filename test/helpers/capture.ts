@@ -2,12 +2,15 @@ import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { openSync, readFileSync } from 'node:fs'
 import { connect, createServer } from 'node:net'
-import type { AddressInfo } from 'node:net'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
 
 /** Packets that the kernel may hold for a tcpdump that is late, in KiB: the nodes under test write tens of megabytes in bursts. A machine that has not so much gives less. */
 const RINGS_KIB = [256 * 1024, 64 * 1024] as const
 const START_MS = 60_000
 const DRAIN_MS = 90_000
+/** Under the runner, a test's nodes listen on the ports of its lane. The traffic of other lanes would only swell the file, or overflow the ring. */
+const LANE = process.env['STELE_DEV_PORTS']?.split('-').map(Number)
+const FILTER = LANE === undefined ? 'tcp' : `tcp portrange ${LANE[0]}-${LANE[1]! - 1}`
 
 /** One direction of one TCP connection, its payloads joined in the order of their sequence numbers, each byte once. */
 export interface Flow { readonly from: number; readonly to: number; readonly bytes: Buffer }
@@ -19,7 +22,7 @@ export interface Capture {
   abort(): void
 }
 
-/** Records all TCP of the loopback interface into a pcap file. Without tcpdump, or the right to use it, gives the reason instead. */
+/** Records this test's TCP on the loopback interface into a pcap file. Without tcpdump, or the right to use it, gives the reason instead. */
 export async function startCapture(path: string): Promise<Capture | string> {
   let refusal = ''
   for (const ringKib of RINGS_KIB) {
@@ -32,7 +35,7 @@ export async function startCapture(path: string): Promise<Capture | string> {
 
 async function tryCapture(path: string, ringKib: number): Promise<Capture | string> {
   // To standard output: when root starts it, tcpdump gives up its rights before it opens a file of its own.
-  const child = spawn('tcpdump', ['-i', 'lo', '-n', '-s', '0', '-U', '-B', String(ringKib), '-w', '-', 'tcp'], { stdio: ['ignore', openSync(path, 'w', 0o600), 'pipe'] })
+  const child = spawn('tcpdump', ['-i', 'lo', '-n', '-s', '0', '-U', '-B', String(ringKib), '-w', '-', FILTER], { stdio: ['ignore', openSync(path, 'w', 0o600), 'pipe'] })
   let said = ''
   const exited = new Promise<void>((resolve) => child.once('close', () => resolve()))
   const ready = await new Promise<boolean>((resolve) => {
@@ -67,9 +70,9 @@ async function tryCapture(path: string, ringKib: number): Promise<Capture | stri
 
 /** Sends pieces over a loopback connection, each a packet of its own, and resolves when the other side has them all. Gives the port it listened on. */
 export async function sendOverLoopback(pieces: readonly Uint8Array[]): Promise<number> {
+  const port = (await freePorts(1))[0]!
   const server = createServer()
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as AddressInfo
+  await new Promise<void>((resolve) => server.listen(port, '127.0.0.1', resolve))
   const received = new Promise<void>((resolve) => server.once('connection', (socket) => socket.resume().once('end', () => { socket.end(); resolve() })))
   const socket = connect({ port, host: '127.0.0.1', noDelay: true })
   for (const piece of pieces) {
@@ -84,7 +87,7 @@ export async function sendOverLoopback(pieces: readonly Uint8Array[]): Promise<n
 
 async function fileHolds(path: string, mark: Buffer): Promise<void> {
   const deadline = performance.now() + DRAIN_MS
-  while (readFileSync(path).subarray(-4 * 1024 * 1024).indexOf(mark) < 0) {
+  while (!readFileSync(path).includes(mark)) {
     if (performance.now() > deadline) throw new Error('the capture did not come to its end mark')
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
