@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { ClassicLevel } from 'classic-level'
+import { lastNonZero } from '../../state/ledger/format.ts'
 import { formsOf, NeedleSearch } from '../client/needles.ts'
 
 /** Bytes to be searched, and what to call them when something is found. */
@@ -56,11 +57,16 @@ function isHexDigit(byte: number): boolean {
 export async function haystacksOf(folder: string): Promise<Haystack[]> {
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile())
   const paths = files.map(({ parentPath, name }) => join(parentPath, name))
-  const raw = paths.map((path) => ({ place: relative(folder, path), bytes: readFileSync(path) }))
+  const raw = paths.map((path) => ({ place: relative(folder, path), bytes: withoutTrailingZeros(readFileSync(path)) }))
   const databases = files.filter(({ name }) => name === 'CURRENT').map(({ parentPath }) => parentPath)
   const rows: Haystack[] = []
   for (const path of databases) rows.push({ place: `${relative(folder, path)} (rows)`, bytes: await rowsOf(path) })
   return [...raw, ...rows, { place: 'names of files', bytes: Buffer.from(raw.map(({ place }) => place).join('\n')) }]
+}
+
+/** Ledger files are allotted in advance, and end in megabytes of zeros. */
+function withoutTrailingZeros(bytes: Buffer): Buffer {
+  return bytes.subarray(0, lastNonZero(bytes) + 1)
 }
 
 async function rowsOf(path: string): Promise<Buffer> {
