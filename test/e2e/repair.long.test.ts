@@ -7,7 +7,7 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { SLOT_OFFSETS } from '../../state/ledger/format.ts'
 import type { SteleNode } from '../../node/runtime/stele-node.ts'
 import { verifyData } from '../../node/verify/data.ts'
-import { createCluster, until } from '../helpers/cluster.ts'
+import { LEAN, createCluster, until } from '../helpers/cluster.ts'
 import { flipBit, recordsIn } from '../helpers/flip.ts'
 import type { StoredRecord } from '../helpers/flip.ts'
 import { keepingLogger } from '../helpers/log-lines.ts'
@@ -17,7 +17,7 @@ t.setTimeout(290_000)
 const SICK = 3
 const BLOCKS = 12
 const log = keepingLogger()
-const cluster = await createCluster(testDirectory(t), 4, { loggerOf: (i) => (i === SICK ? log.logger : { debug() {}, info() {}, warn() {}, error() {} }) })
+const cluster = await createCluster(testDirectory(t), 4, { config: LEAN, loggerOf: (i) => (i === SICK ? log.logger : { debug() {}, info() {}, warn() {}, error() {} }) })
 t.teardown(() => cluster.stop())
 const dataDir = join(cluster.files.members[SICK]!.folder, 'data')
 const others = cluster.nodes.map((_, i) => i).filter((i) => i !== SICK)

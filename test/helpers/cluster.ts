@@ -46,6 +46,8 @@ export interface TestCluster {
 export const FAST = { tickMs: 40, electionTicks: 10 } as const
 /** So long an election timeout (20 s) that whom `elect` made the leader stays it, however busy the machine is. */
 export const SLOW = { tickMs: 50, electionTicks: 400 } as const
+/** For tests that start many nodes: the smallest ledger files that the configuration allows, and no thread to load. */
+export const LEAN = { ledger: { segmentBytes: 2_097_152 }, verifier: { threads: 0 } } as const
 
 /** A network of whole nodes in this process, on loopback, with files under `directory`. */
 export async function createCluster(directory: string, count: number, options: { readonly logger?: Logger; readonly loggerOf?: (i: number) => Logger; readonly registryOf?: (i: number) => Registry | undefined; readonly executorOf?: (i: number) => typeof Executor; readonly onFatal?: (i: number, error: unknown) => void; readonly fileSystemOf?: (i: number) => FileSystem | undefined; readonly consensus?: { readonly tickMs: number; readonly electionTicks: number }; readonly parameters?: Partial<ChainParameters>; readonly config?: Partial<Config>; readonly protocol?: number } = {}): Promise<TestCluster> {

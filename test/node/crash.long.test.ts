@@ -10,7 +10,7 @@ import { attestationSchema } from '../../primitives/certificate.ts'
 import type { AttestationContent } from '../../primitives/certificate.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { SteleNode } from '../../node/runtime/stele-node.ts'
-import { createCluster, until } from '../helpers/cluster.ts'
+import { LEAN, createCluster, until } from '../helpers/cluster.ts'
 import type { TestCluster } from '../helpers/cluster.ts'
 import { Crashed, CrashFileSystem } from '../helpers/crash-file-system.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -67,7 +67,7 @@ class Network {
   static async create(directory: string, count: number): Promise<Network> {
     const disks = Array.from({ length: count }, () => new CrashFileSystem())
     const cluster = await createCluster(directory, count, {
-      fileSystemOf: (i) => disks[i], consensus: count === 1 ? { tickMs: 10, electionTicks: 5 } : { tickMs: 20, electionTicks: 10 },
+      config: LEAN, fileSystemOf: (i) => disks[i], consensus: count === 1 ? { tickMs: 10, electionTicks: 5 } : { tickMs: 20, electionTicks: 10 },
       onFatal: (_, error) => { if (!isCrash(error)) process.nextTick(() => { throw error }) },
     })
     // The node also asks the real disk how much room is left there.

@@ -6,7 +6,7 @@ import { loadConfig } from '../../../node/config/config.ts'
 import { openOffline } from '../../../node/chain/offline-stores.ts'
 import type { SteleNode } from '../../../node/runtime/stele-node.ts'
 import type { Entry } from '../../../state/ledger/record.ts'
-import { createCluster, lead, until } from '../../helpers/cluster.ts'
+import { LEAN, createCluster, lead, until } from '../../helpers/cluster.ts'
 import type { TestCluster } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { settled } from '../../helpers/governance.ts'
@@ -33,7 +33,7 @@ function blockOf({ parts: { executor, driver } }: SteleNode, cluster: TestCluste
 async function goesOnAfter(t: Test, leave: (blocks: { readonly now: Left; readonly ahead: Left }) => readonly (readonly Left[])[], height?: number): Promise<void> {
   const damaged = Promise.withResolvers<never>()
   const { logger } = keepingLogger(({ phrase }) => { if (phrase.startsWith('state damaged')) damaged.reject(new Error('a survivor takes its sound state for damaged')) })
-  const cluster = await createCluster(testDirectory(t), 4, { logger })
+  const cluster = await createCluster(testDirectory(t), 4, { config: LEAN, logger })
   t.teardown(() => cluster.stop())
   await Promise.all([0, 1, 2].map((i) => cluster.startNode(i)))
   const leader = await lead(cluster, 0)

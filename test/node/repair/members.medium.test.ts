@@ -9,14 +9,14 @@ import { DEFAULT_PARAMETERS } from '../../../primitives/genesis.ts'
 import { followLinks } from '../../../primitives/member-history.ts'
 import { EMPTY_ROOT } from '../../../primitives/merkle.ts'
 import { ChangingChain, setOf } from '../../helpers/changing-chain.ts'
-import { createCluster, until } from '../../helpers/cluster.ts'
+import { LEAN, createCluster, until } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { flipBit, recordsIn } from '../../helpers/flip.ts'
 import { exchangeSecond, settled } from '../../helpers/governance.ts'
 
 t.test('a block of a member that genesis does not name is fetched and proved', async (t) => {
   const directory = testDirectory(t)
-  const cluster = await createCluster(directory, 3)
+  const cluster = await createCluster(directory, 3, { config: LEAN })
   t.teardown(() => cluster.stop())
   await Promise.all([0, 1, 2].map((i) => cluster.startNode(i)))
   const later = await exchangeSecond(cluster, directory)
@@ -47,7 +47,7 @@ t.test('a copy is taken of a block that a voter cut whose coming was never final
 })
 
 t.test('a damaged ledger is repaired though the node is to join by a snapshot', async (t) => {
-  const cluster = await createCluster(testDirectory(t), 3)
+  const cluster = await createCluster(testDirectory(t), 3, { config: LEAN })
   t.teardown(() => cluster.stop())
   await Promise.all([0, 1, 2].map((i) => cluster.startNode(i)))
   const leader = await cluster.leader()
@@ -63,7 +63,7 @@ t.test('a damaged ledger is repaired though the node is to join by a snapshot', 
 })
 
 t.test('a node is repaired where nothing becomes final without it', async (t) => {
-  const cluster = await createCluster(testDirectory(t), 5)
+  const cluster = await createCluster(testDirectory(t), 5, { config: LEAN })
   t.teardown(() => cluster.stop())
   await Promise.all([0, 1, 2, 3, 4].map((i) => cluster.startNode(i)))
   const before = await cluster.leader()
