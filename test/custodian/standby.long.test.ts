@@ -16,6 +16,7 @@ import { enrol } from '../../institution/enrolment.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { newSeed } from '../../keystore/keys.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually } from '../helpers/dev.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
@@ -29,14 +30,20 @@ const ports = await freePorts(3)
 const urls = ports.slice(0, 2).map((port) => `https://127.0.0.1:${port}`)
 const ADD = 'custody add-gateway gateway-2 --config custodian.yaml --out remote'
 
-async function stele({ folder, passphrase }, line, expected = 0) {
-  const env = { STELE_PASSPHRASE: passphrase }
-  const { code, stdout, stderr } = await spawnStele(line.split(' '), { cwd: folder, env })
-  if (code !== expected) throw new Error(`${line}: exit ${code}\n${stdout}${stderr}`)
+/** One for each site, by its folder. */
+const shells = new Map()
+t.teardown(() => Promise.all(shells.values().map((shell) => shell.stop())))
+
+async function stele({ folder, passphrase }, line) {
+  if (!shells.has(folder))
+    shells.set(folder, new CommandLine(folder, { STELE_PASSPHRASE: passphrase }))
+  const { code, stdout, stderr } = await shells.get(folder).run(...line.split(' '))
+  if (code !== 0) throw new Error(`${line}: exit ${code}\n${stdout}${stderr}`)
   return stdout + stderr
 }
 
 const net = await startProduction(t, shortFolder(t), {
+  members: 2,
   serving: [1],
   async configure({ site, configOf }) {
     mkdirSync(loadCustodianConfig(configOf(1, 'custodian')).dataDir, { recursive: true })
@@ -106,7 +113,9 @@ t.test('a standby takes over, and loses no patient and no erasure', SLOW, async 
   await set('keystore', keystore)
   await set('dataDir', 'copy')
   cpSync(join(dataDir, 'keys'), at('copy/keys'), { recursive: true })
-  t.match(await stele(site, 'custodian --config standby.yaml', 1), /CUSTODIAN_OTHER_ACTIVE/)
+  const atSite = { cwd: site.folder, env: { STELE_PASSPHRASE: site.passphrase } }
+  const rival = await spawnStele(['custodian', '--config', 'standby.yaml'], atSite)
+  t.match(rival, { code: 1, stderr: /CUSTODIAN_OTHER_ACTIVE/ })
 
   await set('dataDir', 'mount')
   const args = ['custodian', '--config', at('standby.yaml'), '--standby', '--json']
@@ -180,7 +189,7 @@ t.test('both services follow the documented rotation of the operator key', SLOW,
 
   await stele(site, card)
   const [proposal] = /[0-9a-f]{64}/.exec(await stele(site, propose))
-  for (const member of [2, 3]) await stele(net.site(member), vote.replace('PROPOSAL', proposal))
+  await stele(net.site(2), vote.replace('PROPOSAL', proposal))
   for (const role of ['custodian', 'gateway'])
     await until(
       () => net.probe(1, role),
