@@ -1,5 +1,5 @@
 // Goal: a researcher asks, patients' consent decides, three institutions release together, a withdrawn patient is gone from the next release, and a forged one names its author.
-// Method: four nodes as processes, command lines in four time zones and locales for everything the data set needs; patients send bare transactions, because a wallet file each would only take time, and so does a forger.
+// Method: four nodes in this process, command lines in four time zones and locales for everything the data set needs; patients send bare transactions, because a wallet file each would only take time, and so does a forger.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,13 +20,13 @@ import { createSigner } from '../../primitives/signature.ts'
 import type { Transaction } from '../../primitives/transaction.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { selectionFile } from '../../datasets/federated/selection.ts'
-import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { openInstitution } from '../../institution/institution.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { callOf, enrolmentOf, institution } from '../helpers/calls.ts'
 import type { Party } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import type { Outcome } from '../helpers/command-lines.ts'
+import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
@@ -38,7 +38,7 @@ const DISEASES = ['flu', 'asthma', 'diabetes']
 t.test('asked, consented, released by three, withdrawn, forged', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'stele-ds-'))
   t.teardown(() => rmSync(directory, { recursive: true, force: true }))
-  const network = await startDevNetwork({ nodes: 4, directory })
+  const network = await startServingNodes(directory, 4)
   t.teardown(() => network.stop())
   const at = (name: string): string => join(directory, name)
   const configs = network.nodes.map(({ folder }) => join(folder, 'custodian.yaml'))

@@ -1,9 +1,10 @@
-// Guardians, recovery and representatives on a network of processes, through the commands. A step
+// Guardians, recovery and representatives on a network of three nodes, through the commands. A step
 // that must come before the end of a delay uses a delay of days.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
+import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
 import { sendUntilAccepted } from '../../client/consent-sequence.ts'
 import * as family from '../../client/family/index.ts'
 import * as sdk from '../../client/index.ts'
@@ -18,14 +19,15 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { ruleOf, termsOf } from '../helpers/consent-world.ts'
 import { signerOf } from '../helpers/contract-world.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { eventually, startProcesses } from '../helpers/dev.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
 const PASSPHRASE = 'correct horse battery staple'
 const WRONG = '0000-0000-0000-0000-0000-0000'
 const folder = shortFolder(t)
-const network = await startProcesses(join(folder, 'network'), 3)
+const network = await startServingNodes(join(folder, 'network'), 3, { names: MEMBER_NAMES })
 t.teardown(() => network.stop())
 const urls = network.nodes.map(({ rpc }) => rpc)
 

@@ -32,9 +32,10 @@ import { Segment, termInput, tokenOf } from '../../privacy/search/segment.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
+import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
-const scene = await startImportScene(t, { members: 3 })
+const scene = await startImportScene(t, { members: 3, start: startServingNodes })
 const { client, door } = scene.hospital
 const config = loadCustodianConfig(scene.config)
 const passphrase = readFileSync(join(scene.network.nodes[0].folder, 'passphrase'), 'utf8').trim()

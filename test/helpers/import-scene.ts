@@ -1,4 +1,4 @@
-// A network of real processes with one custodian, a physician, and patients enrolled on demand.
+// A network with one custodian process, a physician, and patients enrolled on demand.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startChild } from '../../cli/devnet/children.ts'
@@ -13,9 +13,9 @@ import { startProcesses } from './dev.ts'
 const DETAILS = { who: 'Dr Rao', device: 'ward 3', reason: 'follow-up' }
 
 /** Every node executes every write, so ask for no more members than the test needs. */
-export async function startImportScene(t, { members = 1 } = {}) {
+export async function startImportScene(t, { members = 1, start = startProcesses } = {}) {
   const directory = shortFolder(t)
-  const network = await startProcesses(join(directory, 'network'), members)
+  const network = await start(join(directory, 'network'), members)
   t.teardown(() => network.stop())
   const { folder } = network.nodes[0]
   const config = join(folder, 'custodian.yaml')

@@ -29,7 +29,7 @@ ChartService.prototype.start = function () {
 export async function startServingNodes(
   directory,
   count,
-  { loggerOf = () => silentLogger, clockOf = () => undefined, ...options } = {},
+  { names = NAMES, loggerOf = () => silentLogger, clockOf = () => undefined, ...options } = {},
 ) {
   const ports = await freePorts(3 * count)
   const files = await createNetwork({
@@ -38,7 +38,7 @@ export async function startServingNodes(
     directory,
     timeMs: Date.now(),
     cost: KEYSTORE_TEST_COST,
-    members: NAMES.slice(0, count).map((name, i) => {
+    members: names.slice(0, count).map((name, i) => {
       const [p2p, rpc, admin] = ports.slice(3 * i)
       return { name, node: { host: '127.0.0.1', p2p, rpc, admin } }
     }),
@@ -76,6 +76,11 @@ export async function startServingNodes(
   return {
     genesis: join(directory, 'genesis.json'),
     nodes,
+    /** Resolves when every block that a node has committed is final on all of them. */
+    async catchUp() {
+      const newest = Math.max(...nodes.map(({ parts }) => parts.store.height))
+      await until(() => nodes.every(({ parts }) => parts.store.finalHeight >= newest))
+    },
     async stop() {
       // No successor is left, and a leader would wait a whole election timeout for one.
       for (const { parts } of nodes) parts.driver.stop()

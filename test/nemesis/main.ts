@@ -9,7 +9,6 @@ import { isInNamespace, namespaceCommand } from './disk.ts'
 import { readOptions, sameAgain, USAGE } from './options.ts'
 import type { Options } from './options.ts'
 import { EXIT, exitCodeOf, formatReport } from './report.ts'
-import { runNemesis } from './run.ts'
 
 /** Runs this program again where it may mount a small disk. Signals from the terminal reach it by themselves; others are passed on. */
 function runInside(command: NonNullable<ReturnType<typeof namespaceCommand>>): Promise<number> {
@@ -20,6 +19,8 @@ function runInside(command: NonNullable<ReturnType<typeof namespaceCommand>>): P
 }
 
 async function run(options: Options): Promise<number> {
+  // Loaded only here, because a process that starts itself again in a namespace needs none of it.
+  const { runNemesis } = await import('./run.ts')
   const interrupted = new AbortController()
   const stop = (): void => interrupted.abort(new Error('interrupted'))
   process.on('SIGINT', stop)

@@ -78,6 +78,24 @@ const GROUPS = [
     'e2e/hl7v2-import',
     'cli/member-upgrade',
   ].map((name) => `test/${name}.long.test.ts`),
+  [
+    'e2e/repair',
+    'node/crash',
+    'node/recovery/tail',
+    'node/sync/snapshot-join',
+    'e2e/evidence-gossip',
+  ].map((name) => `test/${name}.long.test.ts`),
+  ['dataset', 'family', 'search-index', 'search'].map((name) => `test/e2e/${name}.long.test.ts`),
+  ['equivocation', 'hand-over', 'lying-leader', 'refuses-alone', 'two-histories', 'races'].map(
+    (name) => `test/e2e/${name}.medium.test.ts`,
+  ),
+  // These start their own node processes, and share the loading of the SDK.
+  ['packs', 'policy', 'audit', 'audit-regulators', 'chart'].map(
+    (name) => `test/e2e/${name}.long.test.ts`,
+  ),
+  ['newcomer', 'patient-identity', 'consent', 'import', 'pack-import'].map(
+    (name) => `test/e2e/${name}.long.test.ts`,
+  ),
 ]
 
 /** The slower files that start no node. They have a lane of their own, which uses the pauses of the networks. */
