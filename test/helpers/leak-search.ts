@@ -64,9 +64,9 @@ export async function haystacksOf(folder: string): Promise<Haystack[]> {
   return [...raw, ...rows, { place: 'names of files', bytes: Buffer.from(raw.map(({ place }) => place).join('\n')) }]
 }
 
-/** Ledger files are allotted in advance, and end in megabytes of zeros. */
+/** Ledger files are allotted in advance, and end in megabytes of zeros. Some stay, because a secret may end in zeros too. */
 function withoutTrailingZeros(bytes: Buffer): Buffer {
-  return bytes.subarray(0, lastNonZero(bytes) + 1)
+  return bytes.subarray(0, lastNonZero(bytes) + 1024)
 }
 
 async function rowsOf(path: string): Promise<Buffer> {
