@@ -57,7 +57,10 @@ const GROUPS = [
   ['journey', 'second-file', 'devices', 'feed', 'clients', 'apps'].map(
     (name) => `test/portal/${name}.browser.ts`,
   ),
-  ['join', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
+  ['gateway/studies.long.test', 'portal/join.browser', 'portal/staff.browser'].map(
+    (name) => `test/${name}.ts`,
+  ),
+  ['research', 'features'].map((name) => `test/portal/${name}.browser.ts`),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
   ['gateway/payments', 'e2e/drugs-demo', 'gateway/crashes'].map(
     (name) => `test/${name}.long.test.ts`,

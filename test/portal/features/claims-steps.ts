@@ -82,4 +82,5 @@ export async function claimSteps(t, network, openDevice) {
   t.equal(readClaimFile(readFileSync(await saved.path())).remittances[0].total, 75_15)
   await open(phone, 'Bills')
   await see(phone, 'says that the bill is right')
+  await Promise.all([phone, hospital, payer].map((page) => page.context().close()))
 }

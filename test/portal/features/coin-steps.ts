@@ -18,7 +18,7 @@ const STUDY = {
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).click()
 
-/** Ben and one volunteer are the table, so each gets the cap of 100 coins. */
+/** The table holds Ben and at most four volunteers, so each gets the cap of 100 coins. */
 async function runStudy(network) {
   const at = (member) => ({ member, portal: network.gateway(member).portal })
   const people = ['ben', 'lindqvist', 'weber'].map((name) => network.person(name))
@@ -97,4 +97,5 @@ export async function coinSteps(t, network, openDevice) {
       'release,Lakeside Clinic,900,0,7100',
     ],
   )
+  await Promise.all([phone, office].map((page) => page.context().close()))
 }
