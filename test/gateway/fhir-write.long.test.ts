@@ -637,10 +637,10 @@ await t.test('several systems write to one gateway', LONG, async (t) => {
   const passphrase = readFileSync(join(net.folderOf(1), 'passphrase'), 'utf8').trim()
   const parts = { masterKey: await gatewayKeyOf(config, passphrase) }
   const stores = new GatewayContext(config, parts)
-  const [folder, as] = [t.testdir(), {}]
+  const as = {}
   const systems = [{ id: 'a' }, { id: 'b' }, { id: 'b2', idSpace: 'b' }, { id: 'old' }]
   const clients = systems.map((system) => {
-    const [token, tokenFile] = [randomUUID(), join(folder, system.id)]
+    const [token, tokenFile] = [randomUUID(), join(net.folderOf(1), `${system.id}-token`)]
     writeFileSync(tokenFile, token)
     as[system.id] = (...args) =>
       send(args[0], args[1], args[2], { authorization: `Bearer ${token}`, ...args[3] })
@@ -653,7 +653,6 @@ await t.test('several systems write to one gateway', LONG, async (t) => {
   await aliases.put(earlier.account.slice(0, 32), { [`Patient/${earlier.account}`]: '7' })
   await (await stores.store('id-spaces')).put('older', ['staff', 'development', 'old'])
   await net.restartGateway(1, { clients: [...config.clients, ...clients] })
-  t.teardown(() => net.restartGateway(1, { clients: config.clients }))
   const accountOf = async ({ identifier }) => toHex((await accountsWith(identifier))[0])
   const count = async (account) => (await versionsIn(account)).length
   const put = (system, resource) =>
@@ -763,7 +762,6 @@ await t.test('a killed gateway loses nothing, and scopes apply to each entry', L
   const configured = (scopes) => ({
     clients: [{ ...development, scopes, readBack: true, tokenFile: 'gateway-token' }],
   })
-  t.teardown(() => net.restartGateway(1, configured('system/*.cruds')))
   const folder = join(net.folderOf(1), 'gateway', 'transactions', 'files')
   const entries = () =>
     readdirSync(folder, { recursive: true, withFileTypes: true }).filter(

@@ -14,10 +14,10 @@ import { toHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { DAY_MS } from '../../primitives/time.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 import { person, ruleOf } from '../helpers/consent-world.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
-import { spawnStele } from '../helpers/stele.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -41,9 +41,12 @@ await net.restartGateway(MEMBER, {
   openId: { issuer: ISSUER, audience: 'stele', keys: 'people.json', roles },
 })
 
+const commands = new CommandLine(folder)
+t.teardown(() => commands.stop())
+
 async function command(...args) {
   const config = join(folder, 'custodian.yaml')
-  const { code, stdout, stderr } = await spawnStele([...args, '--config', config, '--json'])
+  const { code, stdout, stderr } = await commands.run(...args, '--config', config, '--json')
   if (code !== 0) throw new Error(stderr)
   return JSON.parse(stdout)
 }

@@ -13,11 +13,11 @@ import { chartRow } from '../../primitives/calls/chart-log.ts'
 import { encode } from '../../primitives/codec.ts'
 import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
 import { checkScreen, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
 import { enrolPhysician } from '../helpers/physician.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
-import { spawnStele } from '../helpers/stele.ts'
 import { dataPoint } from '../helpers/wearable-files.ts'
 
 t.setTimeout(0)
@@ -26,6 +26,8 @@ const MINUTE = 60_000
 const { toHex } = sdk
 const corpus = corpusPath('wearables/made-up')
 const folder = t.testdir()
+const commands = new CommandLine(folder)
+t.teardown(() => commands.stop())
 const details = { who: 'a test', device: '', reason: '' }
 const random = () => new Uint8Array(randomBytes(32))
 let net, at, to
@@ -75,7 +77,7 @@ async function stele(name, ...args) {
   const { wallet, passphraseFile } = net.network.people.find((each) => each.name === name)
   const signer = ['--wallet', wallet, '--passphrase-file', passphraseFile, '--json']
   const rpc = ['--rpc', net.network.nodes[0].rpc]
-  const { code, stdout, stderr } = await spawnStele(['device', ...args, ...signer, ...rpc])
+  const { code, stdout, stderr } = await commands.run('device', ...args, ...signer, ...rpc)
   if (code !== 0) throw new Error(stderr)
   return JSON.parse(stdout)
 }
@@ -281,7 +283,7 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   for (const { id } of (await api.listDevices(ben.client, at)).rules)
     await api.removeAlertRule(ben.client, at, id)
   const keyFile = join(folder, 'watch.key')
-  const key = (await spawnStele(['device', 'key', keyFile])).stdout.trim()
+  const key = (await commands.run('device', 'key', keyFile)).stdout.trim()
   const label = `<b>Watch</b> ${randomBytes(2).toString('hex')}`
 
   const open = await startBrowser(t)
@@ -328,7 +330,7 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   }
   const file = join(folder, 'point.json')
   writeFileSync(file, JSON.stringify(dataPoint('omh:heart-rate:2.0', body)))
-  const sent = await spawnStele(['device', 'send', file, '--key', keyFile, '--portal', at.portal])
+  const sent = await commands.run('device', 'send', file, '--key', keyFile, '--portal', at.portal)
   t.match(sent, { code: 0, stdout: 'sent 1 point' })
   await shows(`Heart rate: ${value} beats a minute`, carer)
   await checkScreen(t, carer, 'device-alerts')
@@ -346,7 +348,7 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   const proofs = await stele('ben', 'prove', '--measure', 'heart-rate', '--at', time)
   const verify = (proof) => {
     writeFileSync(file, JSON.stringify(proof))
-    return spawnStele(['device', 'verify', file, '--key', key])
+    return commands.run('device', 'verify', file, '--key', key)
   }
   t.match(await verify(proofs), { code: 0, stdout: `heart-rate ${value} /min` })
   t.match(await verify({ ...proofs[0], point: proofs[0].point.with(2, 60) }), { code: 4 })
