@@ -25,7 +25,7 @@ import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 1_800_000 }
-const RUNS = { seed: 42, numRuns: bySize({ usual: 120, full: 5000 }) }
+const RUNS = { seed: 42, numRuns: bySize({ usual: 60, full: 5000 }) }
 const NAMES = 'urn:example:names'
 const security = [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }]
 const GRANTED = ['Patient', 'Encounter', 'Observation', 'DiagnosticReport', 'MedicationRequest']

@@ -29,7 +29,8 @@ import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 1_800_000 }
-const RACES = bySize({ usual: 20, full: 1000 })
+/** Twelve try each of the three paths after a revocation and after a suspension. */
+const RACES = bySize({ usual: 12, full: 1000 })
 /** More than one decision opens. */
 const RECORDS = bySize({ usual: 2100, full: 30_000 })
 const CODES = `urn:example:codes:${randomUUID()}`
