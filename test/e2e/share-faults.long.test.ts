@@ -218,7 +218,9 @@ t.test('the details of a denial reach a second member, also if none takes a copy
   const { decision } = await requestChart(stranger.client, asked)
   const list = () =>
     patient.client.callSigned('vault_mailbox_list', { request: toHex(decision.request) })
-  t.match(await eventually(list, ({ items }) => items.length > 0), { items: [{ kind: /^details$/ }] })
+  t.match(await eventually(list, ({ items }) => items.length > 0), {
+    items: [{ kind: /^details$/ }],
+  })
 })
 
 t.test('a node that has lost its shares is named', async (t) => {
