@@ -19,15 +19,19 @@ const SPARE_BYTES = { pack: 1024, entry: 8, original: 54 } as const
 /** Of each import, when an input needs several. */
 const PART_BYTES = 1_000_000
 
-const upgraded = new WeakSet<Client>()
+const protocols = new WeakMap<Client, number>()
+
+/** Whether the network runs this protocol or a later one. The node is asked until it says so. */
+export async function hasProtocol(client: Client, wanted: number): Promise<boolean> {
+  if ((protocols.get(client) ?? 0) >= wanted) return true
+  const { protocol = 1 } = await retry(client, () => client.call('node_info', {}))
+  protocols.set(client, protocol)
+  return protocol >= wanted
+}
 
 /** Whether the network's protocol still limits the size of a chart. */
-export async function hasChartLimit(client: Client): Promise<boolean> {
-  if (upgraded.has(client)) return false
-  const { protocol = 1 } = await retry(client, () => client.call('node_info', {}))
-  if (protocol >= AUTHORITY_PROTOCOL) upgraded.add(client)
-  return !upgraded.has(client)
-}
+export const hasChartLimit = async (client: Client): Promise<boolean> =>
+  !(await hasProtocol(client, AUTHORITY_PROTOCOL))
 
 const sum = (sizes: readonly number[]): number => sizes.reduce((total, size) => total + size, 0)
 

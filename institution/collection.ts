@@ -2,6 +2,7 @@
 import type { Client } from '../client/create-client.ts'
 import { collectPages } from '../client/pages.ts'
 import { resolverOf, type Resolver } from '../interop/fhir/facets.ts'
+import { withMessageCodes } from '../interop/fhir/originals.ts'
 import type { PlannedResource } from '../interop/fhir/plan.ts'
 import { equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
 import { directiveMatcher } from '../primitives/calls/directive-matcher.ts'
@@ -15,6 +16,7 @@ import { createTagDictionary } from '../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from './answers.ts'
 import { EarlierLabels } from './earlier-labels.ts'
 import type { Institution } from './institution.ts'
+import { InputLinks } from './links/input-links.ts'
 import { otherAccounts } from './merged-charts.ts'
 import type { RecordScope } from './record-lookup.ts'
 import { resourceEntry, taggerOf, typeAndCodes } from './resource-entry.ts'
@@ -91,7 +93,10 @@ export const collectionRule = (
   patient: Uint8Array,
 ): Promise<Rules> => askOnce(parts, `collection ${toHex(patient)}`, () => rulesOf(parts, patient))
 
-/** The resources that may be stored in this format. It changes nothing at the custodian. */
+/**
+ * The resources that may be stored in this format. An original of a forbidden record is left out
+ * too, and so is a file that only such records cite. It changes nothing at the custodian.
+ */
 export async function collectable(
   parts: Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers,
   scope: RecordScope,
@@ -112,14 +117,17 @@ export async function collectable(
     const tagOf = taggerOf(key ? createTagDictionary(key) : scope.tags)
     const labelling = { source: scope.source, tagOf, resolve }
     return final.map((resource) => {
-      if (format === 2) return isRefused(resourceEntry(resource, labelling), LABEL_KINDS)
+      if (format === 2)
+        return isRefused(resourceEntry(withMessageCodes(resource), labelling), LABEL_KINDS)
       const { resourceType, codes, class: coarse, confidentiality } = resource
       const tags = typeAndCodes(resourceType, codes).map(tagOf)
       return isRefused({ class: coarse, confidentiality, tags }, ['type'])
     })
   })
   const refused = await Promise.all(verdicts)
-  return resources.filter((_, at) => !refused.some((each) => each[at]))
+  const forbidden = new Set(resources.filter((_, at) => refused.some((each) => each[at])))
+  const following = new InputLinks(resources).following(forbidden)
+  return resources.filter((each) => !forbidden.has(each) && !following.has(each))
 }
 
 /** Resolves references among `resources`, including those that are then left out. */

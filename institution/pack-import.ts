@@ -10,10 +10,15 @@ import { fromHex, toHex } from '../primitives/bytes.ts'
 import { tagsOf } from '../primitives/calls/chart-log.ts'
 import { encodeFlags, LABEL_KINDS } from '../primitives/calls/pack-labels.ts'
 import { SteleError } from '../primitives/error.ts'
+import { LINKS_PROTOCOL } from '../primitives/protocol.ts'
 import type { TagMeaning } from '../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from './answers.ts'
+import { hasProtocol } from './chart-room.ts'
 import { appendEntries, changeChart } from './chart-writes.ts'
 import { encodeNote } from './entry-note.ts'
+import type { ChartLinks } from './links/chart-links.ts'
+import type { Linkable } from './links/input-links.ts'
+import { applyLinks } from './links/left-out.ts'
 import type { StoredRecord } from './record-import.ts'
 import { secretOf, type RecordScope } from './record-lookup.ts'
 import { recordIdIn } from './record-names.ts'
@@ -49,7 +54,7 @@ export class Overtaken extends Error {
 }
 
 /** What a request adds to a resource, so that those of several requests can be stored together. */
-export interface WrittenResource extends FhirResource {
+export interface WrittenResource extends FhirResource, Pick<Linkable, 'madeInto'> {
   readonly by?: Authorship
   /** Its record's version when it was checked. If that has changed, the import throws `Overtaken`. */
   readonly onlyAfter?: number
@@ -100,6 +105,7 @@ export interface NewVersion extends Pick<EntryInput, 'record' | 'version'> {
 export interface VersionPlan {
   /** The first new version of each record, then the second, because a pack holds only one. */
   readonly versions: readonly NewVersion[]
+  readonly links: ChartLinks<FhirResource>
   readonly closed: readonly {
     readonly resource: FhirResource
     readonly state: ClosedVersion['state']
@@ -153,6 +159,8 @@ export async function planVersions(
     }
   })
 
+  const linked = applyLinks(chart, scope, groups, closed)
+
   const rounds: NewVersion[][] = []
   const counts = new Map<string, number>()
   for (const { versions, isNew, found } of groups) {
@@ -167,7 +175,11 @@ export async function planVersions(
       rounds[round].push({ known, record, version, continues, changedMs: clamp(known.resource) })
     }
   }
-  return { versions: rounds.flat(), closed }
+  // An original stands for the versions that its records have by then, so it follows them.
+  const isOriginal = ({ known }: NewVersion): number =>
+    Number(linked.links.input.made.has(known.resource))
+  for (const round of rounds) round.sort((a, b) => isOriginal(a) - isOriginal(b))
+  return { versions: rounds.flat(), ...linked }
 }
 
 /** Whether that version of its record has the resource's content. */
@@ -203,7 +215,7 @@ export async function importPacked(
     if (atRevision !== undefined && atRevision !== chart.log.head.revision) throw new Overtaken()
     const plan = await planVersions(chart, scope, resources, parts.client.nowMs())
     if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
-    const entries = plan.versions.map(({ changedMs, ...place }) => {
+    const unlinked = plan.versions.map(({ changedMs, ...place }) => {
       const { resource, digest } = place.known
       const note = encodeNote({
         content: { kind: 'digest', value: fromHex(digest) },
@@ -216,6 +228,14 @@ export async function importPacked(
       const built = { ...entry, tags: [...tags, ...own.slice(0, 1)], ...place, note }
       return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }
     })
+    const linked = unlinked.map((entry) => ({
+      ...entry,
+      tags: plan.links.withTags(entry.known.resource, entry.tags),
+    }))
+    // An earlier protocol would not index the links. The custodian adds them after the vote.
+    const hasLinks = linked.some(({ tags }, at) => tags !== unlinked[at]!.tags)
+    const entries =
+      hasLinks && (await hasProtocol(parts.client, LINKS_PROTOCOL)) ? linked : unlinked
     await appendEntries(parts, chart, {
       kinds: LABEL_KINDS,
       entries,

@@ -2,6 +2,7 @@
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { TAG_BYTES, TAGS_PER_SECTION } from '../../primitives/calls/labels.ts'
+import { isLinkTag } from '../../primitives/calls/link-tags.ts'
 import { encodeFlags, firstHalf, PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
 import type { EntryFlags, LabelKind, PackLabels } from '../../primitives/calls/pack-labels.ts'
 import type { Random } from '../../primitives/ports.ts'
@@ -33,6 +34,8 @@ export interface EntryInput extends EntryLabels {
 const LABEL_BYTES_MAX = 43 * 1024
 /** Encoded sizes, at most. */
 const BYTES = { entry: 26, tag: 18, index: 3, original: 54, file: 64 } as const
+/** A citation counts as this much longer, so that no pack has more than the ledger takes. */
+const CITATION_BYTES = 70
 
 /** Whether the content goes into the pack's blob. Otherwise it gets a blob of its own. */
 export const isInline = (content: EntryInput['content']): content is Uint8Array =>
@@ -50,6 +53,9 @@ class Draft {
   add(entry: EntryInput): boolean {
     const key = bytesToText(firstHalf(entry.record))
     const newTags = new Set(entry.tags.map(bytesToText).filter((tag) => !this.#tags.has(tag)))
+    const citations = entry.tags.filter(
+      (tag) => isLinkTag(tag, 'citation') && newTags.has(bytesToText(tag)),
+    )
     const inline = isInline(entry.content) ? entry.content : undefined
     const files = this.#files + (inline === undefined ? 1 : 0)
     const blobBytes =
@@ -58,6 +64,7 @@ class Draft {
       this.#labelBytes +
       BYTES.entry +
       BYTES.tag * newTags.size +
+      CITATION_BYTES * citations.length +
       BYTES.index * entry.tags.length +
       (entry.continues === true ? BYTES.original : 0) +
       (inline === undefined ? BYTES.file : 0)

@@ -6,6 +6,7 @@ import type { Capacity, ChartRequest } from '../../primitives/calls/chart-reques
 import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { OPENING_ACTIONS } from '../../primitives/calls/labels.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
 import { custodianMember, hasChart, isChartClosed } from '../charts/read.ts'
 import { heads, recoveries } from '../charts/tables.ts'
 import { isErased } from '../charts/volumes/entries.ts'
@@ -16,6 +17,7 @@ import { asClinician, asCustodian, asFamily, inEmergency } from './capacities.ts
 import type { Judgement } from './capacities.ts'
 import { isUpTo } from './consent-judge.ts'
 import type { DenyReason } from './decision.ts'
+import { LinkJudge, type LabelJudge } from './link-judge.ts'
 import { asOverseer } from './oversight.ts'
 import { NOT_FOUND, RESTRICTED } from './verdict.ts'
 import type { Ground, UseSources, Verdict } from './verdict.ts'
@@ -35,6 +37,8 @@ export interface ChartUse extends Pick<
 export interface Authority extends Judgement {
   readonly subject: Account
   readonly subjectId: Uint8Array
+  /** Absent where links do not count: before protocol 4, and in a recovery. */
+  readonly links?: LinkJudge
   /** An older version must also pass under the labels of the newest: a correction closes it. */
   verdictOn(entry: ChartEntry): Verdict
   /** Undefined if the entry is closed to this use. */
@@ -84,6 +88,25 @@ function onOneGround(overall: Verdict, opens: (item: Labelled) => boolean = () =
  * `only` limits the grounds to those that an earlier decision named.
  */
 export function decideUse(
+  sources: UseSources,
+  use: ChartUse,
+  only?: readonly Uint8Array[],
+): Authority | Denial {
+  const plain = decideByLabels(sources, use, only)
+  if (!isAuthority(plain) || sources.protocol < LINKS_PROTOCOL || use.capacity === 'recovery')
+    return plain
+  // A linked record may be open on another ground than those that the permit names.
+  const byLabels: LabelJudge = (subject) => {
+    const isSame = only === undefined && equalBytes(subject, use.subject)
+    const outcome = isSame ? plain : decideByLabels(sources, { ...use, subject })
+    return isAuthority(outcome) ? outcome.verdictOn : () => outcome.overall
+  }
+  const links = new LinkJudge(sources, use.subject, byLabels)
+  const verdictOn = (entry: ChartEntry): Verdict => links.limit(entry, plain.verdictOn(entry))
+  return { ...plain, links, verdictOn, groundFor: (entry) => verdictOn(entry).ground }
+}
+
+function decideByLabels(
   sources: UseSources,
   use: ChartUse,
   only?: readonly Uint8Array[],

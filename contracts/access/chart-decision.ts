@@ -137,6 +137,7 @@ function firstPage(
   { reader, protocol }: UseSources,
   authority: Authority,
   entries: Iterable<ChartEntry>,
+  isCut: () => boolean,
 ): Page {
   const isIndexed = protocol >= VOLUMES_PROTOCOL
   const placeOf = isIndexed ? placeFinder(reader) : loggedPlace
@@ -145,7 +146,7 @@ function firstPage(
   let [position, name, bytes, hasMoved, more] = [-1, '', 0, false, false]
   for (const entry of entries) {
     more = true
-    if (places.length === PAGE_LIMITS.entriesMax) break
+    if (places.length === PAGE_LIMITS.entriesMax || (places.length > 0 && isCut())) break
     const [ground, place] = [authority.groundFor(entry)!, placeOf(entry)]
     if (entry.position !== position) {
       position = entry.position
@@ -159,19 +160,24 @@ function firstPage(
     places.push({ pack: place.pack, root: place.root, slot: place.slot, name, entry, ground })
     more = false
   }
+  more ||= places.length > 0 && isCut()
   const listed = more && hasMoved ? withLastApart(places) : places
   const groups = byPack(listed)
   for (const group of groups) group.sort((a, b) => a.slot - b.slot)
   return { groups, grounds: [...new Set(listed.map(({ ground }) => ground))], more }
 }
 
-/** The permit for the first page of `entries`, all of which `authority` opens. */
+/**
+ * The permit for the first page of `entries`, all of which `authority` opens. Once `isCut` is true,
+ * entries may have been left out for lack of time. The page then ends, and the next judges them.
+ */
 export function grantOf(
   sources: UseSources,
   authority: Authority,
   entries: Iterable<ChartEntry>,
+  isCut = (): boolean => false,
 ): Grant {
-  const page = firstPage(sources, authority, entries)
+  const page = firstPage(sources, authority, entries, isCut)
   const grounds = page.grounds.length === 0 ? [authority.overall.ground!] : page.grounds
   const packs = page.groups.map((places): OpenedPack => {
     const { pack, root } = places[0]!

@@ -42,7 +42,8 @@ export function decideRecord(
   if (!isAuthority(authority)) return { ...common, verdict: authority.overall }
   const located = locateRecord(sources, asked)
   if (located === undefined) return { ...common, verdict: NOT_FOUND }
-  const verdict = authority.on(located.items)
+  const byLabels = authority.on(located.items)
+  const verdict = (located.entry && authority.links?.limit(located.entry, byLabels)) ?? byLabels
   if (verdict.ground === undefined) return { ...common, verdict }
   const capacity = capacityShown(use.capacity, verdict)
   return { ...common, capacity, verdict, permitted: { ...located, authority } }

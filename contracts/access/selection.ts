@@ -24,12 +24,15 @@ interface Candidates {
 
 function candidatesOf(
   reader: Reader,
+  { links }: Authority,
   { subject, capacity, selection: { keys } }: Asked,
   volume: Uint8Array | undefined,
 ): Candidates | undefined {
   if (volume === undefined && keys.length === 0) {
     if ((reader.get(heads, subject)?.bytes ?? 0) > VOLUME_LIMITS.wholeChartBytes) return undefined
-    const { entries } = readChart(reader, subject)
+    const whole = readChart(reader, subject)
+    const { entries } = whole
+    links?.useFold(whole)
     return {
       from: (_, passes) => passing(entries, passes),
       at: ({ position, slot }) => entries.find((e) => e.position === position && e.slot === slot),
@@ -88,7 +91,7 @@ export function selectEntries(
   volume?: Uint8Array,
   counts?: Map<Verdict, number>,
 ): Iterable<ChartEntry> | undefined {
-  const candidates = candidatesOf(reader, asked, volume)
+  const candidates = candidatesOf(reader, authority, asked, volume)
   if (candidates === undefined) return undefined
   const cursor = cursorOf(reader, authority, asked, candidates)
   if (cursor === undefined) return []

@@ -105,7 +105,7 @@ export function decideChart(
       ? permittedEntries(readChart(context, args.subject), authority, args, args.selection, counts)
       : selectEntries(context, authority, args, volume, counts)
   if (entries === undefined) return refuse('CHART_IN_VOLUMES')
-  const grant = grantOf(sources, authority, entries)
+  const grant = grantOf(sources, authority, entries, () => authority.links?.isSpent === true)
   return pass({ ...reasons, ...(counts.size > 0 && { counts }), grant })
 }
 

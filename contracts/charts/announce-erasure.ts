@@ -72,7 +72,7 @@ export function countAlarm(context: ApplyContext, row: AnnouncedRow, step: 1 | -
   context.put(subjectAlarmCounts, [subject], (context.get(subjectAlarmCounts, subject) ?? 0) + step)
 }
 
-function announce(
+export function announce(
   context: ApplyContext,
   subject: Uint8Array,
   named: readonly Named[],

@@ -55,5 +55,10 @@ export const CHARTS_V2_CODES = {
     "the proposal is no accepted replacement of the caller's node, or too few of its ballots approve this recovery",
 } as const
 
-export const refuse = refuserOf({ ...CHARTS_CODES, ...CHARTS_V2_CODES })
+export const CHARTS_V3_CODES = {
+  RECORD_NOT_LEFT_OVER:
+    'a record is neither the original of an erased record, nor a file or drug that only erased records cite',
+} as const
+
+export const refuse = refuserOf({ ...CHARTS_CODES, ...CHARTS_V2_CODES, ...CHARTS_V3_CODES })
 export type ChartsCode = keyof typeof CHARTS_CODES | keyof typeof CHARTS_V2_CODES

@@ -1,16 +1,33 @@
-/** Version 3 of `charts`: dealings that name holders which were away, and accepted losses. */
-import { defineContract } from '../runtime/contract.ts'
+/** Version 3 of `charts`: dealings that name holders which were away, accepted losses, and links. */
+import { CITATIONS_PER_ROW_MAX } from '../../primitives/calls/link-tags.ts'
+import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+import { defineContract, type Call } from '../runtime/contract.ts'
 import { withAbsentHolders } from './absent-holders.ts'
+import { CHARTS_V3_CODES, refuse } from './codes.ts'
+import { eraseLinked } from './erase-linked.ts'
 import { acceptLoss } from './losses.ts'
 import { chartsV2 } from './version-2.ts'
+import { citationTagsOf } from './volumes/citations.ts'
+
+/** Refuses labels with more citations than one call can index. */
+const withCitationLimit = (earlier: Call<unknown, unknown>): Call<unknown, unknown> => ({
+  ...earlier,
+  check: (context, args) =>
+    citationTagsOf((args as { readonly labels: PackLabels }).labels).length > CITATIONS_PER_ROW_MAX
+      ? refuse('PACK_INVALID')
+      : earlier.check(context, args),
+})
 
 export const chartsV3 = defineContract({
   ...chartsV2,
   version: 3,
+  codes: { ...chartsV2.codes, ...CHARTS_V3_CODES },
   calls: {
     ...chartsV2.calls,
     acceptLoss,
-    registerPack: withAbsentHolders(chartsV2.calls['registerPack']!),
+    eraseLinked,
+    relabel: withCitationLimit(chartsV2.calls['relabel']!),
+    registerPack: withCitationLimit(withAbsentHolders(chartsV2.calls['registerPack']!)),
     deal: withAbsentHolders(chartsV2.calls['deal']!),
     activateCompaction: withAbsentHolders(chartsV2.calls['activateCompaction']!),
   },

@@ -51,6 +51,7 @@ export const PERMISSIONS = {
   },
   access: {
     'guardians.approvalHeights': 'read',
+    'charts.citations': 'read', 'charts.olderCitations': 'read',
     'charts.progress': 'read', 'charts.newestVersions': 'read', 'charts.olderVersions': 'read', 'charts.newLabels': 'read', 'charts.closings': 'read',
     'charts.closingRows': 'read', 'charts.undoHeights': 'read', 'charts.olderClosings': 'read', 'charts.volumes': 'read', 'charts.volumeNumbers': 'read',
     'charts.closedCharts': 'read',
@@ -66,6 +67,7 @@ export const PERMISSIONS = {
     'charts.progress': 'write', 'charts.newestVersions': 'write', 'charts.olderVersions': 'write', 'charts.newLabels': 'write', 'charts.closings': 'write',
     'charts.closingRows': 'write', 'charts.undoHeights': 'write', 'charts.olderClosings': 'write', 'charts.volumes': 'write', 'charts.volumeNumbers': 'write',
     'charts.alarmCounts': 'write', 'charts.subjectAlarmCounts': 'write', 'charts.redealCounts': 'write', 'charts.redeals': 'write',
+    'charts.citations': 'write', 'charts.olderCitations': 'write',
     'charts.losses': 'write', 'charts.lossCounts': 'write', 'charts.lossLists': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
     'charts.heads': 'write', 'charts.rows': 'write', 'charts.packs': 'write', 'charts.dealings': 'write', 'charts.marks': 'write', 'charts.prefixes': 'write',

@@ -5,7 +5,7 @@ import type { Labeller } from '../../interop/labels/labeller.ts'
 import { registeredMs } from '../../interop/updates/patient.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../answers.ts'
-import { collectionRule } from '../collection.ts'
+import { collectable, collectionRule } from '../collection.ts'
 import { requireTagKey } from '../identity-check.ts'
 import type { ImportRun } from '../import-run.ts'
 import { otherAccounts } from '../merged-charts.ts'
@@ -67,8 +67,16 @@ export function applyUpdates<Input>(
       const each = await draftOf(input, view, labeller)
       if (each !== undefined) drafted.push(each)
     }
-    const changed = drafted.flatMap((each) => each.changed)
     const resolve = resolverOf(drafted.flatMap(({ planned }) => planned))
+    // An original also holds what changes no record, which storing would never look at.
+    const forbidden = new Set<string | undefined>()
+    for (const { planned, originalId } of drafted.filter((each) => 'originalId' in each)) {
+      const allowed = await collectable(parts, view.home.scope, planned, { format: 2, resolve })
+      if (!allowed.some(({ id }) => id === originalId)) forbidden.add(originalId)
+    }
+    const changed = drafted
+      .flatMap((each) => each.changed)
+      .filter(({ draft }) => !forbidden.has(draft.id))
     // The originals go last, because they make a second delivery a resend.
     homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
     for (const { chart, route } of homes) {
@@ -89,6 +97,7 @@ export function applyUpdates<Input>(
         },
       })
     }
+    run.refused += forbidden.size
     await run.shareLabels([subject, ...others])
     return drafted
   })

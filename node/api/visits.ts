@@ -95,11 +95,8 @@ export class NodeVisits implements VisitPort {
     const isWatchedUse =
       use.action === 'read' && localPurpose === null && ['self', 'custodian'].includes(capacity)
     const watch = isWatchedUse ? this.#current(nameOf(use)) : undefined
-    const kept = watch !== undefined && watch.id === visit
-    if (kept) {
-      for (const { key } of entries) watch.hold(key)
-      this.#watches.set(nameOf(use), { watch })
-    }
+    const kept = watch !== undefined && watch.id === visit && watch.hold(entries, authority)
+    if (kept) this.#watches.set(nameOf(use), { watch })
     const timeOf = visibleTimes(sources.reader, decision.subject)
     const items = entries.map((entry) => ({
       record: toHex(recordIdOf(decision, entry)),

@@ -1,17 +1,21 @@
 /** Watches one reader's rights to one chart, and the records that change under them. */
 import { randomBytes } from 'node:crypto'
-import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts'
-import { readRecords } from '../../contracts/charts/excerpt.ts'
+import { authorityFor, type Authority, type ChartUse } from '../../contracts/access/authority.ts'
+import { readEntries } from '../../contracts/charts/excerpt.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { readerOf, sourcesAt } from '../../contracts/index.ts'
 import type { StateView } from '../../contracts/runtime/ports.ts'
-import { bytesToText, toHex } from '../../primitives/bytes.ts'
-import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
+import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isLinkTag, marksOf } from '../../primitives/calls/link-tags.ts'
 import { keysOf, revisionOf, rowAt } from './chart-walk.ts'
 import { RightsWatch } from './rights-watch.ts'
 
 /** Beyond these, starting again is cheaper than following. */
 const LIMITS = { keysPerCheck: 4096, changes: 20_000 } as const
+
+const citationsOf = (entry: ChartEntry): Uint8Array[] =>
+  tagsOf(entry).filter((tag) => isLinkTag(tag, 'citation'))
 
 export class VisitWatch {
   readonly id = randomBytes(16).toString('hex')
@@ -21,6 +25,8 @@ export class VisitWatch {
   readonly #rights: RightsWatch
   /** The entry keys that permits have opened. Only their closing is told. */
   readonly #held = new Set<string>()
+  /** An entry key or a citation tag → the keys of the held entries that its change may close. */
+  readonly #dependants = new Map<string, Map<string, Uint8Array>>()
   #revision: number
 
   private constructor(use: ChartUse, rights: RightsWatch, revision: number) {
@@ -38,11 +44,30 @@ export class VisitWatch {
 
   /** An estimate of its memory. */
   get bytes(): number {
-    return this.#rights.bytes + 80 * this.#held.size + 100 * this.changes.length
+    return (
+      this.#rights.bytes +
+      80 * this.#held.size +
+      300 * this.#dependants.size +
+      100 * this.changes.length
+    )
   }
 
-  hold(key: Uint8Array): void {
-    this.#held.add(bytesToText(key))
+  /** For the entries of a permit. False if one is closed, or depends on a chart that is not watched. */
+  hold(entries: readonly ChartEntry[], { links, groundFor }: Authority): boolean {
+    for (const entry of entries) {
+      if (groundFor(entry) === undefined) return false
+      const relied = links?.reliedOn(entry) ?? []
+      if (relied.some(({ chart }) => !equalBytes(chart.subject, this.#use.subject))) return false
+      const name = bytesToText(entry.key)
+      this.#held.add(name)
+      // A drug that stood alone closes when a closed record is the first to cite it.
+      const causes = [...relied.map((each) => each.entry.key), ...(marksOf(entry)?.citedBy ?? [])]
+      for (const cause of causes.map(bytesToText)) {
+        const known = this.#dependants.get(cause) ?? new Map<string, Uint8Array>()
+        this.#dependants.set(cause, known.set(name, new Uint8Array(entry.key)))
+      }
+    }
+    return true
   }
 
   /** Catches up with `view`. After false, the watch must be dropped. */
@@ -60,11 +85,33 @@ export class VisitWatch {
     }
     const authority = authorityFor(sourcesAt(reader, nowMs), this.#use)
     if (typeof authority === 'string') return false
-    for (const [name, history] of readRecords(reader, subject, keys).histories) {
-      const entry = history.at(-1)!
-      if (authority.groundFor(entry) !== undefined || this.#held.delete(name))
+    const chart = readEntries(reader, subject)
+    const newestOf = (named: readonly Uint8Array[]): ChartEntry[] =>
+      chart.named(named).map(({ newest }) => newest)
+    const isOpen = (entry: ChartEntry): boolean => authority.groundFor(entry) !== undefined
+    const changed = newestOf(keys)
+    if (this.#mayOpenOthers(changed.filter(isOpen))) return false
+    const dependants = newestOf(
+      [...keys, ...changed.flatMap(citationsOf)].flatMap((cause) => [
+        ...(this.#dependants.get(bytesToText(cause))?.values() ?? []),
+      ]),
+    )
+    // One that was closed and is open again must be listed again.
+    const isAsBefore = (entry: ChartEntry): boolean =>
+      this.#held.has(bytesToText(entry.key)) && this.hold([entry], authority)
+    for (const entry of new Set([...changed, ...dependants.filter((each) => !isAsBefore(each))])) {
+      if (isOpen(entry) || this.#held.delete(bytesToText(entry.key)))
         this.changes.push(toHex(recordIdOf({ subject }, entry)))
     }
     return this.changes.length <= LIMITS.changes
+  }
+
+  /** Whether these open entries cite a file or a drug that the reader has not been given. */
+  #mayOpenOthers(entries: readonly ChartEntry[]): boolean {
+    const among = new Set(entries.flatMap((each) => marksOf(each)?.citedBy ?? []).map(bytesToText))
+    return entries
+      .flatMap(citationsOf)
+      .map(bytesToText)
+      .some((tag) => !among.has(tag) && !this.#dependants.has(tag))
   }
 }

@@ -96,6 +96,8 @@ export const chartsCalls = {
   relabel: struct({ subject: accountId, revision: u32, labels: packLabels }),
   withdraw: struct({ subject: accountId, records: recordIds, reason: withdrawalReason }),
   erase: struct({ subject: accountId, records: recordIds }),
+  /** For originals, files and drugs whose records are erased. */
+  eraseLinked: struct({ subject: accountId, records: recordIds }),
   eraseAll: struct({ subject: accountId }),
   /** Nodes' signatures over `erasureReceiptBytes`. `own`: the caller's custodian has erased too. */
   confirmErasure: struct({

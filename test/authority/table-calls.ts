@@ -234,6 +234,9 @@ function* charts(world) {
   }
   const decided = erasureDecisionBytes(world.chain, undo.erasure, 'undo')
   yield ['charts.decideErasure', (caller) => ({ ...undo, signature: keyOf(caller).sign(decided) })]
+  const message = world.packArgs([{ name: 'message', made: ['old'] }])
+  world.must(world.hospital, 'charts.registerPack', message)
+  yield ['charts.eraseLinked', { subject, records: [world.recordId('message')] }]
   yield ['charts.confirmErasure', { erasure, own: true, receipts: [] }]
   yield [
     'charts.setAuditors',

@@ -1,6 +1,8 @@
 // What a gateway keeps of a visit equals what a new decision would open, within its memory limit.
 import fc from 'fast-check'
 import t from 'tap'
+import { authorityFor } from '../../contracts/access/authority.ts'
+import { sourcesAt } from '../../contracts/index.ts'
 import { OwnNode } from '../../gateway/core/own-node.ts'
 import { Listing } from '../../gateway/fhir/read/listing.ts'
 import { visitName, Visits } from '../../gateway/fhir/read/visits.ts'
@@ -79,7 +81,8 @@ t.test('a watch tells every change of the permitted records, and no other', asyn
         if (watch) seen.ended++
         watch = watchIn(world)
       }
-      for (const { key } of entries) watch.hold(key)
+      const use = { ...world.requestArgs(), requester: world.doctor.account }
+      watch?.hold(entries, authorityFor(sourcesAt(world.reader, world.timeMs), use))
       kept = now
     }
     return true

@@ -2,7 +2,8 @@
 import { ROLES, storageReceiptBytes } from '../../primitives/calls/index.ts'
 import { openedEvent } from '../../primitives/calls/chart-requests.ts'
 import { shareReceiptBytes } from '../../primitives/calls/charts.ts'
-import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { linkTag, originalMark } from '../../primitives/calls/link-tags.ts'
+import { firstHalf, idInChart } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { DEFAULT_PARAMETERS } from '../../primitives/genesis.ts'
 import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
@@ -47,12 +48,29 @@ export class ChartWorld extends ContractWorld {
     return idInChart(subject, bytes32(`record ${name}`).subarray(0, 16))
   }
 
-  /** An entry is a name, or `{ name, record, tags, class, confidentiality, internal }`. */
+  /**
+   * An entry is a name, or `{ name, record, tags, class, confidentiality, internal }`. For links,
+   * `made` and `cites` list the names of other entries, and `is` may be 'file' or 'drug'.
+   */
   labels(entries, subject = this.patient.account) {
     const full = entries.map((each) => {
-      const { name, tags = [], ...rest } = typeof each === 'string' ? { name: each } : each
+      const {
+        name,
+        tags = [],
+        made = [],
+        cites = [],
+        is,
+        ...rest
+      } = typeof each === 'string' ? { name: each } : each
       const defaults = { class: 'clinical', confidentiality: 'N', summary: false, internal: false }
-      return { ...defaults, record: this.recordId(name, subject), tags: tags.map(tagOf), ...rest }
+      const keyOf = (other) => firstHalf(this.recordId(other))
+      const all = [
+        ...tags.map((tag) => (tag instanceof Uint8Array ? tag : tagOf(tag))),
+        ...(made.length > 0 ? [originalMark(made.length), ...made.map(keyOf)] : []),
+        ...cites.map((other) => linkTag('citation', keyOf(other))),
+        ...(is ? [linkTag(is, keyOf(name))] : []),
+      ]
+      return { ...defaults, record: this.recordId(name, subject), tags: all, ...rest }
     })
     return packLabelsOf(full, ['type'], { bytes: (length) => this.fresh(length) })
   }

@@ -5,11 +5,13 @@ import type { ChartRow } from '../../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
 import { decodeFlags, firstHalf } from '../../../primitives/calls/pack-labels.ts'
 import { encode } from '../../../primitives/codec.ts'
+import { LINKS_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { ApplyContext, CheckContext } from '../../runtime/contract.ts'
 import { COST } from '../../runtime/cost.ts'
 import type { Reader, Writer } from '../../runtime/table.ts'
 import { heads, rows, subjectAlarmCounts } from '../tables.ts'
 import { ChartIndex, NO_PROGRESS, type Slice } from './chart-index.ts'
+import { indexedCitations, putCitations } from './citations.ts'
 import { lastPassing } from './entries.ts'
 import { closingRows, closings, HAS_CLOSINGS, newestVersions, newLabels } from './tables.ts'
 import { olderVersions, progress, RELABELLED, undoHeights } from './tables.ts'
@@ -18,6 +20,8 @@ import { isDivided, sizeOf, tagCountOf, Volumes } from './volumes.ts'
 
 /** In cost units, at most. `call` is enough for any one row. */
 const WORK = { call: 2_700_000, row: 3_000, entry: 2_400, closed: 6_000, tag: 18 } as const
+/** For each citation tag of a row: one read, and two writes if a page is full. */
+const CITATION_WORK = 2_600
 /** The part of a block that is left for the call itself. */
 const OWN_WORK = 800_000
 /** What a call that looks up records spends on them, besides reading the backlog. */
@@ -56,6 +60,8 @@ function nextRows(reader: CheckContext, subject: Uint8Array, kind: Kind): ChartR
   for (let at = reader.get(progress, subject)?.position ?? 0; at < end && left > 0; at++) {
     const row = reader.get(rows, subject, at)!
     left -= workOf(row)
+    if (reader.block.protocol >= LINKS_PROTOCOL)
+      left -= CITATION_WORK * indexedCitations(row).length
     if (left >= 0 || (kind === undefined && taken.length === 0)) taken.push(row)
   }
   return taken
@@ -147,6 +153,7 @@ export function advance(writer: ApplyContext, subject: Uint8Array, kind: Kind): 
   const { lastErasure } = index
   const { count, room } = putVolumes(writer, index, putVersions(writer, index))
   putClosings(writer, index)
+  if (writer.block.protocol >= LINKS_PROTOCOL) putCitations(writer, index)
   const { lastCopy, closedBy, reopenedAt } = index.backlog
   writer.put(progress, [subject], {
     position: index.revision,

@@ -160,6 +160,10 @@ export class IndexedRecord {
 export const isErased = (entry: ChartEntry): boolean =>
   entry instanceof IndexedEntry ? entry.isErased : entry.state === 'erased'
 
+/** The index in which an entry was found. Undefined for an entry of a fold. */
+export const indexOfEntry = (entry: ChartEntry): IndexedEntries | undefined =>
+  entry instanceof IndexedEntry ? entry.chart : undefined
+
 const later = (a: bigint, b: bigint): bigint => (a > b ? a : b)
 
 /** It is made from its version or its position, and looks up the other. */
@@ -184,6 +188,10 @@ class IndexedEntry implements ChartEntry {
   foundAt(at: number): this {
     this.#inPack = at
     return this
+  }
+
+  get chart(): IndexedEntries {
+    return this.#record.chart
   }
 
   get version(): number {

@@ -8,6 +8,7 @@ import { atLeast, CurrentChart } from '../../../institution/updates/current-char
 import { AFFECTED_TYPES, lateAmong } from '../../../institution/updates/store-fhir.ts'
 import type { StoredVersion } from '../../../institution/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
+import { listedIn } from '../../../interop/fhir/originals.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -41,6 +42,8 @@ export interface PrepareParts {
   readonly security: readonly unknown[]
   readonly takesAnyId: boolean
   readonly by: Authorship
+  /** The writes are the entries of one document. */
+  readonly isDocument: boolean
 }
 
 /** Each step gives some writes their `refusal`, and then returns false. */
@@ -186,11 +189,22 @@ export class Preparation {
     return {
       ...(floor ? atLeast(resource, floor) : resource),
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),
+      ...(this.#parts.isDocument &&
+        write.type === 'Composition' && { madeInto: this.#entriesOf(target) }),
       by: this.#parts.by,
       moreTags: conditionTagsOf(write),
       mayChange: AFFECTED_TYPES.filter((type) => this.#parts.lookups.mayUpdate(type)),
       onlyAfter: latestVersion(target.place),
     }
+  }
+
+  /** Its narrative may show any entry. A visit counts only if a section lists it. */
+  #entriesOf(composition: Target): string[] {
+    const entries = this.#allTargets().map(({ homed, id }) => `${homed.write.type}/${id}`)
+    return [
+      ...listedIn(this.drafts.get(composition)!.resource)!,
+      ...entries.filter((name) => !/^(?:Composition|Encounter|EpisodeOfCare)\//.test(name)),
+    ]
   }
 
   /** With If-Match, the caller knows the version that it replaces. */

@@ -56,7 +56,9 @@ export async function findTarget(
   const version = latestVersion(place)
   const id = isPatient ? chart.account : toHex(place.record)
   const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'
-  if (state === 'erased' || chart.stored.log.chart.waiting.has(bytesToText(place.record)))
+  // A drug is erased with its last prescription, and the next one brings it back.
+  const isGone = state === 'erased' && (type !== 'Medication' || isLedgerId(write.id ?? ''))
+  if (isGone || chart.stored.log.chart.waiting.has(bytesToText(place.record)))
     throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'the record of this resource was erased')
   const own = asText(write.resource['id']) ?? ''
   if (isUpdate && isLedgerId(own) && own !== id && !parts.takesAnyId)

@@ -137,7 +137,17 @@ class Run {
 
     const by = authorshipOf(this.#caller)
     const ids = new ChosenIds(context, this.#caller, lookups)
-    const parts = { context, lookups, ids, siblings, patients, security, takesAnyId, by }
+    const parts = {
+      context,
+      lookups,
+      ids,
+      siblings,
+      patients,
+      security,
+      takesAnyId,
+      by,
+      isDocument: only !== undefined,
+    }
     const homes = new Set(homed.flatMap((each) => [...each.homes]))
     // Patients and directory entries are found by their identifiers, so each must see the one before.
     if (

@@ -1,0 +1,146 @@
+/** Resolves the links of an input in one chart, and gives each resource its link tags (ADR 0107). */
+import { CITED_TYPES, isClinicalType } from '../../interop/fhir/originals.ts'
+import { bytesToText, equalBytes, fromHex } from '../../primitives/bytes.ts'
+import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isLinkTag, linkTag, originalMark } from '../../primitives/calls/link-tags.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { hasTag, linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
+import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import { everTagged } from '../log-index.ts'
+import { secretOf, type RecordScope } from '../record-lookup.ts'
+import { recordIdIn } from '../record-names.ts'
+import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
+import type { StoredChart } from '../stored-chart.ts'
+import { citableNames, type InputLinks, type Linkable } from './input-links.ts'
+
+/** The room of one entry, in tags. A citation takes that of five others. */
+const ROOM = { tags: 2000, perCitation: 5, citations: 300, names: 8 } as const
+
+/** The common types come first, because a reference by UUID is tried with each. */
+const CLINICAL_TYPES = [
+  ...new Set(['Observation', 'DiagnosticReport', 'Encounter', 'Condition', ...RESOURCE_TYPES]),
+].filter(isClinicalType)
+
+export class ChartLinks<Resource extends Linkable> {
+  readonly input: InputLinks<Resource>
+  readonly #chart: StoredChart
+  readonly #scope: RecordScope
+  readonly #tagOf: Tagger
+  readonly #recordOf: (resource: Resource) => Uint8Array
+
+  /** `recordOf` gives the record that a resource of the input is, or will be. */
+  constructor(
+    input: InputLinks<Resource>,
+    chart: StoredChart,
+    scope: RecordScope,
+    recordOf: (resource: Resource) => Uint8Array,
+  ) {
+    this.input = input
+    this.#chart = chart
+    this.#scope = scope
+    this.#tagOf = taggerOf(scope.tags)
+    this.#recordOf = recordOf
+  }
+
+  /** The stored records, in any state, that an original lists and the input does not have. */
+  storedRecordsOf(original: Resource): Uint8Array[] {
+    const names = this.input.made.get(original)?.outside ?? []
+    return names.flatMap((name) => this.#find(name, CLINICAL_TYPES) ?? [])
+  }
+
+  /** A resource's other tags with its links. They replace any links that those tags had. */
+  withTags(resource: Resource, given: readonly Uint8Array[]): readonly Uint8Array[] {
+    const citations = this.#citations(resource).slice(0, ROOM.citations)
+    const marks = this.#marks(resource)
+    const keys = this.#madeKeys(resource)
+    const hadLinks = given.some((tag) => isLinkTag(tag))
+    if (!hadLinks && citations.length + marks.length + keys.length === 0) return given
+    const { histories } = this.#chart.log.chart
+    const others = given.filter((tag) => !isLinkTag(tag) && !histories.has(bytesToText(tag)))
+    const tags = [...others, ...marks, ...citations]
+    if (keys.length === 0) return tags
+    const room = ROOM.tags - tags.length - ROOM.perCitation * citations.length - 1
+    // If not all fit, the mark shows that. The closed ones are listed, since they decide its fate.
+    const rank = (key: Uint8Array): number =>
+      ['withdrawn', 'erased'].indexOf(histories.get(bytesToText(key))?.at(-1)!.state ?? '')
+    const listed = keys.length <= room ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
+    return [...tags, originalMark(keys.length), ...listed.slice(0, Math.max(room, 0))]
+  }
+
+  #madeKeys(resource: Resource): Uint8Array[] {
+    const made = this.input.made.get(resource)
+    const mayRepeat = ['Binary', 'DocumentReference'].includes(resource.resourceType)
+    if (made === undefined && !mayRepeat) return []
+    const own = this.#recordOf(resource)
+    const records = [...(made?.inside ?? []).map(this.#recordOf), ...this.storedRecordsOf(resource)]
+    const keys = records.filter((record) => !equalBytes(record, own)).map(firstHalf)
+    // A new status or title comes without the records, and the file still holds them.
+    const entry = mayRepeat ? this.#chart.byId(own).packed.at(-1) : undefined
+    if (entry?.state === 'live') {
+      const chart = linkedFold(this.#chart.log.chart)
+      for (const each of madeFrom({ chart, entry }, () => [])) keys.push(each.entry.key)
+    }
+    return distinct(keys)
+  }
+
+  /** A file is known by its key. Its names are for records that cited it before it was stored. */
+  #marks(resource: Resource): Uint8Array[] {
+    if (!CITED_TYPES.has(resource.resourceType)) return []
+    const kind = resource.resourceType === 'Binary' ? 'file' : 'drug'
+    const record = this.#recordOf(resource)
+    const isOwnId = (name: string): boolean => equalBytes(fromHex(recordIdIn(name) ?? ''), record)
+    const names = citableNames(resource).filter((name) => !isOwnId(name))
+    const values = [record, ...names.slice(0, ROOM.names).map((name) => this.#hashOf(name))]
+    const before = this.#chart.byId(record).packed.at(-1)
+    const kept = before ? tagsOf(before).filter((tag) => isLinkTag(tag, kind)) : []
+    return distinct([
+      ...kept.slice(0, 4 * ROOM.names),
+      ...values.map((value) => linkTag(kind, value)),
+    ])
+  }
+
+  #citations(resource: Resource): Uint8Array[] {
+    const { inside, outside } = this.input.citedBy(resource)
+    // A converter's original lists stored records by UUID, and cites no stored file.
+    const isListing = resource.madeInto !== undefined && resource.resourceType !== 'Composition'
+    const values = (isListing ? [] : outside).map(
+      (name) => this.#find(name, [...CITED_TYPES]) ?? this.#hashOf(name),
+    )
+    return distinct(
+      [...inside.map(this.#recordOf), ...values].map((value) => linkTag('citation', value)),
+    )
+  }
+
+  #hashOf(name: string): Uint8Array {
+    return this.#tagOf(secretOf('link', [name]))
+  }
+
+  /** The packed record of one of the types that a name means. */
+  #find(name: string, types: readonly string[]): Uint8Array | undefined {
+    const id = /^urn:uuid:(.+)$/.exec(name)?.[1]
+    const stated = /^(\w+)[/?]/.exec(name)?.[1] ?? ''
+    if (id === undefined && !types.includes(stated)) return undefined
+    const { log } = this.#chart
+    const hex = recordIdIn(id === undefined ? name : `Resource/${id}`)
+    const isInOtherAccount = (account: string): boolean =>
+      hex?.endsWith(account.slice(0, 32)) === true &&
+      !equalBytes(fromHex(account), log.chart.subject)
+    if (log.merged?.some(isInOtherAccount)) return fromHex(hex!)
+    const byId = hex === undefined ? undefined : this.#chart.byId(fromHex(hex)).packed.at(-1)
+    const source = this.#tagOf({ kind: 'source', ...this.#scope.source })
+    for (const type of id === undefined ? [stated] : types) {
+      const isOfType = (entry: ChartEntry): boolean =>
+        hasTag(entry, this.#tagOf(typeAndCodes(type, [])[0]!))
+      if (byId !== undefined && isOfType(byId)) return recordIdOf(log.chart, byId)
+      const tagged = everTagged(log, this.#tagOf(instanceOf(id ? `${type}/${id}` : name)))
+      // Two sources may both have a Condition/1.
+      const entry = tagged.findLast((each) => hasTag(each, source)) ?? tagged.at(-1)
+      if (entry !== undefined) return recordIdOf(log.chart, entry)
+    }
+    return undefined
+  }
+}
+
+const distinct = (tags: readonly Uint8Array[]): Uint8Array[] => [
+  ...new Map(tags.map((tag) => [bytesToText(tag), tag])).values(),
+]

@@ -1,0 +1,174 @@
+/** The links among the resources of one input, as their content shows them. It reads no chart. */
+import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import { referenceNames } from '../../interop/fhir/citations.ts'
+import { asObject, asText, type JsonObject } from '../../interop/fhir/json.ts'
+import { linksOf } from '../../interop/fhir/links.ts'
+import {
+  CITED_TYPES,
+  isClinicalType,
+  listedIn,
+  ORIGINAL_TYPES,
+} from '../../interop/fhir/originals.ts'
+import { partsOf, quotes, TRAIL_TYPES, wordsOfFile } from '../../interop/fhir/originals.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { memoize } from '../../primitives/memoize.ts'
+
+export interface Linkable extends Pick<
+  FhirResource,
+  'resourceType' | 'id' | 'reference' | 'bytes'
+> {
+  /** From the planner. Without them, the id and the content are read. */
+  readonly citedAs?: readonly string[]
+  readonly cites?: readonly string[]
+  /** For an original whose writer knows what was made from it. They replace those of its content. */
+  readonly madeInto?: readonly string[]
+}
+
+/** What a resource is linked with: resources of the input, and the names of others. */
+export interface Targets<Resource> {
+  readonly inside: readonly Resource[]
+  readonly outside: readonly string[]
+}
+
+const NONE: Targets<never> = { inside: [], outside: [] }
+const CITED_NAME = /^(?:Binary|Medication)[/?]/
+/** In these, a reference that states no type may name a file or a drug of an earlier input. */
+const CITING_TYPE = /^(?:Communication|DiagnosticReport|DocumentReference|Media|Medication\w*)$/
+/** The label graph has names with a word in front, such as "holding Binary/7". */
+const isPlain = (name: string): boolean => !/^[a-z]+ /.test(name)
+
+const jsonOf = ({ bytes }: Linkable): JsonObject =>
+  asObject(JSON.parse(new TextDecoder().decode(bytes))) ?? {}
+
+/** The names by which others may cite a resource. */
+export function citableNames({ resourceType, id, reference, citedAs = [] }: Linkable): string[] {
+  const own = id === undefined ? [] : [`${resourceType}/${id}`]
+  const urn = id?.length === 36 ? [`urn:uuid:${id.toLowerCase()}`] : []
+  return [...new Set([...own, ...urn, ...referenceNames(reference), ...citedAs.filter(isPlain)])]
+}
+
+export class InputLinks<Resource extends Linkable> {
+  readonly #resources: readonly Resource[]
+  readonly #cited: readonly Resource[]
+  #names: Map<string, { readonly resource: Resource }[]> | undefined
+  #made: Map<Resource, Targets<Resource>> | undefined
+
+  constructor(resources: readonly Resource[]) {
+    this.#resources = resources
+    this.#cited = resources.filter(({ resourceType }) => CITED_TYPES.has(resourceType))
+  }
+
+  /** The records of each original, and of each letter or file that repeats some of them. */
+  get made(): ReadonlyMap<Resource, Targets<Resource>> {
+    if (this.#made !== undefined) return this.#made
+    const made = new Map<Resource, Targets<Resource>>()
+    for (const each of this.#resources) {
+      if (!ORIGINAL_TYPES.has(each.resourceType)) continue
+      const listed = each.madeInto ?? listedIn(jsonOf(each))
+      if (listed !== undefined) made.set(each, this.#recordsOf(each, listed))
+    }
+    // A copy, because the letters join the map.
+    for (const [original, records] of new Map(made)) {
+      for (const [letter, quoted] of this.#repeating(original, records))
+        if (!made.has(letter)) made.set(letter, quoted)
+    }
+    return (this.#made = made)
+  }
+
+  /** The files and drugs that a resource cites. */
+  readonly citedBy = memoize((resource: Resource): Targets<Resource> => {
+    const { resourceType } = resource
+    if (TRAIL_TYPES.has(resourceType) || resourceType === 'Binary') return NONE
+    const names =
+      resource.cites?.filter(isPlain) ??
+      linksOf(jsonOf(resource)).flatMap(({ target }) => referenceNames(asText(target['reference'])))
+    const mayBeCited = (name: string): boolean =>
+      CITED_NAME.test(name) || (/^(?:urn:|\?)/.test(name) && CITING_TYPE.test(resourceType))
+    if (this.#cited.length === 0 && !names.some(mayBeCited)) return NONE
+    const inside = [...new Set(names.flatMap((name) => this.#named(name)))]
+    return {
+      inside: inside.filter((each) => each !== resource && CITED_TYPES.has(each.resourceType)),
+      outside: names.filter((name) => mayBeCited(name) && this.#named(name).length === 0),
+    }
+  })
+
+  /**
+   * What must stay out of the chart with these resources: their originals, and the files and drugs
+   * that nothing else in the input cites. Each maps to the one of `out` that it follows.
+   */
+  following(out: Iterable<Resource>): Map<Resource, Resource> {
+    const causes = new Map([...out].map((each) => [each, each]))
+    if (causes.size === 0) return causes
+    const citations = (this.#cited.length === 0 ? [] : this.#resources).flatMap((citer) =>
+      this.citedBy(citer).inside.map((cited) => ({ citer, cited })),
+    )
+    const citers = groupBy(citations, ({ cited }) => cited)
+    const follow = (resource: Resource, cause: Resource | undefined): void => {
+      if (cause !== undefined && !causes.has(resource)) causes.set(resource, causes.get(cause)!)
+    }
+    for (let before = 0; before < causes.size;) {
+      before = causes.size
+      for (const [original, { inside }] of this.made)
+        follow(
+          original,
+          inside.find((each) => causes.has(each)),
+        )
+      for (const [cited, list] of citers)
+        if (list.every(({ citer }) => causes.has(citer))) follow(cited, list[0]!.citer)
+    }
+    return new Map([...causes].filter(([resource, cause]) => resource !== cause))
+  }
+
+  /** All versions that the input has of it. */
+  #named(name: string): Resource[] {
+    this.#names ??= groupBy(
+      this.#resources.flatMap((resource) =>
+        [
+          ...new Set([resource.reference, `urn:uuid:${resource.id}`, ...citableNames(resource)]),
+        ].map((own) => ({ own, resource })),
+      ),
+      ({ own }) => own,
+    )
+    return this.#names.get(name)?.map(({ resource }) => resource) ?? []
+  }
+
+  #recordsOf(original: Resource, listed: readonly string[]): Targets<Resource> {
+    const references = new Set(listed)
+    const inside = new Set<Resource>()
+    const outside: string[] = []
+    // The iteration also visits what it adds.
+    for (const reference of references) {
+      const names = referenceNames(reference)
+      const exact = this.#named(reference)
+      const found = exact.length > 0 ? exact : names.flatMap((name) => this.#named(name))
+      if (found.length === 0) outside.push(names[0] ?? reference)
+      for (const each of found) {
+        if (each === original || !isClinicalType(each.resourceType)) continue
+        inside.add(each)
+        // A converter lists every record itself. A stored report also has other messages' results.
+        if (original.resourceType !== 'Composition') continue
+        for (const part of partsOf(jsonOf(each))) references.add(part)
+      }
+    }
+    return { inside: [...inside], outside }
+  }
+
+  /** The letters and files that came with an original, each with the records that it quotes. */
+  *#repeating(
+    original: Resource,
+    { inside }: Targets<Resource>,
+  ): Generator<[Resource, Targets<Resource>]> {
+    const isLetter = ({ resourceType }: Resource): boolean => resourceType === 'DocumentReference'
+    const facts = inside.filter(({ resourceType }) => !ORIGINAL_TYPES.has(resourceType))
+    if (facts.length === 0) return
+    const files = [original, ...inside]
+      .flatMap((each) => this.citedBy(each).inside)
+      .filter(({ resourceType }) => resourceType === 'Binary')
+    const contentOf = memoize(jsonOf)
+    for (const letter of new Set([...inside.filter(isLetter), ...files])) {
+      const words = wordsOfFile(jsonOf(letter))
+      const quoted = facts.filter((fact) => quotes(words, contentOf(fact)))
+      if (quoted.length > 0) yield [letter, { inside: quoted, outside: [] }]
+    }
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * The tags that link the entries of a chart (docs/reference/spec/links.md). They have the size of
+ * any other tag, so released readers parse a linked log. They mean something from protocol 4 on.
+ */
+import { concatBytes, u32Bytes, utf8Bytes } from '../bytes.ts'
+import type { Labelled } from './directive-matcher.ts'
+
+/** The letter that follows `stele` in each kind of link tag. */
+const LETTERS = { original: 'O', file: 'F', drug: 'D', citation: 'C' } as const
+export type LinkKind = keyof typeof LETTERS
+
+const PREFIX = 'stele'
+const VALUE_AT = PREFIX.length + 1
+const VALUE_BYTES = 10
+
+/** The different citations that one row of a log may have. The index writes a row for each. */
+export const CITATIONS_PER_ROW_MAX = 512
+
+/** Takes the first ten bytes of `value`. */
+export const linkTag = (kind: LinkKind, value: Uint8Array): Uint8Array =>
+  concatBytes(utf8Bytes(PREFIX + LETTERS[kind]), value.subarray(0, VALUE_BYTES))
+
+/** Says that so many of an entry's tags are the keys of the records that were made from it. */
+export const originalMark = (count: number): Uint8Array =>
+  linkTag('original', concatBytes(new Uint8Array(VALUE_BYTES - 4), u32Bytes(count)))
+
+/** With no kind, whether it is a link tag of any. */
+export function isLinkTag(tag: Uint8Array, kind?: LinkKind): boolean {
+  for (let at = 0; at < PREFIX.length; at++) if (tag[at] !== PREFIX.charCodeAt(at)) return false
+  const letters = kind === undefined ? Object.values(LETTERS) : [LETTERS[kind]]
+  return letters.some((letter) => tag[PREFIX.length] === letter.charCodeAt(0))
+}
+
+export const tagsIn = ({ labels, at }: Labelled): Uint8Array[] =>
+  labels.indexes[at]!.map((index) => labels.tags[index]!)
+
+/** On which other records an entry depends. */
+export interface Marks {
+  /** How many records were made from it. */
+  readonly madeCount: number
+  /** For a file or a drug: each tag by which a record may cite it. */
+  readonly citedBy: readonly Uint8Array[]
+  /** It is a file, which stays closed to others until a record cites it. A drug does not. */
+  readonly needsCiter: boolean
+}
+
+/** Undefined for an entry that depends on no other, as most do. */
+export function marksOf({ labels: { tags, indexes }, at }: Labelled): Marks | undefined {
+  let marks: { madeCount: number; citedBy: Uint8Array[]; needsCiter: boolean } | undefined
+  for (const index of indexes[at]!) {
+    const tag = tags[index]!
+    if (!isLinkTag(tag) || isLinkTag(tag, 'citation')) continue
+    marks ??= { madeCount: 0, citedBy: [], needsCiter: false }
+    if (isLinkTag(tag, 'original')) {
+      marks.madeCount += tag.subarray(-4).reduce((count, byte) => count * 256 + byte, 0)
+    } else {
+      marks.citedBy.push(linkTag('citation', tag.subarray(VALUE_AT)))
+      marks.needsCiter ||= isLinkTag(tag, 'file')
+    }
+  }
+  return marks
+}
