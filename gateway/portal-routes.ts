@@ -36,7 +36,7 @@ import { serveWalletCopies } from './portal/wallet-copies.ts'
 type Part = (api: PortalApi, context: GatewayContext) => void | Promise<void>
 
 /** Each adds its methods. They load their heavy modules on first use. */
-const PARTS: readonly Part[] = [
+export const PARTS: readonly Part[] = [
   serveAccessRequests,
   serveInvitations,
   serveHealthLinks,

@@ -7,6 +7,7 @@ import type { GatewayConfig } from './config/config.ts'
 import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'
 import type { GatewayContext } from './core/context.ts'
+import { Sweeper } from './core/sweeper.ts'
 import { watchFeed } from './feed/statistics.ts'
 import { serveFhir } from './fhir-routes.ts'
 import { AliasRecovery } from './fhir/alias-recovery.ts'
@@ -65,6 +66,7 @@ export async function startWork(
   await context.service(NetworkMarks).start()
   context.service(AliasRecovery).start()
   context.every('rebuilding after a rollback', REBUILD_PAUSE_MS, () => rebuild(context))
+  context.service(Sweeper).start()
   await followAddresses(context)
   // A broken list must stop the start. Without lists, the labeller loads on first use.
   if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)

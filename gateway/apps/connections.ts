@@ -10,6 +10,7 @@ import { callerKeys } from '../auth/enrolled.ts'
 import { parseScope, resourceScopes, Scopes } from '../auth/scopes.ts'
 import { Clients } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { unlessEmpty, type Ended } from '../core/lifetime.ts'
 import { forbidden } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import type { Approval, ApprovedChart } from './approval.ts'
@@ -38,6 +39,16 @@ function supersedes(approval: Approval, earlier: Approval): boolean {
     .split(' ')
     .filter((word) => word === 'offline_access' || parseScope(word))
   return chosen.some((word) => approved.narrow(word) !== word)
+}
+
+const accountsIn = ({ owner, charts }: Approval): string[] =>
+  [owner, ...charts].map(({ account }) => account)
+
+/** A connection ends with its owner or its first chart. */
+function restOf(connection: Connection, ended: Ended): Connection[] {
+  if (accountsIn(connection).slice(0, 2).some(ended.hasPatient)) return []
+  const charts = connection.charts.filter(({ account }) => !ended.hasPatient(account))
+  return [{ ...connection, charts }]
 }
 
 export class Connections {
@@ -116,7 +127,7 @@ export class Connections {
     this.isForPatientsOnly = protocol < AUTHORITY_PROTOCOL
   }
 
-  /** Deletes what has ended unnoticed, such as the connections of erased patients. */
+  /** Deletes what has ended unnoticed, such as a connection whose consent was revoked. */
   async sweep(): Promise<void> {
     for await (const [, list] of (await this.#store()).entries())
       for (const { id } of list) await this.#live(id)
@@ -164,6 +175,10 @@ export class Connections {
   }
 
   #store(): Promise<Store<Connection[]>> {
-    return this.#context.store('connections', LIST_BYTES_MAX)
+    return this.#context.store('connections', {
+      bytesMax: LIST_BYTES_MAX,
+      patientsOf: (list) => list.flatMap(accountsIn),
+      without: (list, ended) => unlessEmpty(list.flatMap((each) => restOf(each, ended))),
+    })
   }
 }

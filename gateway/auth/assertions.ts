@@ -2,6 +2,7 @@
 import { decodeProtectedHeader, type JWTPayload } from 'jose'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { unauthenticated } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { ClientKeys } from './client-keys.ts'
@@ -14,12 +15,12 @@ export class Assertions {
   readonly #clients: Clients
   readonly #keys: ClientKeys
   /** Client and `jti` → when the assertion ends. It is on disk, so a restart allows no replay. */
-  readonly #used: () => Promise<Store<number>>
+  readonly used: () => Promise<Store<number>>
 
   constructor(context: GatewayContext) {
     this.#clients = context.service(Clients)
     this.#keys = context.service(ClientKeys)
-    this.#used = () => context.store('assertions')
+    this.used = () => context.store('assertions', { ...NO_PATIENTS, expiresAt: (endMs) => endMs })
   }
 
   async verify(
@@ -43,17 +44,12 @@ export class Assertions {
       throw unauthenticated("the assertion's jku is not the registered URL of the client's keys")
     if (claims.exp! > Date.now() / 1000 + ASSERTION_LIFETIME_S + CLOCK_TOLERANCE_S)
       throw unauthenticated('the assertion must expire within five minutes')
-    const [used, key] = [await this.#used(), JSON.stringify([client.id, claims.jti])]
+    const [used, key] = [await this.used(), JSON.stringify([client.id, claims.jti])]
     await used.exclusive(key, async () => {
       if ((await used.get(key)) !== undefined)
         throw unauthenticated('the assertion has been used before; give each a new jti')
       await used.put(key, (claims.exp! + CLOCK_TOLERANCE_S + 1) * 1000)
     })
     return { client, claims }
-  }
-
-  async sweep(): Promise<void> {
-    const used = await this.#used()
-    for await (const [key, endMs] of used.entries()) if (endMs < Date.now()) await used.delete(key)
   }
 }

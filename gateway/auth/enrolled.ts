@@ -8,6 +8,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
@@ -41,7 +42,7 @@ export interface Enrolled extends Profile {
 }
 
 export const callersOf = (context: GatewayContext): Promise<Store<Enrolled>> =>
-  context.store('callers')
+  context.store('callers', NO_PATIENTS)
 
 /** A caller's keys follow from the gateway's key file and the id of its profile. */
 export function callerKeys(

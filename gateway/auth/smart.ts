@@ -10,7 +10,6 @@ import { purposeOf } from './open-id.ts'
 import { profileOf, systemScope, TOKEN_LIFETIME_S, Tokens } from './tokens.ts'
 
 export const FORM_BYTES_MAX = 32 * 1024
-const SWEEP_MS = 600_000
 /** HTTP status → OAuth's error code. */
 const ERRORS: Readonly<Record<number, string>> = {
   401: 'invalid_client',
@@ -56,7 +55,7 @@ export function serveSmart(
   launch?: AppLaunch,
 ): void {
   const assertions = context.service(Assertions)
-  context.every('forgetting expired assertions', SWEEP_MS, () => assertions.sweep())
+  context.keepSwept(assertions.used())
 
   const errorHandler = (error: unknown, _request: FastifyRequest, reply: FastifyReply) =>
     reply.send(oauthErrorOf(context, reply, error))

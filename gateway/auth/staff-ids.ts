@@ -4,6 +4,7 @@
  */
 import type { JWTPayload } from 'jose'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { unauthenticated } from '../core/refusal.ts'
 import { callersOf, wasEnrolled } from './enrolled.ts'
 
@@ -43,13 +44,13 @@ export class StaffIds {
     const context = this.#context
     const { issuer, idClaim } = context.config.openId!
     // Issuer → the claims that have identified its people, newest first.
-    const history = await context.store<string[]>('id-claims')
+    const history = await context.store<string[]>('id-claims', NO_PATIENTS)
     const used = (await history.get(issuer)) ?? ['sub']
     if (idClaim === 'sub' && used.length === 1) return own
     const earlier = used.filter((claim) => claim !== idClaim)
     if (used[0] !== idClaim) await history.put(issuer, [idClaim, ...earlier])
 
-    const namings = await context.store<Naming>('staff-ids')
+    const namings = await context.store<Naming>('staff-ids', NO_PATIENTS)
     const known = await this.#find(own)
     if (known !== undefined) return known.profile
     let profile = own
@@ -67,7 +68,7 @@ export class StaffIds {
 
   async #find(naming: string): Promise<Naming | undefined> {
     const context = this.#context
-    const stored = await (await context.store<Naming>('staff-ids')).get(naming)
+    const stored = await (await context.store<Naming>('staff-ids', NO_PATIENTS)).get(naming)
     if (stored !== undefined) return stored
     const isCaller = (await (await callersOf(context)).get(naming)) !== undefined
     return isCaller || (await wasEnrolled(context, naming)) ? { profile: naming } : undefined

@@ -2,10 +2,14 @@
 import { CODE_LENGTH_MAX } from '../../custodian/claims/messages.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { isContradiction } from '../../custodian/patient-store.ts'
-import { typeAndCodes } from '../../institution/resource-entry.ts'
+import { everTagged } from '../../institution/log-index.ts'
+import { instanceOf, typeAndCodes } from '../../institution/resource-entry.ts'
 import { retry } from '../../institution/retry.ts'
+import { readStoredChart } from '../../institution/stored-chart.ts'
 import type { Claim, ClaimLine } from '../../interop/claims/model.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
 import { OpenChart } from '../fhir/write/chart.ts'
@@ -106,6 +110,21 @@ export async function citeServices(
     return visits.map((record) => (record ? toHex(record) : undefined))
   }
   return withServices(claim, { cited, visitsOn })
+}
+
+/** The record ids, in hex, of a claim and its response, also if erased. None at the payer. */
+export async function recordsOfClaim(
+  { institution }: GatewayContext,
+  account: string,
+  claim: string,
+): Promise<string[]> {
+  const tagKey = await institution.door.tagKey(fromHex(account))
+  if (tagKey === undefined) return []
+  const tags = createTagDictionary(tagKey)
+  const { log } = await readStoredChart(institution, fromHex(account))
+  return ['Claim', 'ClaimResponse']
+    .flatMap((type) => everTagged(log, tags.tagOf(instanceOf(`${type}/${resourceIdOf(claim)}`))))
+    .map((entry) => toHex(recordIdOf(log.chart, entry)))
 }
 
 /** Returns false if the patient has erased the record, or forbids its collection. */

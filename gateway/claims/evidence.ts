@@ -105,6 +105,7 @@ export async function readEvidence(
   return {
     patient: where.patient,
     document,
+    record: where.claim,
     claim,
     facts: factsOf(claim, resources, client.nowMs()),
   }

@@ -1,4 +1,4 @@
-/** A gateway's copies of claims and decisions. They are deleted when the patient is erased. */
+/** A gateway's copies of claims and decisions. An erasure of the patient or the claim deletes them. */
 import { Type } from 'typebox'
 import { Value } from 'typebox/value'
 import type { Bill } from '../../client/claims/types.ts'
@@ -6,7 +6,8 @@ import type { Adjudication, Claim, Payer } from '../../interop/claims/model.ts'
 import { comparable } from '../../interop/claims/plan.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { closedAmong, erasedAmong } from '../core/ledger.ts'
+import { closedAmong } from '../core/ledger.ts'
+import type { Ended } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { decisionHash, type Proven } from './ledger.ts'
 
@@ -25,6 +26,8 @@ export interface ClaimCopy {
   readonly patient: string
   /** The FHIR Claim in the chart, to which the provider commits. */
   readonly document: string
+  /** At the payer: the record of that document. Copies of earlier releases lack it. */
+  readonly record?: string
   readonly claim: Claim
   /** A try that timed out may still reach the ledger, so the payer keeps each one. */
   readonly decisions: readonly string[]
@@ -109,28 +112,20 @@ export class ClaimCopies {
     return [...(await this.#indexed())].filter(([, each]) => isWanted(each)).map(([id]) => id)
   }
 
-  /** In the order of `ids`. */
+  /** In the order of `ids`. It hides the claims of a patient whose erasure still waits. */
   async get(ids: readonly string[]): Promise<(ClaimCopy | undefined)[]> {
-    const closed = await this.dropErased(ids)
     const store = await this.#store()
-    return Promise.all(ids.map((id) => (closed.has(id) ? undefined : store.get(id))))
+    const copies = await Promise.all(ids.map((id) => store.get(id)))
+    const patients = new Set(copies.flatMap((copy) => copy?.patient ?? []))
+    const closed = await closedAmong(this.#context, [...patients])
+    return copies.map((copy) => (copy && !closed.has(copy.patient) ? copy : undefined))
   }
 
-  /** Returns the claims that must not be shown: also those whose patient's erasure still waits. */
-  async dropErased(ids: readonly string[]): Promise<Set<string>> {
-    const index = await this.#indexed()
-    const patients = new Map(
-      ids.flatMap((id) => (index.has(id) ? [[id, index.get(id)!.patient]] : [])),
-    )
-    if (patients.size === 0) return new Set()
-    const closed = await closedAmong(this.#context, [...new Set(patients.values())])
-    const erased = await erasedAmong(this.#context, [...closed])
-    for (const [id, patient] of patients) {
-      if (!erased.has(patient)) continue
-      await (await this.#store()).delete(id)
-      index.delete(id)
-    }
-    return new Set([...patients].flatMap(([id, patient]) => (closed.has(patient) ? [id] : [])))
+  async #isErased(id: string, { patient, record }: ClaimCopy, ended: Ended): Promise<boolean> {
+    if (ended.hasPatient(patient)) return true
+    if (record !== undefined) return ended.erasedAtMs(patient, record) > 0
+    const records = await (await import('./chart.ts')).recordsOfClaim(this.#context, patient, id)
+    return records.some((each) => ended.erasedAtMs(patient, each) > 0)
   }
 
   #indexed(): Promise<Map<string, Indexed>> {
@@ -142,7 +137,17 @@ export class ClaimCopies {
   }
 
   #store(): Promise<Store<ClaimCopy>> {
-    return this.#context.store('claims', 8 * TEXT_BYTES_MAX)
+    return this.#context.store('claims', {
+      bytesMax: 8 * TEXT_BYTES_MAX,
+      patientsOf: ({ patient }) => [patient],
+      without: async (copy, ended, id) =>
+        (await this.#isErased(id, copy, ended)) ? undefined : copy,
+      remove: async (id) => {
+        await (await this.#store()).delete(id)
+        const index = await this.#indexed()
+        index.delete(id)
+      },
+    })
   }
 }
 

@@ -14,7 +14,7 @@ import { ClaimCopies, decisionOf, TEXT_BYTES_MAX, type Decision } from './files.
 import { decisionHash, findClaim, proveClaims, ruleBroken, send, type Proven } from './ledger.ts'
 
 const plans = (context: GatewayContext): Promise<Store<string>> =>
-  context.store('claim-plan', 8 * TEXT_BYTES_MAX)
+  context.store('claim-plan', { bytesMax: 8 * TEXT_BYTES_MAX, patientsOf: 'kept' })
 
 export async function setPlan(
   context: GatewayContext,

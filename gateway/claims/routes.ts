@@ -59,8 +59,7 @@ export function serveClaims(api: PortalApi, context: GatewayContext): void {
     return show(id)
   }
 
-  context.every('sweeping claims', SWEEP_PAUSE_MS, async () => {
-    await copies.dropErased(await copies.idsWhere(() => true))
+  context.every('filing decisions on claims', SWEEP_PAUSE_MS, async () => {
     const unfiled = await copies.idsWhere(({ response }) => response !== 'cancelled')
     if (unfiled.length === 0) return
     const active = new Set(await copies.idsWhere(({ response }) => response === 'active'))

@@ -4,6 +4,7 @@
  */
 import type { FhirClient } from '../../client/portal/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
 import { Clients } from './clients.ts'
 
@@ -22,7 +23,10 @@ export const rankOf = (entry: FhirClient | undefined): number =>
 export async function exchangeClientMarks(context: GatewayContext): Promise<boolean> {
   const clients = context.service(Clients)
   const marks = context.service(NetworkMarks)
-  const store = await context.store<Progress>('mark-clients', 4 * 1024 * 1024)
+  const store = await context.store<Progress>('mark-clients', {
+    ...NO_PATIENTS,
+    bytesMax: 4 * 1024 * 1024,
+  })
   return store.exclusive('progress', async () => {
     const before = (await store.get('progress')) ?? { count: 0, ranks: [] }
     const ranks = new Map(before.ranks)

@@ -5,6 +5,7 @@
 import type { FhirClient, FhirClientSettings } from '../../client/portal/clients.ts'
 import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { settingsFault } from './addresses.ts'
 
@@ -101,6 +102,6 @@ export class Clients {
   }
 
   #store(): Promise<Store<FhirClient | 'configured'>> {
-    return this.#context.store('clients', ENTRY_BYTES_MAX)
+    return this.#context.store('clients', { ...NO_PATIENTS, bytesMax: ENTRY_BYTES_MAX })
   }
 }

@@ -9,6 +9,7 @@ import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import { openRows, RESTORING, type Rows } from '../database/rows.ts'
 import { once } from '../rollback/once.ts'
@@ -53,7 +54,8 @@ export class GatewayMark {
     const stored = await this.#stored()
     await this.#enter(stored ?? ((await this.#inRows(hasWorked)) ? 'own' : 'new'))
     await context.service(Clients).load()
-    this.#isCompared = (await (await context.store(COMPARED)).get('clients')) !== undefined
+    this.#isCompared =
+      (await (await context.store(COMPARED, NO_PATIENTS)).get('clients')) !== undefined
     if (!this.#isCompared || this.#state === 'new') await this.#tryToCompare()
     this.requireData()
     context.every('mark', LOOK_MS, () => this.#look())
@@ -106,7 +108,7 @@ export class GatewayMark {
 
   /** A custodian that was lost too has no position, but restored data lacks the store `COMPARED`. */
   async #noticeRestore(): Promise<void> {
-    const compared = await this.#context.store(COMPARED)
+    const compared = await this.#context.store(COMPARED, NO_PATIENTS)
     if ((await compared.get('position')) ?? (await compared.get('clients'))) return
     if (await this.#context.storage.has(IN_USE))
       await this.#position.notice('it was restored from a backup')
@@ -154,20 +156,20 @@ export class GatewayMark {
       }))
       for (const { value } of (await door.gatewayMark({ gateway, keep })).newer)
         await clients.put(JSON.parse(new TextDecoder().decode(value)) as FhirClient)
-      if (!this.#isCompared) await (await context.store(COMPARED)).put('clients', true)
+      if (!this.#isCompared) await (await context.store(COMPARED, NO_PATIENTS)).put('clients', true)
       this.#isCompared = true
       this.#comparedAtMs = performance.now()
     })
   }
 
   async #stored(): Promise<'new' | 'own' | undefined> {
-    return (await this.#context.store<'new' | 'own'>('mark')).get('state')
+    return (await this.#context.store<'new' | 'own'>('mark', NO_PATIENTS)).get('state')
   }
 
   async #enter(state: 'new' | 'own'): Promise<void> {
     if (state !== (await this.#stored()))
-      await (await this.#context.store('mark')).put('state', state)
-    if (state === 'own') await this.#context.store(IN_USE)
+      await (await this.#context.store('mark', NO_PATIENTS)).put('state', state)
+    if (state === 'own') await this.#context.store(IN_USE, NO_PATIENTS)
     if (state === 'own') this.#position.allowComparison()
     this.#state = state
   }

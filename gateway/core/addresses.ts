@@ -3,6 +3,7 @@ import { failureOf } from '../../client/failed-call.ts'
 import type { MemberAddress } from '../../custodian/addresses/address-book.ts'
 import { repeat } from '../../host/repeat.ts'
 import type { GatewayContext } from './context.ts'
+import { NO_PATIENTS } from './lifetime.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 5_000 }
 const SAVED_BYTES_MAX = 2 * 1024 * 1024
@@ -19,7 +20,10 @@ export async function followAddresses(context: GatewayContext): Promise<void> {
   const { config, institution, signal, logger } = context
   const book = institution.addresses!
   book.configured = config.institutions
-  const store = await context.store<string>('addresses', SAVED_BYTES_MAX)
+  const store = await context.store<string>('addresses', {
+    ...NO_PATIENTS,
+    bytesMax: SAVED_BYTES_MAX,
+  })
   try {
     const saved = await store.get('records')
     if (saved !== undefined) book.load(saved)

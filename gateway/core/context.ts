@@ -11,6 +11,8 @@ import type { GatewayConfig } from '../config/config.ts'
 import { deriveSecret } from '../database/key.ts'
 import type { Term } from '../database/lease.ts'
 import { folderStorage, type Storage, type Table } from '../database/storage.ts'
+import type { Lifetime } from './lifetime.ts'
+import { StoreSweep } from './store-sweep.ts'
 import { Store, type Migration } from './store.ts'
 
 export type Opening = Parameters<typeof openInstitution>
@@ -28,6 +30,12 @@ export interface ContextParts {
   /** Both are set with a database. */
   readonly storage?: Storage
   readonly term?: Term
+}
+
+export interface StoreTerms<T> extends Lifetime<T> {
+  /** For the JSON of a key and its value. */
+  readonly bytesMax?: number
+  readonly migrations?: readonly Migration[]
 }
 
 const FAILURE = 'background work failed'
@@ -53,6 +61,8 @@ export class GatewayContext {
   readonly term: Term | undefined
   /** Wraps the table of each store that is opened from now on. */
   watchTable: ((name: string, table: Table) => Table) | undefined
+  /** One for each open store, by its name. */
+  readonly sweeps = new Map<string, StoreSweep<unknown>>()
   readonly #storage: Storage | undefined
   readonly #masterKey: Uint8Array
   readonly #stopping = new AbortController()
@@ -91,17 +101,21 @@ export class GatewayContext {
     return deriveSecret(this.#masterKey, label)
   }
 
-  /** Opens the store `name`, once. The first call's limit and migrations apply. */
-  store<T>(
-    name: string,
-    valueBytesMax?: number,
-    migrations?: readonly Migration[],
-  ): Promise<Store<T>> {
-    return this.#once(`store ${name}`, () => {
-      const { storage, watchTable } = this
+  /** Opens the store `name`, once. The first call's terms apply. */
+  store<T>(name: string, terms: StoreTerms<T>): Promise<Store<T>> {
+    return this.#once(`store ${name}`, async () => {
+      const { storage, watchTable, signal } = this
+      const { bytesMax: valueBytesMax, migrations, ...lifetime } = { ...terms }
       const options = { directory: name, storage, watchTable, valueBytesMax, migrations }
-      return Store.open<T>(options, this.secret(`store ${name}`))
+      const store = await Store.open<T>(options, this.secret(`store ${name}`))
+      this.sweeps.set(name, new StoreSweep(lifetime, store, signal) as StoreSweep<unknown>)
+      return store
     })
+  }
+
+  /** Only open stores are swept, so a feature opens those with a lifetime when it starts. */
+  keepSwept(...stores: Promise<unknown>[]): void {
+    for (const store of stores) this.spawn('opening a store', async () => void (await store))
   }
 
   /** The one instance of a service that several parts use. */

@@ -26,7 +26,8 @@ const REASONS: Readonly<Record<string, string>> = {
 
 type Recorded = PatientPair & MergeAction
 
-const storeOf = (context: GatewayContext) => context.store<Recorded>('merges')
+const storeOf = (context: GatewayContext) =>
+  context.store<Recorded>('merges', { patientsOf: 'kept' })
 const pairName = ({ from, into }: PatientPair): string => [from, into].sort().join()
 
 export async function recordMerge(

@@ -1,5 +1,7 @@
 /** A budget of ε for noisy answers. It never refills, and a repeated question is free. */
 import type { GatewayContext } from './context.ts'
+import { NO_PATIENTS, type Lifetime } from './lifetime.ts'
+import type { Store } from './store.ts'
 
 const PPM = 1_000_000
 const STATE = 'state'
@@ -21,6 +23,7 @@ export interface BudgetLimits {
 export interface BudgetOptions<State> {
   /** Of its store. */
   readonly name: string
+  readonly lifetime: Lifetime<State>
   readonly empty: () => State
   readonly refusal: (spent: 'client' | 'total') => Error
 }
@@ -47,7 +50,7 @@ export class PrivacyBudget<State extends Spent = Spent> {
     onNew?: (state: State) => void,
   ): Promise<number> {
     const { name, refusal } = this.#options
-    const asked = await this.#context.store<string[]>(`${name}-questions`)
+    const asked = await this.#context.store<string[]>(`${name}-questions`, NO_PATIENTS)
     const cost = ppmOf(epsilon)
     return this.withState(async (state, save) => {
       const askers = (await asked.get(question)) ?? []
@@ -67,8 +70,13 @@ export class PrivacyBudget<State extends Spent = Spent> {
     })
   }
 
+  store(): Promise<Store<State>> {
+    const { name, lifetime } = this.#options
+    return this.#context.store(name, { ...lifetime, bytesMax: STATE_BYTES_MAX })
+  }
+
   async withState<T>(task: (state: State, save: () => Promise<void>) => Promise<T>): Promise<T> {
-    const store = await this.#context.store<State>(this.#options.name, STATE_BYTES_MAX)
+    const store = await this.store()
     return store.exclusive(STATE, async () => {
       const state = (await store.get(STATE)) ?? this.#options.empty()
       return task(state, () => store.put(STATE, state))

@@ -14,7 +14,9 @@ import { provenStanding } from '../../client/portal/standing.ts'
 import { catchUp } from '../../client/proven-rows.ts'
 import { Availability } from './availability.ts'
 import type { GatewayContext } from './context.ts'
+import { NO_PATIENTS } from './lifetime.ts'
 import { barred, forbidden, Refusal, unauthenticated } from './refusal.ts'
+import type { Store } from './store.ts'
 
 export interface Signer {
   readonly account: Uint8Array
@@ -37,6 +39,9 @@ export interface SignerOptions {
 
 const NONCES_MAX = 200_000
 
+const storedNonces = (context: GatewayContext): Promise<Store<number>> =>
+  context.store('nonces', { ...NO_PATIENTS, expiresAt: (untilMs) => untilMs })
+
 export class Signatures {
   readonly #context: GatewayContext
   /** Nonce → when it can be forgotten, oldest first. */
@@ -46,12 +51,7 @@ export class Signatures {
 
   constructor(context: GatewayContext) {
     this.#context = context
-    if (context.term === undefined) return
-    context.every('forgetting old nonces', REQUEST_TOLERANCE_MS, async () => {
-      const stored = await context.store<number>('nonces')
-      for await (const [nonce, untilMs] of stored.entries())
-        if (untilMs < Date.now()) await stored.delete(nonce)
-    })
+    if (context.term !== undefined) context.keepSwept(storedNonces(context))
   }
 
   /** Throws `GATEWAY_UNAUTHENTICATED`, or `GATEWAY_FORBIDDEN` for a suspended account. */
@@ -133,7 +133,7 @@ export class Signatures {
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many signed requests')
     this.#used.set(nonce, nowMs + 2 * REQUEST_TOLERANCE_MS)
     if (this.#context.term === undefined) return
-    const stored = await this.#context.store<number>('nonces')
+    const stored = await storedNonces(this.#context)
     if (await stored.get(nonce)) throw unauthenticated('the request has been sent before')
     await stored.put(nonce, nowMs + 3 * REQUEST_TOLERANCE_MS)
   }

@@ -4,6 +4,7 @@
  * A file holds the JSON `[key, value]`. From version 2 on, a line such as `v2` precedes it. Version 1
  * has no such line, so release 0.2.0 reads it, and fails on a later one instead of misreading it.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
@@ -35,6 +36,8 @@ const VERSION_LINE_BYTES_MAX = 11
  * `put` and `delete`.
  */
 export class Store<T> {
+  /** Hears of each change once it is on disk. A deletion has no value. */
+  onChange?(key: string, value: T | undefined): void
   readonly #files: Table
   readonly #options: StoreOptions
   readonly #version: number
@@ -59,19 +62,17 @@ export class Store<T> {
     return found && this.#parse(found)[1]
   }
 
-  async put(key: string, value: T): Promise<void> {
-    const json = JSON.stringify([key, value])
-    const bytesMax = this.#options.valueBytesMax ?? ENCRYPTED_VALUE_BYTES_MAX
-    if (Buffer.byteLength(json) > bytesMax) {
-      const message = 'the value is too large for its store'
-      throw new SteleError({ code: 'CODEC_VALUE_INVALID', message, details: { bytesMax } })
-    }
-    const bytes = utf8Bytes(this.#version === 1 ? json : `v${this.#version}\n${json}`)
-    await this.#change(key, (id) => this.#files.put(id, bytes))
+  put(key: string, value: T): Promise<void> {
+    return this.#change(key, value)
   }
 
   delete(key: string): Promise<void> {
-    return this.#change(key, (id) => this.#files.delete(id))
+    return this.#change(key, undefined)
+  }
+
+  /** Does nothing unless the value is still `before`. Undefined deletes it. */
+  swap(key: string, before: T, after: T | undefined): Promise<void> {
+    return this.#change(key, after, before)
   }
 
   /** Runs the tasks of one key one after the other, for a read followed by a write. */
@@ -81,11 +82,12 @@ export class Store<T> {
 
   /**
    * Reads every file. A newer value throws only after all others were yielded, so a sweep still
-   * erases what it can, and no caller takes a partial list for the whole.
+   * erases what it can, and no caller takes a partial list for the whole. With `onDamaged`, a
+   * damaged file is reported and skipped.
    */
-  async *entries(): AsyncGenerator<readonly [string, T]> {
+  async *entries(onDamaged?: () => void): AsyncGenerator<readonly [string, T]> {
     let newest = this.#version
-    for await (const { value } of this.#files.entries()) {
+    for await (const { value } of this.#files.entries(onDamaged)) {
       const version = versionOf(value)
       if (version <= this.#version) yield this.#parse(value)
       else newest = Math.max(newest, version)
@@ -93,8 +95,9 @@ export class Store<T> {
     this.#requireKnown(newest)
   }
 
-  #change(key: string, write: (id: Uint8Array) => Promise<unknown>): Promise<void> {
+  async #change(key: string, value: T | undefined, onlyIf?: T): Promise<void> {
     const id = idOf(key)
+    const bytes = value === undefined ? undefined : this.#serialize(key, value)
     return this.#fileLocks.run(key, async () => {
       const found = await this.#files.get(id).catch((error: unknown) => {
         // No release can read a damaged file, and an erasure must be able to remove it.
@@ -102,8 +105,20 @@ export class Store<T> {
         if (!isBadSector && errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
       })
       if (found) this.#requireKnown(versionOf(found))
-      await write(id)
+      if (onlyIf !== undefined && !isDeepStrictEqual(found && this.#parse(found)[1], onlyIf)) return
+      await (bytes ? this.#files.put(id, bytes) : this.#files.delete(id))
+      this.onChange?.(key, value)
     })
+  }
+
+  #serialize(key: string, value: T): Uint8Array {
+    const json = JSON.stringify([key, value])
+    const bytesMax = this.#options.valueBytesMax ?? ENCRYPTED_VALUE_BYTES_MAX
+    if (Buffer.byteLength(json) > bytesMax) {
+      const message = 'the value is too large for its store'
+      throw new SteleError({ code: 'CODEC_VALUE_INVALID', message, details: { bytesMax } })
+    }
+    return utf8Bytes(this.#version === 1 ? json : `v${this.#version}\n${json}`)
   }
 
   #parse(bytes: Uint8Array): [string, T] {

@@ -5,6 +5,7 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { credentialKeys, issuerRow } from '../../primitives/calls/credentials.ts'
 import { issuerKeys, type IssuerKeys } from '../../privacy/credentials/keys.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 
 const LOCK = 'issuer keys'
 const GENERATION = 'generation'
@@ -27,7 +28,7 @@ export class Issuer {
   async replaceKeys(): Promise<void> {
     await this.#context.locks.run(LOCK, async () => {
       // A time, not a count: a gateway that is restored from a backup must not reuse a number.
-      await (await this.#context.store<number>('issuer')).put(GENERATION, Date.now())
+      await (await this.#context.store<number>('issuer', NO_PATIENTS)).put(GENERATION, Date.now())
       this.#keys = undefined
     })
     await this.keys()
@@ -35,7 +36,7 @@ export class Issuer {
 
   async #published(): Promise<IssuerKeys> {
     const { client, member } = this.#context.institution
-    const store = await this.#context.store<number>('issuer')
+    const store = await this.#context.store<number>('issuer', NO_PATIENTS)
     const storedKeys = async () =>
       issuerKeys(this.#context.secret(`issuer ${(await store.get(GENERATION)) ?? 0}`))
     let keys = await storedKeys()

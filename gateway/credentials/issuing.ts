@@ -12,6 +12,7 @@ import { DAY_MS } from '../../primitives/time.ts'
 import { knowsSecret, signCredential } from '../../privacy/credentials/credential.ts'
 import type { Certified, SecretCommitment } from '../../privacy/credentials/credential.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import type { Signer } from '../core/signatures.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 import { Issuer } from './issuer.ts'
@@ -66,7 +67,7 @@ export async function issue(
   if (withRole.length === 0) throw refused('you have no role that is certified until the day ends')
 
   // A second secret for the same day would give a second pseudonym, and so a second budget.
-  const holders = await context.store<Holder>('credential-holders')
+  const holders = await context.store<Holder>('credential-holders', NO_PATIENTS)
   const [id, commitment] = [toHex(account), toHex(secret.commitment)]
   await holders.exclusive(id, async () => {
     const before = await holders.get(id)

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import type { Pool } from 'pg'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { SteleError } from '../../primitives/error.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
 import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
 import { fileCipher } from '../../vault/disk/file-cipher.ts'
 import { query } from './connection.ts'
@@ -15,7 +15,7 @@ const valueBytesMax = 0xffff_ffff
 
 export interface Table extends Pick<EncryptedFiles, 'get' | 'put'> {
   delete(id: Uint8Array): Promise<unknown>
-  entries(): AsyncGenerator<{ readonly value: Uint8Array }>
+  entries(onDamaged?: () => void): AsyncGenerator<{ readonly value: Uint8Array }>
 }
 
 export interface Storage {
@@ -75,11 +75,16 @@ export function databaseStorage(pool: Pool, term?: Term): Storage {
         const raw = await read(path)
         return raw && decrypt(basename(path), raw).value
       },
-      async *entries() {
+      async *entries(onDamaged) {
         // A sweep acts on each value, so each is read in its turn, and not with its page.
         for await (const { path } of scan(pool, `${name}/files/`, 0)) {
           const raw = await read(path)
-          if (raw !== undefined) yield decrypt(basename(path), raw)
+          try {
+            if (raw !== undefined) yield decrypt(basename(path), raw)
+          } catch (error) {
+            if (!onDamaged || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+            onDamaged()
+          }
         }
       },
     }

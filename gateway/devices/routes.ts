@@ -32,7 +32,6 @@ const batchSchema = Type.Object(
 const BACKGROUND = [
   ['storing device alerts', 5_000, 'retryNotices'],
   ['storing device data', 30_000, 'flushDue'],
-  ['dropping erased device data', 600_000, 'dropErased'],
 ] as const
 
 export function serveDevices(api: PortalApi, context: GatewayContext): void {

@@ -3,6 +3,7 @@ import type { ReceivedBatch } from '../../client/devices/entries.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { BY_ACCOUNT } from '../core/lifetime.ts'
 import { collectableOf, headOf, refuse, storeResources } from './chart.ts'
 import { noticeObservation, seriesObservation, type About } from './observations.ts'
 import { Owners, type KeptDevice, type Owner, type OwnerState, type Spooled } from './owners.ts'
@@ -35,8 +36,18 @@ export class DeviceWriter {
   owners(): Promise<Owners> {
     const open = async (): Promise<Owners> =>
       Owners.open(
-        await this.#context.store<OwnerState>('device-owners', VALUE_BYTES_MAX),
-        await this.#context.store<ReceivedBatch>('device-spool', VALUE_BYTES_MAX),
+        await this.#context.store<OwnerState>('device-owners', {
+          bytesMax: VALUE_BYTES_MAX,
+          patientsOf: BY_ACCOUNT,
+          remove: async (patient) => {
+            const owners = await this.owners()
+            await owners.erase(owners.of(patient))
+          },
+        }),
+        await this.#context.store<ReceivedBatch>('device-spool', {
+          bytesMax: VALUE_BYTES_MAX,
+          patientsOf: 'dependent',
+        }),
       )
     this.#owners ??= open().catch((error: unknown) => {
       this.#owners = undefined
@@ -58,10 +69,6 @@ export class DeviceWriter {
       if (sealed > stored) await this.#exclusive('flush', owner, () => this.#storeSealed(owner))
       else if (isFlushDue(owner.spool, flushedMs, Date.now())) await this.flush(owner)
     })
-  }
-
-  dropErased(): Promise<void> {
-    return this.#forEach((owner) => this.checkChart(owner.patient))
   }
 
   /** The head of the patient's chart. If it is erased, so is everything here. */

@@ -11,6 +11,7 @@ import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { forbidden, notFound } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { askMember } from '../core/peers.ts'
@@ -18,8 +19,9 @@ import { openLedger, type Ledger } from './ledger.ts'
 import { TEXT_LENGTH_MAX } from './schemas.ts'
 
 export const eventStore = (context: GatewayContext): Promise<Store<string>> =>
-  context.store('drug-events', 3 * EPCIS_LIMITS.bytes)
-const textStore = (context: GatewayContext): Promise<Store<string>> => context.store('drug-texts')
+  context.store('drug-events', { ...NO_PATIENTS, bytesMax: 3 * EPCIS_LIMITS.bytes })
+const textStore = (context: GatewayContext): Promise<Store<string>> =>
+  context.store('drug-texts', NO_PATIENTS)
 
 export const mayRead = (row: EventRow, member: number, settings: DrugSettings): boolean =>
   [row.by, ...row.partners, ...settings.regulators].includes(member)

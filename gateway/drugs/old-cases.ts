@@ -12,6 +12,7 @@ import { readEpcis } from '../../interop/epcis/read.ts'
 import { equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { gtinText, idOf } from './codes.ts'
 import { currentItem } from './containers.ts'
 import { eventStore } from './details.ts'
@@ -51,7 +52,10 @@ export async function oldCaseHolders(
   { lot, gtin, isFresh }: { lot: Uint8Array; gtin: bigint; isFresh: boolean },
 ): Promise<Holder[]> {
   if ((await rows.read((reader) => protocolAt(reader, 1n))) >= AUTHORITY_PROTOCOL) return []
-  const store = await context.store<string[]>('drug-old-cases', IDS_BYTES_MAX)
+  const store = await context.store<string[]>('drug-old-cases', {
+    ...NO_PATIENTS,
+    bytesMax: IDS_BYTES_MAX,
+  })
   const kept = isFresh ? undefined : await store.get(toHex(lot))
   const all = kept ?? (await packedHere(context, gtinText(gtin)))
   const ids = await rows.read((reader) => all.filter((id) => isUncounted(reader, fromHex(id), lot)))

@@ -4,7 +4,8 @@ import type { Reader } from '../../contracts/runtime/table.ts'
 import type { Unit } from '../../interop/epcis/model.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { closedAmong, erasedAmong } from '../core/ledger.ts'
+import { closedAmong } from '../core/ledger.ts'
+import { BY_ACCOUNT } from '../core/lifetime.ts'
 import { notFound } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { idOf } from './codes.ts'
@@ -36,7 +37,7 @@ export class Patients {
   async add(patient: string, packs: readonly Pack[]): Promise<void> {
     if ((await closedAmong(this.#context, [patient])).size > 0)
       throw notFound('the patient has been erased')
-    const store = await this.#store()
+    const store = await this.store()
     await store.exclusive(patient, async () => {
       const all = [...((await store.get(patient)) ?? []), ...packs]
       const distinct = new Map(all.map((pack) => [pack.event + pack.gtin + pack.serial, pack]))
@@ -45,28 +46,26 @@ export class Patients {
   }
 
   async packsOf(patient: string): Promise<readonly Pack[]> {
-    const packs = await (await this.#store()).get(patient)
-    return (packs && (await this.#withoutErased(new Map([[patient, packs]]))).get(patient)) ?? []
+    const packs = await (await this.store()).get(patient)
+    return (packs && (await this.#withoutClosed(new Map([[patient, packs]]))).get(patient)) ?? []
   }
 
-  /** It also deletes the packs of erased patients. */
   async all(): Promise<Map<string, readonly Pack[]>> {
     const all = new Map<string, readonly Pack[]>()
-    for await (const [patient, packs] of (await this.#store()).entries()) all.set(patient, packs)
-    return this.#withoutErased(all)
+    for await (const [patient, packs] of (await this.store()).entries()) all.set(patient, packs)
+    return this.#withoutClosed(all)
   }
 
-  async #withoutErased<T>(all: Map<string, T>): Promise<Map<string, T>> {
-    const store = await this.#store()
+  async #withoutClosed<T>(all: Map<string, T>): Promise<Map<string, T>> {
     const closed = await closedAmong(this.#context, [...all.keys()])
     for (const patient of closed) all.delete(patient)
-    for (const patient of await erasedAmong(this.#context, [...closed])) {
-      await store.exclusive(patient, () => store.delete(patient))
-    }
     return all
   }
 
-  #store(): Promise<Store<readonly Pack[]>> {
-    return this.#context.store('drug-patients', PACKS_BYTES_MAX)
+  store(): Promise<Store<readonly Pack[]>> {
+    return this.#context.store('drug-patients', {
+      bytesMax: PACKS_BYTES_MAX,
+      patientsOf: BY_ACCOUNT,
+    })
   }
 }

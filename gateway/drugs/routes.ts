@@ -12,8 +12,6 @@ import { Patients } from './patients.ts'
 import { code, digits, tenths, text, whole } from './schemas.ts'
 import type * as Service from './service.ts'
 
-const SWEEP_PAUSE_MS = 10 * 60_000
-
 type Task = keyof typeof DRUG_ROLES
 
 /** The institution's own account may do everything, for its warehouse and pharmacy systems. */
@@ -53,9 +51,7 @@ export function serveDrugs(api: PortalApi, context: GatewayContext): void {
     )
   }
   const { Optional } = Type
-  context.every('sweeping dispensed packs', SWEEP_PAUSE_MS, async () => {
-    await context.service(Patients).all()
-  })
+  context.keepSwept(context.service(Patients).store())
 
   const range = Optional(Type.Object({ min: tenths, max: tenths }, CLOSED))
   method('product', 'recall', { gtin: digits, name: text, range }, (drugs, params) =>

@@ -4,13 +4,15 @@ import { lotFault } from '../../contracts/drugs/partners.ts'
 import { lots, stock, stockCounts, stockLists } from '../../contracts/drugs/tables.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { oneTo } from '../core/ledger.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { gtinText, parseKey } from './codes.ts'
 import { Details } from './details.ts'
 import { openLedger } from './ledger.ts'
 
 /** By "SITE GTIN", both without leading zeros. */
-const levelStore = (context: GatewayContext): Promise<Store<number>> => context.store('drug-levels')
+const levelStore = (context: GatewayContext): Promise<Store<number>> =>
+  context.store('drug-levels', NO_PATIENTS)
 
 /** A level of 0 removes it. */
 export async function setLevel(

@@ -7,6 +7,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import { noMetrics, type MetricsRegister } from '../../primitives/ports.ts'
 import type { Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { createFeedMetrics } from './metrics.ts'
 import { ReviewQueue } from './review-queue.ts'
 
@@ -132,7 +133,10 @@ export class SenderStatistics {
   }
 
   #store() {
-    return this.#context.store<[string, Tally][]>('senders', 8 * 1024 * 1024)
+    return this.#context.store<[string, Tally][]>('senders', {
+      ...NO_PATIENTS,
+      bytesMax: 8 * 1024 * 1024,
+    })
   }
 }
 

@@ -15,6 +15,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { retry } from '../../primitives/retry.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { UNREAD_WAIT_MS } from '../rollback/mark-entries.ts'
@@ -187,6 +188,6 @@ export class AliasRecovery {
   }
 
   #store(): Promise<Store<number>> {
-    return this.#context.store('mark-aliases')
+    return this.#context.store('mark-aliases', NO_PATIENTS)
   }
 }

@@ -4,14 +4,13 @@
  *
  * `SPACE Type/alias` holds the id. `AliasLists` has the way back, for each chart.
  */
-import { erasedPatients, provenStateOf } from '../../custodian/proven-erasures.ts'
-import { toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Caller } from '../auth/caller.ts'
 import { callersOf } from '../auth/enrolled.ts'
 import { clientIdOf, Clients, privateSpaceOf } from '../clients/clients.ts'
 import { CachedStore } from '../core/cached-store.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { AliasLists, type AliasList, type AliasPage, type AliasStore } from './alias-lists.ts'
 import { isFhirId, isLedgerId, prefixOf } from './ids.ts'
@@ -159,7 +158,7 @@ export class Aliases {
   /** The spaces that were configured when a release with id spaces first ran here. */
   olderSpaces(): Promise<readonly string[]> {
     const read = async (): Promise<readonly string[]> => {
-      const store = await this.#context.store<readonly string[]>('id-spaces')
+      const store = await this.#context.store<readonly string[]>('id-spaces', NO_PATIENTS)
       const known = await store.get('older')
       const spaces = this.#context.config.clients.map(({ id, idSpace }) => idSpace ?? id)
       if (known === undefined) await store.put('older', [STAFF_SPACE, ...spaces])
@@ -172,20 +171,15 @@ export class Aliases {
   }
 
   /** An alias may be a patient number, so it must not outlive the chart. */
-  async dropErased(): Promise<void> {
+  async #dropChart(prefix: string): Promise<void> {
     const store = await this.#store()
-    const { institution, signal } = this.#context
-    for await (const subject of erasedPatients(provenStateOf(institution.client, { signal }))) {
-      const prefix = prefixOf('Patient', toHex(subject))
-      if ((await store.get(prefix)) === undefined) continue
-      await this.#context.locks.run(`aliases ${prefix}`, async () => {
-        for (const [name, alias] of (await this.#lists.read(prefix)).all()) {
-          const [type, id] = name.split('/')
-          if ((await store.get(`${type}/${alias}`)) === id) await store.delete(`${type}/${alias}`)
-        }
-        await this.#lists.delete(prefix)
-      })
-    }
+    await this.#context.locks.run(`aliases ${prefix}`, async () => {
+      for (const [name, alias] of (await this.#lists.read(prefix)).all()) {
+        const [type, id] = name.split('/')
+        if ((await store.get(`${type}/${alias}`)) === id) await store.delete(`${type}/${alias}`)
+      }
+      await this.#lists.delete(prefix)
+    })
   }
 
   async #listOf(prefix: string): Promise<AliasList> {
@@ -215,11 +209,15 @@ export class Aliases {
   }
 
   async #store(): Promise<AliasStore> {
-    const files = await this.#files()
+    const files = await this.files()
     return (this.#cached ??= new CachedStore(files))
   }
 
-  #files(): Promise<Store<string | AliasPage>> {
-    return this.#context.store('aliases', CHART_BYTES_MAX)
+  files(): Promise<Store<string | AliasPage>> {
+    return this.#context.store('aliases', {
+      bytesMax: CHART_BYTES_MAX,
+      patientsOf: { keyOf: (patient) => prefixOf('Patient', patient) },
+      remove: (prefix) => this.#dropChart(prefix),
+    })
   }
 }

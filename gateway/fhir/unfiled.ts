@@ -101,7 +101,7 @@ export class Unfiled {
   async serve(caller: Caller, entry: UnfiledEntry): Promise<Served | undefined> {
     const { type, version, owner } = entry
     if (isLimited(caller, type)) return undefined
-    const { text } = (owner ? await (await this.#store()).get(keyOf(entry)) : entry) ?? {}
+    const { text } = (owner ? await (await this.store()).get(keyOf(entry)) : entry) ?? {}
     if (text === undefined) return undefined
     const id = this.shownId(caller, entry)
     const json: FhirJson = { ...parseFhirJson(Buffer.from(text)), id }
@@ -127,7 +127,7 @@ export class Unfiled {
 
   async put(entry: UnfiledEntry): Promise<void> {
     const all = await this.#all()
-    await (await this.#store()).put(keyOf(entry), entry)
+    await (await this.store()).put(keyOf(entry), entry)
     all.set(keyOf(entry), inMemory(entry))
   }
 
@@ -137,28 +137,27 @@ export class Unfiled {
 
   async drop(entry: UnfiledPlace): Promise<void> {
     const all = await this.#all()
-    await (await this.#store()).delete(keyOf(entry))
+    await (await this.store()).delete(keyOf(entry))
     all.delete(keyOf(entry))
-  }
-
-  async dropOldUploads(nowMs = Date.now()): Promise<void> {
-    for (const each of (await this.#all()).values())
-      if (each.owner && each.timeMs + UNFILED_LIMITS.uploadMs < nowMs) await this.drop(each)
   }
 
   spaceOf(caller: Caller): string {
     return this.#context.service(Aliases).spaceOf(caller)
   }
 
-  #store(): Promise<Store<UnfiledEntry>> {
-    return this.#context.store('unfiled', 2 * UNFILED_LIMITS.weight)
+  store(): Promise<Store<UnfiledEntry>> {
+    return this.#context.store('unfiled', {
+      bytesMax: 2 * UNFILED_LIMITS.weight,
+      patientsOf: 'kept',
+      expiresAt: ({ owner, timeMs }) => (owner ? timeMs + UNFILED_LIMITS.uploadMs : undefined),
+      remove: (_key, entry) => this.drop(entry),
+    })
   }
 
   #all(): Promise<Map<string, UnfiledEntry>> {
     const load = async (): Promise<Map<string, UnfiledEntry>> => {
       const all = new Map<string, UnfiledEntry>()
-      for await (const [key, entry] of (await this.#store()).entries())
-        all.set(key, inMemory(entry))
+      for await (const [key, entry] of (await this.store()).entries()) all.set(key, inMemory(entry))
       return all
     }
     return (this.#loaded ??= load().catch((error: unknown) => {

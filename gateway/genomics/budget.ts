@@ -4,17 +4,22 @@ import { toHex } from '../../primitives/bytes.ts'
 import { addNoise } from '../../privacy/dp/noise.ts'
 import { seededBytes, uniformFromBytes } from '../../privacy/dp/uniform.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { withoutErased, type Lifetime } from '../core/lifetime.ts'
 import { ppmOf, PrivacyBudget, type Spent } from '../core/privacy-budget.ts'
 import { Refusal } from '../core/refusal.ts'
 
 const PPM = 1_000_000
-const CHARTS_AT_ONCE = 1_000
 /** The chance that a variant which nobody carries is reported to exist. */
 const FALSE_POSITIVES = 0.05
 
 interface State extends Spent {
   /** Account → how many different questions looked at it. */
   readonly counted: Record<string, number>
+}
+
+const LIFETIME: Lifetime<State> = {
+  patientsOf: ({ counted }) => Object.keys(counted),
+  without: (state, ended) => ({ ...state, counted: withoutErased(state.counted, ended) }),
 }
 
 export interface TrueCount {
@@ -55,7 +60,10 @@ export class BeaconBudget {
           ? `this client's privacy budget of ε = ${context.config.beacon.clientBudget}`
           : `this Beacon's total privacy budget of ε = ${context.config.beacon.totalBudget}`,
       )
-    this.#budget = new PrivacyBudget({ name: 'beacon', empty, refusal }, context)
+    this.#budget = new PrivacyBudget(
+      { name: 'beacon', lifetime: LIFETIME, empty, refusal },
+      context,
+    )
   }
 
   /** The charge is on disk before this resolves. Throws `BEACON_BUDGET_SPENT`. */
@@ -84,19 +92,8 @@ export class BeaconBudget {
     return this.#budget.withState(async ({ counted }) => counted[toHex(account)] ?? 0)
   }
 
-  dropErased(): Promise<void> {
-    const { institution, signal } = this.#context
-    return this.#budget.withState(async ({ counted }, save) => {
-      const accounts = Object.keys(counted)
-      for (let at = 0; at < accounts.length; at += CHARTS_AT_ONCE) {
-        const subjects = accounts.slice(at, at + CHARTS_AT_ONCE)
-        const params = { subjects, consistency: 'linearizable' } as const
-        const { items } = await institution.client.callSigned('index_charts', params, { signal })
-        for (const [i, subject] of subjects.entries())
-          if (items[i] === null) delete counted[subject]
-      }
-      if (Object.keys(counted).length < accounts.length) await save()
-    })
+  store(): Promise<unknown> {
+    return this.#budget.store()
   }
 
   /** Returns the client's rest. */

@@ -14,7 +14,6 @@ import { asPassing } from './errors.ts'
 import { questionOf, requestOfBody, requestOfQuery, type BeaconRequest } from './question.ts'
 
 const BODY_BYTES_MAX = 64 * 1024
-const SWEEP_MS = 600_000
 
 type BeaconClient = Omit<CountRequest['use'], 'purpose' | 'disease'>
 
@@ -22,7 +21,7 @@ export async function serveBeacon(app: FastifyInstance, context: GatewayContext)
   if (!context.config.beacon.noise && !context.isDevelopment)
     throw invalidConfig('beacon.noise', 'may be false only on development networks')
   const budget = context.service(BeaconBudget)
-  context.every('dropping erased patients from the Beacon', SWEEP_MS, () => budget.dropErased())
+  context.keepSwept(budget.store())
   const clients = new WeakMap<FastifyRequest, BeaconClient>()
   const received = new WeakMap<FastifyRequest, BeaconRequest>()
 

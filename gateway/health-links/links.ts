@@ -22,7 +22,6 @@ export interface LinkParts {
   readonly marks?: Pick<NetworkMarks, 'has' | 'add' | 'confirm'>
   /** The keys whose links may work now. Throws if the ledger cannot be asked. */
   keysOf(account: string): Promise<readonly string[]>
-  isErased(account: string): Promise<boolean>
   nowMs(): number
 }
 
@@ -138,13 +137,11 @@ export class HealthLinks {
     return this.#withLive(id, async (_link, file) => file)
   }
 
-  /** Deletes the files of links that have ended, and everything of erased patients. */
+  /** Deletes the files of links that have ended unnoticed, such as with a lost key. */
   async sweep(signal: AbortSignal): Promise<void> {
-    const { lists, isErased } = this.#parts
-    for await (const [account] of lists.entries()) {
+    for await (const [account] of this.#parts.lists.entries()) {
       signal.throwIfAborted()
-      const isGone = await isErased(account)
-      await this.#change(account, async () => isGone && lists.delete(account))
+      await this.list(account)
     }
   }
 

@@ -7,7 +7,8 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { actorOf, type Actor } from '../core/acting.ts'
 import type { PortalApi } from '../core/api.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { closedAmong, erasedAmong } from '../core/ledger.ts'
+import { closedAmong } from '../core/ledger.ts'
+import { BY_ACCOUNT } from '../core/lifetime.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
@@ -48,11 +49,16 @@ async function keysOf(context: GatewayContext, account: string): Promise<string[
 
 export async function serveHealthLinks(api: PortalApi, context: GatewayContext): Promise<void> {
   const links = new HealthLinks({
-    lists: await context.store('health-links', LIST_BYTES_MAX),
-    files: await context.store('health-link-files', FILE_BYTES_MAX),
+    lists: await context.store('health-links', {
+      bytesMax: LIST_BYTES_MAX,
+      patientsOf: BY_ACCOUNT,
+    }),
+    files: await context.store('health-link-files', {
+      bytesMax: FILE_BYTES_MAX,
+      patientsOf: ({ account }) => [account],
+    }),
     marks: context.service(NetworkMarks),
     keysOf: (account) => keysOf(context, account),
-    isErased: async (account) => (await erasedAmong(context, [account])).size > 0,
     nowMs: Date.now,
   })
   context.every('dropping health links that have ended', SWEEP_PAUSE_MS, () =>

@@ -6,6 +6,7 @@ import { createHmac, randomBytes } from 'node:crypto'
 import type { Grant } from '../auth/caller.ts'
 import { digestOf } from '../auth/tokens.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { Position } from '../rollback/position.ts'
 
@@ -62,9 +63,16 @@ export class Grants {
   readonly #store: () => Promise<Store<GrantRow>>
   readonly #position: Position
   readonly #secret: Uint8Array
+  #approvals: Approvals | undefined
 
   constructor(context: GatewayContext) {
-    this.#store = () => context.store('oauth-grants', ROW_BYTES_MAX)
+    this.#store = () =>
+      context.store('oauth-grants', {
+        bytesMax: ROW_BYTES_MAX,
+        ...NO_PATIENTS,
+        expiresAt: ({ untilS }) => untilS * 1000,
+        remove: (id) => this.close(id),
+      })
     this.#position = context.service(Position)
     this.#secret = context.secret('oauth tokens')
   }
@@ -124,19 +132,20 @@ export class Grants {
   }
 
   /** If the row's tokens have all ended, ends its connection and deletes it. */
-  async close(token: string, approvals: Approvals): Promise<void> {
+  async close(token: string, approvals = this.#approvals): Promise<void> {
     const [store, id] = [await this.#store(), rowIdOf(token)]
     await store.exclusive(id, async () => {
       const row = await store.get(id)
       if (row === undefined || !this.#hasEnded(row)) return
-      await approvals.end(row.connection)
+      await approvals?.end(row.connection)
       await store.delete(id)
     })
   }
 
-  async sweep(approvals: Approvals): Promise<void> {
-    for await (const [id, row] of (await this.#store()).entries())
-      if (this.#hasEnded(row)) await this.close(id, approvals)
+  /** Without this, an expired row goes but leaves its connection. */
+  closeExpiredIn(approvals: Approvals): Promise<unknown> {
+    this.#approvals = approvals
+    return this.#store()
   }
 
   #hasEnded({ untilS, wentBackMs }: GrantRow): boolean {

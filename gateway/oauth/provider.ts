@@ -6,6 +6,7 @@ import { exportJWK, generateKeyPair } from 'jose'
 import { errors, Provider, type Adapter, type AdapterPayload, type JWK } from 'oidc-provider'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { refusalOf } from '../core/refusal.ts'
 import { Authorizations, hasScope, personalScope } from './authorizations.ts'
 import { issuerUrlOf } from './discovery.ts'
@@ -90,7 +91,7 @@ function storageOf(context: GatewayContext, kind: string): Partial<Adapter> {
 }
 
 async function signingKeyOf(context: GatewayContext): Promise<JWK> {
-  const store = await context.store<JWK>('oauth-keys', 8192)
+  const store = await context.store<JWK>('oauth-keys', { ...NO_PATIENTS, bytesMax: 8192 })
   let key = await store.get('RS256')
   if (key === undefined) {
     const { privateKey } = await generateKeyPair('RS256', { extractable: true })

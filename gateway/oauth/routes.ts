@@ -9,7 +9,6 @@ import { Grants, type Approvals } from './grants.ts'
 import { Introspection } from './introspection.ts'
 import type { Answer, AuthorizationServer } from './server.ts'
 
-const SWEEP_MS = 3_600_000
 /** For each address. */
 const AUTHORIZATIONS_PER_MINUTE = 120
 const ADVICE = `The application could not be connected. Go back to it and start again.
@@ -42,7 +41,7 @@ export async function serveOAuth(
   const introspection = new Introspection(context, approvals)
   context.service(Tokens).ofApplication = async (token) =>
     (await introspection.ofToken('AccessToken', token))?.grant
-  context.every('ending expired grants', SWEEP_MS, () => context.service(Grants).sweep(approvals))
+  context.keepSwept(context.service(Grants).closeExpiredIn(approvals))
 
   const configuration = (): object => configurationOf(context, approvals.isForPatientsOnly)
   serveSmart(app, context, { configuration, exchange: route('exchange') })

@@ -8,7 +8,7 @@ import { toIdentity } from '../../custodian/patient-identity.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { closedAmong } from '../core/ledger.ts'
+import { unlessEmpty } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 
@@ -74,27 +74,10 @@ export class AccessRequestStore {
     )
   }
 
-  /** Deletes what has expired, and delivers what a crash or a stopped custodian left queued. */
-  async sweep(): Promise<void> {
-    const waiting: string[] = []
-    for (const name of ['open', 'sent'] as const) {
-      const expired: string[] = []
-      for await (const [key, items] of (await this.#store(name)).entries()) {
-        if (items.some(({ untilMs }) => untilMs <= this.#nowMs())) expired.push(key)
-        if (name === 'sent' && items.some(({ request }) => request)) waiting.push(key)
-      }
-      for (const key of expired) await this.#change(name, key, (items) => items)
-    }
-    for (const asker of waiting) await this.deliver(asker)
-  }
-
-  /** A request holds the patient's identifier. The clinician can ask again after an undo. */
-  async deleteErased(): Promise<void> {
-    const patients: string[] = []
-    for await (const [patient] of (await this.#store('open')).entries()) patients.push(patient)
-    for (const patient of await closedAmong(this.#context, patients)) {
-      await this.#change('open', patient, () => [])
-    }
+  /** Delivers what a crash or a stopped custodian left queued. */
+  async deliverAll(): Promise<void> {
+    for await (const [asker, items] of (await this.store('sent')).entries())
+      if (items.some(({ request }) => request)) await this.deliver(asker)
   }
 
   /** Undefined unless exactly one account has the identifier. */
@@ -117,12 +100,22 @@ export class AccessRequestStore {
     return this.#context.institution.client.nowMs()
   }
 
-  #store(name: 'sent' | 'open'): Promise<Store<Item[]>> {
-    return this.#context.store(`access-requests-${name}`, FILE_BYTES_MAX)
+  store(name: 'sent' | 'open'): Promise<Store<Item[]>> {
+    return this.#context.store(`access-requests-${name}`, {
+      bytesMax: FILE_BYTES_MAX,
+      // A request holds the patient's identifier. The clinician can ask again after an undo.
+      patientsOf: name === 'open' ? (_items, patient) => [patient] : 'kept',
+      endsWhenClosed: true,
+      expiresAt: (items) => Math.min(...items.map(({ untilMs }) => untilMs)),
+      without: (items, ended, key) =>
+        unlessEmpty(
+          items.filter(({ untilMs }) => !ended.hasPatient(key) && !ended.hasTime(untilMs)),
+        ),
+    })
   }
 
   async #read(name: 'sent' | 'open', key: string): Promise<Item[]> {
-    const items = (await (await this.#store(name)).get(key)) ?? []
+    const items = (await (await this.store(name)).get(key)) ?? []
     return items.filter(({ untilMs }) => untilMs > this.#nowMs())
   }
 
@@ -131,7 +124,7 @@ export class AccessRequestStore {
     key: string,
     change: (items: Item[], nowMs: number) => Item[],
   ): Promise<void> {
-    const store = await this.#store(name)
+    const store = await this.store(name)
     await store.exclusive(key, async () => {
       const items = change(await this.#read(name, key), this.#nowMs())
       await (items.length === 0 ? store.delete(key) : store.put(key, items))

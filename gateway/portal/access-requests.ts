@@ -14,7 +14,6 @@ import { AccessRequestStore } from './access-requests-store.ts'
 import type { PortalApi } from '../core/api.ts'
 import type { Signer } from '../core/signatures.ts'
 
-const ERASED_PAUSE_MS = 60_000
 const SWEEP_PAUSE_MS = 5 * 60_000
 
 const identifierPart = Type.String({ maxLength: LIMITS.identifierMax, pattern: '\\S' })
@@ -34,10 +33,8 @@ const closeParams = Type.Object({ id: Type.String({ maxLength: 64 }), declined: 
 
 export function serveAccessRequests(api: PortalApi, context: GatewayContext): void {
   const requests = context.service(AccessRequestStore)
-  context.every('sweeping access requests', SWEEP_PAUSE_MS, () => requests.sweep())
-  context.every('deleting the access requests of erased patients', ERASED_PAUSE_MS, () =>
-    requests.deleteErased(),
-  )
+  context.every('delivering access requests', SWEEP_PAUSE_MS, () => requests.deliverAll())
+  context.keepSwept(requests.store('open'))
 
   api.open('accessRequest_send', sendParams, async (terms, request) => {
     const signer = await api.signerOf(request, 'accessRequest_send', terms)

@@ -4,7 +4,7 @@ import { DOCUMENT_LIMITS as LIMITS } from '../../client/portal/writing-terms.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { erasedAmong } from '../core/ledger.ts'
+import { BY_ACCOUNT } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Signer } from '../core/signatures.ts'
 import type { Store } from '../core/store.ts'
@@ -54,7 +54,7 @@ export class DocumentLimits {
     if (tries > TRIES_PER_HOUR)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many uploads; try again in an hour')
     this.#tries.set(patient, tries)
-    const store = await this.#store()
+    const store = await this.store()
     return store.exclusive(patient, async () => {
       const nowMs = this.#context.institution.client.nowMs()
       const before = ((await store.get(patient)) ?? []).filter(({ untilMs }) => untilMs > nowMs)
@@ -72,15 +72,7 @@ export class DocumentLimits {
     })
   }
 
-  async deleteErased(): Promise<void> {
-    const store = await this.#store()
-    const patients: string[] = []
-    for await (const [patient] of store.entries()) patients.push(patient)
-    if (patients.length === 0) return
-    for (const patient of await erasedAmong(this.#context, patients)) await store.delete(patient)
-  }
-
-  #store(): Promise<Store<Counted[]>> {
-    return this.#context.store('patient-uploads', 64 * 1024)
+  store(): Promise<Store<Counted[]>> {
+    return this.#context.store('patient-uploads', { bytesMax: 64 * 1024, patientsOf: BY_ACCOUNT })
   }
 }

@@ -23,8 +23,6 @@ import { RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { LINE_BYTES_MAX, readDocument } from './document-content.ts'
 import { DocumentLimits, SMALL_BYTES } from './document-limits.ts'
 
-const SWEEP_PAUSE_MS = 3_600_000
-
 const addParams = Type.Object({ size: Type.Integer({ minimum: 0 }), sha256: hex32 }, CLOSED)
 const withdrawParams = Type.Object(
   { subject: hex32, record: hex32, reason: Type.Enum([...MISTAKES]) },
@@ -126,9 +124,7 @@ async function findPatients(
 }
 
 export async function serveDocuments(api: PortalApi, context: GatewayContext): Promise<void> {
-  context.every('deleting the upload counts of erased patients', SWEEP_PAUSE_MS, () =>
-    context.service(DocumentLimits).deleteErased(),
-  )
+  context.keepSwept(context.service(DocumentLimits).store())
   await api.app.register(async (app) => {
     app.removeAllContentTypeParsers()
     app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))

@@ -13,6 +13,7 @@ import { CLOSED, hex, hex32 } from '../core/schemas.ts'
 import { requireRole } from '../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
 import { methodsFor, RECORDS_OFFICE } from '../core/staff-methods.ts'
+import type { Store } from '../core/store.ts'
 
 /** Each holds a file and its plan in memory. */
 const UPLOADS_AT_ONCE = 2
@@ -52,8 +53,18 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
   const jobs = new Map<string, Job>()
   let uploads = 0
   const { term, storage } = context
-  const store = term && (await context.store<Saved>('imports', UPLOAD_BYTES_MAX))
   const files = term && (await storage.open('import-files', context.secret('import files')))
+  const store: Store<Saved> | undefined =
+    term &&
+    (await context.store<Saved>('imports', {
+      bytesMax: UPLOAD_BYTES_MAX,
+      patientsOf: 'kept',
+      expiresAt: ({ end }) => end && end.atMs + RESULT_KEPT_MS,
+      async remove(id) {
+        await files?.delete(fromHex(id))
+        await store?.delete(id)
+      },
+    }))
 
   /** Checks the signed header before it reads the body. The caller must lower `uploads` again. */
   async function receive(request: FastifyRequest, method: string) {
@@ -132,14 +143,6 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
       return bytes || Promise.reject(notFound('the import was interrupted; import the file again'))
     })
   }
-  if (store && files)
-    context.every('deleting the results of imports', 60_000, async () => {
-      for await (const [id, { end }] of store.entries()) {
-        if (end === undefined || Date.now() - end.atMs < RESULT_KEPT_MS) continue
-        await files.delete(fromHex(id))
-        await store.delete(id)
-      }
-    })
 
   await api.app.register(async (app) => {
     app.removeAllContentTypeParsers()

@@ -16,9 +16,11 @@ import { COMPARED } from '../clients/mark.ts'
 import { mayStillAct, type Actor } from '../core/acting.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { closedAmong } from '../core/ledger.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
+import { once } from '../rollback/once.ts'
 import { Position } from '../rollback/position.ts'
 import { alreadyClaimed, claimPatient, enrolStaff, patientAccount } from './invitations-accounts.ts'
 import type { PublicKeys } from './invitations-accounts.ts'
@@ -48,8 +50,11 @@ const idOf = (token: string): string => toHex(sha256(utf8Bytes(token)))
 /** The mark that ends an invitation for everyone, or for the person who has begun with `keys`. */
 const markOf = (id: string, keys = ''): string => `invitation ${id} ${keys}`
 const expiryOf = ({ createdMs }: Stored): number => createdMs + VALID_MS
-const isOver = (stored: Stored): boolean =>
-  Date.now() >= expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
+const endOf = (stored: Stored): number =>
+  expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
+const isOver = (stored: Stored): boolean => Date.now() >= endOf(stored)
+const patientsOf = ({ invitee, account }: Stored): string[] =>
+  invitee.kind === 'patient' ? [account!] : []
 /** Staff have no account yet, so their name and role must do. */
 const personOf = ({ invitee, account }: Stored): string =>
   invitee.kind === 'patient' ? account! : `${invitee.role} ${invitee.name}`
@@ -67,6 +72,10 @@ export class Invitations {
   readonly #compared = new Set<string>()
   /** The invitations that can end with their author's role, by id. */
   readonly #watched = new Map<string, Stored>()
+  readonly #watchStored = once(async (): Promise<void> => {
+    for (const [id, stored] of await this.#all())
+      if (stored.author !== undefined && !stored.hasJoined) this.#watched.set(id, stored)
+  })
 
   private constructor(context: GatewayContext, store: Store<Stored>) {
     this.#context = context
@@ -74,7 +83,15 @@ export class Invitations {
   }
 
   static async open(context: GatewayContext): Promise<Invitations> {
-    return new Invitations(context, await context.store<Stored>('invitations'))
+    const store: Store<Stored> = await context.store('invitations', {
+      patientsOf,
+      // After an undo, staff invite the patient again.
+      endsWhenClosed: true,
+      expiresAt: endOf,
+      remove: (id, stored) => store.exclusive(personOf(stored), () => invitations.#close(id)),
+    })
+    const invitations = new Invitations(context, store)
+    return invitations
   }
 
   /** Ends the person's earlier invitation. */
@@ -104,7 +121,7 @@ export class Invitations {
   }
 
   async list(): Promise<Invitation[]> {
-    await this.deleteErased()
+    await this.#deleteErased(await this.#all())
     await this.endOrphaned()
     const standing = []
     for (const [id, stored] of await this.#all()) {
@@ -172,7 +189,7 @@ export class Invitations {
    * since the backup. Those of release 0.2.0 stay, because its folder looks like a restored one.
    */
   async endRestored(): Promise<void> {
-    const sinceRestore = await this.#context.store(COMPARED)
+    const sinceRestore = await this.#context.store(COMPARED, NO_PATIENTS)
     if ((await sinceRestore.get('invitations')) !== undefined) return
     for (const [id, { invitee, author, keys }] of await this.#all())
       if (invitee.kind === 'staff' && author !== undefined && keys === undefined)
@@ -180,19 +197,7 @@ export class Invitations {
     await sinceRestore.put('invitations', true)
   }
 
-  async deleteExpired(): Promise<void> {
-    for (const [id, stored] of await this.#all()) {
-      if (stored.author !== undefined && !stored.hasJoined) this.#watched.set(id, stored)
-      if (!isOver(stored)) continue
-      await this.#change(id, async (now) => now && isOver(now) && this.#delete(id))
-    }
-  }
-
-  /** It does not wait for the erasure's delay: after an undo, staff invite the patient again. */
-  async deleteErased(): Promise<void> {
-    await this.#deleteErased(await this.#all())
-  }
-
+  /** A request must not wait for the next sweep. */
   async #deleteErased(entries: readonly (readonly [string, Stored | undefined])[]): Promise<void> {
     const patients = entries.flatMap(([id, stored]) =>
       stored?.invitee.kind === 'patient' ? [{ id, account: stored.account! }] : [],
@@ -208,6 +213,7 @@ export class Invitations {
 
   /** Deletes the invitations of authors who may no longer invite, so that no later act revives them. */
   async endOrphaned(): Promise<void> {
+    await this.#watchStored()
     const byAuthor = Map.groupBy(this.#watched, ([, { author, invitee }]) =>
       JSON.stringify([author, invitee.kind, invitee.kind === 'staff' && invitee.sameAs]),
     )

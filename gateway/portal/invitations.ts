@@ -21,8 +21,6 @@ import { Invitations, INVITERS } from './invitations-store.ts'
 import { colleagueOf } from './staff-people.ts'
 import { requireRole, type Signer } from '../core/signatures.ts'
 
-const SWEEP_PAUSE_MS = 3_600_000
-const ERASED_PAUSE_MS = 60_000
 const AUTHORS_PAUSE_MS = 5_000
 const OPEN = { bodyBytesMax: 1024, perMinute: 120 }
 
@@ -59,10 +57,6 @@ const redemption = Type.Object(
 export async function serveInvitations(api: PortalApi, context: GatewayContext): Promise<void> {
   const invitations = await Invitations.open(context)
   await invitations.endRestored()
-  context.every('deleting expired invitations', SWEEP_PAUSE_MS, () => invitations.deleteExpired())
-  context.every('deleting the invitations of erased patients', ERASED_PAUSE_MS, () =>
-    invitations.deleteErased(),
-  )
   context.every('checking the authors of invitations', AUTHORS_PAUSE_MS, () =>
     invitations.endOrphaned(),
   )

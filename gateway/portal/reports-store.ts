@@ -3,6 +3,7 @@ import { REPORT_LIMITS as LIMITS } from '../../client/portal/writing-terms.ts'
 import type { NewReport, RecordReport, ReportAnswer } from '../../client/portal/writing-terms.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { unlessEmpty, type Ended } from '../core/lifetime.ts'
 import { notFound, Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 
@@ -12,6 +13,9 @@ const FILE_BYTES_MAX = 4 * 1024 * 1024
 export type RecordState = 'normal' | 'sensitive' | 'hidden' | 'erased'
 type StateOf = (patient: string, report: NewReport) => Promise<RecordState>
 type Received = RecordReport & { readonly patient: string }
+
+const expiryOf = ({ answer }: RecordReport): number =>
+  (answer?.timeMs ?? Infinity) + LIMITS.keptDays * DAY_MS
 
 export class ReportStore {
   readonly #context: GatewayContext
@@ -73,15 +77,16 @@ export class ReportStore {
     })
   }
 
-  /** Deletes the reports that were answered long ago, and those about what is erased. */
-  async sweep(): Promise<void> {
-    const oldestMs = this.#nowMs() - LIMITS.keptDays * DAY_MS
-    for (const { patient, ...report } of await this.#all()) {
-      this.#context.signal.throwIfAborted()
-      const isOld = report.answer !== undefined && report.answer.timeMs < oldestMs
-      if (isOld || (await this.#stateOf(patient, report)) === 'erased')
-        await this.#change(patient, (all) => all.filter(({ id }) => id !== report.id))
+  async #withoutEnded(all: RecordReport[], ended: Ended, patient: string): Promise<RecordReport[]> {
+    const left = []
+    for (const report of all) {
+      if ([patient, report.subject].some(ended.hasPatient) || ended.hasTime(expiryOf(report)))
+        continue
+      // The report may be about a version that came after the erasure.
+      const wasErased = ended.erasedAtMs(report.subject, report.record) > 0
+      if (!wasErased || (await this.#stateOf(patient, report)) !== 'erased') left.push(report)
     }
+    return left
   }
 
   /** The record may have been closed or erased since the report was sent. */
@@ -100,26 +105,31 @@ export class ReportStore {
     return this.#context.institution.client.nowMs()
   }
 
-  #store(): Promise<Store<RecordReport[]>> {
-    return this.#context.store('record-reports', FILE_BYTES_MAX)
+  store(): Promise<Store<RecordReport[]>> {
+    return this.#context.store('record-reports', {
+      bytesMax: FILE_BYTES_MAX,
+      patientsOf: (all, patient) => [patient, ...all.map(({ subject }) => subject)],
+      expiresAt: (all) => Math.min(...all.map(expiryOf)),
+      without: async (...args) => unlessEmpty(await this.#withoutEnded(...args)),
+    })
   }
 
   async #all(): Promise<Received[]> {
     const all: Received[] = []
-    for await (const [patient, reports] of (await this.#store()).entries())
+    for await (const [patient, reports] of (await this.store()).entries())
       all.push(...reports.map((each) => ({ ...each, patient })))
     return all
   }
 
   async #read(patient: string): Promise<RecordReport[]> {
-    return (await (await this.#store()).get(patient)) ?? []
+    return (await (await this.store()).get(patient)) ?? []
   }
 
   async #change(
     patient: string,
     change: (all: RecordReport[]) => RecordReport[] | Promise<RecordReport[]>,
   ): Promise<void> {
-    const store = await this.#store()
+    const store = await this.store()
     await store.exclusive(patient, async () => {
       const all = await change(await this.#read(patient))
       await (all.length === 0 ? store.delete(patient) : store.put(patient, all))

@@ -17,8 +17,6 @@ import { requireRole, type Signer } from '../core/signatures.ts'
 import { isPrivacyOfficer, RECORDS_OFFICE } from '../core/staff-methods.ts'
 import { ReportStore, type RecordState } from './reports-store.ts'
 
-const SWEEP_PAUSE_MS = 3_600_000
-
 const id = Type.String({ minLength: 1, maxLength: 64 })
 const sendParams = Type.Object(
   {
@@ -81,7 +79,7 @@ async function named({ institution }: GatewayContext, account: string): Promise<
 
 export function serveReports(api: PortalApi, context: GatewayContext): void {
   const reports = new ReportStore(context, (patient, report) => stateOf(context, patient, report))
-  context.every('sweeping reports of wrong records', SWEEP_PAUSE_MS, () => reports.sweep())
+  context.keepSwept(reports.store())
 
   api.signed('report_send', sendParams, async (report, signer) => {
     const patient = patientOf(signer)

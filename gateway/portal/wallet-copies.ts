@@ -12,7 +12,6 @@ import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
 import { WalletCopyStore } from './wallet-copy-store.ts'
 
-const SWEEP_PAUSE_MS = 3_600_000
 const OFFER_MS = 600_000
 const OFFERS_MAX = 1_000
 /** A box adds a nonce and a tag. */
@@ -65,7 +64,7 @@ async function isOfNewerKey(
 }
 
 export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
-  const { client, door } = context.institution
+  const { client } = context.institution
   const copies = context.service(WalletCopyStore)
 
   /** Returns whether the patient is erased. */
@@ -82,14 +81,7 @@ export async function serveWalletCopies(api: PortalApi, context: GatewayContext)
     throw new Refusal(410, 'WALLET_COPY_ERASED', 'the account was erased')
   }
 
-  context.every('dropping the wallet copies of erased patients', SWEEP_PAUSE_MS, async () => {
-    for await (const [account, { isPatient }] of copies.entries()) {
-      context.signal.throwIfAborted()
-      // Asking the custodian is cheap, but it also lacks a tag key after a restore.
-      if (isPatient && (await door.tagKey(fromHex(account))) === undefined)
-        await dropIfErased(account)
-    }
-  })
+  context.keepSwept(copies.store())
 
   api.signed(
     'putWalletCopy',

@@ -11,6 +11,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { BY_ACCOUNT } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
@@ -47,7 +48,7 @@ export class WalletCopyStore {
 
   /** Follows the marks of all copies, so that codes which were made since a rollback are found. */
   readonly rebuild = once(async (): Promise<void> => {
-    for await (const [account, copy] of this.entries()) {
+    for await (const [account, copy] of (await this.store()).entries()) {
       this.#context.signal.throwIfAborted()
       if (await this.#marks.has(markOf(account, copy))) await this.get(account)
     }
@@ -58,13 +59,8 @@ export class WalletCopyStore {
     this.#marks = context.service(NetworkMarks)
   }
 
-  /** As they are stored, so a copy may have been replaced. */
-  async *entries(): AsyncGenerator<readonly [string, Copy]> {
-    yield* (await this.#copies()).entries()
-  }
-
   async get(account: string): Promise<Copy | undefined> {
-    return (await this.#copies()).exclusive(account, () => this.#current(account))
+    return (await this.store()).exclusive(account, () => this.#current(account))
   }
 
   /** One wallet can have two accounts here, such as a nurse who is also a patient. */
@@ -80,7 +76,7 @@ export class WalletCopyStore {
 
   /** `next` gets the present copy, and throws to keep it. */
   async replace(account: string, next: (held: Copy | undefined) => Promise<Copy>): Promise<void> {
-    const copies = await this.#copies()
+    const copies = await this.store()
     const key = await copies.exclusive(account, async () => {
       const held = await this.#current(account)
       const given = await next(held)
@@ -94,7 +90,7 @@ export class WalletCopyStore {
 
   /** Throws a 503 while a rollback could revive a code that `key` has replaced. */
   async confirm(account: string, key: string | undefined): Promise<void> {
-    const copies = await this.#copies()
+    const copies = await this.store()
     await copies.exclusive(account, async () => {
       const copy = await copies.get(account)
       if (!copy?.isUnconfirmed || copy.key !== key) return
@@ -104,7 +100,7 @@ export class WalletCopyStore {
   }
 
   async delete(account: string): Promise<void> {
-    const copies = await this.#copies()
+    const copies = await this.store()
     await copies.exclusive(account, async () => this.#write(account, await copies.get(account)))
   }
 
@@ -155,7 +151,7 @@ export class WalletCopyStore {
   }
 
   async #current(account: string): Promise<Copy | undefined> {
-    const stored = await (await this.#copies()).get(account)
+    const stored = await (await this.store()).get(account)
     let copy = stored
     while (copy !== undefined && (await this.#marks.has(markOf(account, copy))))
       copy = await this.#successorOf(account, copy)
@@ -165,7 +161,7 @@ export class WalletCopyStore {
   }
 
   async #write(account: string, before: Copy | undefined, copy?: Copy): Promise<void> {
-    const copies = await this.#copies()
+    const copies = await this.store()
     if (copy !== undefined) {
       await this.#setOwner(copy.id, account, true)
       await copies.put(account, copy)
@@ -184,11 +180,14 @@ export class WalletCopyStore {
     })
   }
 
-  #copies(): Promise<Store<Copy>> {
-    return this.#context.store('wallet-copies')
+  store(): Promise<Store<Copy>> {
+    return this.#context.store('wallet-copies', {
+      patientsOf: BY_ACCOUNT,
+      remove: (account) => this.delete(account),
+    })
   }
 
   #owners(): Promise<Store<readonly string[]>> {
-    return this.#context.store('wallet-copy-ids')
+    return this.#context.store('wallet-copy-ids', { patientsOf: 'dependent' })
   }
 }

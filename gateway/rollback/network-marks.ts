@@ -13,6 +13,7 @@ import { sha256 } from '../../primitives/hash.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
 import { retry } from '../../primitives/retry.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { chartLock } from '../core/locks.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
@@ -151,6 +152,6 @@ export class NetworkMarks {
   }
 
   #store(): Promise<Store<string>> {
-    return this.#context.store('unsent-marks', VALUE_BYTES_MAX)
+    return this.#context.store('unsent-marks', { ...NO_PATIENTS, bytesMax: VALUE_BYTES_MAX })
   }
 }

@@ -9,6 +9,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Table } from '../database/storage.ts'
 import { finishesWithin, once } from './once.ts'
@@ -144,7 +145,7 @@ export class Position {
       this.#hasChanged = true
       if (COUNTED_AT_ONCE.test(name)) await this.tryToAdvance()
     }
-    return { get, put: change, delete: change, entries: () => table.entries() }
+    return { get, put: change, delete: change, entries: (onDamaged) => table.entries(onDamaged) }
   }
 
   #refuse(): Refusal {
@@ -163,7 +164,11 @@ export class Position {
   }
 
   async #read(): Promise<Stored> {
-    return (await (await this.#context.store<Stored>('mark')).get('position')) ?? { count: 0 }
+    return (
+      (await (await this.#context.store<Stored>('mark', NO_PATIENTS)).get('position')) ?? {
+        count: 0,
+      }
+    )
   }
 
   #save(change: (stored: Stored) => Partial<Stored>): Promise<void> {
@@ -171,7 +176,7 @@ export class Position {
       // Writing over an older count would destroy the evidence.
       await this.requireIntact()
       const changed = { ...this.#stored, ...change(this.#stored) }
-      await (await this.#context.store<Stored>('mark')).put('position', changed)
+      await (await this.#context.store<Stored>('mark', NO_PATIENTS)).put('position', changed)
       this.#stored = changed
     })
   }

@@ -13,10 +13,16 @@ import { readSignedBody, signedParamsOf } from '../core/signed-body.ts'
 import { forbidden } from '../core/refusal.ts'
 import { addToLog } from '../core/request-log.ts'
 import { requireSteward } from '../core/staff-methods.ts'
-import { forgetErased } from './erased.ts'
 import { Jobs } from './jobs.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, STEPS, type Step } from './steps.ts'
-import { lockedRewards, requestedStudies, studyRows, toBase64, valuesIn } from './stores.ts'
+import {
+  lockedRewards,
+  requestedStudies,
+  studyFiles,
+  studyRows,
+  toBase64,
+  valuesIn,
+} from './stores.ts'
 
 type Methods = typeof import('./methods.ts')
 const load = (): Promise<Methods> => import('./methods.ts')
@@ -75,14 +81,11 @@ export async function serveStudies(api: PortalApi, context: GatewayContext): Pro
         context.service((await load()).Coordinator).start(each)
     }
   })
-  context.every('forgetting erased patients of studies', SWEEP_PAUSE_MS, () =>
-    forgetErased(context),
+  context.keepSwept(
+    studyRows(context),
+    studyFiles(context, 'cases'),
+    studyFiles(context, 'optOuts'),
   )
-  context.every('deleting expired rows of studies', SWEEP_PAUSE_MS, async () => {
-    const rows = await studyRows(context)
-    for await (const [key, { untilMs }] of rows.entries())
-      if (untilMs < Date.now()) await rows.delete(key)
-  })
 }
 
 function serveResearchers(api: PortalApi, context: GatewayContext): void {

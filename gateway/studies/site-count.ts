@@ -18,6 +18,7 @@ import { sha256Hex } from '../../primitives/hash.ts'
 import { POLICY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { ppmOf, PrivacyBudget, type Spent } from '../core/privacy-budget.ts'
 import { buildCohort, periodNow, secretUniform } from './cohort.ts'
 import { parseSentStudy } from './sent-study.ts'
@@ -129,5 +130,8 @@ function budgetOf(context: GatewayContext): PrivacyBudget {
     return studyError('STUDY_BUDGET_SPENT', message)
   }
   const empty = (): Spent => ({ total: 0, clients: {} })
-  return new PrivacyBudget({ name: 'studies-budget', empty, refusal }, context)
+  return new PrivacyBudget(
+    { name: 'studies-budget', lifetime: NO_PATIENTS, empty, refusal },
+    context,
+  )
 }

@@ -50,6 +50,7 @@ export async function contribute(
   const key = rowsKey(offered, week)
   let stored = await store.get(key)
   if (stored === undefined) {
+    const readMs = Date.now()
     const { consenting, cohort } = await buildCohort(context, offered, period)
     const people = cohort.map(({ person, row }) => ({
       account: person.account,
@@ -67,7 +68,11 @@ export async function contribute(
     const columns = [...study.columns.map(({ name }) => name), CASE_COLUMN]
     const salt = new Uint8Array(randomBytes(32))
     const file = { dataset, version: week, member, columns, salt, people: [...people, ...filler] }
-    stored = { file: pack(aggregates.contributionFile, file), untilMs: Date.now() + ROWS_KEPT_MS }
+    stored = {
+      file: pack(aggregates.contributionFile, file),
+      untilMs: readMs + ROWS_KEPT_MS,
+      readMs,
+    }
     await store.put(key, stored)
     await store.delete(rowsKey(offered, week - 1))
   }
@@ -90,7 +95,11 @@ export async function answer(
     spent.mechanism === 'laplace' &&
     spent.epsilon === (study.series && millionths(study.series.epsilon)) &&
     equalBytes(spent.query, queryHash(queryOf(study)))
-  const stored = await (await studyRows(context)).get(rowsKey(offered, week))
+  const rows = await studyRows(context)
+  const stored = await rows.get(rowsKey(offered, week))
+  const cases = await studyFiles(context, 'cases')
+  // An erasure has deleted the rows of a week that was answered.
+  if (isApproved && stored === undefined && (await cases.get(offered.id))?.week === week) return {}
   if (!isApproved || stored === undefined)
     throw studyError(
       'STUDY_TERMS_DIFFER',
@@ -103,14 +112,17 @@ export async function answer(
   const keys = { member, sealSecret: client.signer().sealKeys!.secretKey, store }
   await aggregates.answerAggregate(client, fromHex(request), form, file, keys, { waitMs: 0 })
 
-  const cases = await studyFiles(context, 'cases')
+  const patients = file.people
+    .filter(({ row }) => row.at(-1) === 'yes')
+    .map(({ account }) => toHex(account))
   await cases.exclusive(offered.id, async () => {
     const before = (await cases.get(offered.id)) ?? { week: 0, times: {} }
     if (before.week >= week) return
     const times = { ...before.times }
-    for (const { account } of file.people.filter(({ row }) => row.at(-1) === 'yes'))
-      times[toHex(account)] = [...(times[toHex(account)] ?? []), Date.now()]
+    for (const patient of patients) times[patient] = [...(times[patient] ?? []), Date.now()]
     await cases.put(offered.id, { week, times })
   })
+  // Only now may an erasure delete the rows. Before the answer, that would stop the whole series.
+  await rows.swap(rowsKey(offered, week), stored, { ...stored, patients })
   return {}
 }

@@ -95,6 +95,7 @@ async function buildSelection(
   const needed = floorOf(study)
   const about = { request: fromHex(request), member: context.institution.member }
   const period = periodNow(study)
+  const readMs = Date.now()
   const { cohort, tallies } = await buildCohort(context, offered, period, {
     request: about.request,
     floor: needed,
@@ -111,7 +112,9 @@ async function buildSelection(
   }
   const { persons, kept, original } = sealPersons(cohort)
   const rows = pack(keptFile, { ...about, columns: columns.map(({ name }) => name), persons: kept })
-  await (await studyRows(context)).put(request, { file: rows, untilMs: Number(until) })
+  const patients = cohort.map(({ person }) => toHex(person.account))
+  const stored = { file: rows, untilMs: Number(until), patients, readMs }
+  await (await studyRows(context)).put(request, stored)
   const selection = {
     file: pack(selectionFile, { ...about, persons }),
     original: toHex(original),
@@ -124,7 +127,10 @@ async function buildSelection(
 export async function keptRows(context: GatewayContext, request: string): Promise<KeptFile> {
   const stored = await (await studyRows(context)).get(request)
   if (stored !== undefined) return unpack(keptFile, stored.file)
-  throw studyError('STUDY_TERMS_DIFFER', 'the site has no rows for this request')
+  throw studyError(
+    'STUDY_TERMS_DIFFER',
+    'the site has no rows for this request; they have expired, or some were erased',
+  )
 }
 
 const withoutAccounts = ({ persons, ...about }: KeptFile): RowsFile => ({

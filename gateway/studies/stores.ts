@@ -10,6 +10,7 @@ import type {
 import type { Offer } from '../../datasets/studies/definition.ts'
 import type { Findings, SiteMatches } from '../../datasets/studies/findings.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { NO_PATIENTS, withoutErased, type Lifetime } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 
 export const FILE_BYTES_MAX = 256 * 1024 * 1024
@@ -68,29 +69,61 @@ interface Files {
   }
 }
 
+const LIFETIMES: { readonly [Kind in keyof Files]: Lifetime<Files[Kind]> } = {
+  selection: { patientsOf: 'kept' },
+  matches: NO_PATIENTS,
+  findings: NO_PATIENTS,
+  counts: NO_PATIENTS,
+  document: { patientsOf: 'kept' },
+  placed: { patientsOf: 'kept' },
+  parts: NO_PATIENTS,
+  optOuts: {
+    patientsOf: (accounts) => accounts,
+    without: (accounts, ended) => accounts.filter((account) => !ended.hasPatient(account)),
+  },
+  cases: {
+    patientsOf: ({ times }) => Object.keys(times),
+    without: (cases, ended) => ({ ...cases, times: withoutErased(cases.times, ended) }),
+  },
+}
+
 /** Rows with their accounts. They are deleted once they are used, or at `untilMs`. */
 interface Rows {
   readonly file: string
   readonly untilMs: number
+  /** The ledger commits to all rows together, so an erasure in one of these charts deletes all. */
+  readonly patients?: readonly string[]
+  /** When the charts were read. An earlier erasure does not concern the rows. */
+  readonly readMs?: number
 }
 
 export const requestedStudies = (context: GatewayContext): Promise<Store<Requested>> =>
-  context.store('studies-requested', FILE_BYTES_MAX)
+  context.store('studies-requested', { ...NO_PATIENTS, bytesMax: FILE_BYTES_MAX })
 
 export const offeredStudies = (context: GatewayContext): Promise<Store<Offered>> =>
-  context.store('studies-offered', FILE_BYTES_MAX)
+  context.store('studies-offered', { ...NO_PATIENTS, bytesMax: FILE_BYTES_MAX })
 
 export const studyFiles = <Kind extends keyof Files>(
   context: GatewayContext,
   kind: Kind,
-): Promise<Store<Files[Kind]>> => context.store(`studies-${kind.toLowerCase()}`, FILE_BYTES_MAX)
+): Promise<Store<Files[Kind]>> =>
+  context.store(`studies-${kind.toLowerCase()}`, { bytesMax: FILE_BYTES_MAX, ...LIFETIMES[kind] })
 
 export const studyRows = (context: GatewayContext): Promise<Store<Rows>> =>
-  context.store('studies-rows', FILE_BYTES_MAX)
+  context.store('studies-rows', {
+    bytesMax: FILE_BYTES_MAX,
+    patientsOf: ({ patients = [] }) => patients,
+    expiresAt: ({ untilMs }) => untilMs,
+    without(rows, ended) {
+      const { patients = [], readMs = 0, untilMs } = rows
+      const isErased = patients.some((patient) => ended.erasedAtMs(patient) > readMs)
+      return isErased || ended.hasTime(untilMs) ? undefined : rows
+    },
+  })
 
 /** By request: the rewards that this institution has locked, until they are settled. */
 export const lockedRewards = (context: GatewayContext): Promise<Store<{ untilMs: number }>> =>
-  context.store('studies-rewards')
+  context.store('studies-rewards', NO_PATIENTS)
 
 export async function valuesIn<T>(store: Promise<Store<T>>): Promise<T[]> {
   const values: T[] = []

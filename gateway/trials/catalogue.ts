@@ -12,6 +12,7 @@ import { protocolHashes, saltedHash, trialName } from '../../primitives/trial-pr
 import type { ProtocolDocument, ResultsDocument } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { oneTo, prove, proveAll } from '../core/ledger.ts'
+import { NO_PATIENTS } from '../core/lifetime.ts'
 import { memberNumbers } from '../core/members.ts'
 import { notFound } from '../core/refusal.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
@@ -166,7 +167,7 @@ export class Catalogue {
   }
 
   #store(): Promise<Store<Document>> {
-    return this.#context.store('trial-documents', STORED_BYTES_MAX)
+    return this.#context.store('trial-documents', { ...NO_PATIENTS, bytesMax: STORED_BYTES_MAX })
   }
 }
 

@@ -5,18 +5,15 @@ import type { OwnTrial, Participation, TrialDetails } from '../../client/trials/
 import { type Freshness } from '../../datasets/remote-state.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { participantRow, trialKeys, type ParticipantRow } from '../../primitives/calls/trials.ts'
-import { DAY_MS } from '../../primitives/time.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { closedAmong, erasedAmong, prove } from '../core/ledger.ts'
+import { closedAmong, prove } from '../core/ledger.ts'
 import { findPatientAccount } from '../core/own-patients.ts'
 import { forbidden } from '../core/refusal.ts'
 import { Catalogue, newestDocument, type ProvenTrial, type Trial } from './catalogue.ts'
 import { refusal, refused } from './errors.ts'
 import { send } from './ledger.ts'
-import { SiteStore, type ConsentTerms, type Link } from './site-store.ts'
-
-const INVITATION_MS = 90 * DAY_MS
+import { expiryOf, SiteStore, type ConsentTerms, type Link } from './site-store.ts'
 
 export const randomHex = (): string => randomBytes(32).toString('hex')
 
@@ -144,21 +141,17 @@ export class Participants {
     return { invited, own: own.sort((a, b) => a.number - b.number) }
   }
 
-  /** Drops erased patients and old invitations, and sends withdrawals that an outage held up. */
-  async sweep(): Promise<void> {
+  /** Sends the withdrawals that an outage held up. */
+  async sendWithdrawals(): Promise<void> {
     const all = await this.#store.allLinks()
-    const erased = await erasedAmong(this.#context, [...all.keys()])
     const leaving = [...all.values()].flat().filter((link) => link.withdrawal !== undefined)
     const rows = await this.rowsOf(leaving)
     const unsent = new Set(leaving.filter((_, at) => rows[at]?.withdrawnMs === null))
     for (const [patient, seen] of all) {
-      const isDue = seen.some((link) => unsent.has(link) || this.#hasExpired(link))
-      if (!isDue && !erased.has(patient)) continue
-      await this.#store.withPatient(patient, async ({ links, set }) => {
-        for (const link of links) {
-          if (this.#hasExpired(link)) await set(link.trial, undefined)
+      if (!seen.some((link) => unsent.has(link))) continue
+      await this.#store.withPatient(patient, async ({ links }) => {
+        for (const link of links)
           if (link.withdrawal !== undefined) await this.#commitWithdrawal(link)
-        }
       })
     }
   }
@@ -176,9 +169,8 @@ export class Participants {
     if (row?.withdrawnMs === null) await send(this.#context, 'withdraw', idsOf(link))
   }
 
-  #hasExpired({ consents, invitedMs }: Link): boolean {
-    const nowMs = this.#context.institution.client.nowMs()
-    return consents.length === 0 && invitedMs + INVITATION_MS <= nowMs
+  #hasExpired(link: Link): boolean {
+    return expiryOf(link) <= this.#context.institution.client.nowMs()
   }
 
   /** By exact identifier or account id. A name finds nobody, so staff cannot browse patients. */

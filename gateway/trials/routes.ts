@@ -14,7 +14,7 @@ import { Catalogue, newestDocument, reasonSchema, summaryOf } from './catalogue.
 import { enter, openEntries } from './entries.ts'
 import { Participants } from './participants.ts'
 import { dataOf, OPENINGS_AT_ONCE, reportOn } from './report.ts'
-import { ENTRY_BYTES_MAX, formSchema, valuesSchema, visitSchema } from './site-store.ts'
+import { SiteStore, ENTRY_BYTES_MAX, formSchema, valuesSchema, visitSchema } from './site-store.ts'
 import { Sponsor } from './sponsor.ts'
 
 const SWEEP_PAUSE_MS = 10 * 60_000
@@ -56,7 +56,8 @@ export function serveTrials(api: PortalApi, context: GatewayContext): void {
   const catalogue = context.service(Catalogue)
   const sponsor = context.service(Sponsor)
   const participants = context.service(Participants)
-  context.every('sweeping trials', SWEEP_PAUSE_MS, () => participants.sweep())
+  context.every('sending withdrawals', SWEEP_PAUSE_MS, () => participants.sendWithdrawals())
+  context.keepSwept(context.service(SiteStore).entries())
 
   const research = methodFor("this institution's researchers")
   research('trial_register', terms, (params) => sponsor.register(params))

@@ -1,13 +1,16 @@
 /** What only a site knows: which patient is which participant, signed consents, and entries. */
 import { Type, type Static } from 'typebox'
 import { toHex } from '../../primitives/bytes.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { saltedHash } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { erasedAmong } from '../core/ledger.ts'
+import { unlessEmpty } from '../core/lifetime.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'
 import type { Store } from '../core/store.ts'
 import { reasonSchema } from './catalogue.ts'
 
+const INVITATION_MS = 90 * DAY_MS
 const LINKS_BYTES_MAX = 4 * 1024 * 1024
 export const ENTRY_BYTES_MAX: number = 64 * 1024
 
@@ -36,6 +39,9 @@ export interface Link {
   /** The patient's signed request to withdraw. It counts before the ledger has it. */
   readonly withdrawal?: string
 }
+
+export const expiryOf = ({ consents, invitedMs }: Link): number =>
+  consents.length === 0 ? invitedMs + INVITATION_MS : Infinity
 
 export const formSchema = Type.String({ pattern: '^[A-Za-z0-9][\\w.-]{0,63}$' })
 export const visitSchema = Type.Integer({ minimum: 0, maximum: 8e15 })
@@ -82,7 +88,10 @@ export class SiteStore {
   }
 
   entries(): Promise<Store<StoredEntry>> {
-    return this.#context.store('trial-entries', 2 * ENTRY_BYTES_MAX)
+    return this.#context.store('trial-entries', {
+      bytesMax: 2 * ENTRY_BYTES_MAX,
+      patientsOf: ({ patient }) => [patient],
+    })
   }
 
   /** By the patient's account, in hex. */
@@ -92,25 +101,12 @@ export class SiteStore {
     return all
   }
 
-  /**
-   * Runs the steps for one patient one after the other. If the patient is erased, it first deletes
-   * everything about them. That sends nothing to the ledger: a withdrawal right after an erasure
-   * would show whose it is.
-   */
+  /** Runs the steps for one patient one after the other. An erased patient has no links. */
   withPatient<T>(patient: string, work: (file: PatientFile) => Promise<T>): Promise<T> {
     return this.#context.locks.run(`trials of ${patient}`, async () => {
       const store = await this.#links()
-      let links = (await store.get(patient)) ?? []
       const isErased = (await erasedAmong(this.#context, [patient])).has(patient)
-      if (isErased && links.length > 0) {
-        const entries = await this.entries()
-        const keys: string[] = []
-        for await (const [key, entry] of entries.entries())
-          if (entry.patient === patient) keys.push(key)
-        for (const key of keys) await entries.delete(key)
-        await store.delete(patient)
-        links = []
-      }
+      let links = isErased ? [] : ((await store.get(patient)) ?? [])
       const set = async (trial: string, link: Link | undefined): Promise<void> => {
         links = [...links.filter((each) => each.trial !== trial), ...(link ? [link] : [])]
         await (links.length === 0 ? store.delete(patient) : store.put(patient, links))
@@ -120,7 +116,16 @@ export class SiteStore {
   }
 
   #links(): Promise<Store<readonly Link[]>> {
-    return this.#context.store('trial-links', LINKS_BYTES_MAX)
+    return this.#context.store('trial-links', {
+      bytesMax: LINKS_BYTES_MAX,
+      // An erasure sends no withdrawal to the ledger, because that would show whose it is.
+      patientsOf: (_links, patient) => [patient],
+      expiresAt: (links) => Math.min(...links.map(expiryOf)),
+      without: (links, ended, patient) =>
+        unlessEmpty(
+          links.filter((link) => !ended.hasPatient(patient) && !ended.hasTime(expiryOf(link))),
+        ),
+    })
   }
 }
 

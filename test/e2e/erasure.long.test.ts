@@ -29,6 +29,7 @@ import { NO_LABELS } from '../../custodian/patient-file.ts'
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { CustodianDoorClient } from '../../custodian/socket-client.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
+import { Sweeper } from '../../gateway/core/sweeper.ts'
 import { AccessRequestStore } from '../../gateway/portal/access-requests-store.ts'
 import { Invitations } from '../../gateway/portal/invitations-store.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
@@ -481,7 +482,7 @@ t.test('the governance key brings back a chart that the operator key attacked', 
   })
   await t.rejects(invitations.preview({ token }), { code: 'INVITATION_UNKNOWN' })
   t.same(await Array.fromAsync((await gateway.store('invitations')).entries()), [])
-  await requests.deleteErased()
+  await gateway.service(Sweeper).erase()
   t.same(await requests.list(invitation.account), [])
 
   const listed = await line.run('erasure', 'list', '--json', '--config', own.path)

@@ -5,6 +5,7 @@ import { PatientStore } from '../../custodian/patient-store.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { AccessRequestStore } from '../../gateway/portal/access-requests-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { expireValues } from '../helpers/sweeps.ts'
 
 // Each request syncs the disk, which is slow on a busy machine.
 t.setTimeout(0)
@@ -94,11 +95,12 @@ t.test('a request outlasts a stopped custodian and a restart, but not 30 days', 
   const id = await queue('rao')
   await t.rejects(store.deliver('rao'), /down/)
   custodian.findAccounts = findAccounts
-  await new AccessRequestStore(start()).sweep()
+  await new AccessRequestStore(start()).deliverAll()
   clock.ms += 30 * DAY_MS - 1
   t.strictSame(await idsOf(ANA), [id])
   clock.ms += 1
-  await store.sweep()
+  t.capture(Date, 'now', () => clock.ms)
+  await expireValues(context)
   for (const name of ['open', 'sent']) {
     const files = await context.store(`access-requests-${name}`)
     t.strictSame(await Array.fromAsync(files.entries()), [])

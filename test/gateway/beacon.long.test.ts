@@ -14,6 +14,7 @@ import * as stele from '../../client/index.ts'
 import { getGenomeUse, setGenomeLimits } from '../../client/genomics/genomics.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
+import { Sweeper } from '../../gateway/core/sweeper.ts'
 import { serveUpdate } from '../../institution/updates/serve.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
 import { BeaconBudget } from '../../gateway/genomics/budget.ts'
@@ -396,12 +397,12 @@ t.test('a refusal, a withdrawal and an erasure each take a patient out', WAIT, a
     withdrawn: { genome: 'withdrawn' },
     recordErased: { genome: 'erased' },
   })
+  const budget = scene.gateway.context.service(BeaconBudget)
+  t.ok((await budget.questionsAbout(erased.account)) > 0)
   await actions.erasePatient(erased.client)
   t.equal(await seen(HMB), 'open')
   t.match(await getGenomeUse(refuser.client, scene.portal), { refusesResearch: true })
-  const budget = scene.gateway.context.service(BeaconBudget)
-  t.ok((await budget.questionsAbout(erased.account)) > 0)
-  await budget.dropErased()
+  await scene.gateway.context.service(Sweeper).erase()
   t.equal(await budget.questionsAbout(erased.account), 0)
   t.ok((await budget.questionsAbout(refuser.account)) > 0)
 })

@@ -6,9 +6,10 @@ import t from 'tap'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { keysFromSeeds } from '../../client/account.ts'
 import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
-import { eraseRecords } from '../../client/actions/erase.ts'
+import { erasePatient, eraseRecords } from '../../client/actions/erase.ts'
 import { listAudit } from '../../client/actions/list-audit.ts'
 import { createClient } from '../../client/create-client.ts'
+import { toIdentity } from '../../custodian/patient-identity.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { enrol } from '../../institution/enrolment.ts'
@@ -21,6 +22,7 @@ import { WITH_TRAINING } from '../helpers/hl7v2.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
 import { startReceiver } from '../helpers/receiver.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { storedText } from '../helpers/sweeps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -160,6 +162,52 @@ t.test('an export holds what the caller may read when it downloads', LONG, async
   t.match(await fhir(2, 'GET', file), { status: 200, text: /^$/ }, 'after the revocation')
   t.equal(await statusOf('DELETE', job.url), 202)
   t.same([await statusOf('GET', job.url), await statusOf('GET', file)], [404, 404])
+})
+
+t.test('exports and subscriptions keep nothing of what is erased', LONG, async (t) => {
+  const [ana, bo] = [await newPatient(), await newPatient()]
+  const number = randomUUID()
+  const identity = toIdentity({ identifiers: [{ system: 'urn:mrn', value: number }] })
+  await institution(1).door.claimIdentity(fromHex(ana.id), identity, 'add')
+  const [record] = await Promise.all([
+    observe(bo, 'first of bo'),
+    observe(bo, 'second of bo'),
+    observe(ana, 'all of ana'),
+    ana.consent(),
+  ])
+  const own = await exported(1, `Patient/$export?patient=${ana.id},${bo.id}`)
+  await exported(2, '$export')
+  async function subscribe(criteria) {
+    const channel = { type: 'rest-hook', endpoint: (await startReceiver(t)).url }
+    const terms = { resourceType: 'Subscription', status: 'off', reason: number, criteria, channel }
+    return `Subscription/${(await fhir(1, 'POST', 'Subscription', terms)).json.id}`
+  }
+  const hers = await subscribe(`Observation?patient.identifier=urn:mrn|${number}`)
+  const both = await subscribe(`Observation?patient=Patient/${ana.id},${bo.id}`)
+  const stores = ['exports', 'export-parts', 'subscriptions', 'subscription-patients']
+  const readers = await Promise.all(
+    [1, 2].map((member) => storedText(gateway(member).config, stores)),
+  )
+  const words = [number, ana.id, 'all of ana', 'first of bo', 'second of bo']
+  async function wordsAt(member) {
+    const text = await readers[member - 1]()
+    return words.filter((word) => text.includes(word))
+  }
+  t.same([await wordsAt(1), await wordsAt(2)], [words, [ana.id, 'all of ana']])
+
+  await Promise.all([erasePatient(ana.client), eraseRecords(bo.client, [fromHex(record)])])
+  await eventually(
+    () => wordsAt(1),
+    (left) => left.join() === 'second of bo',
+  )
+  await eventually(
+    () => wordsAt(2),
+    (left) => left.length === 0,
+  )
+  t.same(await own.marks(), ['second of bo'])
+  t.equal((await fhir(1, 'GET', hers)).status, 404)
+  t.equal((await fhir(1, 'GET', both)).json.criteria, `Observation?patient=${bo.id}`)
+  await fhir(1, 'DELETE', both)
 })
 
 t.test('a subscriber hears of each permitted match, in order, and of no other', LONG, async (t) => {

@@ -512,11 +512,10 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
         `Observation?patient=${RUN}&code=pulse&_include=Observation:has-member`,
       )
       t.match(resources(found), [{ id: c.id }, { id: RUN }])
-      await aliases.dropErased()
-      t.equal(await aliases.resolve(caller, 'Patient', RUN), ida.id)
+      const stored = () => new Aliases(context).resolve(caller, 'Patient', RUN)
+      t.equal(await stored(), ida.id)
       await erasePatient(ida.client)
-      const swept = () => aliases.dropErased().then(() => aliases.resolve(caller, 'Patient', RUN))
-      await eventually(swept, (id) => id === undefined)
+      await eventually(stored, (id) => id === undefined)
       t.equal((await get(1, `Patient/${ida.id}/$everything`)).status, 404)
     },
   )

@@ -8,6 +8,7 @@ import { requireJson } from '../../gateway/fhir/http.ts'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
 import { Unfiled, UNFILED_LIMITS } from '../../gateway/fhir/unfiled.ts'
 import { patched } from '../../gateway/fhir/write/json-patch.ts'
+import { expireValues } from '../helpers/sweeps.ts'
 
 const TEXT = '{"a":[1.50,2],"s":"text","o":{"d":0.10}}'
 const apply = (patch) =>
@@ -108,7 +109,7 @@ t.test('uploads are private and expire, and chosen ids are kept apart', async (t
   const large = { ...upload, id: 'large', size: UNFILED_LIMITS.weight - 5000 }
   await t.rejects(unfiled.requireRoom([large]), { status: 413 })
   await t.resolves(unfiled.requireRoom([{ ...large, owner: 'b' }]))
-  await unfiled.dropOldUploads()
+  await expireValues(context)
   t.notOk(await new Unfiled(context).find(a, 'Binary', 'file'))
   const seenBy = async (caller) => (await unfiled.list(caller, 'Medication'))[0].json
   t.same(await seenBy(a), { id: '1', maker: { reference: 'Organization/1' } })

@@ -25,12 +25,11 @@ async function setUp(t) {
   const directory = t.testdir()
   const store = (name) =>
     Store.open({ directory: join(directory, name), valueBytesMax: 2e6 }, new Uint8Array(32))
-  const world = { ms: Date.UTC(2030, 0), keys: ['phone'], isErased: false, sent: '' }
+  const world = { ms: Date.UTC(2030, 0), keys: ['phone'], sent: '' }
   const parts = {
     lists: await store('lists'),
     files: await store('files'),
     keysOf: async () => world.keys ?? Promise.reject(new Error('no quorum')),
-    isErased: async () => world.isErased,
     nowMs: () => world.ms,
   }
   const [links, app] = [new HealthLinks(parts), Fastify()]
@@ -149,9 +148,9 @@ t.test('it ends with its time, its key and its account', SLOW, async (t) => {
   await sweep()
   t.equal(await lists.get('ana'), undefined, 'the history goes after a year')
   await make()
-  Object.assign(world, { keys: [], isErased: true })
+  world.keys = []
   await sweep()
-  for (const store of [lists, files]) t.strictSame(await Array.fromAsync(store.entries()), [])
+  t.strictSame(await Array.fromAsync(files.entries()), [])
 })
 
 t.test('links and openings are bounded, and no opening is pushed out', SLOW, async (t) => {

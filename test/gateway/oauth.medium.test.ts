@@ -5,8 +5,9 @@ import { createLocalJWKSet, decodeJwt, jwtVerify } from 'jose'
 import t from 'tap'
 import { CallerAccounts } from '../../gateway/auth/accounts.ts'
 import { barred } from '../../gateway/core/refusal.ts'
-import { Grants, rowIdOf } from '../../gateway/oauth/grants.ts'
+import { rowIdOf } from '../../gateway/oauth/grants.ts'
 import { gatewayFiles } from '../../cli/commands/backup/gateway-data.ts'
+import { expireValues } from '../helpers/sweeps.ts'
 import { BACK, BASE, cookieOf, DIARY, OAuthWorld, ORIGIN } from './oauth-world.ts'
 import { paramsOf, SCOPE, SECRET, signedBy } from './oauth-world.ts'
 
@@ -329,7 +330,7 @@ test('a backup has the signing key, and nothing that could revive a token', asyn
 })
 
 test('everything expires, and the sweep ends its connection', async (t) => {
-  const sweep = () => world.context.service(Grants).sweep(world.approvals)
+  const sweep = () => expireValues(world.context)
   const [{ uid }, abandoned] = [await start(), await approve()]
   let [offline, online] = [await connect(), await connect({ scope: 'online_access patient/*.rs' })]
   await later(11 * HOUR_S, async () => {

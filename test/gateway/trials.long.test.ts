@@ -11,8 +11,8 @@ import { consentToTrial, leaveTrial, listOwnTrials } from '../../client/trials/i
 import { toIdentity } from '../../custodian/patient-identity.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { createListener, listen } from '../../gateway/core/listener.ts'
+import { Sweeper } from '../../gateway/core/sweeper.ts'
 import { servePortal } from '../../gateway/portal-routes.ts'
-import { Participants } from '../../gateway/trials/participants.ts'
 import { SiteStore } from '../../gateway/trials/site-store.ts'
 import { buildPortalIfChanged } from '../../host/portal-build.ts'
 import { claimIdentity } from '../../institution/identity-check.ts'
@@ -252,7 +252,7 @@ t.test('clinical trials', SLOW, async (t) => {
     await erasePatient(ana.client)
     const kinds = kindsOf(await sponsor.call('report', { trial }))
     t.strictSame(kinds, ['missing 1', 'missing 1', 'edited 1', 'mismatch 2'])
-    await gateways[SITE].context.service(Participants).sweep()
+    await gateways[SITE].context.service(Sweeper).erase()
     t.strictSame(await Array.fromAsync((await siteStore(SITE).entries()).entries()), [])
     t.equal((await siteStore(SITE).allLinks()).size, 0)
     t.equal((await sponsor.call('show', { trial })).withdrawn, 1, 'the ledger shows nothing of it')

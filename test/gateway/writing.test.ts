@@ -132,8 +132,9 @@ t.test("slow uploads keep out no clinician's note", async (t) => {
 t.test('a report follows its record, and has one answer', SLOW, async (t) => {
   const { clock, start } = setUp(t)
   const states = {}
-  const reports = new ReportStore(start(), async (_patient, { id }) => states[id] ?? 'normal')
-  const send = (id) => reports.add('ana', { id, isPrivate: false })
+  const context = start()
+  const reports = new ReportStore(context, async (_patient, { id }) => states[id] ?? 'normal')
+  const send = (id) => reports.add('ana', { id, subject: 'ana', isPrivate: false })
   const seen = async (isOfficer) =>
     (await reports.received(isOfficer)).items.map(({ id }) => id).join('')
   const answer = (id, message) =>
@@ -149,7 +150,8 @@ t.test('a report follows its record, and has one answer', SLOW, async (t) => {
   t.same([await seen(false), await seen(true)], ['a', 'ba'])
   await t.rejects(answer('b', 'Yes'), { code: 'GATEWAY_NOT_FOUND' })
   clock.ms += (REPORT_LIMITS.keptDays + 1) * DAY_MS
-  await reports.sweep()
+  const ended = { hasPatient: () => false, erasedAtMs: () => 1, hasTime: (ms) => ms <= clock.ms }
+  await context.sweeps.get('record-reports').end(['ana'], ended)
   Object.assign(states, { c: 'normal', d: 'normal' })
   t.equal(await seen(true), 'bc', 'an erasure that was undone loses no report')
 

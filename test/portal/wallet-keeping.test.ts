@@ -10,6 +10,7 @@ import { openNote, sealNote } from '../../privacy/patient-note.ts'
 import { newLinkToken } from '../../client/portal/links.ts'
 import { Invitations } from '../../gateway/portal/invitations-store.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
+import { expireValues } from '../helpers/sweeps.ts'
 
 t.setTimeout(600_000)
 const SEEDED = { seed: 25, numRuns: 100 }
@@ -123,8 +124,8 @@ t.test("another device's backup adds its accounts, and takes no tag key away", a
 t.test('an invitation is stored without its token, and ends after seven days', async (t) => {
   const config = { dataDir: t.testdir(), file: (path) => path }
   const context = new GatewayContext(config, { masterKey: chain, institution: {} })
-  const store = await context.store('invitations')
   const invitations = await Invitations.open(context)
+  const store = await context.store('invitations')
   const { token, invitation } = await invitations.create({
     kind: 'staff',
     name: 'Nia',
@@ -133,12 +134,12 @@ t.test('an invitation is stored without its token, and ends after seven days', a
   t.notMatch(JSON.stringify(await Array.fromAsync(store.entries())), token)
   let nowMs = invitation.createdMs + 7 * 86_400_000 - 1
   t.capture(Date, 'now', () => nowMs)
-  await invitations.deleteExpired()
+  await expireValues(context)
   t.match(await invitations.preview({ token }), { name: 'Nia' })
   nowMs++
   await t.rejects(invitations.preview({ token }), { code: 'INVITATION_UNKNOWN' })
   t.strictSame(await invitations.list(), [])
-  await invitations.deleteExpired()
+  await expireValues(context)
   t.strictSame(await Array.fromAsync(store.entries()), [])
 })
 

@@ -11,7 +11,7 @@ import type { Store } from '../../core/store.ts'
 import { baseUrlOf } from '../http.ts'
 import { parseExportRequest, type ExportRequest } from './request.ts'
 import { runExport } from './run.ts'
-import { deleteParts, SpoolWriter, type Spooled } from './spool.ts'
+import { partsOf, deleteParts, SpoolWriter, type Spooled } from './spool.ts'
 
 const LIMITS = {
   running: { caller: 2, gateway: 8 },
@@ -19,7 +19,6 @@ const LIMITS = {
 } as const
 const RUN_MS_MAX = 12 * 3_600_000
 const KEPT_MS = 3_600_000
-const SWEEP_MS = 60_000
 /** The export itself may be what brings the gateways down. */
 const RESTARTS_MAX = 3
 
@@ -32,11 +31,13 @@ export interface Job extends Spooled {
   /** The id of the caller's profile. */
   readonly owner: string
   readonly purpose: Purpose
-  readonly url: string
+  url: string
+  /** The accounts that `url` and `restart` name, perhaps by their record numbers. */
+  named?: readonly string[]
   readonly transactionTime: string
   percent: number
   /** With a database: what the next gateway needs to run it again. */
-  readonly restart?: Asked & { readonly grant: Grant; count: number }
+  restart?: Asked & { readonly grant: Grant; count: number }
   /** Undefined while it runs. */
   expiresMs?: number
   failure?: { readonly code: string; readonly message: string }
@@ -67,9 +68,7 @@ export class ExportJobs {
       const message = 'the gateway stopped during the export; start a new one'
       await this.#end(job, { code: 'EXPORT_INTERRUPTED', message })
     }
-    this.#context.every('deleting expired exports', SWEEP_MS, async () => {
-      for (const job of this.#jobs.values()) if (isExpired(job)) await this.remove(job)
-    })
+    this.#context.keepSwept(partsOf(this.#context))
   }
 
   async start(caller: Caller, url: string, asked: Asked): Promise<Job> {
@@ -166,6 +165,7 @@ export class ExportJobs {
         ...(await prepare(signal)),
         spool: new SpoolWriter(context, job, () => this.#save(job)),
         signal,
+        onNamed: (accounts) => (job.named = accounts),
         onProgress: (percent) => (job.percent = percent),
       })
     } catch (error) {
@@ -185,12 +185,30 @@ export class ExportJobs {
     if (failure !== undefined) await deleteParts(this.#context, job)
   }
 
+  /** The export goes on for the other patients, but another gateway cannot run it again. */
+  #forgetRequest(job: Job): Promise<void> {
+    job.url = job.url.split('?', 1)[0]!
+    delete job.named
+    delete job.restart
+    return this.#save(job)
+  }
+
   async #save(job: Job): Promise<void> {
     await (await this.#store()).put(job.id, job)
   }
 
   #store(): Promise<Store<Job>> {
-    return this.#context.store('exports', 4 * 1024 * 1024)
+    return this.#context.store('exports', {
+      bytesMax: 4 * 1024 * 1024,
+      patientsOf: ({ named = [] }) => named,
+      expiresAt: ({ expiresMs }) => expiresMs,
+      remove: (id, stored, ended) => {
+        const job = this.#jobs.get(id) ?? stored
+        return ended.hasTime(stored.expiresMs ?? Infinity)
+          ? this.remove(job)
+          : this.#forgetRequest(job)
+      },
+    })
   }
 }
 

@@ -25,6 +25,8 @@ export interface Run {
   readonly request: ExportRequest
   readonly spool: SpoolWriter
   readonly signal: AbortSignal
+  /** Gets the accounts of the patients whom the request names. */
+  readonly onNamed: (accounts: readonly string[]) => void
   readonly onProgress: (percent: number) => void
 }
 
@@ -48,6 +50,7 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
   for (const diagnostics of request.ignored)
     await note({ severity: 'warning', code: 'not-supported', diagnostics })
   const subjects = await patiently(() => subjectsOf(context, run))
+  if (request.patients !== undefined) run.onNamed(subjects)
   let done = 0
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
     // A chart is read again from its start after an outage.

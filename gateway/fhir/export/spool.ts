@@ -2,6 +2,7 @@
 import { statfs } from 'node:fs/promises'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import type { Ended } from '../../core/lifetime.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 import { stillPermitted } from './recheck.ts'
@@ -28,8 +29,23 @@ export interface Spooled {
   readonly parts: string[]
 }
 
-const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
-  context.store('export-parts', PART_BYTES_MAX)
+function isErased({ text, subject, version }: Line, ended: Ended): boolean {
+  if (subject === undefined) return false
+  if (version === undefined) return ended.hasPatient(subject)
+  const erasedAtMs = ended.erasedAtMs(subject, version.split('/', 1)[0])
+  if (erasedAtMs === 0) return false
+  // A served version carries the time of its block.
+  const { meta } = JSON.parse(text) as { meta?: { lastUpdated?: string } }
+  return !(Date.parse(meta?.lastUpdated ?? '') > erasedAtMs)
+}
+
+/** A part that has lost all its lines stays, because a missing one means that the export has ended. */
+export const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
+  context.store('export-parts', {
+    bytesMax: PART_BYTES_MAX,
+    patientsOf: (lines) => lines.flatMap(({ subject }) => subject ?? []),
+    without: (lines, ended) => lines.filter((line) => !isErased(line, ended)),
+  })
 
 async function requireRoom({ config }: GatewayContext, characters: number): Promise<void> {
   // PostgreSQL does not tell how much room it has.

@@ -4,6 +4,7 @@ import type { Checkpoint } from '../../../institution/load/store-parts.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { NO_PATIENTS } from '../../core/lifetime.ts'
 import { notFound, Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 
@@ -56,15 +57,15 @@ export class ImportJobs {
   }
 
   checkpoints(): Promise<Store<Checkpoint & { readonly timeMs: number }>> {
-    return this.#context.store('import-checkpoints')
+    return this.#context.store('import-checkpoints', {
+      ...NO_PATIENTS,
+      expiresAt: ({ timeMs }) => timeMs + KEPT_MS,
+    })
   }
 
-  async dropOld(): Promise<void> {
+  async dropOldReports(): Promise<void> {
     // A report may quote the input, so it goes sooner.
     for (const job of this.#jobs.values())
       if (job.end !== undefined && job.end.timeMs < Date.now() - DAY_MS) this.remove(job)
-    const store = await this.checkpoints()
-    for await (const [key, { timeMs }] of store.entries())
-      if (timeMs < Date.now() - KEPT_MS) await store.delete(key)
   }
 }

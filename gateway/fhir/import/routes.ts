@@ -7,7 +7,8 @@ import { authenticate, refuseApplications, sendFhir } from '../http.ts'
 import { ImportJobs } from './jobs.ts'
 
 export function serveImportJobs(app: FastifyInstance, context: GatewayContext): void {
-  context.every('imports', HOUR_MS, () => context.service(ImportJobs).dropOld())
+  context.every('imports', HOUR_MS, () => context.service(ImportJobs).dropOldReports())
+  context.keepSwept(context.service(ImportJobs).checkpoints())
   app.route<{ Params: { id: string } }>({
     method: ['GET', 'DELETE'],
     url: '/fhir/_import/:id',

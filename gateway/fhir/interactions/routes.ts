@@ -12,8 +12,6 @@ import { etagOf } from './instance.ts'
 import { answer, INTERACTIONS, type Interaction } from './interactions.ts'
 import { updatedMs } from '../read/served.ts'
 
-const ALIAS_SWEEP_MS = 3_600_000
-
 /** A Reference, Coding or Identifier as a query would have it. */
 function plainValue(given: unknown): unknown {
   const { reference, system, value, code = value } = asObject(given) ?? {}
@@ -52,7 +50,7 @@ function postedBy(
 
 export function serveReads(app: FastifyInstance, context: GatewayContext): void {
   context.spawn('id spaces', async () => void (await context.service(Aliases).olderSpaces()))
-  context.every('aliases', ALIAS_SWEEP_MS, () => context.service(Aliases).dropErased())
+  context.keepSwept(context.service(Aliases).files())
   for (const { path, post, isPostOnly } of INTERACTIONS) {
     app.route({
       method: [...(isPostOnly ? [] : ['GET']), ...(post ? ['POST'] : [])],

@@ -91,7 +91,7 @@ function sortRuleOf(value: string, { filters }: TypeParameters): SortRule {
   return { parameter, isDescending: value.startsWith('-') }
 }
 
-const BY_PATIENT = /^(?:patient|subject)(?::Patient)?(?:\._id|([.:]identifier))?$/
+export const BY_PATIENT = /^(?:patient|subject)(?::Patient)?(?:\._id|([.:]identifier))?$/
 const INCLUDES_MAX = 1000
 
 /** `isLenient` is for `Prefer: handling=lenient`. A condition of a write is never lenient. */

@@ -1,17 +1,24 @@
 /** The subscriptions of this gateway: their owners, their storage, and one delivery for each. */
 import { randomUUID } from 'node:crypto'
+import { isDeepStrictEqual } from 'node:util'
+import { errorCode } from '../../../primitives/error.ts'
 import type { Caller } from '../../auth/caller.ts'
 import { clientIdOf, Clients } from '../../clients/clients.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import type { Ended } from '../../core/lifetime.ts'
 import { notFound, Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
 import { NetworkMarks } from '../../rollback/network-marks.ts'
 import { ChartChanges } from './changes.ts'
 import { Delivery } from './delivery.ts'
+import { criteriaWithout, namedPatients, type NamedPatients } from './named-patients.ts'
 import { authorize, type Subscription, type Terms } from './subscription.ts'
 
 const PER_CLIENT_MAX = 100
 const SWEEP_MS = 1_000
+/** A patient may be enrolled after a subscription has named her. */
+const NAMING_MS = 60_000
+const ERASED_REASON = 'An erased patient was removed from the criteria.'
 
 /** The mark that ends these terms, so that an older copy of the store sends nothing under them. */
 const markOf = ({ id, version, updatedMs }: Subscription): string =>
@@ -38,6 +45,11 @@ export class Subscriptions {
         const isRemoved = clients.wasRemoved(grant.profile)
         await this.#exclusive(grant, () => (isRemoved ? this.#remove(id) : this.#stop(id)))
       }
+    })
+    this.#context.keepSwept(this.#named())
+    this.#context.every('finding the patients of subscriptions', NAMING_MS, async () => {
+      for (const { id, grant } of this.#all.values())
+        await this.#exclusive(grant, () => this.#notePatients(id))
     })
     this.#context.every('tending subscriptions', SWEEP_MS, async () => {
       for (const { id, grant } of this.#all.values()) {
@@ -115,13 +127,47 @@ export class Subscriptions {
     const subscription = { ...terms, ...place, grant, updatedMs: Date.now() }
     await this.#save(subscription)
     this.#start(subscription)
+    await this.#notePatients(subscription.id)
     return subscription
+  }
+
+  /** A client can subscribe while the custodian is down, so a failure waits for the next round. */
+  async #notePatients(id: string): Promise<void> {
+    const subscription = this.#all.get(id)
+    if (subscription === undefined || this.#context.signal.aborted) return
+    const store = await this.#named()
+    const known = (await store.get(id)) ?? {}
+    const named = await namedPatients(this.#context, subscription, known).catch(
+      (error: unknown) => {
+        this.#context.logger.warn(
+          { code: errorCode(error) },
+          "a subscription's patients are not known yet",
+        )
+        return known
+      },
+    )
+    if (!isDeepStrictEqual(named, known)) await store.put(id, named)
+  }
+
+  /** The version stays, so that the mark of a later change also ends a restored copy. */
+  async #forgetErased(id: string, named: NamedPatients, ended: Ended): Promise<void> {
+    const isErased = (naming: string): boolean => ended.hasPatient(named[naming] ?? '')
+    await this.#stop(id)
+    const before = this.#all.get(id)
+    const criteria = before && criteriaWithout(before.criteria, isErased)
+    if (before === undefined || criteria === undefined) return this.#remove(id)
+    // The reason is free text, which may name her too.
+    if (criteria !== before.criteria)
+      await this.#save({ ...before, criteria, reason: ERASED_REASON })
+    const left = Object.entries(named).filter(([naming]) => !isErased(naming))
+    await (await this.#named()).swap(id, named, Object.fromEntries(left))
   }
 
   async #remove(id: string): Promise<void> {
     await this.#stop(id)
     await (await this.#store()).delete(id)
     this.#all.delete(id)
+    await (await this.#named()).delete(id)
   }
 
   #start(subscription: Subscription): void {
@@ -151,7 +197,20 @@ export class Subscriptions {
     return this.#context.locks.run(`subscriptions of ${profile.id}`, task)
   }
 
+  #named(): Promise<Store<NamedPatients>> {
+    return this.#context.store('subscription-patients', {
+      bytesMax: 1024 * 1024,
+      patientsOf: (named) => Object.values(named),
+      remove: (id, named, ended) => {
+        const { grant } = this.#all.get(id) ?? {}
+        return grant
+          ? this.#exclusive(grant, () => this.#forgetErased(id, named, ended))
+          : this.#remove(id)
+      },
+    })
+  }
+
   #store(): Promise<Store<Subscription>> {
-    return this.#context.store('subscriptions')
+    return this.#context.store('subscriptions', { patientsOf: 'dependent' })
   }
 }

@@ -88,12 +88,28 @@ export class Journal {
         return { ...rest, bytes: new TextEncoder().encode(text) }
       }),
     }))
-    await (await import('./commit.ts')).replay(this.#context, changes)
+    const { replay } = await import('./commit.ts')
+    const failures = new Map<number, unknown>()
+    for (const [at, change] of changes.entries())
+      await replay(this.#context, [change]).catch((error: unknown) => failures.set(at, error))
+    if (failures.size > 0) {
+      // What is in a chart by now can be erased there, so no copy of it may stay here.
+      const left = charts.filter((_, at) => failures.has(at))
+      if (left.length < charts.length) await store.put(key, { atMs, charts: left })
+      throw [...failures.values()][0]
+    }
     await store.delete(key)
     this.#context.logger.info({ charts: charts.length }, 'finished an interrupted FHIR transaction')
   }
 
   #open(): Promise<Store<Entry>> {
-    return this.#context.store<Entry>('transactions', ENTRY_BYTES_MAX)
+    return this.#context.store<Entry>('transactions', {
+      bytesMax: ENTRY_BYTES_MAX,
+      patientsOf: ({ charts }) => charts.map(({ account }) => account),
+      without: (entry, ended) => ({
+        ...entry,
+        charts: entry.charts.filter(({ account }) => !ended.hasPatient(account)),
+      }),
+    })
   }
 }

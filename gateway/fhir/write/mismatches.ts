@@ -30,7 +30,12 @@ const KEPT_MS = 30 * DAY_MS
 /** A keyed digest of each refused identity → when it was first sent. */
 type Mismatches = Readonly<Record<string, number>>
 
-const storeOf = (context: GatewayContext): Promise<Store<Mismatches>> => context.store('mismatches')
+/** By `CALLER PATIENT`. */
+export const mismatchStore = (context: GatewayContext): Promise<Store<Mismatches>> =>
+  context.store('mismatches', {
+    patientsOf: (_known, key) => key.split(' ').slice(1),
+    expiresAt: (known) => Math.max(...Object.values(known)) + KEPT_MS,
+  })
 
 /** Saves each message a file read. It changes only under the store's lock for that key. */
 class Cached {
@@ -90,7 +95,7 @@ export async function countMismatch(
 ): Promise<void> {
   const callerAccount = typeof caller === 'string' ? caller : toHex(caller.client.signer().id)
   const who = { caller: callerAccount, patient: toHex(account) }
-  const [store, key] = [await storeOf(context), `${who.caller} ${who.patient}`]
+  const [store, key] = [await mismatchStore(context), `${who.caller} ${who.patient}`]
   const digest = createHmac('sha256', context.secret('mismatches'))
     .update(JSON.stringify([key, splitNotes(identity).identity]))
     .digest('hex')
@@ -125,13 +130,4 @@ function limited(known: Mismatches): Refusal {
       `patient, so no others are compared before ${day.slice(0, 10)}; ` +
       'resources that refer to Patient/ID are still taken',
   )
-}
-
-export async function dropOldMismatches(context: GatewayContext): Promise<void> {
-  const store = await storeOf(context)
-  for await (const [key] of store.entries()) {
-    await store.exclusive(key, async () => {
-      if (Object.keys(recent(await store.get(key))).length === 0) await store.delete(key)
-    })
-  }
 }

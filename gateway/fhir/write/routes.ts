@@ -7,11 +7,10 @@ import { authenticate, refuseApplications } from '../http.ts'
 import { Unfiled } from '../unfiled.ts'
 import { Journal } from './journal.ts'
 import { WriteLoad } from './load.ts'
-import { dropOldMismatches } from './mismatches.ts'
+import { mismatchStore } from './mismatches.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
 const JOURNAL_PAUSE_MS = 2000
-const SWEEP_MS = 3_600_000
 
 type Handler = (request: FastifyRequest, reply: FastifyReply) => Promise<unknown>
 
@@ -68,8 +67,7 @@ export async function serveWrites(
   { ingest, bulkImport }: Readonly<Record<'ingest' | 'bulkImport', Handler>>,
 ): Promise<void> {
   context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
-  context.every('mismatches', SWEEP_MS, () => dropOldMismatches(context))
-  context.every('uploads', SWEEP_MS, () => context.service(Unfiled).dropOldUploads())
+  context.keepSwept(mismatchStore(context), context.service(Unfiled).store())
   const load = new WriteLoad()
   const route = (
     server: FastifyInstance,

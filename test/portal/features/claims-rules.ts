@@ -1,6 +1,6 @@
 // What the gateways refuse or deny, with patients of their own at two hospitals.
 import { readFileSync } from 'node:fs'
-import { erasePatient } from '../../../client/actions/erase.ts'
+import { erasePatient, eraseRecords } from '../../../client/actions/erase.ts'
 import { parseResource } from '../../../client/charts/bundle.ts'
 import {
   createClient,
@@ -19,6 +19,7 @@ import {
 } from '../../../client/portal/index.ts'
 import { enrol } from '../../../institution/enrolment.ts'
 import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { eventually } from '../../helpers/dev.ts'
 
 const example = (name) =>
   readFileSync(new URL(`../../../examples/claims/${name}`, import.meta.url), 'utf8')
@@ -187,6 +188,19 @@ export async function claimRules(t, network) {
     'Claim active',
     'ClaimResponse cancelled',
   ])
+
+  const { record } = (await billsInChart(dead)).find(
+    ({ descriptor }) =>
+      descriptor.resourceType === 'Claim' && restricted.claim.id.startsWith(descriptor.id),
+  )
+  await eraseRecords(dead.client, [record])
+  for (const office of [third, payer]) {
+    await eventually(
+      () => office.show(restricted.claim.id),
+      ({ details }) => details === undefined,
+    )
+    t.ok((await office.show(other.id)).details, 'only the copies of the erased claim go')
+  }
 
   await erasePatient(alex.client)
   for (const office of [second, payer]) t.equal((await office.show(id)).details, undefined)

@@ -1,0 +1,129 @@
+/**
+ * Applies one store's lifetime. It reads the store once after a start, hears of every write, and
+ * keeps each value's patients and expiry in memory. So a sweep opens only the values that are due.
+ *
+ * A value is compared with all erasures, and not only with new ones. That covers restored data, and
+ * a request that began before an erasure and writes after it.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { Ended, Lifetime } from './lifetime.ts'
+import type { Store } from './store.ts'
+
+const RESCAN_PAUSE_MS = 60_000
+
+export interface Erased extends Omit<Ended, 'hasTime'> {
+  /** The chart of each erasure, in order. It only grows, until another array replaces it. */
+  readonly charts: readonly string[]
+}
+
+export class StoreSweep<T> {
+  readonly lifetime: Lifetime<T>
+  readonly #store: Store<T>
+  readonly #signal: AbortSignal
+  readonly #patients = new Map<string, readonly string[]>()
+  readonly #expiries = new Map<string, number>()
+  /** For a store with `keyOf`: the key of each erased patient → her account. */
+  readonly #erasedKeys = new Map<string, string>()
+  /** The keys that have yet to be compared with the erasures. */
+  readonly #unchecked = new Set<string>()
+  #seen: { readonly charts: readonly string[]; readonly count: number } | undefined
+  #scanAtMs: number
+
+  constructor(lifetime: Lifetime<T>, store: Store<T>, signal: AbortSignal) {
+    this.lifetime = lifetime
+    this.#store = store
+    this.#signal = signal
+    this.#scanAtMs = typeof lifetime.patientsOf === 'function' || lifetime.expiresAt ? 0 : Infinity
+    store.onChange = (key, value) => this.#note(key, value)
+  }
+
+  get patients(): string[] {
+    return [...new Set([...this.#patients.values()].flat())]
+  }
+
+  /** Reads the store, unless that is done. A damaged value must not keep the others from ending. */
+  async scan(onDamaged: () => void): Promise<void> {
+    if (performance.now() < this.#scanAtMs) return
+    this.#scanAtMs = performance.now() + RESCAN_PAUSE_MS
+    for await (const [key, value] of this.#store.entries(onDamaged)) {
+      this.#signal.throwIfAborted()
+      // A write since the start is at least as new as this value.
+      if (!this.#patients.has(key) && !this.#expiries.has(key)) this.#note(key, value)
+    }
+    this.#scanAtMs = Infinity
+  }
+
+  /** `closed` are further patients who count as erased in this store. */
+  async erase(erased: Erased, closed: ReadonlySet<string> = new Set()): Promise<void> {
+    const { patientsOf } = this.lifetime
+    const { charts } = erased
+    const added = charts.slice(this.#seen?.charts === charts ? this.#seen.count : 0)
+    this.#seen = { charts, count: charts.length }
+    if (typeof patientsOf === 'object') {
+      for (const patient of added.filter(erased.hasPatient)) {
+        this.#erasedKeys.set(patientsOf.keyOf(patient), patient)
+        this.#unchecked.add(patientsOf.keyOf(patient))
+      }
+    } else if (added.length + closed.size > 0) {
+      const changed = new Set([...added, ...closed])
+      for (const [key, patients] of this.#patients)
+        if (patients.some((patient) => changed.has(patient))) this.#unchecked.add(key)
+    }
+    const isTouched = (patient: string): boolean =>
+      closed.has(patient) || erased.erasedAtMs(patient) > 0
+    const due = [...this.#unchecked].filter((key) => this.#patientsAt(key).some(isTouched))
+    this.#unchecked.clear()
+    await this.end(due, {
+      hasPatient: (patient) => closed.has(patient) || erased.hasPatient(patient),
+      erasedAtMs: erased.erasedAtMs,
+      hasTime: () => false,
+    })
+  }
+
+  expiredAt(nowMs: number): string[] {
+    return [...this.#expiries].filter(([, atMs]) => atMs <= nowMs).map(([key]) => key)
+  }
+
+  /** A value that fails stays due, and does not hold up the others. */
+  async end(keys: readonly string[], ended: Ended): Promise<void> {
+    const failures: unknown[] = []
+    for (const key of keys) {
+      this.#signal.throwIfAborted()
+      await this.#endOne(key, ended).catch((error: unknown) => {
+        this.#unchecked.add(key)
+        failures.push(error)
+      })
+    }
+    if (failures.length > 0) throw failures[0]
+  }
+
+  async #endOne(key: string, ended: Ended): Promise<void> {
+    const { expiresAt, without, remove } = this.lifetime
+    const value = await this.#store.get(key)
+    if (value === undefined) return this.#note(key, undefined)
+    const isOver =
+      this.#patientsAt(key).some(ended.hasPatient) || ended.hasTime(expiresAt?.(value) ?? Infinity)
+    const whole = isOver ? undefined : value
+    const rest = without ? await without(value, ended, key) : whole
+    if (isDeepStrictEqual(rest, value)) return
+    if (rest === undefined && remove) await remove(key, value, ended)
+    // If another write comes first, that write makes the key due again.
+    else await this.#store.swap(key, value, rest)
+  }
+
+  #patientsAt(key: string): readonly string[] {
+    const erased = this.#erasedKeys.get(key)
+    return erased === undefined ? (this.#patients.get(key) ?? []) : [erased]
+  }
+
+  #note(key: string, value: T | undefined): void {
+    const { patientsOf, expiresAt } = this.lifetime
+    for (const index of [this.#patients, this.#expiries, this.#unchecked]) index.delete(key)
+    if (value === undefined) return
+    const atMs = expiresAt?.(value)
+    if (atMs !== undefined) this.#expiries.set(key, atMs)
+    if (typeof patientsOf === 'function')
+      this.#patients.set(key, [...new Set(patientsOf(value, key))])
+    if (this.#patientsAt(key).length > 0) this.#unchecked.add(key)
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Finds the patients whom a subscription's criteria name, and takes erased ones out of them.
+ * An erasure also destroys the way from a record number to the account, so that is looked up before.
+ */
+import type { GatewayContext } from '../../core/context.ts'
+import { findPatientAccount } from '../../core/own-patients.ts'
+import { Aliases } from '../aliases.ts'
+import { splitAt, unescaped } from '../search/matching.ts'
+import { BY_PATIENT } from '../search/query.ts'
+import type { Subscription } from './subscription.ts'
+
+/** `PARAMETER=VALUE` → account, for each single value that names a patient. */
+export type NamedPatients = Readonly<Record<string, string>>
+
+const OF_PATIENT = /^(?:_id|identifier)$/
+
+function partsOf(criteria: string): { type: string; params: [name: string, values: string[]][] } {
+  const [type = '', ...query] = criteria.replace(/^\//, '').split('?')
+  const params = [...new URLSearchParams(query.join('?'))]
+  return { type, params: params.map(([name, text]) => [name, splitAt(text, ',')]) }
+}
+
+/** Looks up only what is not `known`. Identifiers find only this institution's patients. */
+export async function namedPatients(
+  context: GatewayContext,
+  { criteria, grant }: Subscription,
+  known: NamedPatients,
+): Promise<NamedPatients> {
+  const { type, params } = partsOf(criteria)
+  async function accountOf(name: string, value: string): Promise<string | undefined> {
+    const isPatient = (type === 'Patient' ? OF_PATIENT : BY_PATIENT).test(name)
+    if (isPatient && name.endsWith('identifier'))
+      return (
+        await findPatientAccount(
+          context.institution,
+          value.replace(/^\|/, '').slice(0, 200).toWellFormed(),
+        )
+      )?.patient
+    const id = /(?:^|\/)Patient\/([^/]+)$/.exec(value)?.[1] ?? (isPatient ? value : undefined)
+    return id && context.service(Aliases).resolve({ grant }, 'Patient', id)
+  }
+  const named: Record<string, string> = {}
+  for (const [name, values] of params) {
+    for (const value of values) {
+      const account = known[`${name}=${value}`] ?? (await accountOf(name, unescaped(value)))
+      if (account) named[`${name}=${value}`] = account
+    }
+  }
+  return named
+}
+
+/** Undefined if a parameter loses all its values, since leaving it out would match more. */
+export function criteriaWithout(
+  criteria: string,
+  isErased: (naming: string) => boolean,
+): string | undefined {
+  const { type, params } = partsOf(criteria)
+  const rest = new URLSearchParams()
+  let hasChanged = false
+  for (const [name, values] of params) {
+    const left = values.filter((value) => !isErased(`${name}=${value}`))
+    if (left.length === 0) return undefined
+    hasChanged ||= left.length < values.length
+    rest.append(name, left.join(','))
+  }
+  return hasChanged ? `${type}?${rest}` : criteria
+}
