@@ -38,6 +38,7 @@ import type { HealthCheck } from './health/checks.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
+import { eraseLeftovers } from './links/leftovers.ts'
 import { buildLookups, builtPart } from './lookup/build.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
@@ -122,7 +123,7 @@ export class Custodian {
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
     this.#keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
     const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
-    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
+    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), eraseLinked: (subject) => eraseLeftovers({ client, logger, signal: this.#stopping.signal }, subject), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const mayAnswer = async (): Promise<void> => void await Promise.all([erasuresApplied(), this.#patients.requireAll(ERASURE_WAIT_MS)])
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })

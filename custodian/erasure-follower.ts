@@ -1,6 +1,9 @@
 /**
  * Follows the ledger's erasures for a custodian: destroys its keys, and brings its own and the
  * nodes' confirmations to the ledger. The cursor moves last, so a crash only causes a repeat.
+ *
+ * The custodian confirms an erasure only when the originals and files that go with it are erased
+ * too. So the ledger itself shows which of that work is left, even to a recovered custodian.
  */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -9,7 +12,8 @@ import type { Client } from '../client/create-client.ts'
 import { collectConfirmations } from '../client/packs/erasure-receipts.ts'
 import { Changes } from '../host/changes.ts'
 import { CLEANUP_SCHEDULE, repeat } from '../host/repeat.ts'
-import { fromHex, toHex } from '../primitives/bytes.ts'
+import { equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
+import { COPY_KEY_PREFIX } from '../primitives/calls/chart-log.ts'
 import type { ErasureScope } from '../primitives/calls/erasures.ts'
 import { errorCode, SteleError } from '../primitives/error.ts'
 import type { Logger } from '../primitives/ports.ts'
@@ -26,6 +30,9 @@ const BATCH = 64
 /** The wait between attempts to confirm doubles up to this. */
 const CONFIRM_WAIT_MS_MAX = 60_000
 
+const erasesOnlyCopies = ({ all, records }: ErasureScope): boolean =>
+  !all && records.every((id) => equalBytes(id.subarray(0, COPY_KEY_PREFIX.length), COPY_KEY_PREFIX))
+
 export interface ErasureFollowerOptions {
   readonly directory: string
   readonly member: number
@@ -39,6 +46,8 @@ export interface ErasureFollowerParts {
   readonly logger: Logger
   /** Destroys what is kept outside `keys`, before the erasures are confirmed. */
   readonly alsoErase?: (erasures: readonly ErasureScope[]) => Promise<void>
+  /** Erases what goes with a patient's erased records. */
+  readonly eraseLinked?: (subject: Uint8Array) => Promise<void>
   /** Called for each erasure once it is applied. */
   readonly onApplied?: (subject: Uint8Array) => void
   /** Default: proofs from the client's node. */
@@ -52,6 +61,7 @@ export class ErasureFollower {
   readonly #client: Client
   readonly #onApplied: ErasureFollowerParts['onApplied']
   readonly #alsoErase: ErasureFollowerParts['alsoErase']
+  readonly #eraseLinked: ErasureFollowerParts['eraseLinked']
   readonly #parts: DestroyParts
   readonly #cursor: ErasureCursor
   readonly #stop = new AbortController()
@@ -59,19 +69,31 @@ export class ErasureFollower {
   readonly #nodeChanges: Changes | undefined
   /** Notified when erasures have been applied, and so await their confirmation. */
   readonly #batches = new Changes()
+  /** For each erasure that leaves nothing more to erase: the count to apply before confirming it. */
+  readonly #confirmFrom = new Map<string, number>()
   #isApplied = false
   #confirming = { atMs: 0, waitMs: 0 }
   #running: Promise<unknown> | undefined
 
   constructor(
     options: ErasureFollowerOptions,
-    { client, keys, logger, alsoErase, onApplied, state, changes }: ErasureFollowerParts,
+    {
+      client,
+      keys,
+      logger,
+      alsoErase,
+      eraseLinked,
+      onApplied,
+      state,
+      changes,
+    }: ErasureFollowerParts,
   ) {
     this.#options = options
     this.#client = client
     this.#nodeChanges = changes
     this.#onApplied = onApplied
     this.#alsoErase = alsoErase
+    this.#eraseLinked = eraseLinked
     this.#parts = {
       keys,
       logger,
@@ -145,6 +167,7 @@ export class ErasureFollower {
         if (await this.#confirmOne(id)) done.add(toHex(id))
       }
     } finally {
+      for (const id of done) this.#confirmFrom.delete(id)
       if (done.size > 0) {
         await this.#cursor.update(({ unconfirmed }) => ({
           unconfirmed: unconfirmed.filter((id) => !done.has(toHex(id))),
@@ -177,6 +200,7 @@ export class ErasureFollower {
     const { count } = this.#cursor.saved
     if (count === 0) return
     if (this.#cursor.endsWith(await listedAt(this.#parts.state.values, count - 1))) return
+    this.#confirmFrom.clear()
     await this.#cursor.update(() => ({ count: 0, last: null, unconfirmed: [] }))
   }
 
@@ -187,6 +211,7 @@ export class ErasureFollower {
     await destroyErased(this.#parts, erasures)
     await this.#alsoErase?.(erasures)
     for (const { subject } of erasures) this.#onApplied?.(subject)
+    for (const { id } of erasures.filter(erasesOnlyCopies)) this.#confirmFrom.set(toHex(id), 0)
     const ids = erasures.map(({ id }) => id)
     await this.#cursor.update(({ unconfirmed }) => ({
       count,
@@ -214,12 +239,33 @@ export class ErasureFollower {
     const { member } = this.#options
     const found = await collectConfirmations(this.#client, erasure, this.#call)
     if (!found.custodians.includes(member)) return true
-    if (found.receipts.length > 0 || !found.row.custodians.includes(member)) {
+    const isConfirmed = found.row.custodians.includes(member)
+    if (!isConfirmed && !(await this.#destroyLinked(erasure, found.row.subject))) return false
+    if (found.receipts.length > 0 || !isConfirmed) {
       const args = { erasure, own: true, receipts: [...found.receipts] }
       const call = { contract: 'charts', call: 'confirmErasure', args } as const
       await sendAndWait(this.#client, call, { signal: this.#stop.signal })
     }
     return found.missing.length === 0
+  }
+
+  /** True once this custodian has destroyed the keys of what goes with an erasure at once. */
+  async #destroyLinked(erasure: Uint8Array, subject: Uint8Array): Promise<boolean> {
+    // The institution's own chart has no patient's records, and erases held messages routinely.
+    if (!this.#eraseLinked || equalBytes(subject, this.#client.signer().id)) return true
+    const id = toHex(erasure)
+    if (!this.#confirmFrom.has(id)) {
+      try {
+        await this.#eraseLinked(subject)
+      } catch (error) {
+        this.#stop.signal.throwIfAborted()
+        // One chart must not hold up the confirmations of the others.
+        this.#parts.logger.warn({ erasure: id, error }, 'linked records are not erased yet')
+        return false
+      }
+      this.#confirmFrom.set(id, (await this.#listEnd('linearizable')).count)
+    }
+    return this.#cursor.saved.count >= this.#confirmFrom.get(id)!
   }
 
   async #cleanUp(): Promise<void> {

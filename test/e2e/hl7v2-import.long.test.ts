@@ -2,10 +2,13 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { eraseRecords, getErasureStatus } from '../../client/index.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { historyOf } from '../../primitives/calls/chart-log.ts'
 import { message, obr, obx } from '../helpers/hl7v2.ts'
 import { startSearchScene } from '../helpers/search-scene.ts'
 
@@ -51,4 +54,18 @@ t.test('results are stored, corrected and never rolled back', async (t) => {
   t.same(subjects, [toHex(patient.id), toHex(patient.id)], 'the old identifier finds the account')
   const stranger = result.replace('B-100', 'B-200').replace('Aldous^Nora', 'Torvik^Emil')
   await t.rejects(put(stranger), { code: 'PATIENT_MISMATCH' })
+
+  await t.test('an erasure is complete only when the messages are destroyed too', async (t) => {
+    const records = [fromHex(recordOf(first, 'Observation'))]
+    const { erasures } = await eraseRecords(patient.client, records)
+    t.ok((await getErasureStatus(patient.client, erasures[0].id, { waitMs: 60_000 })).complete)
+    const { chart } = await getChartLog(patient.client, patient.id)
+    const entryOf = (stored, type) => historyOf(chart, fromHex(recordOf(stored, type))).at(-1)
+    for (const stored of [first, second]) {
+      const { state, pack, slot } = entryOf(stored, 'DocumentReference')
+      const kept = await hospitals[0].door.packNotes(pack.pack)
+      t.same([state, kept.some((each) => each.slot === slot)], ['erased', false])
+    }
+    t.equal(entryOf(first, 'DiagnosticReport').state, 'live')
+  })
 })

@@ -1,0 +1,130 @@
+/**
+ * Erases the originals, files and drugs that go with erased records (docs/reference/spec/links.md).
+ * It works from the logs alone and remembers nothing, so it can be repeated at any time.
+ */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { Client } from '../../client/create-client.ts'
+import { causeOf } from '../../client/failed-call.ts'
+import { withRoom } from '../../client/packs/chart-index.ts'
+import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
+import { announcedBy, undoneIn } from '../../primitives/calls/announcements.ts'
+import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { leftoverOf, linkedFold, type Leftover } from '../../primitives/calls/record-links.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { retry } from '../../primitives/retry.ts'
+
+/** Few, because a call that costs too much holds up all of the institution's transactions. */
+const RECORDS_PER_CALL = 16
+/** Outlasts the longest wait that a node imposes after such a call. */
+const THROTTLED = { attempts: 70, pauseMs: 1_000 } as const
+
+export interface LeftoverParts {
+  /** Signs as the institution. */
+  readonly client: Client
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+/** The records of one `eraseLinked` call. */
+export interface Leftovers {
+  readonly subject: Uint8Array
+  readonly link: Leftover
+  readonly records: Uint8Array[]
+}
+
+/** The log of an account, then those of the accounts merged with it. Empty for another member's. */
+export async function mergedLogs(
+  { client, signal }: Omit<LeftoverParts, 'logger'>,
+  subject: Uint8Array,
+): Promise<ChartLog[]> {
+  const own = await followChartLog(client, subject, { signal }).catch((error: unknown) => {
+    if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+  })
+  if (own === undefined) return []
+  const logs = [own]
+  for (const account of own.merged ?? []) {
+    if (account === toHex(subject)) continue
+    logs.push(await followChartLog(client, fromHex(account), { signal }))
+  }
+  return logs
+}
+
+export const hasErasure = ({ head, chart }: ChartLog): boolean =>
+  head.erased || chart.lastErasure >= 0
+
+/** The records that wait for their erasure, or that an undo has saved since the chart's last one. */
+function decidedIn({ chart, rows }: ChartLog): Set<string> {
+  const undone = undoneIn(rows.slice(chart.lastErasure + 1))
+  const saved = rows
+    .filter(({ transaction }) => undone.has(bytesToText(transaction)))
+    .flatMap((row) => announcedBy(row) ?? [])
+  return new Set([...chart.waiting.keys(), ...saved.map(bytesToText)])
+}
+
+/** One `added` record would make a whole call wait, so the two kinds never share a call. */
+export function findLeftovers(logs: readonly ChartLog[]): Leftovers[] {
+  if (!logs.some(hasErasure)) return []
+  const folds = logs.map(({ chart }) => linkedFold(chart))
+  return logs.flatMap((log, at) => {
+    const { chart } = log
+    const others = folds.toSpliced(at, 1)
+    const decided = decidedIn(log)
+    const calls: Leftovers[] = []
+    for (const history of chart.histories.values()) {
+      const link = leftoverOf(folds[at]!, history, () => others)
+      if (link === undefined) continue
+      const record = recordIdOf(chart, history[0]!)
+      if (link === 'added' && (chart.isClosed || decided.has(bytesToText(record)))) continue
+      const call = calls.findLast((each) => each.link === link)
+      if (call !== undefined && call.records.length < RECORDS_PER_CALL) call.records.push(record)
+      else calls.push({ subject: chart.subject, link, records: [record] })
+    }
+    return calls
+  })
+}
+
+/**
+ * Goes on until nothing is left, since an erased document may leave its file over. A call fails
+ * if the chart has changed under it, and the caller tries again.
+ */
+export async function eraseLeftovers(parts: LeftoverParts, subject: Uint8Array): Promise<void> {
+  for (;;) {
+    let count = 0
+    for (const call of findLeftovers(await mergedLogs(parts, subject)))
+      count += await erase(parts, call)
+    if (count === 0) return
+    parts.logger.info({ account: toHex(subject), count }, 'linked records erased')
+  }
+}
+
+/** Returns how many records it erased or announced. */
+async function erase(
+  parts: LeftoverParts,
+  { subject, records }: Omit<Leftovers, 'link'>,
+  call: 'eraseLinked' | 'erase' = 'eraseLinked',
+): Promise<number> {
+  const { client, signal } = parts
+  const send = (): Promise<unknown> =>
+    sendAndWait(client, { contract: 'charts', call, args: { subject, records } }, { signal })
+  try {
+    await retry(() => withRoom(client, subject, { signal }, send), {
+      ...THROTTLED,
+      signal,
+      when: (error) => errorCode(error) === 'ACCOUNT_THROTTLED',
+    })
+    return records.length
+  } catch (error) {
+    const cause = causeOf(error)
+    // Links mean nothing before protocol 4.
+    if (cause === 'ALREADY_DONE' || cause === 'CALL_UNKNOWN') return 0
+    if (cause !== 'TX_COST_TOO_HIGH' || call === 'erase') throw error
+  }
+  // The contract cannot check so many links, so this erasure waits like any other.
+  if (records.length === 1) return erase(parts, { subject, records }, 'erase')
+  let count = 0
+  for (const record of records) count += await erase(parts, { subject, records: [record] })
+  return count
+}
