@@ -180,10 +180,12 @@ await t.test('an upload follows the document that cites it', LONG, async (t) => 
   t.same(await found(`Binary?patient=${me}`, 2), [url], "the other has its document's level")
   t.equal((await download(1, closed)).text, 'Sleeps well.')
   const filed = await upload('Eats well.', { 'x-security-context': note })
-  t.equal((await download(2, filed)).headers.get('x-security-context'), note)
+  t.equal((await download(1, filed)).text, 'Eats well.')
+  t.equal(await statusAt(2, 'GET', filed), 404, 'no record cites it yet')
   const telling = await upload('Takes dolutegravir for HIV.', { 'x-security-context': me })
   const [plain, sensitive] = [await create(citing(filed)), await create(citing(telling))]
   t.same([await statusAt(2, 'GET', plain), await statusAt(2, 'GET', sensitive)], [200, 404])
+  t.equal((await download(2, filed)).headers.get('x-security-context'), note)
 
   const { headers } = await net.fhir(
     2,
