@@ -47,7 +47,7 @@ async function newSite(t) {
 
 t.test('a store in the database behaves as a map, and shows nothing', async (t) => {
   const { contextOf, sql } = await newSite(t)
-  const store = await contextOf(randomBytes(32)).store('things', 2 ** 24)
+  const store = await contextOf(randomBytes(32)).store('things', { bytesMax: 2 ** 24 })
   const model = { large: 'x'.repeat(9_000_000) }
   await store.put('large', model.large)
   for (let step = 0, seed = 7; step < 700; step++) {
@@ -63,6 +63,22 @@ t.test('a store in the database behaves as a map, and shows nothing', async (t) 
   await sql(`UPDATE stele_rows SET bytes = (SELECT bytes FROM stele_rows
     WHERE length(bytes) BETWEEN 33 AND 999 LIMIT 1) WHERE length(bytes) > 999`)
   await t.rejects(store.get('large'), { code: 'KEY_STORE_DAMAGED' }, "another row's bytes")
+})
+
+t.test("the next gateway erases the last one's values, beside damaged rows", async (t) => {
+  const { contextOf, sql } = await newSite(t)
+  const key = randomBytes(32)
+  const earlier = await contextOf(key).store('things')
+  await earlier.put('damaged', 'ana')
+  await sql("UPDATE stele_rows SET bytes = bytes || 'x'::bytea WHERE path LIKE 'things/files/%'")
+  for (const patient of ['ana', 'bo']) await earlier.put(patient, patient)
+  const context = contextOf(key)
+  const store = await context.store('things', { patientsOf: (patient) => [patient] })
+  const sweep = context.sweeps.get('things')
+  let damaged = 0
+  await sweep.scan(() => damaged++)
+  await sweep.erase({ charts: ['ana'], hasPatient: (each) => each === 'ana', erasedAtMs: () => 1 })
+  t.strictSame([damaged, await store.get('ana'), await store.get('bo')], [1, undefined, 'bo'])
 })
 
 t.test('a wrong setting is named, and only an absent server is waited for', async (t) => {
