@@ -1,0 +1,280 @@
+// The ways in. `send(scene, story, copy)` sends the story's facts, and returns the answers.
+//
+// `kinds` are the facts that a route can carry, and `covers` its entries in surface.ts. A route
+// `lacks` what some closings need: a `code`, a `label` and an identifier that the sender has chosen,
+// or a sensitive `topic`.
+import assert from 'node:assert/strict'
+import * as portal from '../../client/portal/index.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { eventually } from '../helpers/dev.ts'
+import { exchange, framed } from '../helpers/mllp.ts'
+import { enrolPhysician } from '../helpers/physician.ts'
+import * as facts from './facts.ts'
+
+const ANY = ['result', 'problem', 'letter', 'prescription']
+const HL7 = 'x-application/hl7-v2+er7'
+
+async function write({ net }, ...request) {
+  const answer = await net.fhir(1, ...request)
+  assert.ok(answer.status < 500 && answer.status !== 429, `${answer.status} ${answer.text}`)
+  return { ...answer, isRefused: answer.status >= 400 }
+}
+
+export const ingest = (scene, text, type = HL7) =>
+  write(scene, 'POST', '$ingest', text, { 'content-type': type })
+
+async function mllp({ mllpPort }, message) {
+  const [{ code, text }] = await exchange(mllpPort, framed(message))
+  assert.notEqual(code, 'AR', text)
+  return { text, isRefused: code !== 'AA' }
+}
+
+async function recordPut(scene, ...args) {
+  const { code, stdout, stderr } = await scene.command('record', 'put', ...args)
+  return { text: stdout + stderr, isRefused: code !== 0 }
+}
+
+async function upload({ turns }, send) {
+  try {
+    return { text: JSON.stringify(await turns.run('upload', send)), isRefused: false }
+  } catch (error) {
+    if (!(error instanceof SteleError) || error.retryable) throw error
+    return { text: `${error.code} ${error.message}`, isRefused: true }
+  }
+}
+
+const inOrder = (items, send) => Array.fromAsync(items, send)
+const conditionOf = (fact) => `identifier=${facts.FACT_IDS}|${fact.id}`
+const resourceOf = (story, fact, cited) =>
+  facts.resourceOf(story, fact, `Patient/${story.account}`, cited)
+
+/** One request for each fact. */
+const single = (entry, requestOf) => ({
+  kinds: ANY,
+  covers: [entry],
+  send: (scene, story) =>
+    inOrder(story.facts, (fact) => write(scene, ...requestOf(fact, resourceOf(story, fact)))),
+})
+
+const bundle = (type) => ({
+  kinds: ANY,
+  covers: ['POST /fhir'],
+  async send(scene, story, copy) {
+    const entry = story.facts.map((fact) => ({
+      fullUrl: `urn:uuid:${facts.uuidOf(fact.id, copy)}`,
+      resource: resourceOf(story, fact),
+      request: { method: 'POST', url: fact.type },
+    }))
+    const answer = await write(scene, 'POST', '', { resourceType: 'Bundle', type, entry })
+    return [{ ...answer, isRefused: answer.isRefused || /"status":"4/.test(answer.text) }]
+  },
+})
+
+const binary = (headersOf) => ({
+  kinds: ['letter'],
+  covers: ['POST /fhir/:type'],
+  send: (scene, story) =>
+    inOrder(story.facts, async (fact) => {
+      const headers = { 'content-type': 'application/pdf', ...headersOf(story) }
+      const file = await write(scene, 'POST', 'Binary', facts.pdfWith(fact), headers)
+      if (file.isRefused) return file
+      return write(scene, 'POST', fact.type, resourceOf(story, fact, `Binary/${file.json.id}`))
+    }),
+})
+
+/** A file that a person adds under a new id is a new document, so each copy is a retry. */
+const portalDocument = (authorOf, contentOf) => ({
+  kinds: ['letter'],
+  covers: ['document_add'],
+  lacks: ['code', 'label'],
+  async send(scene, story) {
+    story.author ??= await authorOf(scene, story)
+    return inOrder(story.facts, (fact) => {
+      const document = { id: facts.uuidOf(fact.id), patient: story.patient.id, title: fact.text }
+      const content = contentOf(story, fact)
+      return upload(scene, () =>
+        portal.addDocument(story.author, scene.portal, { ...document, ...content }),
+      )
+    })
+  },
+})
+const scanOf = (kind) => (story, fact) => ({
+  kind,
+  date: story.time.slice(0, 10),
+  files: [facts.pdfWith(fact)],
+})
+
+/** The formats that have an original. `write` returns one or more texts. */
+const FORMATS = {
+  ORU: { kinds: ['result', 'letter'], write: (story, copy) => [facts.oruOf(story, copy)] },
+  'ORU and correction': {
+    kinds: ['result'],
+    write: (story, copy) =>
+      [false, true].map((isCorrection) => facts.oruOf(story, copy, { isCorrection })),
+  },
+  'ORU with printout': {
+    kinds: ['result'],
+    write: (story, copy) => [facts.oruOf(story, copy, { withPrintout: true })],
+  },
+  ADT: { kinds: ['problem'], write: (story, copy) => [facts.adtOf(story, copy)] },
+  RDE: { kinds: ['prescription'], write: (story, copy) => [facts.rdeOf(story, copy)] },
+  MDM: {
+    kinds: ['letter'],
+    write: (story, copy) => story.facts.map((fact) => facts.mdmOf(story, copy, fact)),
+  },
+  'C-CDA': {
+    kinds: ['problem', 'result'],
+    type: 'application/xml',
+    extension: 'xml',
+    write: (story, copy) => [facts.ccdaOf(story, copy)],
+  },
+}
+
+const CARRIERS = {
+  $ingest: {
+    covers: ['POST /fhir/$ingest'],
+    carry: (scene, text, { type }) => ingest(scene, text, type),
+  },
+  MLLP: { covers: ['MLLP'], carry: mllp },
+  'record put': {
+    covers: ['stele record put'],
+    carry: (scene, text, { name }) => recordPut(scene, '--fhir', scene.file(name, text)),
+  },
+  'portal import': {
+    covers: ['startImport', 'importStatus'],
+    carry(scene, text, { name }) {
+      const file = { name, bytes: Buffer.from(text) }
+      return upload(scene, () =>
+        portal.runImport(scene.office, scene.portal, file, { enrol: true }),
+      )
+    },
+  },
+}
+
+function carried({ kinds, type, extension = 'hl7', lacks = ['label'], write: textsOf }, carrier) {
+  const { covers, carry } = CARRIERS[carrier]
+  const send = (scene, story, copy) =>
+    inOrder(textsOf(story, copy), (text) =>
+      carry(scene, text, { type, name: `${story.number}.${extension}` }),
+    )
+  return { kinds, covers, lacks, send }
+}
+
+const by = (format, ...carriers) =>
+  Object.fromEntries(
+    carriers.map((each) => [`${format} by ${each}`, carried(FORMATS[format], each)]),
+  )
+
+const COLLECTION = {
+  kinds: ANY,
+  extension: 'json',
+  lacks: [],
+  write: (story) => [facts.collectionOf(story)],
+}
+
+/** The first message has another name and birth date, so it waits until the office files it. */
+async function sendHeld(scene, story, copy) {
+  const message = facts.oruOf(story, copy)
+  if (story.wasHeld) return [await mllp(scene, message)]
+  story.wasHeld = true
+  const answer = await mllp(scene, message.replace(/Aldous\^\w+\|\|\d+/, 'Marlowe^Ida||19610203'))
+  assert.match(answer.text, /MESSAGE_HELD/)
+  async function findHeld() {
+    const { items } = await portal.listHeldMessages(scene.office, scene.portal)
+    return items.find(({ controlId }) => controlId.startsWith(`${story.number}-`))
+  }
+  const { id } = await eventually(findHeld, Boolean)
+  const choice = { choice: 'patient', account: story.account }
+  await portal.decideHeldMessage(scene.office, scene.portal, id, choice)
+  await eventually(findHeld, (held) => held === undefined)
+  return [answer]
+}
+
+export const ROUTES = {
+  create: single('POST /fhir/:type', (fact, resource) => ['POST', fact.type, resource]),
+  update: single('PUT /fhir/:type/:id', ({ type, id }, resource) => [
+    'PUT',
+    `${type}/${id}`,
+    { ...resource, id },
+  ]),
+  'conditional create': single('POST /fhir/:type', (fact, resource) => [
+    'POST',
+    fact.type,
+    resource,
+    { 'if-none-exist': conditionOf(fact) },
+  ]),
+  'conditional update': single('PUT /fhir/:type', (fact, resource) => [
+    'PUT',
+    `${fact.type}?${conditionOf(fact)}`,
+    resource,
+  ]),
+  // One forbidden entry refuses a whole transaction.
+  transaction: { ...bundle('transaction'), isAtomic: true },
+  batch: bundle('batch'),
+  // An upload that no record cites belongs to no patient, and waits at the gateway for a day.
+  'uploaded Binary': { ...binary(() => ({})), unfiled: 'when refused' },
+  'Binary in the chart': binary(({ account }) => ({ 'x-security-context': `Patient/${account}` })),
+  'catalogue Medication': {
+    kinds: ['prescription'],
+    covers: ['PUT /fhir/:type/:id'],
+    // The catalogue refuses a sensitive drug. Its entries belong to no patient, and stay.
+    lacks: ['topic'],
+    unfiled: 'always',
+    send: (scene, story) =>
+      inOrder(story.facts, async (fact) => {
+        const drug = `Medication/${fact.id}`
+        await scene.ok(1, 'PUT', drug, { ...facts.medicationOf(fact), id: fact.id })
+        return write(scene, 'POST', fact.type, resourceOf(story, fact, drug))
+      }),
+  },
+  'FHIR document': {
+    kinds: ANY,
+    covers: ['POST /fhir', 'POST /fhir/:type', 'POST /fhir/$ingest'],
+    async send(scene, story, copy) {
+      const path = ['Bundle', '', '$ingest'][story.index % 3]
+      const headers = { prefer: 'return=OperationOutcome' }
+      return [await write(scene, 'POST', path, facts.documentOf(story, copy), headers)]
+    },
+  },
+  $import: {
+    kinds: ANY,
+    covers: ['POST /fhir/$import'],
+    async send(scene, story) {
+      const headers = { 'content-type': 'application/fhir+ndjson' }
+      return [await write(scene, 'POST', '$import', facts.ndjsonOf(story), headers)]
+    },
+  },
+  'first load': {
+    kinds: ANY,
+    covers: ['stele record put'],
+    async send(scene, story) {
+      const file = scene.file(`${story.number}.ndjson`, facts.ndjsonOf(story))
+      const options = ['--first-load', '--without-erased', '--threads', '1']
+      return [await recordPut(scene, '--fhir', file, ...options)]
+    },
+  },
+  'FHIR by record put': carried(COLLECTION, 'record put'),
+  'FHIR by portal import': carried(COLLECTION, 'portal import'),
+  ...by('ORU', '$ingest', 'MLLP', 'record put', 'portal import'),
+  ...by('ORU and correction', '$ingest', 'MLLP'),
+  ...by('ORU with printout', '$ingest'),
+  ...by('ADT', 'MLLP'),
+  ...by('RDE', '$ingest'),
+  ...by('MDM', 'MLLP'),
+  ...by('C-CDA', '$ingest', 'record put', 'portal import'),
+  'held ORU': {
+    kinds: ['result'],
+    covers: ['feed.held', 'feed.decide'],
+    lacks: ['label'],
+    send: sendHeld,
+  },
+  'portal letter': {
+    ...portalDocument(
+      async ({ net }) => (await enrolPhysician(net, 1)).client,
+      (_story, { text }) => ({ kind: 'letter', text }),
+    ),
+    isByStaff: true,
+  },
+  'portal scan': { ...portalDocument(({ office }) => office, scanOf('scan')), isByStaff: true },
+  "patient's upload": portalDocument((_scene, { patient }) => patient.client, scanOf('own')),
+}
