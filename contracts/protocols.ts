@@ -12,6 +12,7 @@ import { claims } from './claims/contract.ts'
 import { claimsV2 } from './claims/version-2.ts'
 import { coin } from './coin/contract.ts'
 import { coinV2 } from './coin/version-2.ts'
+import { withOptOut } from './consent/carry-opt-out.ts'
 import { consentV2 } from './consent/version-2.ts'
 import { consentV3 } from './consent/version-3.ts'
 import { credentials } from './credentials/contract.ts'
@@ -77,7 +78,7 @@ const THIRD: readonly Contract[] = [
 ]
 
 /** The versions that protocol 4 adds. */
-const FOURTH: readonly Contract[] = [chartsV3]
+const FOURTH: readonly Contract[] = [chartsV3, withOptOut(consentV3)]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

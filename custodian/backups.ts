@@ -13,7 +13,7 @@ import { causeOf, resultOf } from '../client/failed-call.ts'
 import { withRoom } from '../client/packs/chart-index.ts'
 import { repeat } from '../host/repeat.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../primitives/bytes.ts'
-import { historyOf, recordIdOf } from '../primitives/calls/chart-log.ts'
+import { historyOf, isBackupCopy, recordIdOf, tagsOf } from '../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../primitives/calls/charts.ts'
 import { errorCode } from '../primitives/error.ts'
@@ -32,10 +32,12 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from './before-upgrade.ts'
+import { directoryKeyOf } from './directory-key.ts'
 import type { AccountLabels, Mark } from './labels/account-labels.ts'
 import { labelsOf } from './labels/items.ts'
 import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from './master-key.ts'
+import { blocksOf, sealBlocks, type Block } from './tombstones/blocks.ts'
 
 export const BACKUP_TIMES = {
   /** The background task waits until importers have been silent this long, in ms. */
@@ -272,8 +274,11 @@ export class Backups {
     // The copy is stored at the log's revision, so it reflects every erasure below it.
     const files = divideFile({ identity, labels: withoutErased(labels, log) })
     const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))
+    const tags = await this.#tombstoneTags(log, blocksOf(identity, tagKey))
     const stored =
-      base === undefined ? await this.#replaceAll(log, parts) : await this.#store(log, parts)
+      base === undefined
+        ? await this.#replaceAll(log, parts, tags)
+        : await this.#store(log, parts, tags)
     const copies = [...(base ?? []), ...stored.map(toHex)]
     await keys.patients.labels.backedUp(subject, snapshot, {
       digest,
@@ -283,13 +288,26 @@ export class Backups {
     return true
   }
 
+  /** The blocks that no earlier copy has. Tags stay on the ledger when their copy is erased. */
+  async #tombstoneTags({ chart }: ChartLog, blocks: readonly Block[]): Promise<Uint8Array[]> {
+    const { client, keys } = this.#parts
+    if (equalBytes(chart.subject, client.signer().id)) return []
+    const known = new Set(chart.entries.filter(isBackupCopy).flatMap(tagsOf).map(toHex))
+    const key = await directoryKeyOf(keys, client.signer())
+    return sealBlocks(key, chart.subject, blocks).filter((tag) => !known.has(toHex(tag)))
+  }
+
   #isImporting({ head, rows }: ChartLog): boolean {
     if (head.pending === null) return false
     return this.#parts.client.nowMs() - Number(rows.at(-1)!.timeMs) < this.#times.overdueMs
   }
 
   /** The erasures follow the new copy in the chain, so none is final before it. */
-  async #replaceAll(log: ChartLog, parts: readonly Content[]): Promise<Uint8Array[]> {
+  async #replaceAll(
+    log: ChartLog,
+    parts: readonly Content[],
+    tags: readonly Uint8Array[],
+  ): Promise<Uint8Array[]> {
     const known = await this.#knownCopies(log)
     const newest = known.at(-1)
     const note = parts.length === 1 ? digestOf(parts[0]!) : undefined
@@ -299,7 +317,7 @@ export class Backups {
     const replaces = old.map((entry) => recordIdOf(log.chart, entry))
     const stored = isCurrent
       ? [recordIdOf(log.chart, newest.entry)]
-      : await this.#store(log, parts, replaces, note)
+      : await this.#store(log, parts, tags, replaces, note)
     // Copies from before an erasure go at once. A call that also named others would have to wait.
     const { lastErasure, waiting } = log.chart
     await this.#erase(
@@ -343,6 +361,7 @@ export class Backups {
   async #store(
     { chart: { subject }, head }: ChartLog,
     parts: readonly Content[],
+    tags: readonly Uint8Array[],
     replaces: Uint8Array[] = [],
     note: Uint8Array = NO_NOTE,
   ): Promise<Uint8Array[]> {
@@ -356,7 +375,7 @@ export class Backups {
           confidentiality: 'V',
           summary: false,
           internal: true,
-          tags: [],
+          tags,
           descriptor: new Uint8Array(0),
           content: encodeCopy({ ...part, replaces }),
           note,

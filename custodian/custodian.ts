@@ -52,6 +52,7 @@ import type { RowsAnswer, RowsRequest } from './studies/messages.ts'
 import { Indexer } from './search/indexer.ts'
 import { requireNoOther } from './standby.ts'
 import { TagKeyGiver } from './tag-key-giver.ts'
+import { Tombstones } from './tombstones/tombstones.ts'
 import { watchNode } from './watch-node.ts'
 import { provenVerdict } from './permit-proof.ts'
 import { CustodianKeys } from './master-key.ts'
@@ -85,6 +86,7 @@ export class Custodian {
   readonly #erasures: ErasureFollower
   readonly #dueErasures: DueErasures
   readonly #backups: Backups
+  readonly #tombstones: Tombstones
   readonly #indexer: Indexer
   readonly #genomes: Genomes
   readonly #repair: PackRepair
@@ -123,16 +125,17 @@ export class Custodian {
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
     this.#keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
     const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
-    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), eraseLinked: (subject) => eraseLeftovers({ client, logger, signal: this.#stopping.signal }, subject), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject) } })
+    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), eraseLinked: (subject) => eraseLeftovers({ client, logger, signal: this.#stopping.signal }, subject), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject); this.#tombstones.changes.notify() } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const mayAnswer = async (): Promise<void> => void await Promise.all([erasuresApplied(), this.#patients.requireAll(ERASURE_WAIT_MS)])
+    const tombstones = this.#tombstones = new Tombstones({ client, keys: this.#keys, member: config.member, backups, mayAnswer, logger })
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, changes, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
     const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
     const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
     const findVisits = async (asked: VisitsRequest): Promise<VisitsAnswer> => (await import('./claims/find-visits.ts')).findVisits({ client, packs: this.#keys.packs }, asked)
     const health = { freeBytes: () => freeBytesOf(config.dataDir), reachesNode: async () => (await checkNode(client)).ok, repairPace: () => this.#repair.journal.pace(performance.now()) }
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, genomes, indexer, distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts), studyRows, readFact, findVisits, update: (subject, request) => this.#updates.run(subject, request), aliasMemos: (asked) => readAliasMemos({ client, packs: this.#keys.packs }, asked), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, tombstones, genomes, indexer, distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts), studyRows, readFact, findVisits, update: (subject, request) => this.#updates.run(subject, request), aliasMemos: (asked) => readAliasMemos({ client, packs: this.#keys.packs }, asked), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)
@@ -177,6 +180,7 @@ export class Custodian {
       await this.#follower.start()
       this.#dueErasures.start()
       this.#backups.start()
+      this.#tombstones.start()
       this.#repair.start()
       this.#foreignDealings.start()
       this.#compactor.start()
@@ -217,6 +221,7 @@ export class Custodian {
     await this.#keyCheck.stop()
     await this.#patients.stop()
     await this.#erasures.stop()
+    await this.#tombstones.stop()
     await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#compactor.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()
     await this.#follower.stop()

@@ -12,6 +12,7 @@ import type { Logger } from '../primitives/ports.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { latestVersions } from './proven-erasures.ts'
 import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
+import { blocksOf, type Block } from './tombstones/blocks.ts'
 
 export interface DestroyParts {
   readonly keys: CustodianKeys
@@ -92,6 +93,22 @@ async function destroyLeftOverPacks(
   await destroyIfAbsent({ keys, state }, candidates)
 }
 
+/** What the tombstone gets from the files that are about to go. A damaged file stops no erasure. */
+async function lastBlocks(
+  keys: CustodianKeys,
+  subject: Uint8Array,
+  onDamaged: (error: unknown) => void,
+): Promise<Block[]> {
+  try {
+    const tagKey = await keys.tagKey(subject)
+    return tagKey === undefined ? [] : blocksOf(await keys.patients.identity(subject), tagKey)
+  } catch (error) {
+    if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    onDamaged(error)
+    return []
+  }
+}
+
 /** Everything else that is kept under these accounts, also for another institution's patient. */
 async function destroyPatients(
   { keys, logger, signal }: DestroyParts,
@@ -101,6 +118,7 @@ async function destroyPatients(
   const onDamaged = reporter(logger)
   for (const subject of subjects) {
     signal.throwIfAborted()
+    await keys.tombstones.add(subject, await lastBlocks(keys, subject, onDamaged))
     await keys.eraseSections(subject, onDamaged)
   }
   for await (const { id: card } of keys.enrolments.find(subjects.map(toHex), onDamaged))

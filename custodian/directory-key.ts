@@ -11,3 +11,11 @@ export function firstDirectoryKey({ id, sealKeys }: Account): Uint8Array {
   invariant(sealKeys !== undefined, "the account has the institution's seal key")
   return hash('directory-key', id, sealKeys.secretKey)
 }
+
+/** The tag key of the institution's own chart, or the one that it would get now. */
+export async function directoryKeyOf(
+  keys: { tagKey(subject: Uint8Array): Promise<Uint8Array | undefined> },
+  institution: Account,
+): Promise<Uint8Array> {
+  return (await keys.tagKey(institution.id)) ?? firstDirectoryKey(institution)
+}

@@ -18,6 +18,7 @@ import { newSeed } from '../keystore/keys.ts'
 import { openKeystoreFile, sealJson, writeKeystore } from '../keystore/keystore.ts'
 import type { KdfParameters } from '../keystore/format.ts'
 import { ownMasterPassphrase, type MasterPassphraseSettings } from '../keystore/key-passphrase.ts'
+import { TombstoneStore } from './tombstones/store.ts'
 
 const KIND = 'stele-custodian'
 
@@ -70,6 +71,7 @@ export class CustodianKeys {
   readonly gatewayMarks: EncryptedFiles
   readonly patients: PatientStore
   readonly reviews: ReviewStore
+  readonly tombstones: TombstoneStore
   /** Subject → digest of a backup by release 0.2.0. Nothing reads it, but an erasure destroys it. */
   readonly backedUp: EncryptedFiles
   /** An account is flagged while its backup may be out of date. */
@@ -93,6 +95,7 @@ export class CustodianKeys {
     this.gatewayMarks = new EncryptedFiles({ directory: join(options.directory, 'gateway-marks') }, masterKey)
     this.patients = new PatientStore(options, masterKey, (account) => this.unsaved.flag(account))
     this.reviews = new ReviewStore(options, masterKey)
+    this.tombstones = new TombstoneStore(options.directory, masterKey)
     this.backedUp = new EncryptedFiles({ directory: join(options.directory, 'backed-up') }, masterKey)
     this.unsaved = this.#relations = new IndexedFiles(options, { name: 'relations', cached: true, describe: () => foundBy([]) }, masterKey)
     this.stores = [...this.patients.stores, ...this.reviews.stores, packs, this.#sections, this.enrolments, this.#relations]
@@ -108,6 +111,7 @@ export class CustodianKeys {
     await this.#erased.start()
     await this.patients.start()
     await this.reviews.start()
+    await this.tombstones.start()
     await this.enrolments.start()
     await this.backedUp.start()
     await this.gatewayMarks.start()

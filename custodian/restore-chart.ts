@@ -78,7 +78,10 @@ export async function restoreChart(
   const { client, keys } = parts
   const log = await followChartLog(client, subject)
   const { chart } = log
-  if (log.head.erased) return { packs: 0, failed: [], lacksTagKey: false }
+  if (log.head.erased) {
+    await keys.tombstones.add(subject)
+    return { packs: 0, failed: [], lacksTagKey: false }
+  }
   const failed: RestoredChart['failed'][number][] = []
   let packs = 0
   const lacksLabels = await beginLabels(parts, log)
@@ -105,7 +108,9 @@ export async function restoreChart(
   if (lacksLabels && failed.length === 0) await keys.patients.labels.setPartial(subject, false)
   if (equalBytes(subject, client.signer().id) && (await keys.tagKey(subject)) === undefined)
     await keys.putTagKey(subject, firstDirectoryKey(client.signer()))
-  return { packs, failed, lacksTagKey: (await keys.tagKey(subject)) === undefined }
+  const lacksTagKey = (await keys.tagKey(subject)) === undefined
+  if (lacksTagKey) await keys.tombstones.add(subject)
+  return { packs, failed, lacksTagKey }
 }
 
 /**

@@ -29,6 +29,7 @@ import type { AnswerOf, RequestOf, ReviewRequest } from './review-requests.ts'
 import type { IndexCommand, IndexStatus } from './search/status.ts'
 import { BODY_BYTES_MAX, doorAnswer, doorRequest } from './socket-server.ts'
 import type { DoorAnswer, DoorRequest } from './socket-server.ts'
+import type { TombstoneAnswer, TombstoneRequest } from './tombstones/messages.ts'
 
 const TIMEOUT_MS = 10_000
 /** A backup waits for a transaction, and now and then for a second. */
@@ -111,6 +112,17 @@ export class CustodianDoorClient implements SectionKeyStore {
   async aliasMemos(value: MemosRequest): Promise<MemosAnswer> {
     const answer = await this.#askIfKnown({ kind: 'aliasMemos', value })
     return answer?.kind === 'aliasMemos' ? answer.value : { memos: [], unread: 1, next: null }
+  }
+
+  /** The erased accounts of a person. A custodian of an earlier release knows none. */
+  async tombstones(value: TombstoneRequest): Promise<TombstoneAnswer> {
+    const answer = await this.#askIfKnown({ kind: 'tombstones', value })
+    return answer?.kind === 'tombstones' ? answer.value : []
+  }
+
+  /** Says that an account's tag key is lost, so that its patient's next account gets her opt-out. */
+  async giveUpAccount(subject: Uint8Array): Promise<void> {
+    await this.#askIfKnown({ kind: 'giveUpAccount', value: { subject } })
   }
 
   async gatewayMark(value: MarkRequest): Promise<MarkAnswer> {

@@ -35,6 +35,8 @@ import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-reque
 import type { Indexer } from './search/indexer.ts'
 import { indexCommand, indexStatus, NO_INDEX } from './search/status.ts'
 import { listenForGateways } from './tls-listener.ts'
+import { tombstoneAnswer, tombstoneRequest } from './tombstones/messages.ts'
+import type { Tombstones } from './tombstones/tombstones.ts'
 
 /** Bytes of one request or response at most: the labels of about a million resources. */
 export const BODY_BYTES_MAX = 512 * 1024 * 1024
@@ -83,6 +85,8 @@ export const doorRequest = variant({
   studyOutcomes: rowsRequest,
   repairPace: struct({}),
   aliasMemos: memosRequest,
+  tombstones: tombstoneRequest,
+  giveUpAccount: struct({ subject: fixedBytes(32) }),
 })
 export type DoorRequest = Infer<typeof doorRequest>
 export const doorAnswer = variant({
@@ -107,6 +111,7 @@ export const doorAnswer = variant({
   studyOutcomes: rowsAnswer,
   repairPace: optional(repairPace),
   aliasMemos: memosAnswer,
+  tombstones: tombstoneAnswer,
 })
 export type DoorAnswer = Infer<typeof doorAnswer>
 
@@ -118,6 +123,7 @@ interface DoorParts {
   readonly erasuresApplied?: () => Promise<void>
   /** Absent where there is no ledger to back up to. */
   readonly backups?: Pick<Backups, 'backUp' | 'busy' | 'changed' | 'giveWay' | 'isCurrent'>
+  readonly tombstones?: Pick<Tombstones, 'answer'>
   readonly indexer?: Pick<Indexer, 'carryOut' | 'identityChanged' | 'packKept' | 'written'>
   readonly genomes?: Pick<Genomes, 'count' | 'packKept' | 'status'>
   /** Leaves out the duplicates that the ledger has merged. */
@@ -142,6 +148,7 @@ export class CustodianDoor {
   readonly #keys: CustodianKeys
   readonly #isRegistered: DoorParts['isRegistered']
   readonly #backups: DoorParts['backups']
+  readonly #tombstones: DoorParts['tombstones']
   readonly #indexer: DoorParts['indexer']
   readonly #genomes: DoorParts['genomes']
   readonly #erasuresApplied: DoorParts['erasuresApplied']
@@ -157,7 +164,7 @@ export class CustodianDoor {
   readonly #listen: Listen | undefined
   readonly #servers: Server[] = []
 
-  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, genomes, indexer, distinct = async (accounts) => accounts, studyRows, readFact, readHeld, aliasMemos, update, findVisits, health, logger }: DoorParts) {
+  constructor(options: { readonly socket: string; readonly access?: 'owner' | 'group'; readonly listen?: Listen | undefined }, { keys, isRegistered, erasuresApplied, backups, tombstones, genomes, indexer, distinct = async (accounts) => accounts, studyRows, readFact, readHeld, aliasMemos, update, findVisits, health, logger }: DoorParts) {
     if (Buffer.byteLength(options.socket) > SOCKET_PATH_MAX) {
       throw new SteleError({ code: 'CUSTODIAN_SOCKET_LONG', message: 'the path of the socket is too long', details: { socket: options.socket, bytesMax: SOCKET_PATH_MAX } })
     }
@@ -168,6 +175,7 @@ export class CustodianDoor {
     this.#isRegistered = isRegistered
     this.#erasuresApplied = erasuresApplied
     this.#backups = backups
+    this.#tombstones = tombstones
     this.#genomes = genomes
     this.#indexer = indexer
     this.#distinct = distinct
@@ -279,6 +287,11 @@ export class CustodianDoor {
       case 'readHeld':
         invariant(this.#readHeld !== undefined, 'a custodian with a ledger reads held messages')
         return { kind: 'held', value: await this.#readHeld(asked.value) }
+      case 'tombstones':
+        return { kind: 'tombstones', value: (await this.#tombstones?.answer(asked.value)) ?? [] }
+      case 'giveUpAccount':
+        await this.#keys.tombstones.add(asked.value.subject)
+        return { kind: 'kept', value: {} }
       case 'keepKeys':
         await this.#keys.sections.put(asked.value, asked.value.keys.map((entry, section) => ({ section, ...entry, changedMs: asked.value.changedMs })), () => this.#isRegistered(asked.value.record, asked.value.version))
         return { kind: 'kept', value: {} }

@@ -9,11 +9,13 @@ import { collectable } from './collection.ts'
 import { isForDirectory } from './directory.ts'
 import type { OpenRecord } from './earlier-labels.ts'
 import { flushIndex } from './flush-index.ts'
-import { findRoutes, resourceSelector, routePatients } from './import-routing.ts'
+import { findRoutes, identityOf, resourceSelector, routePatients } from './import-routing.ts'
 import type { Route, RoutingOptions, UnroutedPatient } from './import-routing.ts'
 import { ImportRun, PATIENTS_AT_ONCE, type RunCallbacks } from './import-run.ts'
 import type { Institution } from './institution.ts'
 import { canPack } from './stored-chart.ts'
+import { ERASED_PERSON, isErasedPerson } from './tombstones/consult.ts'
+import { parseResource } from './tombstones/fingerprints.ts'
 import { importConversions, type ConversionOptions } from './updates/import-conversions.ts'
 import { storeExport, storeWrites } from './updates/store-fhir.ts'
 
@@ -91,6 +93,11 @@ export async function importFhir(
   const all = [...routing.warnings, ...(updates?.warnings ?? [])]
   const skippedPatients = [...routing.unrouted, ...(updates?.unrouted ?? [])]
   const unrouted = [...new Map(skippedPatients.map((each) => [each.patient, each])).values()]
+  for (const { patient } of unrouted.filter(({ accounts }) => accounts.length === 0)) {
+    const read = () => plan.resourcesOf(patient).map(parseResource)
+    if (await isErasedPerson(institution, identityOf(patient, options.source.value), read))
+      all.push(`patient ${patient.index + 1} of the input was skipped: ${ERASED_PERSON}`)
+  }
   // An input whose patients all lack an account is refused, and changes nothing.
   if (unrouted.length < plan.patients.length || unrouted.length === 0) {
     const rest = shared.filter(({ name }) => !run.placed.has(name))

@@ -100,10 +100,14 @@ export class ImportRun {
     const others = await otherAccounts(parts, scope.subject)
     const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve }, others)
     if (atRevision === undefined) this.options.onAccount?.(scope.subject, resources)
-    const erasedBefore = this.skipped.erased
+    const erased: PlannedResource[] = []
     const callbacks = this.#callbacks(scope.subject)
     await importPacked(parts, scope, recognise(resources), {
       ...callbacks,
+      onClosed: (resource, state) => {
+        if (state === 'erased') erased.push(resource as PlannedResource)
+        callbacks.onClosed?.(resource, state)
+      },
       atRevision,
       describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
       onStored: (resource, stored) => {
@@ -115,8 +119,7 @@ export class ImportRun {
     })
     this.refused += own.length - resources.length
     if (atRevision !== undefined) this.options.onAccount?.(scope.subject, resources)
-    this.stillOpen.push(await this.#finish(scope, labels))
-    if (this.skipped.erased > erasedBefore) await this.#forgetErased(scope.subject)
+    this.stillOpen.push(await this.#finish(scope, labels, erased))
     if (!sharesLater) await this.shareLabels([scope.subject, ...others])
   }
 
@@ -135,21 +138,33 @@ export class ImportRun {
     }
   }
 
-  async #finish(scope: RecordScope, labels: EarlierLabels): Promise<OpenRecord[]> {
+  async #finish(
+    scope: RecordScope,
+    labels: EarlierLabels,
+    erased: readonly PlannedResource[] = [],
+  ): Promise<OpenRecord[]> {
     const { indexSoon } = this.options
     const { open, isBackedUp } = await labels.finishPacks({ indexSoon }, (needs) =>
       closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count)),
     )
+    if (erased.length > 0) await this.#forgetErased(scope, erased)
     if (!isBackedUp) await retry(this.parts.client, () => this.parts.door.backUp(scope.subject))
     return open
   }
 
   /** The custodian was told of every resource, also of those that stayed out as erased. */
-  async #forgetErased(subject: Uint8Array): Promise<void> {
+  async #forgetErased(scope: RecordScope, resources: readonly PlannedResource[]): Promise<void> {
     const { client, door } = this.parts
-    const { chart, rows } = (await readStoredChart(this.parts, subject)).log
+    const { subject } = scope
+    const stored = await readStoredChart(this.parts, subject)
+    const { chart, rows } = stored.log
+    // A tombstone also keeps out what would have become a new record.
+    const unused = resources
+      .map((each) => stored.find(scope, each))
+      .filter((place) => latestVersion(place) === 0)
     const records = rows
       .flatMap(({ change }) => (change.kind === 'erasure' ? change.value.records : []))
+      .concat(unused.map(({ record }) => record))
       .filter((record) => historyOf(chart, record).every(({ state }) => state === 'erased'))
     await retry(client, () => door.forgetRecords(subject, records))
   }

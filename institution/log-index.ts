@@ -36,13 +36,14 @@ class LogIndex {
     return Array.isArray(found) ? found : [found]
   }
 
-  closedMs({ rows, head }: ChartLog, record: Uint8Array): number | undefined {
+  /** Record → when a withdrawal or an erasure last named it. */
+  closings({ rows, head }: ChartLog): ReadonlyMap<string, number> {
     while (this.#done.closings < head.revision) {
       const { change, timeMs } = rows[this.#done.closings++]!
       if (change.kind !== 'withdrawal' && change.kind !== 'erasure') continue
       for (const each of change.value.records) this.#closedMs.set(bytesToText(each), Number(timeMs))
     }
-    return this.#closedMs.get(bytesToText(record))
+    return this.#closedMs
   }
 
   #addRelabelled({ histories }: Chart, labels: PackLabels): void {
@@ -81,4 +82,8 @@ export const newestTagged = (log: ChartLog, tag: Uint8Array): ChartEntry | undef
 
 /** When a withdrawal or an erasure last named a record. */
 export const closedMsOf = (log: ChartLog, record: Uint8Array): number | undefined =>
-  indexOf(log).closedMs(log, record)
+  indexOf(log).closings(log).get(bytesToText(record))
+
+/** False only if no entry is closed. It spares most charts the index of tags. */
+export const hasClosedRecords = (log: ChartLog): boolean =>
+  log.head.erased || log.chart.isClosed || indexOf(log).closings(log).size > 0

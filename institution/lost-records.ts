@@ -30,7 +30,10 @@ import { HAS_KEYS } from './updates/current-chart.ts'
 export type DamagedPack = RpcDamagedPacks['items'][number]
 
 /** A running custodian, or the folder of one that is stopped. */
-export type CustodianFiles = Pick<CustodianDoorClient, 'identity' | 'packNotes' | 'tagKey'>
+export type CustodianFiles = Pick<
+  CustodianDoorClient,
+  'giveUpAccount' | 'identity' | 'packNotes' | 'tagKey'
+>
 
 export interface Loss {
   readonly damaged: DamagedPack

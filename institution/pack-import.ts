@@ -1,6 +1,7 @@
 /** Imports the FHIR resources of one account as packs. */
 import type { Authorship } from '../client/packs/descriptor.ts'
 import type { EntryInput } from '../client/packs/plan-packs.ts'
+import { fingerprintKeyOf } from '../custodian/tombstones/blocks.ts'
 import type { FhirResource } from '../interop/fhir/bundle.ts'
 import { fullUrlOf, resolverOf, type Resolver } from '../interop/fhir/facets.ts'
 import type { Naming } from '../interop/fhir/names.ts'
@@ -27,6 +28,8 @@ import type { EntryContent, Tagger } from './resource-entry.ts'
 import { IMPORT_DEFAULTS } from './retry.ts'
 import { latestVersion, readStoredChart } from './stored-chart.ts'
 import type { ChartRecord, PackParts, StoredChart } from './stored-chart.ts'
+import { findBarred } from './tombstones/consult.ts'
+import { fingerprintTags } from './tombstones/fingerprints.ts'
 import { findBar, hasPlace, versionsByName, type ClosedVersion } from './version-rules.ts'
 
 export interface PackImportOptions {
@@ -64,6 +67,8 @@ export interface WrittenResource extends FhirResource, Pick<Linkable, 'madeInto'
   readonly joins?: 'create' | 'update'
   /** The types of other records that it may change, as a cancellation does. Default: all. */
   readonly mayChange?: readonly string[]
+  /** The sender's own `meta.lastUpdated`, or empty, where the gateway has replaced it. */
+  readonly sentUpdated?: string
   /** Goes into its descriptor. */
   readonly aliasMemo?: string
   readonly moreTags?: readonly TagMeaning[]
@@ -81,15 +86,16 @@ export const entryMakerOf = (
 ): EntryMaker =>
   askOnce(parts, `entries ${toHex(subject)}`, (): EntryMaker => {
     const tagOf = taggerOf(tags)
+    const fingerprintKey = fingerprintKeyOf(tags)
     const made = new WeakMap<FhirResource, EntryContent>()
     return {
       tagOf,
       entryOf(resource, resolve, by) {
-        if (!made.has(resource))
-          made.set(
-            resource,
-            resourceEntry(resource, { source, tagOf, resolve, by: resource.by ?? by }),
-          )
+        if (!made.has(resource)) {
+          const entry = resourceEntry(resource, { source, tagOf, resolve, by: resource.by ?? by })
+          const prints = fingerprintTags(fingerprintKey, resource)
+          made.set(resource, { ...entry, tags: [...entry.tags, ...prints] })
+        }
         return made.get(resource)!
       },
     }
@@ -125,6 +131,7 @@ export async function planVersions(
     found: chart.find(scope, versions[0]!),
   }))
   const closed: VersionPlan['closed'][number][] = []
+  const barred = await findBarred(chart, scope, resources)
   const clamp = ({ changedMs }: FhirResource): number | undefined =>
     changedMs && Math.min(changedMs, nowMs)
 
@@ -154,8 +161,9 @@ export async function planVersions(
           at === versions.length - 1,
         ))
       const bar = isThere ? undefined : await findBar(resource, stored.closed, nowMs)
-      if (bar !== undefined) closed.push({ resource, state: bar.state })
-      isNew[at] = !isThere && bar === undefined
+      const state = bar?.state ?? barred.get(known)
+      if (state !== undefined) closed.push({ resource, state })
+      isNew[at] = !isThere && state === undefined
     }
   })
 

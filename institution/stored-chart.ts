@@ -34,7 +34,9 @@ export const NO_PACKS = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_
 
 export interface PackParts extends SharedAnswers {
   readonly client: Client
-  readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'>
+  /** A program's own key store may lack the last two. Only the chart's own tombstones hold then. */
+  readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'> &
+    Partial<Pick<CustodianDoorClient, 'tagKey' | 'tombstones'>>
   readonly member: number
 }
 
@@ -114,13 +116,13 @@ async function fetchChart(parts: PackParts, subject: Uint8Array): Promise<Stored
 export class StoredChart {
   readonly log: ChartLog
   readonly originals: ReadonlyMap<string, Original>
-  readonly #parts: PackParts
+  readonly parts: PackParts
   readonly #self: string
   readonly #ownByKey = new Map<string, string>()
   readonly #notes = new Map<string, Promise<Map<number, Uint8Array>>>()
 
   constructor(parts: PackParts, log: ChartLog, originals: readonly Original[]) {
-    this.#parts = parts
+    this.parts = parts
     this.#self = toHex(parts.client.signer().id)
     this.log = log
     this.originals = new Map(originals.map((each) => [each.record, each]))
@@ -189,7 +191,7 @@ export class StoredChart {
     { digest, former }: Naming,
     isCurrent = false,
   ): { readonly live: StoredVersion[]; readonly closed: ClosedVersion[] } {
-    const { client, door } = this.#parts
+    const { client, door } = this.parts
     const digests = former === undefined ? [digest] : [digest, former.digest]
     const [live, closed]: [StoredVersion[], ClosedVersion[]] = [[], []]
     const add = (state: ChartEntry['state'], version: StoredVersion): void => {
@@ -250,7 +252,7 @@ export class StoredChart {
 
   /** By slot, for the entries whose keys the custodian has. */
   notesOf(pack: Uint8Array): Promise<Map<number, Uint8Array>> {
-    const { client, door } = this.#parts
+    const { client, door } = this.parts
     const name = bytesToText(pack)
     if (!this.#notes.has(name)) {
       const notes = retry(client, () => door.packNotes(pack))

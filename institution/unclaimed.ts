@@ -56,6 +56,10 @@ export async function enrolUnclaimed(
   const { account } = await enrolPatient(institution, card, identity, isConfirmed).catch(
     explainMissingVote,
   )
+  // The answer is not needed, but asking gives the account the opt-out of her former ones.
+  await retry(institution.client, () =>
+    institution.door.tombstones({ kind: 'accounts', value: [account] }),
+  )
   // Records that came before the patient file would be nobody's after the loss of the custodian.
   await retry(institution.client, () => institution.door.backUp(account))
   return account

@@ -40,6 +40,7 @@ const contracts: Rows = {
   'consent.grant': ['anyPatient'],
   'consent.amend': ['patient'],
   'consent.revoke': ['patient', 'whileSuspended'],
+  'consent.carryOptOut': ['institution', '(for an unclaimed account)'],
   'consent.direct': [
     'patient',
     'anyRepresentative',

@@ -21,6 +21,9 @@ export const LARGE_INDEX_PROTOCOL = 3
 /** The first protocol in which a dealing may name a holder that was away. */
 export const HANDOFF_PROTOCOL = 4
 
+/** The first protocol in which an institution can close an unclaimed account to break-glass. */
+export const OPT_OUT_PROTOCOL = 4
+
 /** The first protocol in which the ledger records that the loss of a pack was accepted. */
 export const LOSS_PROTOCOL = 4
 

@@ -14,7 +14,7 @@ const QUICK_REPAIR_MAX = 500
 
 /** Shown wherever the operator is asked for `accept-loss --yes`. */
 export const SECOND_ACCOUNT_WARNING =
-  "A patient's consents, refusals and opt-out from break-glass do not apply to the second account that she gets if her tag key is lost. Hold back her messages before you accept the loss; see docs/operators/lost-records.md#patients-without-a-tag-key"
+  "A patient's consents and refusals do not apply to the second account that she gets if her tag key is lost. Nor does her opt-out from break-glass, if release 0.3.0 or earlier enrolled her. Hold back her messages before you accept the loss; see docs/operators/lost-records.md#patients-without-a-tag-key"
 
 const packsIn = (groups: readonly Group[]): number =>
   groups.reduce((sum, { packs }) => sum + packs, 0)

@@ -1,9 +1,10 @@
 /** A patient's choices for break-glass. Each is a directive that stands beside all other consents. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { hasWithdrawnRestricted } from '../../primitives/calls/allergy-mark.ts'
-import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
+import { isInForce } from '../../primitives/calls/directive-matcher.ts'
 import { directiveTerms } from '../../primitives/calls/directives.ts'
 import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { isOptOut } from '../../primitives/calls/opt-out.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import { encode } from '../../primitives/codec.ts'
 import { invalid } from '../consent-choices.ts'
@@ -65,20 +66,6 @@ export async function getEmergencyChoices(
   options: Options = {},
 ): Promise<ShownEmergencyChoices> {
   const { directives, isWithdrawn } = await readChoices(client, options)
-  const anyone = { account: new Uint8Array(32), member: 0, role: undefined, specialty: undefined }
-  // An imported Consent can be an opt-out too, so this asks the rules that the ledger applies.
-  const { overall } = directiveMatcher(
-    directives.map(({ terms }) => terms),
-    {
-      timeMs: BigInt(client.nowMs()),
-      action: 'read',
-      purpose: 'BTG',
-      localPurpose: null,
-      declared: true,
-      scope: 'emergency',
-      requester: { ...anyone, groups: [] },
-    },
-  )
   const made = directives.map(choiceOf)
   const others = directives.filter(
     ({ terms }, i) =>
@@ -88,7 +75,10 @@ export async function getEmergencyChoices(
   const level = made.includes('V') ? 'V' : made.includes('R') ? 'R' : 'N'
   const isRefused = made.includes('noAllergies') || (level === 'N' && isWithdrawn)
   return {
-    optedOut: overall.some(({ effect }) => effect === 'deny'),
+    optedOut: isOptOut(
+      directives.map(({ terms }) => terms),
+      BigInt(client.nowMs()),
+    ),
     level,
     ...(isRefused && { allergiesRefused: true }),
     others: others.map(({ id }) => id),

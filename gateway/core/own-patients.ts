@@ -1,22 +1,33 @@
 /** Finds the institution's patients by name or identifier, and says who has joined. */
 import type { OwnPatient } from '../../client/portal/imports.ts'
 import { provenAccounts } from '../../client/proven-rows.ts'
+import { closedCharts, heads } from '../../contracts/charts/tables.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import type { Institution } from '../../institution/institution.ts'
 import { isUnclaimed } from '../../institution/unclaimed.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 
+/** Leaves out a patient who is being erased. The custodian knows her until that is final. */
 export async function findOwnPatients(
   { client, door }: Institution,
   text: string,
 ): Promise<OwnPatient[]> {
   const matches = await door.searchPatients(text.trim().slice(0, 200).toWellFormed())
+  const areErased = await remoteState(client, 'linearizable').readEach(
+    matches,
+    (reader, { account }) =>
+      reader.get(closedCharts, account) !== undefined ||
+      reader.get(heads, account)?.erased === true,
+  )
   return Promise.all(
-    matches.map(async ({ account, name, birthDate }) => ({
-      account: toHex(account),
-      name,
-      birthDate,
-      hasJoined: !(await isUnclaimed(client, account)),
-    })),
+    matches
+      .filter((_, at) => !areErased[at])
+      .map(async ({ account, name, birthDate }) => ({
+        account: toHex(account),
+        name,
+        birthDate,
+        hasJoined: !(await isUnclaimed(client, account)),
+      })),
   )
 }
 

@@ -18,6 +18,8 @@ export { partsOf } from './steps.ts'
 const NOTICES = {
   MESSAGE_HELD: 'held for review, and not charted until staff have confirmed the patient',
   MESSAGE_SETTLED: 'not charted again: it was held before, and has been applied or discarded',
+  MESSAGE_ERASED: "not stored: the patient's records were erased, and this shows no new care",
+  MESSAGE_PARTLY_CLOSED: 'not charted in full: some of its records were withdrawn or erased',
   MESSAGE_NOT_CHARTED: 'kept as a document, but its content is not charted',
   MESSAGE_NOT_COLLECTED:
     'not charted in full: the patient has forbidden the collection of some data',
@@ -69,9 +71,11 @@ export async function* accept(
         if ((await queue.lines()).blocks(keys)) return hold()
       }
       const charted = await chartPart(context, part, { by, grant, scopes }, identity)
+      if (charted === 'erased') return noticed('MESSAGE_ERASED')
       if ('doubt' in charted)
         return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
       if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }
+      if (charted.closed > 0) return { charted, ...noticed('MESSAGE_PARTLY_CLOSED') }
       return { charted, ...(!part.isCharted && noticed('MESSAGE_NOT_CHARTED')) }
     })
   }

@@ -261,7 +261,7 @@ export class ReviewQueue {
     const [{ part }, { chartPart }] = await Promise.all([this.open(held), import('./steps.ts')])
     requireScopes(scopes, [part])
     const result = await chartPart(this.#context, part, { by, grant, scopes, decision })
-    if (!('doubt' in result)) return this.#remove(held)
+    if (result === 'erased' || !('doubt' in result)) return this.#remove(held)
     Object.assign(held, { doubt: result.doubt, decision: undefined, failure: undefined })
   }
 }

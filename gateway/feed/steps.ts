@@ -46,7 +46,7 @@ export async function chartPart(
   part: Conversion,
   { by, grant, scopes, decision: chosen }: Author,
   numbers = recordNumbersOf(part),
-): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown }> {
+): Promise<Charted | { readonly doubt: Doubt; readonly refusal: unknown } | 'erased'> {
   const { institution, locks } = context
   const decision = chosen?.account
     ? { account: fromHex(chosen.account) }
@@ -60,6 +60,8 @@ export async function chartPart(
       : resolveFor(context, by.writerAccount!, part, rights),
   )
   if ('doubt' in found) {
+    // Holding the message would store what she has erased.
+    if (found.doubt.reason === 'erased') return 'erased'
     const { message: reason, candidates } = found.doubt
     return { doubt: { reason, candidates }, refusal: 'refusal' in found && found.refusal }
   }

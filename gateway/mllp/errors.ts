@@ -6,6 +6,10 @@ export const MLLP_ERRORS = {
     'A warning: the message is accepted, but waits until staff have confirmed its patient in the portal. Do not send it again.',
   MESSAGE_SETTLED:
     'A warning: this message was held before, and has been applied or discarded. To have a discarded one reviewed again, send it with a new control id.',
+  MESSAGE_ERASED:
+    'A warning: everything of this patient was erased, and the message has no care from after that, so nothing of it is stored. Do not send it again.',
+  MESSAGE_PARTLY_CLOSED:
+    'A warning: some of the message repeats what was withdrawn or erased, and is left out. Do not send it again.',
   MESSAGE_NOT_CHARTED:
     'A warning: the message is kept as a document, because its type is not mapped. Do not send it again.',
   MESSAGE_NOT_COLLECTED:

@@ -14,6 +14,8 @@ import { resolvePatient } from '../../institution/patient-index/resolve.ts'
 import { IMPORTER } from '../../institution/record-lookup.ts'
 import { waitingDoor } from '../../institution/retry.ts'
 import { canPack } from '../../institution/stored-chart.ts'
+import { ERASED_PERSON, isErasedPerson } from '../../institution/tombstones/consult.ts'
+import { parseResource } from '../../institution/tombstones/fingerprints.ts'
 import { findOrEnrolPatient } from '../../institution/unclaimed.ts'
 import type { ImportPlan } from '../../interop/fhir/plan.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -73,10 +75,12 @@ async function store(
     throw new Refusal(422, 'PATIENT_MISMATCH', 'a patient differs from the owner of the account')
   const names = new Map<string, string | undefined>()
   let [enrolled, stored, sent, offered] = [0, 0, 0, 0]
-  for (const { match, identity, account: found } of matched) {
+  for (const { match, identity, patient, account: found } of matched) {
     signal.throwIfAborted()
     if (found !== undefined) names.set(toHex(found), identity.names[0])
     if (match !== 'none' || !enrol || hasUpdates) continue
+    const read = () => plan.resourcesOf(patient).map(parseResource)
+    if (await isErasedPerson(institution, identity, read)) continue
     const made = await withLocks(locks, enrolmentLocks(identity), () =>
       findOrEnrolPatient(institution, identity),
     )
@@ -108,7 +112,12 @@ async function store(
   })
   report({ stored })
   if (unrouted.length > 0 && unrouted.length === plan.patients.length)
-    throw new Refusal(422, 'PATIENT_NO_ACCOUNT', 'no patient of the file has exactly one account')
+    throw new Refusal(
+      422,
+      'PATIENT_NO_ACCOUNT',
+      warnings.find((each) => each.endsWith(ERASED_PERSON)) ??
+        'no patient of the file has exactly one account',
+    )
 
   const notStored = skipped.withdrawn + skipped.erased + skipped.directory
   const withNames = (warning: string): string =>

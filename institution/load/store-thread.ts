@@ -15,6 +15,8 @@ import { requireTagKey } from '../identity-check.ts'
 import { identityOf, resourceSelector, routePatients, type Route } from '../import-routing.ts'
 import { ImportRun } from '../import-run.ts'
 import { openInstitution } from '../institution.ts'
+import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
+import { parseResource } from '../tombstones/fingerprints.ts'
 import { enrolUnclaimed } from '../unclaimed.ts'
 import { storeExport } from '../updates/store-fhir.ts'
 import { throughOutage } from './pace.ts'
@@ -67,7 +69,7 @@ class PartImport {
     const select = resourceSelector(plan, true)
     for (const patient of plan.patients.filter((each) => plan.countOf(each) > 0)) {
       await this.#attempt(plan, async (run) => {
-        const route = await this.#routeOf(patient)
+        const route = await this.#routeOf(plan, patient)
         await storeExport(run, route, select(route))
         this.#count('patients', 1)
       }).catch((error: unknown) => this.skip(error, patient))
@@ -85,7 +87,7 @@ class PartImport {
     }
   }
 
-  async #routeOf(patient: PlannedPatient): Promise<Route> {
+  async #routeOf(plan: ImportPlan, patient: PlannedPatient): Promise<Route> {
     const alone = { patients: [patient], requireOnePatient: () => patient }
     const { routes, unrouted, warnings } = await routePatients(institution, alone, { source })
     for (const message of warnings) this.outcome.warnings.push({ kind: 'write', message })
@@ -100,6 +102,12 @@ class PartImport {
       const message = 'the patient has no account, and no Patient resource with an id or identifier'
       throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message })
     }
+    if (
+      await isErasedPerson(institution, identity, () =>
+        plan.resourcesOf(patient).map(parseResource),
+      )
+    )
+      throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message: ERASED_PERSON })
     const subject = await enrolUnclaimed(institution, identity, false)
     this.#count('enrolled', 1)
     return { subject, patient, tagKey: await requireTagKey(institution.door, subject) }

@@ -23,6 +23,9 @@ const patientIn = (bundle: unknown): Resource =>
     (each) => each['resourceType'] === 'Patient',
   ) ?? {}
 
+export const resourcesOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource[] =>
+  valuesAt(JSON.parse(new TextDecoder().decode(bundle)), 'entry.resource') as Resource[]
+
 /** Its only `decided` is the digest under which a decision about these details is remembered. */
 export function claimOf({ bundle, patient: facts, sender }: Conversion): PatientIdentity {
   const patient = patientIn(JSON.parse(new TextDecoder().decode(bundle)))

@@ -2,12 +2,14 @@
 import type { IdentityField } from '../../custodian/patient-identity.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { ERASED_PERSON } from '../tombstones/consult.ts'
 
 const MESSAGES = {
   mismatch: 'the patient differs from the person who has this number',
   several: "the patient's identifiers lead to several accounts",
   unidentified: 'the patient has no record number',
   unknown: 'the patient has no account',
+  erased: ERASED_PERSON,
   review: 'the enrolment is stopped for review, see `stele identity review list`',
   limit: 'the sender has contradicted this patient too often',
   'correction-forbidden': "this sender may not correct a patient's name or birth date",

@@ -22,8 +22,9 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { requirePatient, requireTagKey } from '../identity-check.ts'
 import type { Institution } from '../institution.ts'
+import { isErasedPerson } from '../tombstones/consult.ts'
 import { enrolUnclaimed, isUnclaimed } from '../unclaimed.ts'
-import { claimOf, othersOf, withoutNumbers } from './claim.ts'
+import { claimOf, othersOf, resourcesOf, withoutNumbers } from './claim.ts'
 import { doubted, type Doubted, type PatientDecision } from './doubt.ts'
 import { identify, isCorrection, mayBeOnePerson, type Statement } from './identify.ts'
 import { changeLink, type MergeDone } from './links.ts'
@@ -107,6 +108,7 @@ export async function resolvePatient(
 
   const notes = { ...notesOf(claim), decided: decision ? notesOf(claim).decided : [] }
   if (found === 'new') {
+    if (await isErasedPerson(parts, claim, () => resourcesOf(conversion))) return doubted('erased')
     if (options.enrols === false) return doubted('unknown')
     const identifiers = decision && !leads ? ownNumbers(claim, likely) : claim.identifiers
     found = await enrol(

@@ -11,8 +11,8 @@ import { isForDirectory } from '../directory.ts'
 import { requireTagKey } from '../identity-check.ts'
 import type { ImportRun } from '../import-run.ts'
 import { canPack, NO_PACKS } from '../stored-chart.ts'
+import { draftOrCount } from '../tombstones/resends.ts'
 import { applyUpdates, type Update } from './apply-updates.ts'
-import { draftUpdate } from './drafts.ts'
 
 /** The digests of what went into a directory lately. Most messages name the same few doctors and wards. */
 const inDirectory = new LRUCache<string, string>({ max: 20_000, ttl: 60_000 })
@@ -32,7 +32,7 @@ export async function applyMessage(update: Update, conversion: Conversion): Prom
     return planImport(files, { labeller, spool: memorySpool() })
   }
   try {
-    const [drafted] = await applyUpdates(update, [conversion], draftUpdate)
+    const [drafted] = await applyUpdates(update, [conversion], draftOrCount(run))
     // Also after a resend: the first delivery may have ended before the directory.
     const shared = (drafted?.fresh ?? (await plan()).directory()).filter(
       (each) => isForDirectory(each) && !run.placed.has(each.name),

@@ -12,9 +12,10 @@ import { otherAccounts } from '../merged-charts.ts'
 import { Overtaken } from '../pack-import.ts'
 import { IMPORT_DEFAULTS, retry } from '../retry.ts'
 import { readStoredChart } from '../stored-chart.ts'
+import { draftOrCount } from '../tombstones/resends.ts'
 import { keepBody, pending } from './bodies.ts'
 import { CurrentChart } from './current-chart.ts'
-import { draftUpdate, type Drafted } from './drafts.ts'
+import type { Drafted } from './drafts.ts'
 import type { SentConversion } from './messages.ts'
 import { WorkingView } from './working-view.ts'
 
@@ -26,7 +27,7 @@ export interface Update {
 
 /** Returns the names of the new versions, and the rules' warnings, which name only types. */
 export async function applyConversions(update: Update, conversions: readonly SentConversion[]) {
-  const drafted = await applyUpdates(update, conversions, draftUpdate)
+  const drafted = await applyUpdates(update, conversions, draftOrCount(update.run))
   return {
     names: drafted.flatMap(({ changed }) => changed.map(({ draft }) => draft.name)),
     warnings: drafted.flatMap(({ warnings }) => warnings),

@@ -26,7 +26,7 @@ const WAITING_BYTES_MAX = 64 * 1024 * 1024
 /** These may merge or unmerge accounts, which changes the records that a message finds. */
 const LINKING_EVENT = /^A(?:18|24|3[04-9]|4\d)$/
 /** The doubts of a patient who has no account, or several. */
-const SKIPPED = ['unknown', 'unidentified', 'several']
+const SKIPPED = ['unknown', 'unidentified', 'several', 'erased']
 
 export interface ConversionOptions extends RoutingOptions {
   /** Enrols the unknown patient of a message or document. Without it, that patient is skipped. */

@@ -21,6 +21,8 @@ export interface StoredUpdate {
   readonly stored: number
   /** Resources that were left out, because the patient has forbidden their collection. */
   readonly refused: number
+  /** Resources that were left out, because they repeat what was withdrawn or erased. */
+  readonly closed: number
   /** They may quote the input, so they are for its sender and never for a log. */
   readonly warnings: readonly string[]
 }
@@ -41,5 +43,10 @@ export async function storeUpdate(
   const warnings = await lock([toHex(subject)], () =>
     inCustodian({ run, subject, labelling }, 'applyMessage', withoutTables(conversion)),
   )
-  return { stored, refused: run.refused, warnings }
+  return {
+    stored,
+    refused: run.refused,
+    closed: run.skipped.withdrawn + run.skipped.erased,
+    warnings,
+  }
 }

@@ -141,7 +141,7 @@ export function topicFacets(sensitivities: readonly Sensitivity[]): Facet[] {
 }
 
 /** In UTC. A date that lacks its day or month gives those tags the precision that it has. */
-function dateFacets(date: string): Facet[] {
+export function dateFacets(date: string): Facet[] {
   // `Date` knows no leap second.
   const instant = date.includes('T') ? Date.parse(date.replace(/(T\d\d:\d\d):60/, '$1:59')) : NaN
   const day = Number.isNaN(instant) ? date : new Date(instant).toISOString()

@@ -20,6 +20,7 @@ export const text = {
     'Your hospital’s own files and its backups. Ask the hospital about those.',
     'Data that was already given to a study.',
     'The history of who you shared with, and who read what. It does not hold your records.',
+    'Coded marks of who you are and what you erased. The hospital uses them to keep that data out if it is sent again.',
   ],
   instead: 'Do you only want to stop someone from reading? Then you do not need to erase.',
   toSharing: 'Go to Sharing',
@@ -32,7 +33,7 @@ export const text = {
   erased: 'Erased',
   allQuestion: (place: string): string => `Erase everything at ${place}?`,
   allWarning: (place: string): string =>
-    `All your records from ${place} will go, and your sharing there will stop. ${place} cannot add new records unless you join again.`,
+    `All your records from ${place} will go, and your sharing there will stop. If you get care there again, it starts a new chart without your old records. If you turned off emergency access, it stays off. Your other choices do not carry over.`,
   noUndo: 'You cannot undo this. If you want a copy, download it first.',
   word: 'ERASE',
   typeWord: (word: string): string => `Type ${word} to go on`,

@@ -121,6 +121,8 @@ export type Directive = Infer<typeof directiveRow>
 
 /** Sent by the patient or a representative. `seq` continues the sender's own sequence. */
 export const directiveCalls = {
+  /** The exception: an institution sends this one, for an unclaimed account. */
+  carryOptOut: struct({ patient: accountId }),
   /** A new directive's id is that of this transaction. */
   direct: struct({
     seq: u64,

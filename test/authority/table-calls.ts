@@ -66,6 +66,7 @@ function* identity(world) {
   const { account } = world.enroll(1, 'clinician', 'colleague')
   yield ['identity.enroll', { kind: 'patient', ...keysOf('new') }]
   const unclaimed = yield ['identity.enrollUnclaimed', { sealKey: hash }]
+  yield ['consent.carryOptOut', { patient: unclaimed }]
   yield ['identity.claim', { account: unclaimed, ...keysOf('claimer') }]
   yield ['identity.certify', { account, attribute: 'role', value: ROLES.nurse, until }]
   yield ['identity.decertify', { account, attribute: 'role' }, orElse('ATTRIBUTE_NOT_FOUND')]

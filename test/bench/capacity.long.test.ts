@@ -97,7 +97,8 @@ t.test(
 
     await people.erase(0)
     const third = start()
-    t.same(await third.ended, [2, null], 'the same export does not bring an erased patient back')
-    t.match(third.stdout + third.stderr, '--without-erased')
+    t.same(await third.ended, [5, null], 'the same export does not bring an erased patient back')
+    t.match(third.stdout, 'records were erased')
+    t.match(JSON.parse(third.stderr.trim().split('\n').at(-1)), { enrolled: 0, stored: 0 })
   },
 )

@@ -1,5 +1,5 @@
 // Goal: a chart with packs that do not open serves the rest and says so, and every route can send
-// the lost records again.
+// the lost records again. No route brings back what was erased.
 import assert from 'node:assert/strict'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { copyFileSync, cpSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -32,6 +32,7 @@ import { eventually } from '../helpers/dev.ts'
 import { adt, order, oru, problem, result, summary } from '../helpers/feed-messages.ts'
 import { enrolPatient } from '../helpers/gateway-patient.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
+import { checkTombstones, claim, opensInEmergency, optOut } from './tombstone-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
@@ -68,6 +69,11 @@ async function declareLost(client, pack, slots = []) {
   await sendAndWait(client, { contract: 'charts', call: 'acceptLoss', args })
   await net.settled()
 }
+
+// First, because its recovery must find every pack.
+await t.test('what was erased stays out, also after a recovery', LONG, (t) =>
+  checkTombstones(t, { net, hospital, doctor, shell, config }),
+)
 
 await t.test(
   'each permitted record is served in its newest version, or reported',
@@ -308,6 +314,7 @@ await t.test(
     await enrolLate()
     await ROUTES.put({ id: 'late', number: 'late-result' }, 1)
     const [late] = await hospital.door.searchPatients('late')
+    await optOut(await claim(hospital, late.account))
     await net.stopCustodian()
     const { dataDir } = loadCustodianConfig(config)
     rmSync(dataDir, { recursive: true })
@@ -424,6 +431,8 @@ await t.test(
     await ROUTES.put({ id: 'late', number: 'late-result' }, 1)
     t.match(await contentOf({ id: 'late' }), { resources: { length: 2 }, warnings: { length: 0 } })
     t.match(await send('GET', 'Observation/late-result'), { valueQuantity: { value: 1 } })
+    const [second] = await hospital.door.searchPatients('late')
+    t.equal(await opensInEmergency(doctor, second.account), false, 'her opt-out still holds')
 
     // In the older copy, her ids still lead into the lost chart.
     await net.restartGateway((data) => {

@@ -63,7 +63,8 @@ Run it as the custodian's user, and then restart the custodian. Readers are told
 are lost, and sources can send them again. It deletes nothing, so a later recovery can still bring
 the keys back. It is safe to repeat.
 
-A patient's consents, refusals and opt-out from break-glass do not apply to her second account.
+A patient's consents and refusals do not apply to her second account. Her opt-out from break-glass
+does, unless release 0.3.0 or earlier enrolled her.
 Hold back her messages first; see docs/operators/lost-records.md#patients-without-a-tag-key.`,
     )
     .action(accept)
@@ -110,6 +111,7 @@ async function withLosses<T>(
   const { masterKeyOf } = await import('../../../custodian/master-key.ts')
   return withKeys(config, await masterKeyOf(config, passphrase), (keys) =>
     run({
+      giveUpAccount: (subject) => keys.tombstones.add(subject),
       identity: (subject) => keys.patients.identity(subject),
       packNotes: async (pack) => [...((await keys.packs.getIntact(pack))?.entries ?? [])],
       tagKey: (subject) => keys.tagKey(subject),
@@ -177,6 +179,11 @@ async function publish({ client }: Institution, losses: readonly Loss[]): Promis
   return losses.filter(({ entries }) => entries.length > 0).length
 }
 
+async function giveUpAccounts(custodian: CustodianFiles, losses: readonly Loss[]): Promise<void> {
+  for (const subject of [...new Set(losses.map(({ damaged }) => damaged.subject))].map(fromHex))
+    if ((await custodian.tagKey(subject)) === undefined) await custodian.giveUpAccount(subject)
+}
+
 async function accept(options: CustodyOptions & { readonly yes?: boolean }): Promise<void> {
   const message = `each patient who is still missing would get a second account; add --yes to accept that. ${SECOND_ACCOUNT_WARNING}`
   if (options.yes !== true) throw new SteleError({ code: 'USAGE_NOT_CONFIRMED', message })
@@ -194,7 +201,10 @@ async function accept(options: CustodyOptions & { readonly yes?: boolean }): Pro
       throw new SteleError({ code: 'CUSTODY_LOSS_UNCERTAIN', message: remedies.join('; ') })
     await mkdir(dataDir, { recursive: true, mode: 0o700 })
     await writeMark(dataDir, height)
-    const packs = await withLosses(site, damaged ?? [], (losses) => publish(institution, losses))
+    const packs = await withLosses(site, damaged ?? [], async (losses, custodian) => {
+      await giveUpAccounts(custodian, losses)
+      return publish(institution, losses)
+    })
     if (options.json === true) printJson({ height: Number(height), packs })
     else
       print(

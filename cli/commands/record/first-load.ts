@@ -2,6 +2,7 @@
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { erasedPatients, keeperOf, provenStateOf } from '../../../custodian/proven-erasures.ts'
+import { readTombstone } from '../../../custodian/tombstones/ledger.ts'
 import type { Institution } from '../../../institution/institution.ts'
 import { firstLoad } from '../../../institution/load/first-load.ts'
 import { progressText, remainingText } from '../../../institution/load/store-parts.ts'
@@ -37,13 +38,14 @@ interface Options extends ImportOptions {
   readonly json?: boolean
 }
 
-/** An erasure leaves nothing to recognize a patient by, so only the operator can keep her out. */
+/** An erasure by release 0.3.0 or earlier left no tombstone, so only the operator can keep her out. */
 async function requireNoneErased({ client, member }: Institution): Promise<void> {
   const state = provenStateOf(client, {})
   for await (const patient of erasedPatients(state)) {
     if ((await keeperOf(state, patient)) !== member) continue
+    if ((await readTombstone(client, patient))?.sealed.length) continue
     const message =
-      'patients were erased here, and an older export would bring them back; take them out of it, and add --without-erased'
+      'patients were erased here by an earlier release, and an older export would bring them back; take them out of it, and add --without-erased'
     throw new SteleError({ code: 'USAGE_CHOICE', message })
   }
 }

@@ -82,7 +82,7 @@ Examples:
     .option('--fhir <path...>', 'FHIR R4 JSON or NDJSON files (also gzipped), HL7 v2 messages, C-CDA documents, folders, or - for standard input; each resource becomes a record and is labelled automatically')
     .option('--source <name>', 'name of the system that exported the files; needed if several systems use the same resource ids, and must be the same on every import')
     .addOption(new Option('--first-load', 'load a bulk export (NDJSON) of any size: enrol unknown patients, skip those with faults, and resume after an interruption').conflicts(['subject', 'samePerson', 'file', 'format']))
-    .option('--without-erased', 'with --first-load: confirm that the export has no patient who was erased here')
+    .option('--without-erased', 'with --first-load: confirm that the export has no patient whom release 0.3.0 or earlier erased here')
     .option('--threads <n>', 'with --first-load: threads that label and encrypt (default: one for each core)', integer(1, 256))
     .option('--same-person', 'confirm that the patient in --fhir owns the account of --subject, although their details differ')
     .option('--format <n>', 'record format: 2 stores packs, whose keys the members share; 1 stores single records (default: 2, or 1 until the network is upgraded)', integer(1, 2))

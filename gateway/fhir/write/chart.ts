@@ -18,7 +18,7 @@ import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { SOURCE } from '../ids.ts'
-import { unknownPatient } from './refusals.ts'
+import { patientBeingErased, unknownPatient } from './refusals.ts'
 
 export class OpenChart {
   /** The account, in hex. */
@@ -63,7 +63,7 @@ export class OpenChart {
     ]).catch((error: unknown) => {
       throw errorCode(error) === 'RPC_NOT_FOUND' ? unknownPatient() : error
     })
-    if (stored.log.head.erased || stored.log.chart.isClosed) throw unknownPatient()
+    if (stored.log.head.erased || stored.log.chart.isClosed) throw patientBeingErased()
     return new OpenChart(institution, stored, tagKey)
   }
 

@@ -76,15 +76,16 @@ export class Lookups {
   }
 
   /**
-   * Whether an alias leads into a chart whose tag key is lost. Nothing can be written there, so the
-   * alias follows its resource into the patient's second account.
+   * Whether an alias leads into a chart that is erased, or whose tag key is lost. Nothing can be
+   * written there, so the alias follows its resource into the patient's second account.
    */
   async isOrphaned(type: string, alias: string): Promise<boolean> {
     if ((await this.chartOf(type, alias)) !== undefined) return false
     const { client } = this.#context.institution
     const subject = await subjectOf(this.#context, this.#caller, type, alias)
     if (subject === undefined || equalBytes(subject, client.signer().id)) return false
-    return (await followChartLog(client, subject)).lost !== undefined
+    const { head, lost } = await followChartLog(client, subject)
+    return head.erased || lost !== undefined
   }
 
   /** The account, if the id or alias names a patient of this institution. */

@@ -3,7 +3,9 @@ import { randomBytes } from 'node:crypto'
 import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
 import { correctedFields } from '../../../institution/patient-index/correction.ts'
 import { retry, waitingDoor } from '../../../institution/retry.ts'
+import { ERASED_PERSON, isErasedPerson } from '../../../institution/tombstones/consult.ts'
 import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
+import type { JsonObject } from '../../../interop/fhir/json.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -12,6 +14,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import { enrolmentLocks, withLocks } from '../../core/locks.ts'
+import type { Homed } from './homes.ts'
 import { Inquiries } from './inquiries.ts'
 import type { Lookups } from './lookups.ts'
 import { preconditionFailed, unknownPatient } from './refusals.ts'
@@ -118,6 +121,27 @@ async function meansAnother(
     const { fields = [] } = error.details as { readonly fields?: readonly string[] }
     return fields.includes('name') || fields.includes('birthDate')
   }
+}
+
+/** Refuses a new Patient with all that is only about her, if that would undo her erasure. */
+export async function refuseIfErased(
+  { institution }: GatewayContext,
+  lookups: Lookups,
+  patient: Write,
+  provisionalAccount: string,
+  all: readonly Homed[],
+): Promise<void> {
+  const hers = (): Write[] =>
+    all
+      .filter(({ homes }) => homes.size === 1 && homes.has(provisionalAccount))
+      .map(({ write }) => write)
+  // The round trip turns exact decimals into numbers.
+  const read = () =>
+    hers().map(({ resource }) => JSON.parse(JSON.stringify(resource)) as JsonObject)
+  if (!(await isErasedPerson(institution, await identityOf(lookups, patient), read))) return
+  const advice = 'send the Patient together with such care, or alone with a later meta.lastUpdated'
+  const refusal = new Refusal(410, 'GATEWAY_RECORD_CLOSED', `${ERASED_PERSON}; ${advice}`)
+  for (const write of [patient, ...hers()]) write.refusal ??= refusal
 }
 
 export async function enrol(

@@ -11,11 +11,12 @@ import type { FhirResource } from '../../../interop/fhir/bundle.ts'
 import { listedIn } from '../../../interop/fhir/originals.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
+import { textAt } from '../../../interop/updates/elements.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
+import { badRequest, forbidden, type Refusal } from '../../core/refusal.ts'
 import { OpenCharts, type OpenChart } from './chart.ts'
 import type { ChosenIds } from './chosen-ids.ts'
 import type { Change } from './commit.ts'
@@ -25,7 +26,7 @@ import { labelDrafts, type Draft } from './labels.ts'
 import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
 import { resolveReferences } from './references.ts'
-import { noPatient, notCollected } from './refusals.ts'
+import { noPatient, notCollected, recordClosed } from './refusals.ts'
 import { rewrite } from './rewrite.ts'
 import type { Siblings } from './siblings.ts'
 import { conditionTagsOf, findTarget, lastingNames, type Target } from './targets.ts'
@@ -141,8 +142,7 @@ export class Preparation {
           if (!isForDirectory(each)) refuse(each, noPatient(CLOSED_IN_DIRECTORY))
         }
         for (const each of preview.refused) refuse(each, notCollected())
-        for (const { resource, state } of preview.closed)
-          refuse(resource, new Refusal(410, 'GATEWAY_RECORD_CLOSED', `the record was ${state}`))
+        for (const { resource, state } of preview.closed) refuse(resource, recordClosed(state))
         const entries = new Set(preview.versions.map(({ known }) => known.resource.entry))
         const changed = resources.filter(({ entry }) => entries.has(entry))
         for (const each of changed) {
@@ -192,6 +192,7 @@ export class Preparation {
       ...(this.#parts.isDocument &&
         write.type === 'Composition' && { madeInto: this.#entriesOf(target) }),
       by: this.#parts.by,
+      sentUpdated: textAt(write.resource, 'meta.lastUpdated'),
       moreTags: conditionTagsOf(write),
       mayChange: AFFECTED_TYPES.filter((type) => this.#parts.lookups.mayUpdate(type)),
       onlyAfter: latestVersion(target.place),

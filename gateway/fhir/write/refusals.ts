@@ -9,6 +9,18 @@ export const noPatient = (message: string): Refusal =>
 export const unknownPatient = (): Refusal =>
   noPatient('the patient is not one of this institution; create the Patient first')
 
+export const patientBeingErased = (): Refusal =>
+  noPatient(
+    "this patient's records are being erased; send new care again when the erasure is final or undone",
+  )
+
+export const recordClosed = (state: 'withdrawn' | 'erased'): Refusal =>
+  new Refusal(
+    410,
+    'GATEWAY_RECORD_CLOSED',
+    `the record was ${state}; if this is new care, send it with its date`,
+  )
+
 export const preconditionFailed = (message: string): Refusal =>
   new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', message)
 
@@ -31,7 +43,7 @@ export function asRefusal(error: unknown): Refusal | undefined {
   if (error instanceof Refusal) return error
   if (!(error instanceof SteleError)) return undefined
   const { code, message, details } = error
-  if (code === 'IMPORT_CHART_ERASED') return unknownPatient()
+  if (code === 'IMPORT_CHART_ERASED') return patientBeingErased()
   if (code === 'PATIENT_MISMATCH') {
     const fields = (details['fields'] as string[] | undefined) ?? ['identifier']
     return new Refusal(409, code, `${message} (fields: ${fields.join(', ')})`)

@@ -19,7 +19,7 @@ import { labellerOf } from '../../core/labeller.ts'
 import { chartLock, withLocks } from '../../core/locks.ts'
 import { Lookups } from './lookups.ts'
 import { followMerge } from './merged.ts'
-import { enrol, findPatient, identityOf, type PatientTarget } from './patients.ts'
+import { enrol, findPatient, identityOf, refuseIfErased, type PatientTarget } from './patients.ts'
 import { Preparation, type PrepareParts } from './prepare.ts'
 import { noPatient } from './refusals.ts'
 import { resultsOf, type Written } from './results.ts'
@@ -161,6 +161,9 @@ class Run {
     const preparation = new Preparation(homed, parts)
     const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
     if (newcomers.length > 0) {
+      for (const write of newcomers)
+        await refuseIfErased(context, lookups, write, patients.get(write)!.account, homed)
+      if (!isClean()) return undefined
       // A rehearsal, so that a request that fails enrols nobody. Ids need the real accounts.
       for (const write of newcomers) homes.delete(patients.get(write)!.account)
       homes.delete(directory)

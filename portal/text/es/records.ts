@@ -21,6 +21,7 @@ export const text: typeof en.text = {
     'Los archivos y las copias de seguridad del propio hospital. Pregunte por ellos al hospital.',
     'Los datos que ya se dieron a un estudio.',
     'El historial de con quién compartió y quién leyó qué. No contiene sus registros.',
+    'Marcas en clave de quién es usted y de lo que borró. El hospital las usa para rechazar esos datos si llegan de nuevo.',
   ],
   instead: '¿Solo quiere que alguien deje de leer? Entonces no necesita borrar.',
   toSharing: 'Ir a Compartir',
@@ -33,7 +34,7 @@ export const text: typeof en.text = {
   erased: 'Borrado',
   allQuestion: (place) => `¿Borrar todo en ${place}?`,
   allWarning: (place) =>
-    `Se borrarán todos sus registros de ${place} y dejará de compartir allí. ${place} no podrá agregar registros nuevos si usted no vuelve a unirse.`,
+    `Se borrarán todos sus registros de ${place} y dejará de compartir allí. Si vuelve a recibir atención allí, se abrirá un expediente nuevo sin sus registros anteriores. Si desactivó el acceso de emergencia, seguirá desactivado. Sus otras decisiones no se conservan.`,
   noUndo: 'Esto no se puede deshacer. Si quiere una copia, descárguela antes.',
   word: 'BORRAR',
   typeWord: (word) => `Escriba ${word} para continuar`,

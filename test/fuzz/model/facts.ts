@@ -30,7 +30,24 @@ function write(facts, { by, call }, id, patient, terms) {
   else facts.consents.set(id, { patient, author: by, terms, height: facts.height })
 }
 
+const ANYTHING = { actors: [], actions: [], localPurposes: [], labels: null, filters: [] }
+const NO_BREAK_GLASS = {
+  ...ANYTHING,
+  parent: 0,
+  effect: 'deny',
+  from: 0n,
+  until: 2n ** 63n,
+  purposes: ['BTG'],
+}
+
 const CONSENT_EFFECTS = {
+  'consent.carryOptOut'(facts, sent) {
+    const { patient } = sent.args
+    const isOwn = facts.accounts.get(patient).member === sent.member
+    demand(isOwn, 'authority', () => `${sent.call} closed the patient of another member`)
+    const terms = { active: true, exclusive: false, document: null, rules: [NO_BREAK_GLASS] }
+    write(facts, { ...sent, by: patient }, sent.id, patient, terms)
+  },
   'consent.grant': (facts, sent) => write(facts, sent, sent.id, sent.by, sent.args),
   'consent.amend': (facts, sent) => write(facts, sent, sent.args.consent, sent.by, sent.args),
   'consent.revoke': (facts, sent) => write(facts, sent, sent.args.consent, sent.by),

@@ -42,6 +42,10 @@ export const accounts = {
     done: ({ id, by: { member } }) =>
       s.add('account', { name: `unclaimed-${s.step}`, id, kind: 'patient', member }),
   }),
+  'consent.carryOptOut'(s, d) {
+    const account = d.prefer(s.accounts('patient'), (each) => s.row(each).signKeys.length === 0)
+    return { by: about(s, account, {}).by, args: { patient: account.id } }
+  },
   'identity.claim'(s, d) {
     const account = d.prefer(s.accounts('patient'), (each) => s.row(each).signKeys.length === 0)
     return about(s, account, keysOf(`claim ${s.step}`))

@@ -1,0 +1,83 @@
+/** Reads a former account's sealed blocks from the ledger, and adds those that it lacks. */
+import { getChartLog, type ChartLog } from '../../client/actions/get-chart-log.ts'
+import { storeEntries } from '../../client/actions/store-entries.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { Client, SignedOptions } from '../../client/create-client.ts'
+import { withRoom } from '../../client/packs/chart-index.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { accounts } from '../../contracts/identity/accounts.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { concatBytes, equalBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { historyOf, isBackupCopy, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { genesisAccountId } from '../../primitives/genesis.ts'
+import type { PackKeyStore } from '../pack-key-store.ts'
+import type { LedgerPart } from './store.ts'
+
+/** The record in an institution's own chart that holds what the patient's backup copies lack. */
+const supplementOf = (keeper: Uint8Array, account: Uint8Array): Uint8Array =>
+  idInChart(keeper, concatBytes(utf8Bytes('tomb'), account.subarray(0, 12)))
+
+/** When the chart closed. An erasure that waited has an earlier row, which announced it. */
+function erasedMsOf({ head, rows }: ChartLog): bigint | null {
+  if (!head.erased) return null
+  const { transaction } = rows[head.revision - 1]!
+  return rows.find((row) => equalBytes(row.transaction, transaction))!.timeMs
+}
+
+/** Undefined for an account whose chart another institution keeps. */
+export async function readTombstone(
+  client: Client,
+  account: Uint8Array,
+  options: SignedOptions = {},
+): Promise<LedgerPart | undefined> {
+  const log = await getChartLog(client, account, options).catch((error: unknown) => {
+    if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+  })
+  if (log === undefined) return undefined
+  // A successor also keeps the charts that its predecessor enrolled.
+  const { member } = await remoteState(client, 'final', options).read((reader) =>
+    reader.get(accounts, account)!,
+  )
+  const keepers = distinct([client.signer().id, genesisAccountId(client.chain.id, member)])
+  const entries = log.chart.entries.filter(isBackupCopy)
+  for (const keeper of keepers) {
+    const { chart } = await followChartLog(client, keeper, options)
+    entries.push(...historyOf(chart, supplementOf(keeper, account)))
+  }
+  return { erasedMs: erasedMsOf(log), keepers, sealed: distinct(entries.flatMap(tagsOf)) }
+}
+
+const distinct = (list: readonly Uint8Array[]): Uint8Array[] =>
+  [...new Set(list.map(toHex))].map(fromHex)
+
+export async function storeSupplement(
+  { client, packs, member }: { client: Client; packs: PackKeyStore; member: number },
+  account: Uint8Array,
+  tags: readonly Uint8Array[],
+  signal: AbortSignal,
+): Promise<void> {
+  const subject = client.signer().id
+  const { head, chart } = await followChartLog(client, subject, { signal })
+  const record = supplementOf(subject, account)
+  const entry: EntryInput = {
+    record,
+    version: historyOf(chart, record).length + 1,
+    class: 'clinical',
+    confidentiality: 'V',
+    summary: false,
+    internal: true,
+    tags,
+    descriptor: new Uint8Array(0),
+    content: new Uint8Array(0),
+  }
+  await withRoom(client, subject, { signal }, () =>
+    storeEntries(
+      client,
+      { subject, custodian: member, revision: head.revision, kinds: [], entries: [entry] },
+      { keepPack: (pack) => packs.put(pack, client.nowMs()) },
+      { signal },
+    ),
+  )
+}

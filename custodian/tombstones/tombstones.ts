@@ -1,0 +1,204 @@
+/**
+ * Recognizes a person whose account was erased, or whose tag key is lost (ADR 0108).
+ *
+ * Her blocks come from two places: the tags of her backup copies on the ledger, and her patient
+ * file at the moment of the erasure. Either is enough. No question is answered before every former
+ * account in the folder is in the index. What only the folder has is put on the ledger in the
+ * background, so that an erasure never waits for a transaction.
+ */
+import type { Client } from '../../client/create-client.ts'
+import { Changes } from '../../host/changes.ts'
+import { repeat } from '../../host/repeat.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import type { Backups } from '../backups.ts'
+import { directoryKeyOf } from '../directory-key.ts'
+import type { CustodianKeys } from '../master-key.ts'
+import type { PatientIdentity } from '../patient-identity.ts'
+import { fingerprintKeyIn, fitsClaim, openBlocks, sealBlocks, searchBlocks } from './blocks.ts'
+import type { Block } from './blocks.ts'
+import { readTombstone, storeSupplement } from './ledger.ts'
+import type { TombstoneAnswer, TombstoneRequest } from './messages.ts'
+import { carryOptOut, type FormerAccount } from './opt-out.ts'
+import type { LedgerPart } from './store.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 5_000 }
+
+interface Parts {
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly member: number
+  readonly backups: Pick<Backups, 'changed'>
+  /** Throws while the folder is behind the ledger or needs a recovery. */
+  readonly mayAnswer: () => Promise<void>
+  readonly logger: Logger
+}
+
+interface Tombstone extends FormerAccount {
+  readonly blocks: ReadonlySet<Block>
+}
+
+export class Tombstones {
+  /** Notify it after an erasure. */
+  readonly changes = new Changes()
+  readonly #parts: Parts
+  readonly #byAccount = new Map<string, Tombstone>()
+  readonly #accountsByBlock = new Map<Block, string[]>()
+  /** Account → the blocks that the ledger lacks, for each tombstone that `#secure` has yet to see. */
+  readonly #unsecured = new Map<string, Block[]>()
+  /** Each names an account and the former ones whose choice it has been given. */
+  readonly #carried = new Set<string>()
+  /** By the same names, the accounts whose opt-out waits for the vote on protocol 4. */
+  readonly #awaitingVote = new Map<string, { subject: Uint8Array; formers: readonly Tombstone[] }>()
+  readonly #locks = new KeyedLock()
+  readonly #stop = new AbortController()
+  #isListed = false
+  #running: Promise<void> | undefined
+
+  constructor(parts: Parts) {
+    this.#parts = parts
+  }
+
+  start(): void {
+    const { signal } = this.#stop
+    const failure = 'the tombstones of erased patients could not be backed up'
+    const task = { signal, logger: this.#parts.logger, failure, changes: this.changes }
+    this.#running ??= repeat(SCHEDULE, task, async () => {
+      for (const { subject, formers } of this.#awaitingVote.values())
+        await this.#carry(subject, formers)
+      await this.#secure()
+    })
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  async answer({ kind, value }: TombstoneRequest): Promise<TombstoneAnswer> {
+    await this.#catchUp()
+    if (this.#byAccount.size === 0) return []
+    const found =
+      kind === 'person'
+        ? this.#fitting({ ...value.identity, notes: value.notes })
+        : await this.#precede(value)
+    return found.flatMap(({ account, erasedMs, blocks }) =>
+      erasedMs === null
+        ? []
+        : [{ account, erasedMs, fingerprintKey: fingerprintKeyIn(blocks) ?? null }],
+    )
+  }
+
+  #fitting(claim: PatientIdentity): Tombstone[] {
+    const accounts = searchBlocks(claim).flatMap((block) => this.#accountsByBlock.get(block) ?? [])
+    return [...new Set(accounts)]
+      .map((account) => this.#byAccount.get(account)!)
+      .filter(({ blocks }) => fitsClaim(blocks, claim))
+  }
+
+  /** The former accounts of a merged group. Each account gets the opt-out of its own. */
+  async #precede(group: readonly Uint8Array[]): Promise<Tombstone[]> {
+    const subject = group[0]!
+    const identities = await Promise.all(group.map((id) => this.#parts.keys.patients.identity(id)))
+    const isOther = ({ account }: Tombstone): boolean => !equalBytes(account, subject)
+    const fitting = identities.map((identity) => this.#fitting(identity).filter(isOther))
+    for (const [at, formers] of fitting.entries()) await this.#carry(group[at]!, formers)
+    const merged = group.slice(1).flatMap((id) => this.#byAccount.get(toHex(id)) ?? [])
+    return [...new Set([...fitting.flat(), ...merged])]
+  }
+
+  async #carry(subject: Uint8Array, formers: readonly Tombstone[]): Promise<void> {
+    if (formers.length === 0) return
+    const { client, logger } = this.#parts
+    const name = [subject, ...formers.map(({ account }) => account)].map(toHex).join()
+    await this.#locks.run(name, async () => {
+      if (this.#carried.has(name)) return
+      if (await carryOptOut(client, subject, formers)) {
+        this.#carried.add(name)
+        this.#awaitingVote.delete(name)
+        return
+      }
+      if (this.#awaitingVote.has(name)) return
+      this.#awaitingVote.set(name, { subject, formers })
+      const message = 'an opt-out from break-glass needs protocol 4 to hold for a new account'
+      logger.warn({ account: toHex(subject) }, message)
+    })
+  }
+
+  #catchUp(): Promise<void> {
+    const { keys, logger } = this.#parts
+    const { added } = keys.tombstones
+    const onDamaged = (error: unknown): void =>
+      logger.error({ error }, 'a tombstone is damaged; see stele custody recover')
+    return this.#locks.run('index', async () => {
+      if (!this.#isListed)
+        for await (const account of keys.tombstones.accounts(onDamaged)) added.add(toHex(account))
+      this.#isListed = true
+      for (const name of added) {
+        // First, so that an account that is added again meanwhile is read again.
+        added.delete(name)
+        await this.#index(fromHex(name)).catch((error: unknown) => {
+          added.add(name)
+          throw error
+        })
+      }
+    })
+  }
+
+  async #index(account: Uint8Array): Promise<void> {
+    const { client, keys } = this.#parts
+    const file = await keys.tombstones.change(account, async (before) => {
+      if (before.ledger !== null) return before
+      const ledger = await readTombstone(client, account, { signal: this.#stop.signal })
+      return ledger && { ...before, ledger }
+    })
+    if (!file?.ledger) return
+    const name = toHex(account)
+    const onLedger = await this.#open(account, file.ledger)
+    const lacking = file.blocks.map(toHex).filter((block) => !onLedger.includes(block))
+    const blocks = new Set([...onLedger, ...lacking])
+    this.#byAccount.set(name, { account, erasedMs: file.ledger.erasedMs, blocks })
+    for (const block of blocks)
+      this.#accountsByBlock.set(block, [...(this.#accountsByBlock.get(block) ?? []), name])
+    if (file.blocks.length > 0) this.#unsecured.set(name, lacking)
+  }
+
+  async #open(account: Uint8Array, { keepers, sealed }: LedgerPart): Promise<Block[]> {
+    const { client, keys } = this.#parts
+    const directoryKeys = await Promise.all([
+      directoryKeyOf(keys, client.signer()),
+      ...keepers.slice(1).map((predecessor) => keys.tagKey(predecessor)),
+    ])
+    return directoryKeys.flatMap((key) => (key ? openBlocks(key, account, sealed) : []))
+  }
+
+  /** Makes each tombstone survive the loss of this folder. */
+  async #secure(): Promise<void> {
+    const { client, keys, member, backups, mayAnswer } = this.#parts
+    await this.#catchUp()
+    if (this.#unsecured.size === 0) return
+    await mayAnswer()
+    const own = client.signer()
+    const key = await directoryKeyOf(keys, own)
+    // Until it is kept, the key would change with the operator key.
+    if ((await keys.tagKey(own.id)) === undefined) {
+      await keys.putTagKey(own.id, key)
+      backups.changed(own.id)
+    }
+    for (const [name, lacking] of this.#unsecured) {
+      if (lacking.length > 0) {
+        const account = fromHex(name)
+        const tags = sealBlocks(key, account, lacking)
+        await storeSupplement(
+          { client, packs: keys.packs, member },
+          account,
+          tags,
+          this.#stop.signal,
+        )
+        await keys.tombstones.add(account)
+      }
+      this.#unsecured.delete(name)
+    }
+  }
+}

@@ -1,0 +1,55 @@
+/** A resource that is about to be stored, and what it says about its own age. */
+import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import { recordDate } from '../../interop/fhir/fields.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
+import { msOf, textAt, typeOf } from '../../interop/updates/elements.ts'
+import { originOf } from '../../interop/updates/keys.ts'
+import { stateOf } from '../../interop/updates/state.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import { fingerprintsOf, type Fingerprints } from './fingerprints.ts'
+
+/** When something was written down. A doctor may record today what happened years ago. */
+const RECORDED = ['issued', 'recordedDate', 'recorded', 'dateAsserted', 'authoredOn']
+/** The span of a date without a time, by the length of its text. */
+const SPAN_MS: Readonly<Record<number, number>> = { 4: 366 * DAY_MS, 7: 31 * DAY_MS, 10: DAY_MS }
+
+export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
+  readonly json: JsonObject
+  readonly type: string
+  /** The clinically relevant date. */
+  readonly date: string | undefined
+  /** The sender's `meta.lastUpdated`. For a message, that is only when it was sent. */
+  readonly updated: string
+  /** It comes from a message or document, which is stamped anew each time. */
+  readonly isConverted: boolean
+}
+
+export function arrivalOf(
+  json: JsonObject,
+  codes: Arrival['codes'] = [],
+  updated = textAt(json, 'meta.lastUpdated'),
+): Arrival {
+  const type = typeOf(json)
+  const isConverted = originOf(json) !== undefined || stateOf(json) !== undefined
+  const date = recordDate(type, json)
+  return { ...fingerprintsOf(json, codes), json, type, codes, date, updated, isConverted }
+}
+
+/** `around`: the time is too coarse to tell, as is the very day of an erasure. */
+export type Age = 'before' | 'around' | 'after' | 'unknown'
+
+export function ageOf(time: string | undefined, closedMs: number): Age {
+  const fromMs = msOf(time)
+  if (time === undefined || fromMs === undefined) return 'unknown'
+  if (fromMs > closedMs) return 'after'
+  // Messages often give whole minutes.
+  const spanMs = SPAN_MS[time.length] ?? [60_000, 1_000, 1].find((step) => fromMs % step === 0)!
+  return fromMs + spanMs > closedMs ? 'around' : 'before'
+}
+
+/** By the latest of the times at which the care took place, ended or was recorded. */
+export function ageOfCare({ json, type, date }: Arrival, closedMs: number): Age {
+  const paths = type === 'Encounter' ? ['period.end'] : RECORDED
+  const ages = [date, ...paths.map((path) => textAt(json, path))].map((at) => ageOf(at, closedMs))
+  return (['after', 'around', 'before'] as const).find((age) => ages.includes(age)) ?? 'unknown'
+}

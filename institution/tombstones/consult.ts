@@ -1,0 +1,139 @@
+/** Gathers a person's tombstones, and asks them before a record is stored or an account is made. */
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import { splitNotes, type PatientIdentity } from '../../custodian/patient-identity.ts'
+import type { TombstoneRequest } from '../../custodian/tombstones/messages.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
+import { linksOf } from '../../interop/fhir/links.ts'
+import type { KnownResource } from '../../interop/fhir/record.ts'
+import { localName } from '../../interop/fhir/references.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { askOnce } from '../answers.ts'
+import { hasClosedRecords } from '../log-index.ts'
+import type { RecordScope } from '../record-lookup.ts'
+import { retry } from '../retry.ts'
+import { readStoredChart, type PackParts, type StoredChart } from '../stored-chart.ts'
+import { ageOf, ageOfCare, arrivalOf } from './arrival.ts'
+import { isOriginal, isReusable, parseResource } from './fingerprints.ts'
+import { ClosedRecords, ErasedChart, type Closure, type Tombstones } from './rules.ts'
+
+/** For the sender of data that `isErasedPerson` has stopped. */
+export const ERASED_PERSON =
+  "this patient's records were erased, and only care that is dated after the erasure makes a new account"
+
+/** These say nothing by themselves, and are stored for the records that cite them. */
+const isAccessory = (type: string): boolean =>
+  type === 'Binary' || (isReusable(type) && type !== 'Patient')
+
+/** An account from before an erasure, such as the right one of two duplicates, keeps its past. */
+async function erasedCharts(
+  parts: PackParts,
+  asked: TombstoneRequest,
+  sinceMs = Infinity,
+): Promise<ErasedChart[]> {
+  const { client, door: custodian } = parts
+  const found = await retry(client, async () => custodian.tombstones?.(asked) ?? [])
+  return Promise.all(
+    found.map(async ({ account, fingerprintKey, erasedMs }) => {
+      const log = await retry(client, () => followChartLog(client, account))
+      return new ErasedChart(log, fingerprintKey, Number(erasedMs), sinceMs > erasedMs)
+    }),
+  )
+}
+
+/** Those of the chart, of the accounts merged with it, and of her former accounts. Usually none. */
+async function tombstonesOf(
+  { log, parts }: StoredChart,
+  { subject, tags }: RecordScope,
+): Promise<Tombstones[]> {
+  const { client, door: custodian } = parts
+  const all: Tombstones[] = hasClosedRecords(log) ? [new ClosedRecords(log, tags)] : []
+  const others = (log.merged ?? []).filter((id) => id !== toHex(subject)).map(fromHex)
+  for (const account of others) {
+    const other = (await readStoredChart(parts, account)).log
+    const tagKey =
+      hasClosedRecords(other) && (await retry(client, async () => custodian.tagKey?.(account)))
+    if (tagKey) all.push(new ClosedRecords(other, createTagDictionary(tagKey)))
+  }
+  const sinceMs = Number(log.rows[0]?.timeMs ?? Infinity)
+  const erased = await askOnce(parts, `tombstones ${toHex(subject)}`, () =>
+    erasedCharts(parts, { kind: 'accounts', value: [subject, ...others] }, sinceMs),
+  )
+  return [...all, ...erased]
+}
+
+/** The resources that a tombstone keeps out. A new version of a live record is never among them. */
+export async function findBarred(
+  chart: StoredChart,
+  scope: RecordScope,
+  resources: readonly KnownResource[],
+): Promise<Map<KnownResource, Closure>> {
+  const barred = new Map<KnownResource, Closure>()
+  if (resources.length === 0 || equalBytes(scope.subject, chart.parts.client.signer().id))
+    return barred
+  const tombstones = await tombstonesOf(chart, scope)
+  if (tombstones.length === 0) return barred
+  const accessories: KnownResource[] = []
+  for (const known of resources) {
+    const { record, packed, original } = chart.find(scope, known)
+    if ((packed.at(-1) ?? original)?.state === 'live') continue
+    const resource: KnownResource['resource'] & { sentUpdated?: string } = known.resource
+    if (isAccessory(resource.resourceType)) accessories.push(known)
+    if (isReusable(resource.resourceType)) continue
+    const arrival = arrivalOf(parseResource(resource), resource.codes, resource.sentUpdated)
+    const closure = tombstones.map((each) => each.bars(arrival, record)).find(Boolean)
+    if (closure !== undefined) barred.set(known, closure)
+  }
+  if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)
+  return barred
+}
+
+/** A drug or a file stays out if all that cites it does. */
+function barOrphans(
+  resources: readonly KnownResource[],
+  accessories: readonly KnownResource[],
+  barred: Map<KnownResource, Closure>,
+): void {
+  const citers = Map.groupBy(
+    resources.flatMap((known) =>
+      linksOf(parseResource(known.resource)).map(({ target }) => ({ known, target })),
+    ),
+    ({ target }) => localName(String(target['reference'])),
+  )
+  for (const accessory of accessories) {
+    const { resourceType, id, reference } = accessory.resource
+    const closures = [`${resourceType}/${id}`, localName(reference)]
+      .flatMap((name) => citers.get(name) ?? [])
+      .map(({ known }) => barred.get(known))
+    if (closures.length > 0 && closures.every(Boolean)) barred.set(accessory, closures[0]!)
+  }
+}
+
+/**
+ * Whether a person without an account was erased here, and the data that came for her shows no new
+ * care. She must not be enrolled then. `read` gives that data with her Patient, and is called only
+ * for a person who has a tombstone.
+ */
+export async function isErasedPerson(
+  parts: PackParts,
+  identity: PatientIdentity,
+  read: () => readonly JsonObject[],
+): Promise<boolean> {
+  const charts = await erasedCharts(parts, { kind: 'person', value: splitNotes(identity) })
+  if (charts.length === 0) return false
+  const erasedMs = Math.max(...charts.map((chart) => chart.erasedMs))
+  const arrivals = read().map((json) => arrivalOf(json))
+  const care = arrivals.filter(
+    ({ type, json }) => type !== 'Patient' && !isAccessory(type) && !isOriginal(json),
+  )
+  if (care.length === 0) {
+    const ages = arrivals
+      .filter(({ type, json }) => type === 'Patient' || isOriginal(json))
+      .map(({ date, updated }) => ageOf(date ?? updated, erasedMs))
+    return !ages.includes('after')
+  }
+  const admitted = care.filter((each) => charts.every((chart) => chart.bars(each) === undefined))
+  // Beside erased data, a resource without a date is no sign of new care.
+  const isDated = admitted.some((each) => ageOfCare(each, erasedMs) !== 'unknown')
+  return admitted.length < care.length && !isDated
+}

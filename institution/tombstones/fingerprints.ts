@@ -1,0 +1,111 @@
+/**
+ * A fingerprint is a keyed hash by which a resource is recognized under another id, or from another
+ * route. An entry carries its fingerprints as tags, which stay on the ledger when it is closed.
+ *
+ * What goes into them is part of the format (docs/reference/spec/packs.md#tombstones). After a
+ * change, earlier erasures would no longer be recognized.
+ */
+import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { Coding } from '../../interop/fhir/codings.ts'
+import { recordDate } from '../../interop/fhir/fields.ts'
+import { asObject, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
+import { identifiersOf } from '../../interop/fhir/search.ts'
+import { DIRECTORY_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
+import { codeOf, isValue, msOf, textAt, typeOf } from '../../interop/updates/elements.ts'
+import { isFixed, originOf } from '../../interop/updates/keys.ts'
+import { identifierKey } from '../../custodian/patient-identity.ts'
+import { TAG_BYTES } from '../../primitives/calls/labels.ts'
+import { hmacSha256 } from '../../primitives/hmac.ts'
+
+const IDENTIFIERS_MAX = 4
+/** A server or a route sets these, and they may differ each time that a resource is sent. */
+const INCIDENTAL = ['id', 'meta', 'text', 'issued']
+const IDENTIFIERS = ['identifier', 'masterIdentifier']
+
+/** The texts that are hashed. */
+export interface Fingerprints {
+  readonly content: string
+  readonly identifiers: readonly string[]
+}
+
+/** Every entry of an import has this tag, which tells it from one that an earlier release stored. */
+export const HAS_FINGERPRINTS = 'version 1'
+
+export const fingerprintTag = (key: Uint8Array, text: string): Uint8Array =>
+  hmacSha256(key, Buffer.from(text)).slice(0, TAG_BYTES)
+
+export const parseResource = ({ bytes }: Pick<FhirResource, 'bytes'>): JsonObject =>
+  asObject(JSON.parse(new TextDecoder().decode(bytes))) ?? {}
+
+/** New care names the same patient, drugs and doctors again, so these have no fingerprints. */
+export const isReusable = (type: string): boolean =>
+  type === 'Patient' || SHARED_TYPES.has(type) || DIRECTORY_TYPES.has(type)
+
+/** A stored message or C-CDA document. */
+export const isOriginal = (json: JsonObject): boolean =>
+  typeOf(json) === 'DocumentReference' && originOf(json) !== undefined && isFixed(json)
+
+export function fingerprintTags(key: Uint8Array, resource: FhirResource): Uint8Array[] {
+  const texts = [HAS_FINGERPRINTS]
+  if (!isReusable(resource.resourceType)) {
+    const { content, identifiers } = fingerprintsOf(parseResource(resource), resource.codes)
+    texts.push(content, ...identifiers)
+  }
+  return texts.map((text) => fingerprintTag(key, text))
+}
+
+/** `codes` include those of the Medication that the resource cites, where that is known. */
+export function fingerprintsOf(json: JsonObject, codes: readonly Coding[]): Fingerprints {
+  const type = typeOf(json)
+  const date = recordDate(type, json)
+  // Senders use the control ids of their messages again.
+  const numbers = isOriginal(json) ? [] : IDENTIFIERS.flatMap((name) => identifiersOf(json[name]))
+  const identifiers = [...new Set(numbers.map(identifierKey))].slice(0, IDENTIFIERS_MAX)
+  const isResult = type === 'Observation' && date !== undefined && Object.keys(json).some(isValue)
+  const content = isResult ? resultOf(json, date) : statementOf(json, date, codes)
+  return {
+    content: JSON.stringify([type, content]),
+    identifiers: identifiers.map((each) => `${type} ${each}`),
+  }
+}
+
+/** One test, time and value are one result, in whichever format they were written. */
+function resultOf(json: JsonObject, date: string): unknown[] {
+  const measurements = [json, ...valuesAt(json, 'component')].map((each) => {
+    const part = asObject(each) ?? {}
+    const value = part[Object.keys(part).find((name) => name.startsWith('value')) ?? '']
+    const amount = asObject(value)?.['value']
+    if (amount !== undefined) return [codeOf(part), amount, textAt(value, 'code', 'unit')]
+    return [codeOf(part), textAt(value, 'coding.code', 'text') || withoutLinks(value, true)]
+  })
+  return [msOf(date) ?? date, textAt(json, 'bodySite.coding.code', 'bodySite.text'), measurements]
+}
+
+/** The less a resource says about its time, the more else is needed to tell it from a new one. */
+function statementOf(
+  json: JsonObject,
+  date: string | undefined,
+  codes: readonly Coding[],
+): unknown {
+  const ignored = date === undefined ? INCIDENTAL : [...INCIDENTAL, ...IDENTIFIERS]
+  const rest = Object.entries(json).filter(([name]) => !ignored.includes(name))
+  const drug = json['medicationReference']
+  return [
+    withoutLinks(Object.fromEntries(rest), !date?.includes('T')),
+    drug && (codes[0]?.code ?? textAt(drug, 'display', 'reference')),
+  ]
+}
+
+/** With members in order, and without references, which each route rewrites in its own way. */
+function withoutLinks(value: unknown, keepsUrls: boolean): unknown {
+  if (Array.isArray(value)) return value.map((each) => withoutLinks(each, keepsUrls))
+  const object = asObject(value)
+  if (object === undefined) return value
+  const isReference = typeof object['reference'] === 'string' || asObject(object['identifier'])
+  if (isReference && !('resourceType' in object)) return undefined
+  return Object.keys(object)
+    .filter((name) => keepsUrls || name !== 'url')
+    .sort()
+    .map((name) => [name, withoutLinks(object[name], keepsUrls)])
+    .filter(([, inner]) => inner !== undefined)
+}

@@ -1,0 +1,179 @@
+/**
+ * The rules by which closed entries keep a resource out (docs/staff/erasure.md#what-stays-out).
+ * They read only the chart's log, so an undo lifts a tombstone and a recovery has nothing to restore.
+ */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { fingerprintKeyOf } from '../../custodian/tombstones/blocks.ts'
+import { coarseClass } from '../../interop/fhir/classes.ts'
+import { dateFacets } from '../../interop/fhir/facets.ts'
+import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import type { TagDictionary } from '../../privacy/tags.ts'
+import { closedMsOf, everTagged } from '../log-index.ts'
+import { taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
+import type { ClosedVersion } from '../version-rules.ts'
+import { ageOf, ageOfCare, type Arrival } from './arrival.ts'
+import { fingerprintTag, HAS_FINGERPRINTS, isOriginal } from './fingerprints.ts'
+
+export type Closure = ClosedVersion['state']
+
+export interface Tombstones {
+  /** Why the resource stays out, if it does. `record` is where it would be stored. */
+  bars(arrival: Arrival, record?: Uint8Array): Closure | undefined
+}
+
+const isClosed = ({ state }: ChartEntry): boolean => state !== 'live'
+
+const hasTag = (entry: ChartEntry, tag: Uint8Array): boolean =>
+  tagsOf(entry).some((each) => equalBytes(each, tag))
+
+/** The withdrawn and erased records of a chart that is still in use. */
+export class ClosedRecords implements Tombstones {
+  readonly #log: ChartLog
+  readonly #key: Uint8Array
+  readonly #tagOf: Tagger
+  /** Type → its closed entries without fingerprints. */
+  readonly #unprinted = new Map<string, ChartEntry[]>()
+
+  constructor(log: ChartLog, tags: TagDictionary) {
+    this.#log = log
+    this.#key = fingerprintKeyOf(tags)
+    this.#tagOf = taggerOf(tags)
+  }
+
+  bars(arrival: Arrival, record?: Uint8Array): Closure | undefined {
+    // The version rules know more about the record's own versions, and let a correction in.
+    const isJudged = (entry: ChartEntry): boolean =>
+      !arrival.isConverted && record !== undefined && equalBytes(this.#recordOf(entry), record)
+    const isNoNewer = (entry: ChartEntry): boolean =>
+      !isJudged(entry) && ageOf(arrival.date, this.#closedMs(entry)) !== 'after'
+    const found =
+      this.#printed(arrival.content)
+        .filter(isClosed)
+        .find((entry) => entry.state === 'erased' || !isJudged(entry)) ??
+      this.#withIdentifier(arrival).find(isNoNewer) ??
+      this.#alikeWithoutFingerprints(arrival).find(isNoNewer)
+    return found && this.#closureOf(found)
+  }
+
+  /** A withdrawal for any other reason than the wrong patient leaves room for a correction. */
+  #withIdentifier(arrival: Arrival): ChartEntry[] {
+    return arrival.identifiers.flatMap((identifier) => {
+      const entries = this.#printed(identifier)
+      // All results of an order may bear its number, and documents repeat the ids of templates.
+      const mayBeShared = arrival.isConverted || !entries.map(newestOf).every(isClosed)
+      return entries
+        .filter(isClosed)
+        .filter((entry) => this.#closureOf(entry) === 'erased' || entry.reason === 'wrong-patient')
+        .filter((entry) => !mayBeShared || this.#isAlike(entry, arrival))
+    })
+  }
+
+  /** For records of release 0.3.0 and earlier. This is a guess, which `meta.lastUpdated` can overrule. */
+  #alikeWithoutFingerprints(arrival: Arrival): ChartEntry[] {
+    const { type, json, codes, date, updated, isConverted } = arrival
+    if (type === 'Binary' || isOriginal(json)) return []
+    const mayOverrule = !isConverted || (codes.length === 0 && date === undefined)
+    return this.#unprintedOf(type).filter(
+      (entry) =>
+        this.#isAlike(entry, arrival) &&
+        !(mayOverrule && ageOf(updated, this.#closedMs(entry)) === 'after'),
+    )
+  }
+
+  #unprintedOf(type: string): ChartEntry[] {
+    if (!this.#unprinted.has(type)) {
+      const marker = fingerprintTag(this.#key, HAS_FINGERPRINTS)
+      const entries = everTagged(this.#log, this.#tagOf(typeAndCodes(type, [])[0]!))
+        .filter(
+          (entry) => entry.state === 'erased' || (isClosed(entry) && entry.reason !== 'duplicate'),
+        )
+        .filter((entry) => lacksFingerprints(entry, marker))
+      this.#unprinted.set(type, entries)
+    }
+    return this.#unprinted.get(type)!
+  }
+
+  /** Whether the entry has a code and the day of the resource, as far as that has any. */
+  #isAlike(entry: ChartEntry, { type, codes, date }: Arrival): boolean {
+    const codeTags = typeAndCodes(type, codes).slice(1).map(this.#tagOf)
+    return (
+      (codeTags.length === 0 || codeTags.some((tag) => hasTag(entry, tag))) &&
+      (date === undefined || hasTag(entry, this.#tagOf(dateFacets(date)[0]!)))
+    )
+  }
+
+  #printed(text: string): readonly ChartEntry[] {
+    return everTagged(this.#log, fingerprintTag(this.#key, text))
+  }
+
+  #recordOf(entry: ChartEntry): Uint8Array {
+    return recordIdOf(this.#log.chart, entry)
+  }
+
+  #closedMs(entry: ChartEntry): number {
+    return closedMsOf(this.#log, this.#recordOf(entry)) ?? Infinity
+  }
+
+  /** The log shows an entry whose erasure waits as withdrawn. */
+  #closureOf(entry: ChartEntry): Closure {
+    const { waiting, isClosed: waitsWhole } = this.#log.chart
+    const waits = waitsWhole || waiting.has(bytesToText(this.#recordOf(entry)))
+    return waits || entry.state === 'erased' ? 'erased' : 'withdrawn'
+  }
+}
+
+/** Plain files and device readings are not labelled by day, and never have fingerprints. */
+function lacksFingerprints({ pack: { labels } }: ChartEntry, marker: Uint8Array | null): boolean {
+  const hasMarker = marker !== null && labels.tags.some((tag) => equalBytes(tag, marker))
+  return labels.kinds.includes('day') && !hasMarker
+}
+
+/** A chart of the same person that was erased altogether. Only its fingerprints can still be read. */
+export class ErasedChart implements Tombstones {
+  readonly erasedMs: number
+  readonly #log: ChartLog
+  readonly #key: Uint8Array | null
+  readonly #barsByAge: boolean
+  #unprintedClasses: ReadonlySet<string> | undefined
+
+  /** Without `barsByAge`, only the chart's own records stay out, and not all data of its time. */
+  constructor(log: ChartLog, key: Uint8Array | null, erasedMs: number, barsByAge: boolean) {
+    this.#log = log
+    this.#key = key
+    this.erasedMs = erasedMs
+    this.#barsByAge = barsByAge
+  }
+
+  bars(arrival: Arrival): Closure | undefined {
+    const isNewer = ageOf(arrival.date, this.erasedMs) === 'after'
+    const texts = [arrival.content, ...(isNewer ? [] : arrival.identifiers)]
+    const key = this.#key
+    const isKnown =
+      key !== null &&
+      texts.some((text) => everTagged(this.#log, fingerprintTag(key, text)).length > 0)
+    return isKnown || (this.#barsByAge && this.#isOld(arrival)) ? 'erased' : undefined
+  }
+
+  /** What tells nothing of its age counts as new only if a fingerprint would have caught it. */
+  #isOld(arrival: Arrival): boolean {
+    if (arrival.type === 'Binary') return false
+    const care = ageOfCare(arrival, this.erasedMs)
+    if (care === 'before' || care === 'after') return care === 'before'
+    const update = ageOf(arrival.updated, this.erasedMs)
+    if (update !== 'unknown') return update === 'before'
+    return this.#log.originals > 0 || this.#hadUnprinted(coarseClass(arrival.type, arrival.json))
+  }
+
+  #hadUnprinted(wanted: string): boolean {
+    const marker = this.#key && fingerprintTag(this.#key, HAS_FINGERPRINTS)
+    this.#unprintedClasses ??= new Set(
+      this.#log.chart.entries
+        .filter((entry) => lacksFingerprints(entry, marker))
+        .map((entry) => decodeFlags(flagsOf(entry)).class),
+    )
+    return this.#unprintedClasses.has(wanted)
+  }
+}

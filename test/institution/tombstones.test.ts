@@ -1,0 +1,276 @@
+// Goal: what was closed stays out in whichever form it comes again, and nothing else does.
+import fc from 'fast-check'
+import t from 'tap'
+import { packLabelsOf } from '../../client/packs/plan-packs.ts'
+import { webRandom } from '../../client/platform.ts'
+import { NO_IDENTITY, toIdentity } from '../../custodian/patient-identity.ts'
+import { blocksOf, fingerprintKeyIn, fitsClaim } from '../../custodian/tombstones/blocks.ts'
+import { openBlocks, sealBlocks } from '../../custodian/tombstones/blocks.ts'
+import { entryMakerOf, planVersions } from '../../institution/pack-import.ts'
+import { resourceEntry } from '../../institution/resource-entry.ts'
+import { readStoredChart } from '../../institution/stored-chart.ts'
+import { isErasedPerson } from '../../institution/tombstones/consult.ts'
+import { readBundle } from '../../interop/fhir/bundle.ts'
+import { recognise } from '../../interop/fhir/record.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { announcingChanges, undoingChange } from '../../primitives/calls/announcements.ts'
+import { chartHead, chartRow } from '../../primitives/calls/chart-log.ts'
+import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { encode } from '../../primitives/codec.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+
+const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
+const BEFORE = '2024-03-01T09:00:00Z'
+const CLOSED = '2025-06-01T12:00:30.500Z'
+const AFTER = '2025-07-01T09:00:00Z'
+const NOW = Date.parse('2026-01-01')
+const fresh = () => webRandom.bytes(32)
+
+/** The charts of one person. It answers for the node, and for a custodian that has no notes. */
+function newWorld() {
+  const charts = new Map()
+  const erased = []
+  const self = fresh()
+  let time = BEFORE
+  const client = {
+    signer: () => ({ id: self }),
+    nowMs: () => NOW,
+    async callSigned(_method, { subject, from }) {
+      const { rows, merged, isErased } = charts.get(subject)
+      const head = { revision: rows.length, bytes: 0, pending: null, erased: isErased }
+      return { head: toHex(encode(chartHead, head)), rows: rows.slice(from), originals: 0, merged }
+    },
+  }
+  const door = {
+    packNotes: async () => [],
+    tagKey: async (subject) => charts.get(toHex(subject)).tagKey,
+    tombstones: async () => erased,
+  }
+  const parts = { client, door, member: 1 }
+
+  function newChart() {
+    const chart = { subject: fresh(), tagKey: fresh(), rows: [], isErased: false }
+    charts.set(toHex(chart.subject), chart)
+    return chart
+  }
+  function append({ rows }, change, transaction = fresh()) {
+    const row = {
+      transaction,
+      height: BigInt(rows.length + 1),
+      timeMs: BigInt(Date.parse(time)),
+      change,
+    }
+    rows.push(toHex(encode(chartRow, row)))
+  }
+  function close(chart, changes, transaction = fresh()) {
+    time = CLOSED
+    for (const change of changes) append(chart, change, transaction)
+    time = AFTER
+    return transaction
+  }
+  function eraseAll(chart) {
+    close(chart, [{ kind: 'erasure', value: { records: [] } }])
+    chart.isErased = true
+    const fingerprintKey = fingerprintKeyIn(blocksOf(NO_IDENTITY, chart.tagKey))
+    erased.push({ account: chart.subject, erasedMs: BigInt(Date.parse(CLOSED)), fingerprintKey })
+  }
+  /** With `isOld`, it labels as release 0.3.0 did. */
+  async function send(chart, resources, { isOld = false, sender = 'ward' } = {}) {
+    const source = { system: 'urn:test', value: sender }
+    const scope = { subject: chart.subject, tags: createTagDictionary(chart.tagKey), source }
+    const bundle = { resourceType: 'Bundle', entry: resources.map((resource) => ({ resource })) }
+    const known = recognise(readBundle(utf8Bytes(JSON.stringify(bundle))))
+    const plan = await planVersions(await readStoredChart(parts, chart.subject), scope, known, NOW)
+    const { entryOf, tagOf } = entryMakerOf(parts, scope)
+    const resolve = () => undefined
+    for (const {
+      record,
+      known: { resource },
+    } of plan.versions) {
+      const entry = isOld
+        ? resourceEntry(resource, { source, tagOf, resolve })
+        : entryOf(resource, resolve)
+      const labels = packLabelsOf([{ ...entry, record }], LABEL_KINDS, webRandom)
+      const ids = { pack: fresh(), root: fresh(), import: webRandom.bytes(16) }
+      append(chart, { kind: 'pack', value: { ...ids, slots: [0], labels, originals: [] } })
+    }
+    return {
+      records: plan.versions.map(({ record }) => record),
+      closed: plan.closed.map(({ state }) => state),
+    }
+  }
+  return { parts, newChart, append, close, eraseAll, send }
+}
+
+const coded = (code) => ({ coding: [{ system: 'urn:test', code }] })
+const KINDS = {
+  Observation: (code, date) => ({ code, effectiveDateTime: date, valueQuantity: { value: 4.5 } }),
+  Condition: (code, date) => ({ code, recordedDate: date }),
+  AllergyIntolerance: (code, date) => ({ code, recordedDate: date }),
+  Procedure: (code, date) => ({ code, performedDateTime: date }),
+  MedicationRequest: (code, date) => ({ medicationCodeableConcept: code, authoredOn: date }),
+  DocumentReference: (type, date) => ({ type, date, content: [{ attachment: { data: 'AA==' } }] }),
+}
+const factOf = (resourceType, id, date, isNumbered = false) => ({
+  resourceType,
+  id,
+  subject: { reference: 'Patient/1' },
+  ...(isNumbered && { identifier: [{ system: 'urn:oid:2.999', value: id }] }),
+  ...KINDS[resourceType](coded(id), date),
+})
+const erasure = (records) => ({ kind: 'erasure', value: { records } })
+const withdrawal = (records, reason) => ({ kind: 'withdrawal', value: { records, reason } })
+
+const DISGUISES = {
+  'another id': (fact) => ({ ...fact, id: 'other' }),
+  'no id': (fact) => ({ ...fact, id: undefined }),
+  'an old stamp': (fact) => ({ ...fact, meta: { lastUpdated: BEFORE } }),
+  'a new stamp': (fact, { isOld }) => (isOld ? fact : { ...fact, meta: { lastUpdated: AFTER } }),
+  'other references': (fact) => ({
+    ...fact,
+    subject: { reference: 'Patient/2' },
+    encounter: { reference: 'Encounter/9' },
+  }),
+  'another order': (fact) => Object.fromEntries(Object.entries(fact).reverse()),
+  'other content': (fact, { isNumbered }) => (isNumbered ? { ...fact, language: 'es' } : fact),
+}
+
+await t.test('a closed fact stays out in every disguise, and new care goes in', async (t) => {
+  const cases = fc.record({
+    type: fc.constantFrom(...Object.keys(KINDS)),
+    date: fc.constantFrom(undefined, '2024', '2024-03-01', BEFORE, '2025-06-01'),
+    closing: fc.constantFrom('erased', 'withdrawn', 'waiting', 'everything'),
+    disguises: fc.subarray(Object.keys(DISGUISES)),
+    sender: fc.constantFrom('ward', 'laboratory'),
+    isNumbered: fc.boolean(),
+    isOld: fc.boolean(),
+    isMerged: fc.boolean(),
+  })
+  const faults = []
+  for (const each of fc.sample(cases, { seed: SEED, numRuns: 250 })) {
+    const { type, date, closing, disguises, sender, isNumbered, isOld, isMerged } = each
+    const world = newWorld()
+    const first = world.newChart()
+    const fact = factOf(type, 'fact', date, isNumbered)
+    const { records } = await world.send(first, [fact], { isOld })
+    const id = fresh()
+    if (closing === 'everything') world.eraseAll(first)
+    else if (closing === 'waiting') world.close(first, announcingChanges(id, records), id)
+    else
+      world.close(
+        first,
+        [closing === 'erased' ? erasure(records) : withdrawal(records, 'wrong-patient')],
+        id,
+      )
+    const chart = isMerged || closing === 'everything' ? world.newChart() : first
+    if (isMerged) chart.merged = [chart, first].map(({ subject }) => toHex(subject))
+    const expect = async (what, to, resource, state = '') => {
+      const { closed } = await world.send(to, [resource], { sender })
+      if (closed.join() !== state) faults.push(`${what}: ${JSON.stringify(each)}`)
+    }
+
+    const again = disguises.reduce((sum, name) => DISGUISES[name](sum, each), fact)
+    // A later version of the very same record counts as a correction.
+    const isSameRecord = chart === first && sender === 'ward'
+    const resend =
+      isSameRecord && again.meta?.lastUpdated === AFTER ? { ...again, id: 'other' } : again
+    await expect('the resend', chart, resend, closing === 'withdrawn' ? 'withdrawn' : 'erased')
+    await expect('the same care later', chart, { ...factOf(type, 'fact', AFTER), id: 'later' })
+    if (closing === 'everything')
+      await expect('other old data', chart, factOf(type, 'past', BEFORE), 'erased')
+    else await expect('another fact', chart, factOf(type, 'sibling', date, isNumbered))
+    if (closing === 'withdrawn') await expect('the right patient', world.newChart(), fact)
+    if (closing !== 'withdrawn' && closing !== 'waiting') continue
+    const undo = fresh()
+    world.append(first, undoingChange(undo, [id]), undo)
+    await expect('after the undo', chart, resend)
+  }
+  t.same(faults.slice(0, 5), [])
+})
+
+await t.test(
+  'a correction may follow a withdrawal, and an order number bars no other test',
+  async (t) => {
+    const { newChart, send, close } = newWorld()
+    const chart = newChart()
+    const fact = factOf('Observation', 'a', BEFORE, true)
+    close(chart, [withdrawal((await send(chart, [fact])).records, 'entered-in-error')])
+    t.same((await send(chart, [{ ...fact, id: 'b' }])).closed, ['withdrawn'])
+    t.same((await send(chart, [{ ...fact, id: 'b', valueQuantity: { value: 5 } }])).closed, [])
+    close(chart, [erasure((await send(chart, [{ ...fact, id: 'c', code: coded('c') }])).records)])
+    t.same((await send(chart, [{ ...fact, id: 'd', code: coded('d') }])).closed, [])
+  },
+)
+
+await t.test('a drug stays out with its prescription, and comes with a new one', async (t) => {
+  const { newChart, send, eraseAll } = newWorld()
+  const prescribed = (authoredOn) => [
+    { resourceType: 'Medication', id: 'drug', code: coded('drug') },
+    {
+      resourceType: 'MedicationRequest',
+      id: 'rx',
+      authoredOn,
+      medicationReference: { reference: 'Medication/drug' },
+    },
+  ]
+  const first = newChart()
+  await send(first, prescribed(BEFORE))
+  eraseAll(first)
+  t.same((await send(newChart(), prescribed(BEFORE))).closed, ['erased', 'erased'])
+  t.same((await send(newChart(), prescribed(AFTER))).closed, [])
+})
+
+await t.test('only new care enrols an erased person', async (t) => {
+  const { parts, newChart, send, eraseAll } = newWorld()
+  const chart = newChart()
+  const known = factOf('Condition', 'known')
+  await send(chart, [known])
+  eraseAll(chart)
+  const stamped = { resourceType: 'Patient', meta: { lastUpdated: AFTER } }
+  for (const [name, resources, staysOut] of [
+    ['a bare Patient', [{ resourceType: 'Patient' }], true],
+    ['a new registration', [stamped], false],
+    ['old data in a new export', [stamped, known], true],
+    ['undated data beside erased data', [known, factOf('Condition', 'new')], true],
+    ['undated data alone', [factOf('Condition', 'new')], false],
+    ['dated care beside erased data', [known, factOf('Condition', 'new', AFTER)], false],
+    [
+      'care in the minute of the erasure',
+      [factOf('Condition', 'new', '2025-06-01T12:00:00Z')],
+      false,
+    ],
+  ])
+    t.equal(await isErasedPerson(parts, NO_IDENTITY, () => resources), staysOut, name)
+})
+
+await t.test(
+  'a tombstone fits its person, and no relative or later holder of her number',
+  async (t) => {
+    const insurance = { system: 'urn:insurer', value: 'family-1' }
+    const person = (value, name, born) =>
+      toIdentity({
+        identifiers: [{ system: 'urn:oid:2.999', value }, insurance],
+        names: [name],
+        birthDates: [born],
+      })
+    const directoryKey = fresh()
+    const account = fresh()
+    const blocks = blocksOf(person('A1', 'Ana Lima', '1980-02-03'), fresh())
+    const sealed = sealBlocks(directoryKey, account, blocks)
+    const opened = new Set(openBlocks(directoryKey, account, sealed))
+    for (const [fits, ...details] of [
+      [true, 'a1', 'Ana Souza', '1980-02-03'],
+      [true, 'A1', '', ''],
+      [true, 'A2', 'LIMA, Ana', '1980-02-03'],
+      [false, 'A2', 'Eva Lima', '1980-02-03'],
+      [false, 'A1', 'Ben Okafor', '1975-01-01'],
+    ])
+      t.equal(fitsClaim(opened, person(...details)), fits, details.join())
+    const elsewhere = sealBlocks(directoryKey, fresh(), blocks)
+    t.equal(
+      new Set([...sealed, ...elsewhere].map(toHex)).size,
+      2 * blocks.length,
+      'no tag links two accounts',
+    )
+  },
+)
