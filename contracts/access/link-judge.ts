@@ -9,7 +9,13 @@
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { newestOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { marksOf } from '../../primitives/calls/link-tags.ts'
-import { citersOf, linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
+import {
+  citersOf,
+  costOfLabels,
+  linkedFold,
+  madeFrom,
+  metered,
+} from '../../primitives/calls/record-links.ts'
 import type { Linked, LinkedChart } from '../../primitives/calls/record-links.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import { backlogBytes } from '../charts/volumes/advance.ts'
@@ -23,14 +29,17 @@ import { NO_CONSENT, NOT_FOUND, type UseSources, type Verdict } from './verdict.
 const WORK = {
   /** What one decision may spend on links. The rest of a block is for the entries themselves. */
   max: 1_500_000,
-  /** For judging one linked entry. */
-  entry: 40,
+  /** Beyond that, for files and small originals, so that large documents cannot crowd them out. */
+  reserve: 300_000,
   /** For reading the consents of a merged account. */
   account: 50_000,
 } as const
 
 /** A document may list a letter that cites a file. Nothing real is nested deeper than this. */
 const DEPTH_MAX = 6
+
+/** The records of an original that may use the reserve. */
+const SMALL_ORIGINAL_MAX = 100
 
 /** These readers keep the chart, so they also open a file that no record cites yet. */
 const KEEPERS: readonly Verdict['cause'][] = ['own', 'representative', 'read-back']
@@ -58,30 +67,40 @@ export class LinkJudge {
   readonly #judgeOf: (chart: LinkedChart) => ReturnType<LabelJudge>
   readonly #charts = new Map<string, LinkedChart>()
   readonly #outcomes = new Map<ChartEntry, Outcome>()
+  readonly #isMarked = memoize(isMarked)
   readonly #accountsOf = memoize((subject: Uint8Array) =>
     mergeRowOf(this.#sources.reader, subject).group.map(({ account }) => account),
   )
   #work = 0
+  #workMax: number = WORK.max
 
   constructor(sources: UseSources, subject: Uint8Array, byLabels: LabelJudge) {
     this.#sources = sources
     this.#subject = subject
-    this.#judgeOf = memoize((chart) => byLabels(chart.subject))
+    this.#judgeOf = memoize((chart) => {
+      const judge = byLabels(chart.subject)
+      return memoize((entry: ChartEntry): Verdict => {
+        this.#charge(costOfLabels(entry) + costOfLabels(newestOf(entry)))
+        return judge(entry)
+      })
+    })
   }
 
-  /** Linked entries stay closed from here on, so a page should end. Never true outside a block. */
+  /** Linked entries may stay closed from here on, so a page should end. Never true outside a block. */
   get isSpent(): boolean {
     return this.#work > WORK.max && this.#sources.isOutsideBlock !== true
   }
 
   /** Call it first if the entries come from a fold of the whole log, which is then not read again. */
   useFold(chart: Chart): void {
-    this.#charts.set(bytesToText(this.#subject), linkedFold(chart))
+    this.#charts.set(bytesToText(this.#subject), metered(linkedFold(chart), this.#charge))
   }
 
   /** The verdict on an entry whose own labels give `verdict`. */
   limit(entry: ChartEntry, verdict: Verdict): Verdict {
     if (verdict.ground === undefined || !isMarked(entry)) return verdict
+    const isSmall = (marksOf(entry)?.madeCount ?? 0) <= SMALL_ORIGINAL_MAX
+    this.#workMax = WORK.max + (isSmall ? WORK.reserve : 0)
     try {
       const chart = this.#chartOf(this.#subject, indexOfEntry(entry))
       return this.#outcomeOf({ chart, entry }, verdict, 0).closed ?? verdict
@@ -142,15 +161,13 @@ export class LinkJudge {
   }
 
   #verdictOn(linked: Linked, depth: number): Verdict {
-    this.#spend(WORK.entry)
-    this.#sources.charge?.(WORK.entry)
     const verdict = this.#judgeOf(linked.chart)(linked.entry)
     if (verdict.ground === undefined) {
       // An explanation is for this account's owner, and must not name another account's consent.
       const isOwn = equalBytes(linked.chart.subject, this.#subject)
       return isOwn || verdict === NOT_FOUND ? verdict : NO_CONSENT
     }
-    if (!isMarked(linked.entry)) return verdict
+    if (!this.#isMarked(linked.entry)) return verdict
     if (depth === DEPTH_MAX) return NO_CONSENT
     return this.#outcomeOf(linked, verdict, depth + 1).closed ?? verdict
   }
@@ -168,14 +185,19 @@ export class LinkJudge {
     if (!this.#charts.has(name)) {
       if (opened === undefined) this.#spend(WORK.account + backlogBytes(reader, subject))
       const entries = opened ?? new IndexedEntries(new ChartIndex(reader, subject))
-      this.#charts.set(name, linkedIndex(entries, this.#spend))
+      this.#charts.set(name, linkedIndex(entries, { onRead: this.#spend, charge: this.#charge }))
     }
     return this.#charts.get(name)!
   }
 
   readonly #spend = (units: number): void => {
     this.#work += units
-    if (this.isSpent) throw OUT_OF_WORK
+    if (this.isSpent && this.#work > this.#workMax) throw OUT_OF_WORK
+  }
+
+  readonly #charge = (units: number): void => {
+    this.#sources.charge?.(units)
+    this.#spend(units)
   }
 }
 

@@ -29,11 +29,12 @@ export const eraseLinked = call({
     if (!isCustodianOf(context, subject, context.caller)) return refuse('NOT_CUSTODIAN')
     const found = findNamed(context, subject, records)
     if (typeof found === 'string') return refuse(found)
-    const chart = linkedIndex(found.chart)
+    const meter = { charge: (units: number): void => context.compared(units) }
+    const chart = linkedIndex(found.chart, meter)
     const merged = memoize(() =>
       mergeRowOf(context, subject)
         .group.filter(({ account }) => !equalBytes(account, subject))
-        .map(({ account }) => linkedIndex(openChart(context, account))),
+        .map(({ account }) => linkedIndex(openChart(context, account), meter)),
     )
     const reasons = records.map((record) =>
       leftoverOf(chart, found.chart.byId(record)?.history ?? [], merged, (entry) => {

@@ -63,18 +63,21 @@ export class ChartLinks<Resource extends Linkable> {
     // If not all fit, the mark shows that. The closed ones are listed, since they decide its fate.
     const rank = (key: Uint8Array): number =>
       ['withdrawn', 'erased'].indexOf(histories.get(bytesToText(key))?.at(-1)!.state ?? '')
-    const listed = keys.length <= room ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
-    return [...tags, originalMark(keys.length), ...listed.slice(0, Math.max(room, 0))]
+    const ranked = keys.length <= room ? keys : keys.toSorted((a, b) => rank(b) - rank(a))
+    const listed = ranked.slice(0, Math.max(room, 0))
+    return [...tags, originalMark(keys.length, listed), ...listed]
   }
 
   #madeKeys(resource: Resource): Uint8Array[] {
     const made = this.input.made.get(resource)
-    const mayRepeat = ['Binary', 'DocumentReference'].includes(resource.resourceType)
+    const mayRepeat =
+      ['Binary', 'DocumentReference'].includes(resource.resourceType) ||
+      (resource.resourceType === 'Composition' && made?.inside.length === 0)
     if (made === undefined && !mayRepeat) return []
     const own = this.#recordOf(resource)
     const records = [...(made?.inside ?? []).map(this.#recordOf), ...this.storedRecordsOf(resource)]
     const keys = records.filter((record) => !equalBytes(record, own)).map(firstHalf)
-    // A new status or title comes without the records, and the file still holds them.
+    // A new status or title comes without the records, and the content still holds them.
     const entry = mayRepeat ? this.#chart.byId(own).packed.at(-1) : undefined
     if (entry?.state === 'live') {
       const chart = linkedFold(this.#chart.log.chart)
@@ -103,9 +106,15 @@ export class ChartLinks<Resource extends Linkable> {
     const { inside, outside } = this.input.citedBy(resource)
     // A converter's original lists stored records by UUID, and cites no stored file.
     const isListing = resource.madeInto !== undefined && resource.resourceType !== 'Composition'
-    const values = (isListing ? [] : outside).map(
-      (name) => this.#find(name, [...CITED_TYPES]) ?? this.#hashOf(name),
-    )
+    const values = (isListing ? [] : outside).flatMap((name) => {
+      const record = this.#find(name, [...CITED_TYPES])
+      if (record === undefined) return [this.#hashOf(name)]
+      // This source's own file of that name may still come.
+      const entry = recordIdIn(name) ? undefined : this.#chart.byId(record).packed.at(-1)
+      const source = this.#tagOf({ kind: 'source', ...this.#scope.source })
+      const isOthers = entry !== undefined && resource.cites !== undefined && !hasTag(entry, source)
+      return isOthers ? [record, this.#hashOf(name)] : [record]
+    })
     return distinct(
       [...inside.map(this.#recordOf), ...values].map((value) => linkTag('citation', value)),
     )

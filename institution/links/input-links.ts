@@ -20,7 +20,7 @@ export interface Linkable extends Pick<
   /** From the planner. Without them, the id and the content are read. */
   readonly citedAs?: readonly string[]
   readonly cites?: readonly string[]
-  /** For an original whose writer knows what was made from it. They replace those of its content. */
+  /** The records whose content it repeats, if its writer knows them. They replace what it lists. */
   readonly madeInto?: readonly string[]
 }
 
@@ -63,7 +63,7 @@ export class InputLinks<Resource extends Linkable> {
     if (this.#made !== undefined) return this.#made
     const made = new Map<Resource, Targets<Resource>>()
     for (const each of this.#resources) {
-      if (!ORIGINAL_TYPES.has(each.resourceType)) continue
+      if (!ORIGINAL_TYPES.has(each.resourceType) && each.madeInto === undefined) continue
       const listed = each.madeInto ?? listedIn(jsonOf(each))
       if (listed !== undefined) made.set(each, this.#recordsOf(each, listed))
     }

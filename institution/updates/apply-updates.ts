@@ -17,7 +17,7 @@ import { keepBody, pending } from './bodies.ts'
 import { CurrentChart } from './current-chart.ts'
 import type { Drafted } from './drafts.ts'
 import type { SentConversion } from './messages.ts'
-import { WorkingView } from './working-view.ts'
+import { WorkingView, type Draft } from './working-view.ts'
 
 export interface Update {
   readonly run: ImportRun
@@ -70,14 +70,17 @@ export function applyUpdates<Input>(
     }
     const resolve = resolverOf(drafted.flatMap(({ planned }) => planned))
     // An original also holds what changes no record, which storing would never look at.
-    const forbidden = new Set<string | undefined>()
-    for (const { planned, originalId } of drafted.filter((each) => 'originalId' in each)) {
-      const allowed = await collectable(parts, view.home.scope, planned, { format: 2, resolve })
-      if (!allowed.some(({ id }) => id === originalId)) forbidden.add(originalId)
+    const forbidden = new Set<Draft>()
+    for (const { planned, changed } of drafted) {
+      const options = { format: 2, resolve } as const
+      const allowed = new Set(await collectable(parts, view.home.scope, planned, options))
+      for (const [at, { draft }] of changed.entries())
+        if (draft.resourceType === 'DocumentReference' && !allowed.has(planned[at]!))
+          forbidden.add(draft)
     }
     const changed = drafted
       .flatMap((each) => each.changed)
-      .filter(({ draft }) => !forbidden.has(draft.id))
+      .filter(({ draft }) => !forbidden.has(draft))
     // The originals go last, because they make a second delivery a resend.
     homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
     for (const { chart, route } of homes) {

@@ -1,6 +1,5 @@
 /** Applies the rules to one conversion, and labels and names the versions that they give. */
 import { asObject, valuesAt } from '../../interop/fhir/json.ts'
-import { listedIn } from '../../interop/fhir/originals.ts'
 import { ImportPlan, type PlannedResource } from '../../interop/fhir/plan.ts'
 import { Planner } from '../../interop/fhir/planner.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
@@ -15,6 +14,7 @@ import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { latestVersion } from '../stored-chart.ts'
 import { atLeast, keyTagsOf, type CurrentChart } from './current-chart.ts'
+import { linkDrafts } from './link-drafts.ts'
 import type { SentConversion } from './messages.ts'
 import { nameOf, type Draft, type Known, type WorkingView } from './working-view.ts'
 
@@ -25,8 +25,6 @@ export interface Drafted {
   /** Those of `planned` that continue no stored record, and so may go into the directory. */
   readonly fresh: readonly PlannedResource[]
   readonly warnings: readonly string[]
-  /** The id of the message or document itself. */
-  readonly originalId?: string
 }
 
 const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient'
@@ -115,32 +113,9 @@ export async function draftUpdate(
     return { ...known, chart, resource, draft }
   })
   for (const each of changed) view.put(each)
-  const kept = changed.find(({ resource }) => nameOf(resource) === original)
-  if (kept !== undefined) kept.draft = { ...kept.draft, madeInto: madeInto(kept, all, view) }
+  linkDrafts(changed, planned, view)
   const fresh = planned.filter((_, at) => originOf(all[at]!, view)?.entry === undefined)
-  return {
-    changed,
-    planned,
-    fresh,
-    warnings: update.warnings,
-    originalId: String(sent.at(-1)!['id']),
-  }
-}
-
-/**
- * The references to the records that an original lists. Those that are not stored together with it
- * go by their record ids: the unchanged ones, and those of a merged account.
- */
-function madeInto(original: Known, resources: readonly Resource[], view: WorkingView): string[] {
-  const names = new Map(resources.map((each) => [urnOf(each), nameOf(each)]))
-  return (listedIn(original.resource) ?? []).map((reference) => {
-    const known = view.known.get(names.get(reference) ?? '')
-    if (known === undefined) return reference
-    const { chart, draft, resource } = known
-    if (draft !== undefined && chart === original.chart) return nameOf(resource)
-    const record = known.record ?? chart.stored.byName(chart.scope, draft!.name).record
-    return `${resource['resourceType']}/${toHex(record)}`
-  })
+  return { changed, planned, fresh, warnings: update.warnings }
 }
 
 /**

@@ -7,6 +7,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { applyUpdates, type Update } from './apply-updates.ts'
 import { atLeast, keyTagsOf } from './current-chart.ts'
 import { plan, type Drafted } from './drafts.ts'
+import { linkDrafts } from './link-drafts.ts'
 import { nameOf, type WorkingView } from './working-view.ts'
 
 export interface Written {
@@ -61,5 +62,6 @@ async function draftEffects(
     }
     return { ...known, resource, draft }
   })
+  linkDrafts(changed, planned, view)
   return { changed, planned, fresh: [], warnings }
 }

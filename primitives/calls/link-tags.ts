@@ -20,9 +20,15 @@ export const CITATIONS_PER_ROW_MAX = 512
 export const linkTag = (kind: LinkKind, value: Uint8Array): Uint8Array =>
   concatBytes(utf8Bytes(PREFIX + LETTERS[kind]), value.subarray(0, VALUE_BYTES))
 
-/** Says that so many of an entry's tags are the keys of the records that were made from it. */
-export const originalMark = (count: number): Uint8Array =>
-  linkTag('original', concatBytes(new Uint8Array(VALUE_BYTES - 4), u32Bytes(count)))
+/**
+ * Says that so many records were made from an entry. `listed` are those of their keys that are among
+ * its tags. Their checksum keeps another of its tags from passing for such a key.
+ */
+export function originalMark(count: number, listed: readonly Uint8Array[] = []): Uint8Array {
+  const checksum = new Uint8Array(VALUE_BYTES - 4)
+  for (const key of listed) checksum.forEach((byte, at) => (checksum[at] = byte ^ key[at]!))
+  return linkTag('original', concatBytes(checksum, u32Bytes(count)))
+}
 
 /** With no kind, whether it is a link tag of any. */
 export function isLinkTag(tag: Uint8Array, kind?: LinkKind): boolean {

@@ -3,11 +3,12 @@
  * from a file or a drug to the records that cite it. The contracts, the custodian and the patient's
  * preview of an erasure all use this, so they agree on what goes with what.
  */
+import { bisect } from '../bisect.ts'
 import { bytesToText, equalBytes } from '../bytes.ts'
 import { flagsOf } from './chart-log.ts'
 import type { Chart, ChartEntry, PackChange } from './chart-log.ts'
 import type { Labelled } from './directive-matcher.ts'
-import { isLinkTag, marksOf, tagsIn } from './link-tags.ts'
+import { isLinkTag, marksOf, originalMark, tagsIn } from './link-tags.ts'
 import { isInternal } from './pack-labels.ts'
 
 /** One account's chart at one state. */
@@ -26,6 +27,16 @@ export interface Linked {
 
 /** The charts of the accounts that are merged with a chart's. It is called only when needed. */
 export type MergedCharts = (chart: LinkedChart) => Iterable<LinkedChart>
+
+/** Receives the cost units of work other than reads. It may throw to stop the work. */
+export type Charge = (units: number) => void
+
+/** The cost of looking something up in memory. Part of consensus. */
+export const STEP_COST = 16
+
+/** The cost of looking at an entry's labels. Part of consensus. */
+export const costOfLabels = ({ labels, at }: Labelled): number =>
+  STEP_COST + labels.indexes[at]!.length
 
 /** The labels with which a version was stored. No later call changes them. */
 export function storedLabels(entry: ChartEntry): Labelled {
@@ -91,7 +102,7 @@ export function* citersOf(
 
 /**
  * Why a record goes with records that are erased: it is an original of one, or a file or drug that
- * only such records cite. `stored` means that its first version came with that link. The operator
+ * only such records cite. `stored` means that every version came with that link. The operator
  * key can add a link to any record, so one that was `added` proves nothing.
  */
 export type Leftover = 'stored' | 'added'
@@ -104,39 +115,44 @@ export function leftoverOf(
   isErased = (entry: ChartEntry): boolean => entry.state === 'erased',
 ): Leftover | undefined {
   const kept = history.filter((entry) => !isErased(entry))
-  const [first] = kept
-  if (first === undefined) return undefined
-  const holdsErased = (original: ChartEntry, labelled: Labelled = original): boolean => {
-    for (const made of madeFrom({ chart, entry: original }, merged, labelled)) {
-      // In another account, the original may belong to a version that came after the erasure.
-      const entry = made.chart === chart ? made.entry : made.entry.history.at(-1)!
-      if (isErased(entry) && !isInternal(flagsOf(entry))) return true
-    }
-    return false
+  if (kept.length === 0) return undefined
+  const isLost = (made: Linked): boolean => {
+    // In another account, the original may belong to a version that came after the erasure.
+    const entry = made.chart === chart ? made.entry : made.entry.history.at(-1)!
+    return isErased(entry) && !isInternal(flagsOf(entry))
+  }
+  const wasStoredWithErased = (entry: ChartEntry): boolean => {
+    const labels = storedLabels(entry)
+    const made = [...madeFrom({ chart, entry }, merged, labels)]
+    const keys = made.map((each) => each.entry.key)
+    return made.some(isLost) && hasTag(labels, originalMark(marksOf(labels)!.madeCount, keys))
   }
   // The versions in format 1 that it continues were stored without links.
-  const asStored = first.original === undefined ? 'stored' : 'added'
-  if (holdsErased(first, storedLabels(first))) return asStored
-  if (kept.some((entry) => holdsErased(entry))) return 'added'
-
-  const newest = kept.at(-1)!
-  const storedTags = marksOf(storedLabels(first))?.citedBy ?? []
-  let leftover: Leftover | undefined
-  for (const { entry } of citersOf({ chart, entry: newest }, merged)) {
-    if (!isErased(entry)) return undefined
-    leftover = 'added'
+  const asStored = kept[0]!.original === undefined ? 'stored' : 'added'
+  if (kept.every(wasStoredWithErased)) return asStored
+  for (const entry of kept) {
+    for (const made of madeFrom({ chart, entry }, merged)) if (isLost(made)) return 'added'
   }
-  // New labels must not hide a citer, so this goes by the stored ones alone.
-  for (const each of leftover === undefined ? [] : withMerged(chart, merged)) {
-    for (const tag of storedTags) {
+
+  // New labels must not hide a citer, so the stored ones count too.
+  const stored = kept.map((entry) => marksOf(storedLabels(entry))?.citedBy ?? [])
+  const present = marksOf(kept.at(-1)!)?.citedBy ?? []
+  const tags = new Map([...present, ...stored.flat()].map((tag) => [bytesToText(tag), tag]))
+  const proven = new Set<string>()
+  let isCited = false
+  for (const each of present.length === 0 ? [] : withMerged(chart, merged)) {
+    for (const [name, tag] of tags) {
       for (const entry of each.citing(tag)) {
         if (isInternal(flagsOf(entry))) continue
         if (!isErased(entry)) return undefined
-        if (hasTag(storedLabels(entry), tag)) leftover = asStored
+        isCited = true
+        if (hasTag(storedLabels(entry), tag)) proven.add(name)
       }
     }
   }
-  return leftover
+  if (!isCited) return undefined
+  const isProven = stored.every((own) => own.some((tag) => proven.has(bytesToText(tag))))
+  return isProven ? asStored : 'added'
 }
 
 /** For a folded log. Make a new one when the log has grown. */
@@ -145,12 +161,29 @@ export function linkedFold({ subject, entries, histories }: Chart): LinkedChart 
   return {
     subject,
     versionAt(key, position) {
-      const history = histories.get(bytesToText(key))
-      return history?.findLast((entry) => entry.position <= position) ?? history?.[0]
+      const history = histories.get(bytesToText(key)) ?? []
+      const later = bisect(history.length, (at) => history[at]!.position > position)
+      return history[Math.max(0, later - 1)]
     },
     citing: (tag) => (byCitation ??= citationsIn(entries)).get(bytesToText(tag)) ?? [],
   }
 }
+
+/** Charges for each question and each answer, also where the chart reads nothing for them. */
+export const metered = (chart: LinkedChart, charge: Charge): LinkedChart => ({
+  subject: chart.subject,
+  versionAt(key, position) {
+    charge(STEP_COST)
+    return chart.versionAt(key, position)
+  },
+  *citing(tag) {
+    charge(STEP_COST)
+    for (const entry of chart.citing(tag)) {
+      charge(costOfLabels(entry) + costOfLabels(storedLabels(entry)))
+      yield entry
+    }
+  },
+})
 
 function citationsIn(entries: readonly ChartEntry[]): Map<string, ChartEntry[]> {
   const found = new Map<string, ChartEntry[]>()

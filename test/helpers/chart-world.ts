@@ -66,7 +66,9 @@ export class ChartWorld extends ContractWorld {
       const keyOf = (other) => firstHalf(this.recordId(other))
       const all = [
         ...tags.map((tag) => (tag instanceof Uint8Array ? tag : tagOf(tag))),
-        ...(made.length > 0 ? [originalMark(made.length), ...made.map(keyOf)] : []),
+        ...(made.length > 0
+          ? [originalMark(made.length, made.map(keyOf)), ...made.map(keyOf)]
+          : []),
         ...cites.map((other) => linkTag('citation', keyOf(other))),
         ...(is ? [linkTag(is, keyOf(name))] : []),
       ]

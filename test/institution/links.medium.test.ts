@@ -193,6 +193,14 @@ t.test('a document is linked with the records of earlier inputs', async (t) => {
   t.same(await world.import(bundleOf(STYLES.relative, ['ana', 'note'])), ['note'])
 })
 
+t.test('a new version of a document alone keeps the links of the whole', async (t) => {
+  const world = new ImportWorld()
+  await world.import(bundleOf(STYLES.relative))
+  await world.import(bundleOf(STYLES.relative, ['ana', 'note']))
+  world.erase('zinc')
+  t.same(world.withheldIds, ['note', 'zinc'])
+})
+
 t.test('a new prescription brings back the drug that went with the last one', async (t) => {
   const world = new ImportWorld()
   await world.import(bundleOf(STYLES.relative, ['ana', 'first', 'drug', 'salt']))

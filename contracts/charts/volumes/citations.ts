@@ -3,7 +3,14 @@ import { bytesToText } from '../../../primitives/bytes.ts'
 import type { ChartEntry, ChartRow } from '../../../primitives/calls/chart-log.ts'
 import { CITATIONS_PER_ROW_MAX, isLinkTag } from '../../../primitives/calls/link-tags.ts'
 import type { PackLabels } from '../../../primitives/calls/pack-labels.ts'
-import { hasTag, storedLabels, type LinkedChart } from '../../../primitives/calls/record-links.ts'
+import {
+  costOfLabels,
+  hasTag,
+  metered,
+  STEP_COST,
+  storedLabels,
+} from '../../../primitives/calls/record-links.ts'
+import type { Charge, LinkedChart } from '../../../primitives/calls/record-links.ts'
 import { array, struct, u32 } from '../../../primitives/codec.ts'
 import { memoize } from '../../../primitives/memoize.ts'
 import { COST } from '../../runtime/cost.ts'
@@ -74,56 +81,63 @@ function citingKeys({ tags, keys, indexes }: PackLabels): Map<string, Uint8Array
   return new Map(lists.flatMap((list, at) => (list ? [[bytesToText(tags[at]!), list]] : [])))
 }
 
-/** `spend` gets an estimate of each read of the index, in cost units. It may throw to stop the work. */
+export interface LinkMeter {
+  /** Gets an estimate of each read of the index. The reader itself charges for those. */
+  readonly onRead?: Charge
+  readonly charge?: Charge
+}
+
 export function linkedIndex(
   entries: IndexedEntries,
-  spend: (units: number) => void = () => {},
+  { onRead, charge = () => {} }: LinkMeter = {},
 ): LinkedChart {
   const { index } = entries
   const { reader, subject, progress } = index
+  const found = new Set<string>()
   const backlogOf = memoize(inBacklog)
   const payForRow = memoize((position: number): void => {
-    if (position < progress.position) spend(sizeOf(index.row(position).change))
+    if (position < progress.position) onRead?.(sizeOf(index.row(position).change))
   })
   const citersIn = memoize((position: number) => citingKeys(labelsIn(index.row(position))!))
 
   function* rowsWith(tag: Uint8Array): Generator<number> {
     yield* backlogOf(index).get(bytesToText(tag))?.rows.toReversed() ?? []
     if (progress.position === 0) return
-    spend(LOOKUP_COST)
+    onRead?.(LOOKUP_COST)
     const last = reader.get(citations, subject, tag)
     yield* last?.positions.toReversed() ?? []
     for (let page = (last?.pages ?? 0) - 1; page >= 0; page--) {
-      spend(LOOKUP_COST)
+      onRead?.(LOOKUP_COST)
       yield* reader.get(olderCitations, subject, tag, page)!.toReversed()
     }
   }
 
   const versionAt = (key: Uint8Array, position: number): ChartEntry | undefined => {
-    if (progress.position > 0) spend(LOOKUP_COST)
+    if (progress.position > 0 && !found.has(bytesToText(key))) onRead?.(LOOKUP_COST)
     const record = entries.byKey(key)
     if (record === undefined) return undefined
+    found.add(bytesToText(key))
     const { newest } = record
     payForRow(newest.position)
     if (newest.position <= position) return newest
     // A binary search reads one version for each bit of their number.
-    if (progress.position > 0) spend(LOOKUP_COST * newest.version.toString(2).length)
+    if (progress.position > 0) onRead?.(LOOKUP_COST * newest.version.toString(2).length)
     const entry = record.version(record.numberAt(position))!
     payForRow(entry.position)
     return entry
   }
 
-  return {
-    subject,
-    versionAt,
-    *citing(tag) {
-      for (const position of rowsWith(tag)) {
-        payForRow(position)
-        for (const key of citersIn(position).get(bytesToText(tag))!) {
-          const entry = versionAt(key, position)
-          if (entry && (hasTag(entry, tag) || hasTag(storedLabels(entry), tag))) yield entry
-        }
+  function* citing(tag: Uint8Array): Generator<ChartEntry> {
+    for (const position of rowsWith(tag)) {
+      charge(STEP_COST)
+      payForRow(position)
+      for (const key of citersIn(position).get(bytesToText(tag))!) {
+        const entry = versionAt(key, position)
+        const labels = entry === undefined ? [] : [entry, storedLabels(entry)]
+        charge(labels.reduce((sum, each) => sum + costOfLabels(each), STEP_COST))
+        if (labels.some((each) => hasTag(each, tag))) yield entry!
       }
-    },
+    }
   }
+  return metered({ subject, versionAt, citing }, charge)
 }

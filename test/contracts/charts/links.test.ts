@@ -11,6 +11,7 @@ import { VisitWatch } from '../../../node/charts/visit-watch.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { historyOf } from '../../../primitives/calls/chart-log.ts'
 import { linkTag } from '../../../primitives/calls/link-tags.ts'
+import { idInChart } from '../../../primitives/calls/pack-labels.ts'
 import { ConsentWorld, person, ruleOf, tagged } from '../../helpers/consent-world.ts'
 import { tagOf } from '../../helpers/contract-world.ts'
 
@@ -211,6 +212,41 @@ t.test('the operator key cannot destroy a record quietly by linking it', async (
   t.equal(charts('eraseLinked', records('shared')), 'RECORD_NOT_LEFT_OVER')
 })
 
+t.test('nor by a decoy under the name of a tag, or a first version of its own', async (t) => {
+  const { world, charts, records, stateOf } = worldOf()
+  const common = new Uint8Array(16)
+  const decoy = idInChart(world.patient.account, common)
+  world.store(['a', 'gone', { name: 'decoy', record: decoy }])
+  world.store([
+    { name: 'message', tags: [common], made: ['a'] },
+    { name: 'b', made: ['gone'] },
+  ])
+  world.store(['b'])
+  charts('erase', { records: [decoy, world.recordId('gone')] }, world.patient)
+  for (const name of ['message', 'b']) {
+    charts('eraseLinked', records(name))
+    t.equal(stateOf(name), 'withdrawn', `the erasure of ${name} waits`)
+  }
+})
+
+t.test('citers that count for nothing are still paid for', async (t) => {
+  const { world } = worldOf()
+  world.grant()
+  world.store(range(200, 'own').map((name) => ({ name, internal: true, cites: ['file'] })))
+  world.store([{ name: 'file', is: 'file' }])
+  let units = 0
+  const sources = { ...sourcesAt(world.reader, world.timeMs), charge: (more) => (units += more) }
+  const authority = authorityFor(sources, {
+    ...world.requestArgs(),
+    requester: world.doctor.account,
+  })
+  t.equal(
+    authority.groundFor(readChart(world.reader, world.patient.account).entries.at(-1)),
+    undefined,
+  )
+  t.ok(units > 200 * 16)
+})
+
 t.test('a drug is found by its oldest citer, however many followed', async (t) => {
   const { world, charts, records } = worldOf({ isDivided: true })
   world.grant()
@@ -231,14 +267,15 @@ t.test('a drug is found by its oldest citer, however many followed', async (t) =
 t.test('documents that list more than one decision can judge come on several pages', async (t) => {
   const { world } = worldOf({ isDivided: true, volumeBytes: 500_000 })
   world.grant()
-  const made = range(1500, 'result')
-  for (let at = 0; at < made.length; at += 500) world.store(made.slice(at, at + 500))
-  const documents = range(8, 'document')
-  for (const name of documents) t.equal(world.store([{ name, made, class: 'summary' }]), 'OK')
-  const pages = world.walk(world.doctor, { selection: { classes: ['summary'] } })
+  const documents = range(4, 'document')
+  const lists = documents.map((name) => range(1500, name))
+  for (let at = 0; at < 6000; at += 500) world.store(lists.flat().slice(at, at + 500))
+  documents.forEach((name, at) => t.equal(world.store([{ name, made: lists[at] }]), 'OK'))
+  const keys = documents.map((name) => world.recordId(name).subarray(0, 16))
+  const pages = [...world.pages(world.doctor, { selection: { keys } })]
   t.same(
     pages.flatMap((page) => world.named(page, documents)),
     documents,
   )
-  t.ok(pages.length > 2)
+  t.ok(pages.length > 1)
 })
