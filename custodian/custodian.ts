@@ -38,7 +38,8 @@ import type { HealthCheck } from './health/checks.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
-import { eraseLeftovers } from './links/leftovers.ts'
+import type { PlanLinks } from './links/link-patient.ts'
+import { Linker } from './links/linker.ts'
 import { buildLookups, builtPart } from './lookup/build.ts'
 import { CustodianDoor } from './socket-server.ts'
 import { CustodianFollower } from './permit-follower.ts'
@@ -92,6 +93,7 @@ export class Custodian {
   readonly #repair: PackRepair
   readonly #foreignDealings: ForeignDealings
   readonly #compactor: Compactor
+  readonly #linker: Linker
   readonly #tagKeys: TagKeyGiver
   readonly #announcer: Announcer
   readonly #updates: Updates
@@ -108,7 +110,7 @@ export class Custodian {
   #building: Promise<void> | undefined
   #unlock: (() => Promise<void>) | undefined
 
-  constructor(settings: CustodianSettings, { logger, serveUpdate, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly serveUpdate: ServeUpdate; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
+  constructor(settings: CustodianSettings, { logger, serveUpdate, planLinks, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly serveUpdate: ServeUpdate; readonly planLinks: PlanLinks; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
     const { config, genesis, operator, masterKey } = settings
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
@@ -125,7 +127,7 @@ export class Custodian {
     const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
     this.#keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
     const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
-    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), eraseLinked: (subject) => eraseLeftovers({ client, logger, signal: this.#stopping.signal }, subject), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject); this.#tombstones.changes.notify() } })
+    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), eraseLinked: (subject) => this.#linker.eraseLinked(subject), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject); this.#tombstones.changes.notify() } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const mayAnswer = async (): Promise<void> => void await Promise.all([erasuresApplied(), this.#patients.requireAll(ERASURE_WAIT_MS)])
     const tombstones = this.#tombstones = new Tombstones({ client, keys: this.#keys, member: config.member, backups, mayAnswer, logger })
@@ -144,6 +146,7 @@ export class Custodian {
     this.#repair = new PackRepair({ directory: config.dataDir, member: config.member, packsPerSecond: config.repairPacksPerSecond }, { client, changes, packs: this.#keys.packs, erasuresApplied, logger })
     this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, changes, logger })
     this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
+    this.#linker = new Linker({ directory: config.dataDir, masterKey }, { client, changes, keys: this.#keys, planLinks, erasuresApplied, logger })
     this.#announcer = new Announcer(config, { client, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, changes, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
@@ -173,6 +176,7 @@ export class Custodian {
       await this.#repair.journal.load()
       await this.#indexer.open()
       this.#watching ??= watchNode(WATCH_PAUSE_MS, { client: this.#client, changes: this.#changes, logger: this.#logger, signal: this.#stopping.signal })
+      await this.#linker.open()
       await this.#erasures.start()
       this.#patients.start()
       this.#updates.start()
@@ -185,6 +189,7 @@ export class Custodian {
       this.#foreignDealings.start()
       this.#compactor.start()
       this.#indexer.start()
+      this.#linker.start()
       this.#tagKeys.start()
       this.#announcer.start()
     } catch (error) {
@@ -203,7 +208,7 @@ export class Custodian {
     const waitMs = node.ok ? PROBE_MS : 0
     const [isLacking, isApplied] = await Promise.all([this.#patients.isLacking(waitMs), this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([compared, sleep(waitMs, undefined, { ref: false })])])
     const hasFolder = existsSync(join(this.#settings.config.dataDir, 'keys', 'check'))
-    this.#show({ repair: this.#repair.progress, lookupsBuilt: builtPart(this.#keys.stores), counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: isLacking === true || this.#keyCheck.isMissing === true })
+    this.#show({ repair: this.#repair.progress, unlinked: this.#linker.unlinked, lookupsBuilt: builtPart(this.#keys.stores), counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: isLacking === true || this.#keyCheck.isMissing === true })
     return [
       node,
       await checkStorage(this.#settings.config.dataDir),
@@ -220,7 +225,7 @@ export class Custodian {
     await this.#announcer.stop()
     await this.#keyCheck.stop()
     await this.#patients.stop()
-    await this.#erasures.stop()
+    await Promise.all([this.#erasures.stop(), this.#linker.stop()])
     await this.#tombstones.stop()
     await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#compactor.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
     await this.#door.stop()

@@ -251,12 +251,10 @@ export class ErasureFollower {
 
   /** True once this custodian has destroyed the keys of what goes with an erasure at once. */
   async #destroyLinked(erasure: Uint8Array, subject: Uint8Array): Promise<boolean> {
-    // The institution's own chart has no patient's records, and erases held messages routinely.
-    if (!this.#eraseLinked || equalBytes(subject, this.#client.signer().id)) return true
     const id = toHex(erasure)
     if (!this.#confirmFrom.has(id)) {
       try {
-        await this.#eraseLinked(subject)
+        await this.#eraseLinked?.(subject)
       } catch (error) {
         this.#stop.signal.throwIfAborted()
         // One chart must not hold up the confirmations of the others.

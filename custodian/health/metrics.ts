@@ -1,5 +1,6 @@
 /** Metrics of the custodian. */
 import type { MetricsRegister } from '../../primitives/ports.ts'
+import type { UnlinkedCharts } from '../links/linker.ts'
 import type { FollowerCounts } from '../permit-follower.ts'
 import type { RepairProgress } from '../repair/pace.ts'
 
@@ -9,6 +10,7 @@ export interface CustodianReadings {
   readonly keysMissing: boolean
   readonly repair: RepairProgress
   readonly lookupsBuilt: number
+  readonly unlinked: UnlinkedCharts
 }
 
 /** Returns the function to call before each scrape. */
@@ -46,6 +48,11 @@ export function createCustodianMetrics(register: MetricsRegister) {
     'stele_custodian_lookups_built_ratio',
     'Below 1 while the custodian builds its lookups; searches by name and erasures wait for them',
   )
+  const unlinked = register.gauge(
+    'stele_custodian_unlinked_charts',
+    'Charts whose records may lack links: `waiting` for the scan, or `failed` and to be tried again',
+    ['state'],
+  )
   let shown: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }
   return (readings: CustodianReadings): void => {
     const { counts, foreignCompactions, keysMissing: isMissing, repair } = readings
@@ -53,6 +60,7 @@ export function createCustodianMetrics(register: MetricsRegister) {
     left.set(repair.left)
     remaining.set(repair.remainingSeconds ?? -1)
     built.set(readings.lookupsBuilt)
+    for (const [state, count] of Object.entries(readings.unlinked)) unlinked.set(count, { state })
     foreign.set(foreignCompactions)
     keysMissing.set(Number(isMissing))
     for (const outcome of ['released', 'ended', 'waiting'] as const)

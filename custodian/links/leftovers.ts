@@ -118,8 +118,7 @@ async function erase(
     return records.length
   } catch (error) {
     const cause = causeOf(error)
-    // Links mean nothing before protocol 4.
-    if (cause === 'ALREADY_DONE' || cause === 'CALL_UNKNOWN') return 0
+    if (cause === 'ALREADY_DONE') return 0
     if (cause !== 'TX_COST_TOO_HIGH' || call === 'erase') throw error
   }
   // The contract cannot check so many links, so this erasure waits like any other.

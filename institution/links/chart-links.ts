@@ -21,31 +21,52 @@ const CLINICAL_TYPES = [
   ...new Set(['Observation', 'DiagnosticReport', 'Encounter', 'Condition', ...RESOURCE_TYPES]),
 ].filter(isClinicalType)
 
+export const fitsInEntry = (tags: readonly Uint8Array[]): boolean =>
+  tags.length + ROOM.perCitation * tags.filter((tag) => isLinkTag(tag, 'citation')).length <=
+  ROOM.tags
+
+/** For resources that are stored already, whose writer no longer says what their names mean. */
+export interface Hindsight<Resource extends Linkable> {
+  /** Picks one of the entries that have the same name. */
+  readonly choose: (named: readonly ChartEntry[]) => ChartEntry | undefined
+  /** The same input in the accounts that are merged with the chart. */
+  readonly merged: readonly ChartLinks<Resource>[]
+}
+
 export class ChartLinks<Resource extends Linkable> {
   readonly input: InputLinks<Resource>
-  readonly #chart: StoredChart
+  readonly #chart: Pick<StoredChart, 'log' | 'byId'>
   readonly #scope: RecordScope
   readonly #tagOf: Tagger
   readonly #recordOf: (resource: Resource) => Uint8Array
+  readonly #hindsight: Hindsight<Resource> | undefined
 
   /** `recordOf` gives the record that a resource of the input is, or will be. */
   constructor(
     input: InputLinks<Resource>,
-    chart: StoredChart,
+    chart: Pick<StoredChart, 'log' | 'byId'>,
     scope: RecordScope,
     recordOf: (resource: Resource) => Uint8Array,
+    hindsight?: Hindsight<Resource>,
   ) {
     this.input = input
     this.#chart = chart
     this.#scope = scope
     this.#tagOf = taggerOf(scope.tags)
     this.#recordOf = recordOf
+    this.#hindsight = hindsight
   }
 
   /** The stored records, in any state, that an original lists and the input does not have. */
   storedRecordsOf(original: Resource): Uint8Array[] {
     const names = this.input.made.get(original)?.outside ?? []
     return names.flatMap((name) => this.#find(name, CLINICAL_TYPES) ?? [])
+  }
+
+  /** What an original lists that is neither in the input nor a stored clinical record. */
+  unknownNamesIn(original: Resource): string[] {
+    const names = this.input.made.get(original)?.outside ?? []
+    return names.filter((name) => this.#find(name, CLINICAL_TYPES) === undefined)
   }
 
   /** A resource's other tags with its links. They replace any links that those tags had. */
@@ -143,13 +164,16 @@ export class ChartLinks<Resource extends Linkable> {
       if (byId !== undefined && isOfType(byId)) return recordIdOf(log.chart, byId)
       const tagged = everTagged(log, this.#tagOf(instanceOf(id ? `${type}/${id}` : name)))
       // Two sources may both have a Condition/1.
-      const entry = tagged.findLast((each) => hasTag(each, source)) ?? tagged.at(-1)
+      const entry =
+        this.#hindsight?.choose(tagged) ??
+        tagged.findLast((each) => hasTag(each, source)) ??
+        tagged.at(-1)
       if (entry !== undefined) return recordIdOf(log.chart, entry)
     }
-    return undefined
+    return this.#hindsight?.merged.flatMap((other) => other.#find(name, types) ?? [])[0]
   }
 }
 
-const distinct = (tags: readonly Uint8Array[]): Uint8Array[] => [
+export const distinct = (tags: readonly Uint8Array[]): Uint8Array[] => [
   ...new Map(tags.map((tag) => [bytesToText(tag), tag])).values(),
 ]

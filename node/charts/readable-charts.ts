@@ -15,6 +15,7 @@ import type { ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { ChangedCharts, ReadableCharts } from '../../rpc/shapes/custody.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import { changedKeys, firstRowAbove, revisionOf } from './chart-walk.ts'
+import { heightsBeforeLinks, wasLinkedLater } from './link-rows.ts'
 import { permittedOlderRecords } from './older-records.ts'
 import { allMembers } from '../records/pack-inventory.ts'
 
@@ -92,6 +93,7 @@ async function readable(
     ? [named.map((id) => firstHalf(fromHex(id)))]
     : changedKeys(reader, subject, range, setImmediate)
   const found = new Map<string, Item['records'][number] & { position: number; slot: number }>()
+  const linked = new Map<string, number>()
   for await (const keys of steps) {
     const current = authorityFor(sources(), use)
     if (typeof current === 'string') return undefined
@@ -101,7 +103,13 @@ async function readable(
       const { key, version, position, slot, changedAt } = entry
       const record = toHex(recordIdOf(chart, entry))
       found.set(bytesToText(key), { record, version, height: Number(changedAt), position, slot })
+      if (changedAfter > 0 && wasLinkedLater(entry)) linked.set(bytesToText(key), position)
     }
+  }
+  for (const [name, height] of await heightsBeforeLinks(reader, subject, linked, setImmediate)) {
+    const item = found.get(name)
+    if (item !== undefined && height > changedAfter) found.set(name, { ...item, height })
+    else found.delete(name)
   }
   const all = [...found.values()]
     .sort((a, b) => a.position - b.position || a.slot - b.slot)

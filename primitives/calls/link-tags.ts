@@ -51,9 +51,16 @@ export interface Marks {
 }
 
 /** Undefined for an entry that depends on no other, as most do. */
-export function marksOf({ labels: { tags, indexes }, at }: Labelled): Marks | undefined {
+export const marksOf = ({ labels: { tags, indexes }, at }: Labelled): Marks | undefined =>
+  marksIn(tags, indexes[at]!)
+
+/** The marks among the tags at these indexes; by default, among all. */
+export function marksIn(
+  tags: readonly Uint8Array[],
+  indexes: Iterable<number> = tags.keys(),
+): Marks | undefined {
   let marks: { madeCount: number; citedBy: Uint8Array[]; needsCiter: boolean } | undefined
-  for (const index of indexes[at]!) {
+  for (const index of indexes) {
     const tag = tags[index]!
     if (!isLinkTag(tag) || isLinkTag(tag, 'citation')) continue
     marks ??= { madeCount: 0, citedBy: [], needsCiter: false }

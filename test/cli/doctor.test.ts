@@ -12,6 +12,7 @@ import { checkVersions } from '../../cli/commands/doctor/network.ts'
 import { createNetwork } from '../../cli/devnet/create-network.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { startMonitored } from '../../cli/support/admin-listener.ts'
+import { createCustodianMetrics } from '../../custodian/health/metrics.ts'
 import { STELE_VERSION } from '../../host/version.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
@@ -177,4 +178,23 @@ t.test('a network that a lost machine can harm is told why', async (t) => {
   t.match(of(4, 4), [{ status: /^ok$/ }])
   t.match(of(3, 4), [{ status: /^warn$/, text: /until protocol 4/, next: /member upgrade/ }])
   t.match(of(4, 3), [{ status: /^warn$/, text: /fewer than four members/ }])
+})
+
+t.test('it warns while the custodian has charts left to link', async (t) => {
+  const { custodianPort: port, all } = await institution(t)
+  const readings = {
+    counts: { released: 0, ended: 0, waiting: 0, faults: 0 },
+    repair: { dealt: 0, left: 0 },
+    lookupsBuilt: 1,
+    foreignCompactions: 0,
+    keysMissing: false,
+    unlinked: { waiting: 1_000_000, failed: 0 },
+  }
+  const settings = { name: 'custodian', admin: { host: '127.0.0.1', port }, logger: silentLogger }
+  const running = await startMonitored(settings, async (metrics) => {
+    createCustodianMetrics(metrics)(readings)
+    return { health: async () => [], stop: async () => {} }
+  })
+  t.teardown(() => running.stop())
+  t.match((await all('links')).join('\n'), /^warn: charts left to link: 1000000;.*$/)
 })

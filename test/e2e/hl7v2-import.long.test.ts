@@ -3,13 +3,18 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
-import { eraseRecords, getErasureStatus } from '../../client/index.ts'
+import { eraseRecords, getErasureStatus, listErasures } from '../../client/index.ts'
+import { appendEntries, changeChart } from '../../institution/chart-writes.ts'
 import { withImportPlan } from '../../institution/fhir-import-plan.ts'
 import { importFhir } from '../../institution/fhir-import.ts'
+import { resourceEntry, taggerOf } from '../../institution/resource-entry.ts'
+import { readBundle } from '../../interop/fhir/bundle.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
-import { message, obr, obx } from '../helpers/hl7v2.ts'
+import { idInChart, LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { poll } from '../../primitives/retry.ts'
+import { convert, message, obr, obx } from '../helpers/hl7v2.ts'
 import { startSearchScene } from '../helpers/search-scene.ts'
 
 t.test('results are stored, corrected and never rolled back', async (t) => {
@@ -67,5 +72,22 @@ t.test('results are stored, corrected and never rolled back', async (t) => {
       t.same([state, kept.some((each) => each.slot === slot)], ['erased', false])
     }
     t.equal(entryOf(first, 'DiagnosticReport').state, 'live')
+  })
+
+  await t.test('a message that an earlier release stores again is linked and erased', async (t) => {
+    const resource = readBundle(Buffer.from(convert(result).text)).at(-1)
+    const entry = resourceEntry(resource, { tagOf: taggerOf(patient.tags), resolve: () => {} })
+    const record = idInChart(patient.id, new Uint8Array(16).fill(7))
+    const entries = [{ ...entry, record, version: 1 }]
+    await changeChart(hospitals[0], patient.id, (chart) =>
+      appendEntries(hospitals[0], chart, { kinds: LABEL_KINDS, entries, onStored: () => {} }),
+    )
+    const until = ({ length }) => length > 2
+    const erasures = await poll(() => listErasures(patient.client), {
+      until,
+      pauseMs: 200,
+      attempts: 300,
+    })
+    t.same(erasures.at(-1).records.map(toHex), [toHex(record)])
   })
 })

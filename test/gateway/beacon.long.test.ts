@@ -15,6 +15,7 @@ import { getGenomeUse, setGenomeLimits } from '../../client/genomics/genomics.ts
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
 import { Sweeper } from '../../gateway/core/sweeper.ts'
+import { planLinks } from '../../institution/links/link-stored.ts'
 import { serveUpdate } from '../../institution/updates/serve.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
 import { BeaconBudget } from '../../gateway/genomics/budget.ts'
@@ -127,7 +128,7 @@ async function startScene(t) {
   })
   scene.restart = async (beacon) => {
     await stop()
-    scene.custodian = new Custodian(settings, { logger, serveUpdate })
+    scene.custodian = new Custodian(settings, { logger, serveUpdate, planLinks })
     await scene.custodian.start()
     const path = join(folder, 'gateway.yaml')
     writeFileSync(

@@ -6,6 +6,7 @@ import { inspect } from 'node:util'
 import * as stele from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
+import { planLinks } from '../../institution/links/link-stored.ts'
 import { serveUpdate } from '../../institution/updates/serve.ts'
 import { masterKeyOf } from '../../custodian/master-key.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
@@ -71,7 +72,11 @@ export async function startSearchScene(t) {
         operator,
         masterKey: await masterKeyOf(config, passphrase, KEYSTORE_TEST_COST),
       }
-      const custodian = new Custodian(settings, { logger: fileLogger(folder), serveUpdate })
+      const custodian = new Custodian(settings, {
+        logger: fileLogger(folder),
+        serveUpdate,
+        planLinks,
+      })
       custodians.push(custodian)
       await custodian.start()
       return openInstitution(config, passphrase)

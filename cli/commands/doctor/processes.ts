@@ -4,6 +4,7 @@ import { connect } from 'node:net'
 import { dirname, resolve } from 'node:path'
 import { ASK_MS, askLocal, attempt, type Answer, type Listener } from './ask.ts'
 import { findingsOf, type Finding } from './finding.ts'
+import { checkLinks } from './links.ts'
 import type { Part, Site } from './site.ts'
 
 const COMMANDS = { node: 'start', custodian: 'custodian', gateway: 'gateway' }
@@ -61,7 +62,10 @@ async function checkProcess(
     return [found.fail(`gives no answer at ${where} (${answer.reason})`, next)]
   }
   const { status, body } = answer.value
-  if (status === 200 && body === 'ready\n') return [found.ok('is ready')]
+  if (status === 200 && body === 'ready\n') {
+    const links = part === 'custodian' ? await checkLinks(site, { ...admin, tls }) : []
+    return [found.ok('is ready'), ...links]
+  }
   const failed = [...body.matchAll(/^\[-\](\S+) (.*)$/gm)]
   if (failed.length === 0)
     return [found.fail(`another program answers at ${where}`, 'Find it with: ss -ltnp')]

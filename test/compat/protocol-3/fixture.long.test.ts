@@ -2,8 +2,10 @@
 import t from 'tap'
 import { compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS } from '../full/open.ts'
+import { resourcesOf } from '../full/reading.ts'
 import { shortenVotes, waitUntil } from '../network.ts'
 import * as readings from './readings.ts'
+import { CODES, get, valuesAt } from './requests.ts'
 
 t.setTimeout(TIMEOUT.timeout)
 shortenVotes(100)
@@ -33,5 +35,30 @@ t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
     t.ok(before.length > 0)
     const standings = (accounts) => accounts.map(({ account, standing }) => [account, standing])
     t.same(standings(await approvals()), standings(before))
+  })
+
+  await t.test('what Ana closed before the upgrade closes its originals', TIMEOUT, async (t) => {
+    const { patient, erasedResult, refusedResult, erasedLetter, keptLetter } = f.notes.closed
+    async function readable() {
+      const all = resourcesOf(await get(f, 2, `Patient/${patient}/$everything?_count=1000`))
+      const text = all.map((each) => atob(each.data ?? each.content?.[0].attachment.data ?? ''))
+      const facts = [erasedResult.value, refusedResult.value, erasedLetter.text, keptLetter.text]
+      return facts.filter((fact) => text.join().includes(fact))
+    }
+    t.equal((await readable()).length, 4, 'the vote alone closes nothing')
+    // The last reading stopped it.
+    await f.stele.start('custodian', `${MEMBERS[0]}/custodian.yaml`)
+    const { client } = await f.person('ana')
+    const erased = async () =>
+      (await f.sdk.listErasures(client)).flatMap(({ records }) =>
+        records.map((id) => f.sdk.toHex(id)),
+      )
+    await waitUntil('the links', async () =>
+      (await erased()).includes(erasedResult.original.record),
+    )
+    const gone = [erasedResult, erasedResult.original, erasedLetter, erasedLetter.binary]
+    t.same((await erased()).sort(), gone.map(({ record }) => record).sort())
+    t.same(await readable(), [keptLetter.text])
+    t.same(await valuesAt(f, 2, patient, CODES.kept), [139.25])
   })
 })

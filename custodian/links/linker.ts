@@ -1,0 +1,183 @@
+/**
+ * Decides when the custodian links what was stored without links, and erases what is left over.
+ *
+ * After the vote for protocol 4 it scans every chart once. From then on it follows the ledger's
+ * changes, because released programs and repacks still store unlinked records. Progress is saved
+ * after the work, so a crash repeats at most one page. A chart that fails holds up no other.
+ */
+import { isRetryable } from '../../client/errors.ts'
+import { causeOf } from '../../client/failed-call.ts'
+import type { Changes } from '../../host/changes.ts'
+import { repeat } from '../../host/repeat.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
+import { sleep } from '../../primitives/retry.ts'
+import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { eraseLeftovers, hasErasure, mergedLogs } from './leftovers.ts'
+import { linkPatient, type LinkParts } from './link-patient.ts'
+import { noProgress, ProgressFile } from './progress.ts'
+
+const SCHEDULE = { firstMs: 2_000, intervalMs: 5_000, retryMs: 10_000 } as const
+const AT_ONCE = 4
+/** So many failed charts are tried again so often. With `max` of them, all other work waits. */
+const FAILED = { batch: 64, everyMs: 60_000, max: 10_000 } as const
+
+export interface LinkerOptions {
+  readonly directory: string
+  readonly masterKey: Uint8Array
+}
+
+export interface LinkerParts extends Omit<LinkParts, 'signal'> {
+  /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
+  readonly erasuresApplied: () => Promise<void>
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
+}
+
+export type UnlinkedCharts = Readonly<Record<'waiting' | 'failed', number>>
+
+export class Linker {
+  readonly #parts: LinkerParts & LinkParts
+  readonly #file: ProgressFile
+  readonly #locks = new KeyedLock()
+  readonly #stop = new AbortController()
+  readonly #call = { signal: this.#stop.signal, retries: 0 }
+  #progress = noProgress()
+  #protocol = 0
+  #retryAtMs = 0
+  #running: Promise<void> | undefined
+
+  constructor({ directory, masterKey }: LinkerOptions, parts: LinkerParts) {
+    this.#parts = { ...parts, signal: this.#stop.signal }
+    this.#file = new ProgressFile(directory, masterKey)
+  }
+
+  /** Call it before `start` and before erasures are applied. */
+  async open(): Promise<void> {
+    if (this.#running === undefined) this.#progress = await this.#file.load()
+  }
+
+  start(): void {
+    const context = { ...this.#parts, failure: 'stored records could not be linked' }
+    this.#running ??= repeat(SCHEDULE, context, () => this.pass())
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  get unlinked(): UnlinkedCharts {
+    const { scan, failed } = this.#progress
+    return { waiting: scan === null ? 0 : scan.total - scan.done, failed: failed.length }
+  }
+
+  /** For an erasure, which does not wait for the scan to reach its chart. */
+  async eraseLinked(subject: Uint8Array): Promise<void> {
+    if (!(await this.#hasLinks())) return
+    const { feed, scan, failed } = this.#progress
+    const account = toHex(subject)
+    const since = scan === null && !failed.includes(account) ? (feed?.height ?? 0) : 0
+    // The erasure is also a change, so `pass` comes back to whatever does not open now.
+    await this.#settle(account, since)
+  }
+
+  /** With nothing to do, this is one small request. */
+  async pass(): Promise<void> {
+    if (!(await this.#hasLinks())) return
+    for (let isDone = false; !isDone;) {
+      await this.#retryFailed()
+      if (this.#progress.failed.length >= FAILED.max) return
+      const isAtEnd = await this.#followChanges()
+      // Changes go first: a node keeps only so many blocks, and a gap would start the scan again.
+      if (isAtEnd) await this.#scanPage()
+      await this.#file.save(this.#progress)
+      isDone = isAtEnd && this.#progress.scan === null
+    }
+  }
+
+  async #hasLinks(): Promise<boolean> {
+    if (this.#protocol < LINKS_PROTOCOL)
+      this.#protocol = (await this.#parts.client.call('node_info', {}, this.#call)).protocol ?? 1
+    return this.#protocol >= LINKS_PROTOCOL
+  }
+
+  /** Returns whether it has reached the newest block. */
+  async #followChanges(): Promise<boolean> {
+    const { client } = this.#parts
+    const { feed } = this.#progress
+    const params = { ...(feed && { after: feed.height }), consistency: 'linearizable' } as const
+    const found = await client.callSigned('index_changes', params, this.#call)
+    const { subjects, height, inherited } = found
+    if (subjects === null || inherited !== feed?.inherited)
+      this.#progress.scan = { from: null, done: 0, total: 0 }
+    else await forEachBounded(subjects, AT_ONCE, (account) => this.#attempt(account, feed.height))
+    this.#progress.feed = { height, inherited }
+    return height === found.newest
+  }
+
+  async #scanPage(): Promise<void> {
+    const { client, logger, signal } = this.#parts
+    const { scan } = this.#progress
+    if (scan === null) return
+    const { from } = scan
+    const page = await client.callSigned('custody_subjects', from ? { from } : {}, this.#call)
+    scan.total = page.total
+    await forEachBounded(page.items, AT_ONCE, async (account) => {
+      const startMs = performance.now()
+      await this.#attempt(account, 0)
+      // Resting as long as the work took makes the scan give way when the network is busy.
+      await sleep(performance.now() - startMs, signal)
+    })
+    scan.done += page.items.length
+    scan.from = page.next
+    if (page.next === null) this.#progress.scan = null
+    const counts = { done: scan.done, total: scan.total, failed: this.#progress.failed.length }
+    logger.info(counts, page.next === null ? 'stored records linked' : 'linking stored records')
+  }
+
+  async #retryFailed(): Promise<void> {
+    const { failed } = this.#progress
+    if (failed.length === 0 || performance.now() < this.#retryAtMs) return
+    const before = failed.length
+    await forEachBounded(failed.slice(0, FAILED.batch), AT_ONCE, (each) => this.#attempt(each, 0))
+    if (failed.length === before) this.#retryAtMs = performance.now() + FAILED.everyMs
+  }
+
+  /** Notes a chart that fails, unless the fault is the network's. */
+  async #attempt(account: string, since: number): Promise<void> {
+    const { logger, signal } = this.#parts
+    const { failed } = this.#progress
+    let code: string | undefined
+    const isDone = await this.#settle(account, since).catch((error: unknown) => {
+      if (signal.aborted || isRetryable(error)) throw error
+      // Only the code, since another error's message may quote a record.
+      code = causeOf(error) ?? 'INTERNAL'
+      return false
+    })
+    if (isDone && since > 0) return
+    const at = failed.indexOf(account)
+    if (at >= 0) failed.splice(at, 1)
+    if (isDone) return
+    failed.push(account)
+    if (at < 0) logger.warn({ account, code }, 'a chart is not linked yet, and will be tried again')
+  }
+
+  /** Links the entries that changed above a height. Returns whether none is left. */
+  async #settle(account: string, since: number): Promise<boolean> {
+    const parts = this.#parts
+    // The institution's own chart has no patient's records.
+    if (account === toHex(parts.client.signer().id)) return true
+    await parts.erasuresApplied()
+    return this.#locks.run(account, async () => {
+      const logs = await mergedLogs(parts, fromHex(account))
+      try {
+        return await linkPatient(parts, logs, BigInt(since))
+      } finally {
+        // The links that are there already must take effect in any case.
+        if (logs.some(hasErasure)) await eraseLeftovers(parts, fromHex(account))
+      }
+    })
+  }
+}

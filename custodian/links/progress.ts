@@ -1,0 +1,55 @@
+/** How far the custodian has linked its charts. Without this file, it looks at all of them again. */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { replaceFile } from '../../host/durable-file.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
+import { isMissing } from '../../vault/disk/disk.ts'
+import { fileCipher } from '../../vault/disk/file-cipher.ts'
+
+export interface LinkProgress {
+  /** Every change up to this height is linked, or is left to `scan` or `failed`. */
+  feed: { readonly height: number; readonly inherited: number } | null
+  /** The pass over all charts, while it runs. `from` is null for its first page. */
+  scan: { from: RpcCustodySubjects['next']; done: number; total: number } | null
+  /** The accounts to try again, in hex, the longest waiting first. */
+  failed: string[]
+}
+
+const NAME = 'links'
+const BYTES_MAX = 16 * 1024 * 1024
+
+export const noProgress = (): LinkProgress => ({ feed: null, scan: null, failed: [] })
+
+/** It is encrypted, because it names accounts. */
+export class ProgressFile {
+  readonly #path: string
+  readonly #cipher: ReturnType<typeof fileCipher>
+  #saved = ''
+
+  constructor(directory: string, masterKey: Uint8Array) {
+    this.#path = join(directory, NAME)
+    this.#cipher = fileCipher(masterKey, BYTES_MAX)
+  }
+
+  async load(): Promise<LinkProgress> {
+    try {
+      const name = toHex(this.#cipher.mac('name', utf8Bytes(NAME)))
+      const { value } = this.#cipher.decrypt(name, await readFile(this.#path))
+      this.#saved = new TextDecoder().decode(value)
+      return JSON.parse(this.#saved) as LinkProgress
+    } catch (error) {
+      if (isMissing(error) || errorCode(error) === 'KEY_STORE_DAMAGED') return noProgress()
+      throw error
+    }
+  }
+
+  async save(progress: LinkProgress): Promise<void> {
+    const text = JSON.stringify(progress)
+    if (text === this.#saved) return
+    const bytes = this.#cipher.encrypt(utf8Bytes(NAME), utf8Bytes(text))
+    await replaceFile(this.#path, `${this.#path}.new`, bytes)
+    this.#saved = text
+  }
+}

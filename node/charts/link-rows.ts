@@ -1,0 +1,80 @@
+/** Tells a record's own changes from the relabelling that only linked it, which is no news. */
+import type { Reader } from '../../contracts/index.ts'
+import { bytesToText } from '../../primitives/bytes.ts'
+import { undoneBy } from '../../primitives/calls/announcements.ts'
+import type { ChartEntry, ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
+import { isLinkTag, tagsIn } from '../../primitives/calls/link-tags.ts'
+import { hasTag, storedLabels } from '../../primitives/calls/record-links.ts'
+import { isOneImport, keysOf, revisionOf, stepAt } from './chart-walk.ts'
+
+interface LastChange {
+  labelled: Labelled
+  /** The packs of an import share it, because they take effect with the last. */
+  when: { height: bigint }
+}
+
+const addsLinks = (before: Labelled, after: Labelled): boolean =>
+  tagsIn(after).some((tag) => isLinkTag(tag) && !hasTag(before, tag))
+
+const hasSameFlags = (a: Labelled, b: Labelled): boolean =>
+  a.labels.flags[a.at] === b.labels.flags[b.at]
+
+export const wasLinkedLater = (entry: ChartEntry): boolean =>
+  entry.labels !== entry.pack.labels && addsLinks(storedLabels(entry), entry)
+
+/**
+ * The height at which each record last changed in another way. `positions` has the position of
+ * each one's newest version, by `bytesToText` of its key.
+ */
+export async function heightsBeforeLinks(
+  reader: Reader,
+  subject: Uint8Array,
+  positions: ReadonlyMap<string, number>,
+  pause: () => Promise<void>,
+): Promise<Map<string, number>> {
+  const changes = new Map<string, LastChange>()
+  /** By the transaction that closed them. */
+  const closed = new Map<string, LastChange[]>()
+  let previous: ChartRow | undefined
+  let when = { height: 0n }
+
+  function apply(row: ChartRow): void {
+    const { change, height, transaction } = row
+    if (previous !== undefined && isOneImport(previous, row)) when.height = height
+    else when = { height }
+    previous = row
+    const names = keysOf(row).map(bytesToText)
+    if (change.kind === 'erasure') return
+    if (change.kind === 'withdrawal') {
+      const reopened = undoneBy(row)?.flatMap((id) => closed.get(bytesToText(id)) ?? [])
+      for (const each of reopened ?? []) each.when = when
+      const named = (names.length > 0 ? names : [...changes.keys()]).flatMap(
+        (name) => changes.get(name) ?? [],
+      )
+      const id = bytesToText(transaction)
+      closed.set(id, named.concat(closed.get(id) ?? []))
+      return
+    }
+    const labels = change.kind === 'pack' ? change.value.labels : change.value
+    names.forEach((name, at) => {
+      if (!positions.has(name)) return
+      const labelled = { labels, at }
+      const last = changes.get(name) ?? { labelled, when }
+      const isLinking = hasSameFlags(last.labelled, labelled) && addsLinks(last.labelled, labelled)
+      if (change.kind === 'pack' || !isLinking) last.when = when
+      last.labelled = labelled
+      changes.set(name, last)
+    })
+  }
+
+  const end = revisionOf(reader, subject)
+  let position = [...positions.values()].reduce((a, b) => Math.min(a, b), end)
+  while (position < end) {
+    const { rows } = stepAt(reader, subject, position, end)
+    rows.forEach(apply)
+    position += rows.length
+    await pause()
+  }
+  return new Map([...changes].map(([name, last]) => [name, Number(last.when.height)]))
+}

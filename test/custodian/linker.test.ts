@@ -1,0 +1,56 @@
+// Which charts the custodian looks at for missing links, across restarts and failures.
+import t from 'tap'
+import { Linker } from '../../custodian/links/linker.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { silentLogger as logger } from '../../primitives/ports.ts'
+import { bytes32 } from '../helpers/contract-world.ts'
+import { shortFolder } from '../helpers/custodian-door.ts'
+
+t.test('a scan resumes, a failed chart is tried again, and then only changes count', async (t) => {
+  const directory = shortFolder(t)
+  const accounts = ['a', 'b', 'c'].map((name) => toHex(bytes32(name)))
+  const node = { protocol: 3, changed: [], faults: new Map() }
+  const asked = []
+  const answers = {
+    node_info: () => node,
+    index_changes: ({ after }) => ({
+      subjects: after === undefined ? null : node.changed.splice(0),
+      height: 7,
+      newest: 7,
+      inherited: 0,
+    }),
+    custody_subjects: ({ from: { position } = { position: 0 } }) => ({
+      total: 3,
+      items: [accounts[position]],
+      next: position < 2 ? { member: 1, position: position + 1 } : null,
+    }),
+    chart_changes({ subject }) {
+      asked.push(accounts.indexOf(subject))
+      const fault = node.faults.get(asked.at(-1))
+      if (fault !== undefined) throw new SteleError({ message: 'planted', ...fault })
+      return { head: null, rows: [], originals: 0 }
+    },
+  }
+  const call = async (method, params) => answers[method](params)
+  const client = { call, callSigned: call, signer: () => ({ id: bytes32('hospital') }) }
+  async function restart(masterKey = bytes32('master')) {
+    const parts = { client, logger, erasuresApplied: async () => {} }
+    const linker = new Linker({ directory, masterKey }, parts)
+    await linker.open()
+    const code = await linker.pass().catch((error) => error.code)
+    return { asked: [...new Set(asked.splice(0))], ...linker.unlinked, ...(code && { code }) }
+  }
+
+  t.strictSame(await restart(), { asked: [], waiting: 0, failed: 0 }, 'before the vote')
+  node.protocol = 4
+  node.faults.set(0, { code: 'KEY_STORE_DAMAGED' })
+  node.faults.set(2, { code: 'NO_LEADER', retryable: true })
+  t.strictSame(await restart(), { asked: [0, 1, 2], waiting: 1, failed: 1, code: 'NO_LEADER' })
+  node.faults.clear()
+  t.strictSame(await restart(), { asked: [0, 2], waiting: 0, failed: 0 })
+  t.strictSame((await restart()).asked, [])
+  node.changed.push(accounts[1])
+  t.strictSame((await restart()).asked, [1])
+  t.strictSame((await restart(bytes32('recovered'))).asked, [0, 1, 2])
+})
