@@ -51,7 +51,7 @@ export const SUMMARIES: Readonly<Record<string, string>> = {
   archive: "export, verify and import self-verifying archives of blocks and receipts",
   hold: "inspect or release a node that is quarantined because its results differ from the cluster's",
   recovery: "restart the network after a majority of its nodes is permanently lost",
-  alerts: "show alerts for bulk reading, repeated denials and repeated break-glass",
+  alerts: "show alerts for bulk reading, repeated denials, repeated break-glass and new client keys",
   verify: "verify a node's data folder, a receipt or a proof, offline",
   proof: "download a proof of a transaction or of ledger state, which anyone can verify offline",
   tx: "send signed transactions, track them and fetch their receipts",

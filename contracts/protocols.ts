@@ -15,6 +15,7 @@ import { coinV2 } from './coin/version-2.ts'
 import { withOptOut } from './consent/carry-opt-out.ts'
 import { consentV2 } from './consent/version-2.ts'
 import { consentV3 } from './consent/version-3.ts'
+import { consentV4 } from './consent/version-4.ts'
 import { credentials } from './credentials/contract.ts'
 import { drugs } from './drugs/contract.ts'
 import { drugsV2 } from './drugs/version-2.ts'
@@ -26,6 +27,7 @@ import { guardiansV2 } from './guardians/version-2.ts'
 import { adoptConfirmedAccounts } from './identity/read-back-upgrade.ts'
 import { identityV2 } from './identity/version-2.ts'
 import { identityV3 } from './identity/version-3.ts'
+import { identityV4 } from './identity/version-4.ts'
 import { announce } from './membership/announce.ts'
 import { membership } from './membership/contract.ts'
 import { addresses, parameters, rosterTable } from './membership/tables.ts'
@@ -78,7 +80,7 @@ const THIRD: readonly Contract[] = [
 ]
 
 /** The versions that protocol 4 adds. */
-const FOURTH: readonly Contract[] = [chartsV3, withOptOut(consentV3)]
+const FOURTH: readonly Contract[] = [chartsV3, withOptOut(consentV4), identityV4]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

@@ -53,7 +53,9 @@ async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
     return []
   })
   const listed = own
-    .flatMap(({ status, terms }) => (status === 'active' ? [{ patient, terms }] : []))
+    .flatMap(({ status, keepsLimits, terms }) =>
+      status === 'active' || keepsLimits ? [{ patient, terms }] : [],
+    )
     .concat(inherited)
     .map((each) => ({ owner: each.patient, ...decode(directiveTerms, fromHex(each.terms)) }))
     .filter(({ rules }) => rules.some(({ actions }) => actions.includes('collect')))

@@ -2,8 +2,8 @@
 import { concatBytes, u64Bytes } from './bytes.ts'
 import { DAY_MS, HOUR_MS } from './time.ts'
 
-/** What an account did to a patient. The position is the row's first byte, so only append. */
-const ACTS = ['permit', 'deny', 'break-glass'] as const
+/** What an account did to a patient, or that it has a new key. The position is stored, so only append. */
+const ACTS = ['permit', 'deny', 'break-glass', 'new-key'] as const
 export type Act = (typeof ACTS)[number]
 
 export interface Activity {
@@ -34,7 +34,12 @@ export interface AlertRule {
   readonly windowMs: number
 }
 
-export const ALERT_KINDS = ['bulk-reading', 'repeated-denials', 'repeated-break-glass'] as const
+export const ALERT_KINDS = [
+  'bulk-reading',
+  'repeated-denials',
+  'repeated-break-glass',
+  'new-client-key',
+] as const
 export type AlertKind = (typeof ALERT_KINDS)[number]
 
 /** They are not configurable, so that every node raises the same alerts. */
@@ -42,4 +47,6 @@ export const ALERT_RULES: Readonly<Record<AlertKind, AlertRule>> = {
   'bulk-reading': { act: 'permit', counts: 'patients', threshold: 50, windowMs: HOUR_MS },
   'repeated-denials': { act: 'deny', counts: 'acts', threshold: 10, windowMs: HOUR_MS },
   'repeated-break-glass': { act: 'break-glass', counts: 'acts', threshold: 3, windowMs: DAY_MS },
+  // The shortest window, so that an honest change does not hide another one soon after it.
+  'new-client-key': { act: 'new-key', counts: 'acts', threshold: 1, windowMs: 1 },
 }

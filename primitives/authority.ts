@@ -23,6 +23,7 @@ const contracts: Rows = {
   'identity.resume': ['institution', '(any member, once that one is removed)'],
   'identity.approveReadBack': ['governance', "(of the account's institution)"],
   'identity.withdrawReadBack': ['institution'],
+  'identity.reportClientKey': ['institution'],
   'identity.endCarryOver': ['member', '(for its own accounts)'],
   'identity.link': ['institution', '(it spreads only refusals)'],
   'identity.link with approval': ['governance', '(it spreads consents too)'],
@@ -46,6 +47,7 @@ const contracts: Rows = {
     'anyRepresentative',
     "(a representative cannot change the patient's refusals)",
   ],
+  'consent.liftLimits': ['patient', 'anyRepresentative', '(as for `direct`)'],
   'consent.revokeFor': ['patient', 'anyRepresentative', '(as for `direct`)'],
 
   'records.register': ['institution', '(or a reader whom a consent lets write)'],

@@ -18,6 +18,12 @@ export const VOLUMES_PROTOCOL = 3
 /** The first protocol in which a search index has segments in parts, and says what it lacks. */
 export const LARGE_INDEX_PROTOCOL = 3
 
+/** The first protocol in which a sharing that is stopped keeps its limits. */
+export const STOPPING_PROTOCOL = 4
+
+/** The first protocol in which the ledger records that a gateway's client has a new key. */
+export const CLIENT_KEYS_PROTOCOL = 4
+
 /** The first protocol in which a dealing may name a holder that was away. */
 export const HANDOFF_PROTOCOL = 4
 

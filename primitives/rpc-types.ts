@@ -155,7 +155,7 @@ export interface RpcSignedHead {
 }
 
 export interface RpcAlert {
-  readonly kind: 'bulk-reading' | 'repeated-denials' | 'repeated-break-glass'
+  readonly kind: 'bulk-reading' | 'repeated-denials' | 'repeated-break-glass' | 'new-client-key'
   /** block height; 0 is genesis */
   readonly height: number
   readonly position: number
@@ -713,6 +713,8 @@ export interface RpcDirective {
   readonly changedAt: number
   /** ms since the epoch, UTC */
   readonly changedAtMs: number
+  /** a stopped sharing whose limits hold until its last day */
+  readonly keepsLimits?: boolean
 }
 
 export interface RpcChangedCharts {

@@ -25,6 +25,8 @@ For auditors. An alert is raised when one account, among your institution's pati
   bulk-reading           is given access to ${ALERT_RULES['bulk-reading'].threshold} different patients within an hour
   repeated-denials       is refused ${ALERT_RULES['repeated-denials'].threshold} times within an hour
   repeated-break-glass   declares ${ALERT_RULES['repeated-break-glass'].threshold} emergencies within 24 hours
+and when a client of your gateway
+  new-client-key         gets a new key, secret or key address
 
 Examples:
   stele alerts --wallet auditor.json
@@ -34,7 +36,9 @@ Examples:
 export function register(program: Command): void {
   const alerts = program
     .command('alerts')
-    .description('show alerts for bulk reading, repeated denials and repeated break-glass')
+    .description(
+      'show alerts for bulk reading, repeated denials, repeated break-glass and new client keys',
+    )
   dateRangeOptions(personOptions(alerts), `${DEFAULT_DAYS} days ago`)
     .addOption(new Option('--follow', 'then print new alerts until interrupted').conflicts('until'))
     .addHelpText('after', HELP)
@@ -82,6 +86,7 @@ async function show(
     const rest = patients.length - shown.length
     print(`${timeText(timeMs)}  ${kind}: ${sentence}`)
     print(dim(`  account ${requester}`))
-    print(dim(`  patients ${shown.join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`))
+    if (shown.length > 0)
+      print(dim(`  patients ${shown.join(', ')}${rest > 0 ? ` and ${rest} more` : ''}`))
   }
 }

@@ -1,7 +1,7 @@
 /** Lists and follows the alerts that an institution's auditors get. */
 import type { RpcAlert } from '../../primitives/rpc-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { alertSentence } from '../audit/alert-sentence.ts'
+import { alertSentence } from '../audit/sentence.ts'
 import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'

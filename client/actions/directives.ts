@@ -17,6 +17,8 @@ export interface ListedDirective {
   readonly version: number
   /** An `active` directive may still have expired: see `isInForce`. */
   readonly status: 'active' | 'revoked'
+  /** A sharing that was stopped. Its limits hold until its last day, or until `liftLimits`. */
+  readonly keepsLimits?: boolean
   /** Who signed this version: the patient or a representative. */
   readonly author: Uint8Array
   readonly terms: DirectiveTerms
@@ -81,4 +83,24 @@ export async function listDirectives(
     author: fromHex(author),
     terms: decode(directiveTerms, fromHex(terms)),
   }))
+}
+
+/**
+ * Ends the limits of a stopped sharing that has `keepsLimits`. This can open records, so a
+ * suspended patient cannot do it, nor can a representative if the patient signed the sharing.
+ * Safe to repeat.
+ */
+export function liftLimits(
+  client: Client,
+  consent: Uint8Array,
+  { patient, ...options }: ConsentOptions & ForPatient = {},
+): Promise<ConfirmedReceipt> {
+  return sendUntilAccepted(client, options, (seq, waitMs) => {
+    const args = { seq, patient: patient ?? client.signer(options.account).id, consent }
+    return sendAndWait(
+      client,
+      { contract: 'consent', call: 'liftLimits', args },
+      { ...options, waitMs },
+    )
+  })
 }

@@ -54,7 +54,8 @@ async function readChoices(client: Client, options: Options) {
   const revoked = listed.filter(({ status }) => status === 'revoked').map(({ terms }) => terms)
   return {
     directives: listed.filter(
-      ({ status, terms }) => status === 'active' && isInForce(terms, nowMs),
+      ({ status, keepsLimits, terms }) =>
+        (status === 'active' || keepsLimits) && isInForce(terms, nowMs),
     ),
     isWithdrawn: hasWithdrawnRestricted(revoked),
   }

@@ -92,7 +92,8 @@ export async function reviewKeyChange(
     for (const earlier of await refusingVersions(client, directive, sinceMs, signed)) {
       const isSame = ({ terms }: { terms: DirectiveTerms }): boolean =>
         meansTheSame(terms, earlier.terms, client.nowMs())
-      if (!consents.some(isSame) && !lifted.some(isSame)) lifted.push(earlier)
+      const isKept = directive.keepsLimits === true && isSame(directive)
+      if (!isKept && !consents.some(isSame) && !lifted.some(isSame)) lifted.push(earlier)
     }
   }
   const { signer, sealKeys } = at.account

@@ -3,8 +3,10 @@ import { roleKey, roleRow } from '../../primitives/audit-rows.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
+import { newClientKeysKey, newClientKeysRow } from '../../primitives/calls/client-keys.ts'
 import type { Account } from '../../primitives/calls/identity.ts'
 import { decode } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { isStaffOf } from '../../primitives/staff-directory.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenMembers, provenValues } from '../proven-rows.ts'
@@ -36,6 +38,8 @@ export interface Requester {
   readonly left: boolean
   /** The role that this institution last certified, unless that had ended before the request. */
   readonly role: Role | null
+  /** For a gateway's client: when it last got a new key before the request, if it ever did. */
+  readonly newKeyMs?: number
 }
 
 export type RequesterAt = (account: Uint8Array, timeMs: number | undefined) => Requester | null
@@ -70,7 +74,15 @@ export async function loadRequesters(
     const staff = new Map(found?.directory?.staff.map((entry) => [toHex(entry.account), entry]))
     return [member, { ...found, staff }] as const
   })
-  const [roles, directories] = await Promise.all([
+  const services = ids.filter((id) => accounts.get(toHex(id))?.kind === 'service')
+  const [newKeys, roles, directories] = await Promise.all([
+    attempt('roles', () =>
+      provenValues(client, services.map(newClientKeysKey), options).catch((error: unknown) => {
+        // A node of an older release proves no such row, and its network has none.
+        if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
+        return undefined
+      }),
+    ),
     attempt('roles', () => provenValues(client, roleKeys, options)),
     Promise.all(fetching).then((each) => new Map(each)),
   ])
@@ -86,7 +98,10 @@ export async function loadRequesters(
     const row = roles?.(roleKey(id, member))
     const certified = row === undefined ? undefined : decode(roleRow, row)
     const holds = certified !== undefined && (timeMs ?? 0) < certified.until
+    const times = newKeys?.(newClientKeysKey(id))
+    const newKeyMs = times && decode(newClientKeysRow, times).findLast((ms) => ms <= (timeMs ?? ms))
     return {
+      ...(newKeyMs !== undefined && { newKeyMs: Number(newKeyMs) }),
       kind,
       member,
       memberName,

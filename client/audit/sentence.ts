@@ -1,11 +1,11 @@
-/** Words an audit entry as one sentence. It uses nothing that the requester typed. */
+/** Words an audit entry or an alert. It uses nothing that the requester typed. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import type { RpcAuditEntry } from '../../primitives/rpc-types.ts'
+import type { RpcAlert, RpcAuditEntry } from '../../primitives/rpc-types.ts'
 import { printable } from '../../primitives/staff-directory.ts'
 import { capacityOf, FAMILY_WORDS } from './capacity.ts'
 import type { AuditCapacity } from './capacity.ts'
@@ -46,6 +46,13 @@ export const isListing = ({ action, sections }: DecisionEvent): boolean =>
 
 /** `viewer` is the account that reads the trail. The subject is addressed as "you". */
 export function auditSentence(facts: SentenceFacts, viewer: Uint8Array): string {
+  const sentence = decisionSentence(facts, viewer)
+  const newKeyMs = facts.requester?.newKeyMs
+  if (newKeyMs === undefined) return sentence
+  return `${sentence} This system got a new key on ${new Date(newKeyMs).toISOString().slice(0, 10)}.`
+}
+
+function decisionSentence(facts: SentenceFacts, viewer: Uint8Array): string {
   const { decision, count } = facts
   const isYours = equalBytes(viewer, decision.subject)
   const isOwn = equalBytes(decision.requester, decision.subject)
@@ -148,3 +155,22 @@ function recordWords(count: number, records: readonly AuditRecord[]): string {
 
 const sizeOf = (groups: readonly { size: number }[]): number =>
   groups.reduce((sum, { size }) => sum + size, 0)
+
+export function alertSentence(
+  { kind, count, patients, sinceMs, timeMs }: RpcAlert,
+  account: Uint8Array,
+  requester: Requester | null,
+): string {
+  if (kind === 'new-client-key')
+    return `${requesterWords(account, requester)} got a new key, whose holder can use its consents.`
+  const whom = counted(patients.length, regular('patient'))
+  const deed = {
+    'bulk-reading': `was given access to the records of ${whom}`,
+    'repeated-denials': `was refused ${count} times, for ${whom},`,
+    'repeated-break-glass': `declared ${count} emergencies, for ${whom},`,
+  }[kind]
+  const minutes = Math.max(1, Math.ceil((timeMs - sinceMs) / 60_000))
+  const span =
+    minutes < 120 ? counted(minutes, regular('minute')) : `${Math.ceil(minutes / 60)} hours`
+  return `${requesterWords(account, requester)} ${deed} within ${span}.`
+}

@@ -40,7 +40,7 @@ export async function revokeFound(
   let { error } = found
   for (const consent of found.consents) {
     const result = await attempt(
-      () => revokeConsent(client, consent, { ...options, account }),
+      () => revokeConsent(client, consent, { ...options, account, patient: found.account }),
       options,
     )
     if (result instanceof SteleError) error = result

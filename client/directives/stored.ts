@@ -34,7 +34,7 @@ export interface PatientAccount {
 /** A grant has the terms of a directive that means the same. */
 export interface StoredConsent extends Pick<
   ListedDirective,
-  'id' | 'version' | 'status' | 'terms'
+  'id' | 'version' | 'status' | 'keepsLimits' | 'terms'
 > {
   readonly kind: 'grant' | 'directive'
   readonly author: Uint8Array
@@ -133,6 +133,10 @@ export function storedGrant(
 /** Not revoked and not expired. It may begin later. */
 export const isCurrent = ({ status, terms }: StoredConsent, nowMs: number): boolean =>
   status === 'active' && terms.rules[0]!.until > nowMs
+
+/** A stopped sharing whose limits have not ended. */
+export const isLimiting = ({ keepsLimits, terms }: StoredConsent, nowMs: number): boolean =>
+  keepsLimits === true && terms.rules[0]!.until > nowMs
 
 export const hasEffect = ({ rules }: DirectiveTerms, effect: Rule['effect']): boolean =>
   rules.some((rule) => rule.effect === effect)

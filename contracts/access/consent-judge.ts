@@ -19,7 +19,12 @@ import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveConsents } from '../consent/basis.ts'
 import type { Basis } from '../consent/basis.ts'
 import { coversUse } from '../consent/coverage.ts'
-import { directives as directiveRows, liveDirectives, revokedTerms } from '../consent/directives.ts'
+import {
+  directives as directiveRows,
+  isStopped,
+  liveDirectives,
+  revokedTerms,
+} from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import {
   inheritedRefusals,
@@ -36,6 +41,7 @@ import { bindersIn, storedMergeRow } from '../identity/merges/tables.ts'
 import { lendersIn, personRowOf } from '../identity/persons.ts'
 import { authorLimit, isAuthorInDoubt } from './authors.ts'
 import { byPreference, entryMatcher } from './entry-matcher.ts'
+import { withKeptLimits } from './kept-limits.ts'
 import { NO_CONSENT } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
 
@@ -100,8 +106,8 @@ export function consentJudge(
     [...directives, ...inherited].some(({ terms }) => terms.exclusive) ||
     (merged !== undefined && isBinderInDoubt(reader, merged, use.subject))
   // A representative must not share what an inherited refusal closes to them.
-  const mayPermit = ({ id, author, patient }: ListedDirective): boolean =>
-    mayRestOn(id) && (equalBytes(author, patient) || !namesPerson(sources, inherited, author))
+  const isAuthorFree = ({ author, patient }: ListedDirective): boolean =>
+    equalBytes(author, patient) || !namesPerson(sources, inherited, author)
   const binding =
     merged && use.scope === 'emergency' ? withoutStrangers(inherited, merged) : inherited
   const exact = binding.filter(({ terms }) => isAllergyRefusal(terms))
@@ -111,14 +117,31 @@ export function consentJudge(
     sources.protocol >= AUTHORITY_PROTOCOL &&
     mayRestOn(IMPLICIT_BASIS) &&
     !(merged !== undefined && isBinderInDoubt(reader, merged, use.subject))
-  const judges = [
-    grantsJudge(sources, use, mayRestOn),
-    directivesJudge(sources, use, directives, mayPermit),
-    inheritedJudge(sources, use, blurred),
+  const consentJudges = (isGround: (id: Uint8Array) => boolean): (ConsentJudge | undefined)[] => [
+    grantsJudge(sources, use, isGround),
+    directivesJudge(sources, use, directives, (each) => isGround(each.id) && isAuthorFree(each)),
+  ]
+  const judge = strongestOf([
+    ...consentJudges(mayRestOn),
+    inheritedJudge(
+      sources,
+      use,
+      blurred.filter((each) => !isStopped(each)),
+    ),
     directivesJudge(sources, use, exact, () => false),
     opensAllergies ? allergyJudge(sources, use, directives, blurred) : undefined,
     isOverridden || !mayRestOn(IMPLICIT_BASIS) ? undefined : implicitJudge(sources, use),
-  ].filter((each) => each !== undefined)
+  ])
+  const stopped = { own: directives.filter(isStopped), inherited: blurred.filter(isStopped) }
+  if (stopped.own.length + stopped.inherited.length === 0) return judge
+  const asked = ruleUse(sources, use, [...stopped.own, ...stopped.inherited])
+  return withKeptLimits(sources, { ...stopped, use: asked }, judge, (isUnbound) =>
+    strongestOf(consentJudges((id) => mayRestOn(id) && isUnbound(id))),
+  )
+}
+
+function strongestOf(candidates: readonly (ConsentJudge | undefined)[]): ConsentJudge {
+  const judges = candidates.filter((each) => each !== undefined)
   const strongest = (verdicts: readonly Verdict[]): Verdict =>
     verdicts.find(({ cause }) => cause === 'refusal') ??
     verdicts.find(({ ground }) => ground !== undefined) ??
@@ -196,9 +219,10 @@ function inheritedJudge(
 function directivesJudge(
   sources: UseSources,
   use: ConsentUse,
-  directives: readonly ListedDirective[],
+  listed: readonly ListedDirective[],
   mayPermit: (directive: ListedDirective) => boolean,
 ): ConsentJudge | undefined {
+  const directives = listed.filter((each) => !isStopped(each))
   if (directives.length === 0) return undefined
   const matcher = directiveMatcher(
     directives.map(({ terms }) => terms),
@@ -218,7 +242,7 @@ function directivesJudge(
       return { cause: 'consent', ground: grounds[position]!, consent }
     }),
   )
-  const limit = use.scope === 'personal' ? undefined : authorLimit(sources, directives, use)
+  const limit = use.scope === 'personal' ? undefined : authorLimit(sources, listed, use)
   const combine = (
     perItem: readonly (readonly Ruling[])[],
     items?: readonly Labelled[],
@@ -263,7 +287,7 @@ function allergyJudge(
   )
   const isWithdrawn = memoize((subject: Uint8Array): boolean =>
     [subject, ...bindersIn(storedMergeRow(sources, subject)?.group ?? [], subject)].some((each) =>
-      hasWithdrawnRestricted(revokedTerms(sources.reader, each)),
+      hasWithdrawnRestricted(revokedTerms(sources, each)),
     ),
   )
   const opens = (item: Labelled): boolean =>

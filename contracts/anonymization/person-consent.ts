@@ -4,10 +4,11 @@ import type { ConsentTerms } from '../../primitives/calls/consent.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, STOPPING_PROTOCOL } from '../../primitives/protocol.ts'
 import { coversUse } from '../consent/coverage.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import { keptRefusals } from '../consent/inherited.ts'
+import { isBoundBy } from '../consent/limits.ts'
 import { personFacts } from '../consent/person-facts.ts'
 import { consents, earlierTerms } from '../consent/tables.ts'
 import { refusedAccounts } from '../guardians/oversight.ts'
@@ -71,18 +72,19 @@ export function mayBeReleased(reader: Reader, person: SelectedPerson, use: Relea
   if (account?.kind !== 'patient' || account.member !== contributor) return false
   if (wasSuspended(reader, person.account, use)) return false
   const own = directivesAsOf(reader, person.account, (version) => heldFor(version, readAtHeight, timeMs))
-  const directives = [...own, ...mergedThen(reader, person.account, use)]
+  const cited = own.find(({ id, state, version, sinceHeight }) => state === 'live' && equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
+  const signed = (): { readonly sinceHeight: bigint } | undefined => cited ?? reader.get(earlierTerms, person.consent, person.consentVersion) ?? reader.get(consents, person.consent)
+  const directives = [...own, ...mergedThen(reader, person.account, use)].filter((each) => each.state === 'live' || isBoundBy(each, signed()))
   const times = use.isPlanned === true ? [timeMs, timeMs + MAKING_MS] : [timeMs]
   const isRefused = (party: Party): boolean => directives.some(({ terms }) => times.some((at) => refusesExport(terms, { party, purpose, level, timeMs: at })))
   const asking = { account: requester, member: requesterMember }
   const couldBeAnyone = use.isForAnyone === true || (directives.length > 0 && readAccount(reader, requester)?.kind === 'anonymous')
   if (isRefused(couldBeAnyone ? {} : asking)) return false
   if (directives.length > 0 && othersOf(reader, directives, use).some((other) => isRefused({ ...asking, account: other }))) return false
-  const cited = own.find(({ id, version, sinceHeight }) => equalBytes(id, person.consent) && version === person.consentVersion && sinceHeight <= readAtHeight)
   const terms = cited === undefined ? termsAt(reader, person, readAtHeight, timeMs) : undefined
   const serves = (party: Party): boolean => (cited === undefined ? terms !== undefined && grantCarries(terms, party, use) : permitsExport(cited.terms, { party, purpose, level, timeMs }))
   if (!serves(asking) && !(serves({ member: contributor }) && !isRefused({ member: contributor }))) return false
-  const sinceHeight = (): bigint => (cited ?? reader.get(earlierTerms, person.consent, person.consentVersion) ?? reader.get(consents, person.consent)!).sinceHeight
+  const sinceHeight = (): bigint => signed()!.sinceHeight
   return !wasPaused(reader, person.account, sinceHeight, use) && (cited === undefined || mayAuthorExport(reader, cited, directives, use))
 }
 
@@ -90,7 +92,7 @@ export function mayBeReleased(reader: Reader, person: SelectedPerson, use: Relea
 function mergedThen(reader: Reader, account: Uint8Array, { readAtHeight, timeMs, isPlanned }: ReleaseUse): ListedDirective[] {
   const row = reader.get(merges, account)
   if (row === undefined || (isPlanned !== true && heldFor(row, readAtHeight, timeMs))) return []
-  return [...keptRefusals(reader, row), ...bindersIn(row.group, account).flatMap((other) => directivesAsOf(reader, other, (version) => heldFor(version, readAtHeight, timeMs)))]
+  return [...keptRefusals({ reader, protocol: STOPPING_PROTOCOL }, row), ...bindersIn(row.group, account).flatMap((other) => directivesAsOf(reader, other, (version) => heldFor(version, readAtHeight, timeMs)))]
 }
 
 function wasSuspended(reader: Reader, account: Uint8Array, { readAtHeight, timeMs }: ReleaseUse): boolean {

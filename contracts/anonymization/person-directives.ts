@@ -8,8 +8,15 @@ import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { encodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { purposeCovers } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import { directiveCounts, earlierDirectives, listDirectives } from '../consent/directives.ts'
+import { STOPPING_PROTOCOL } from '../../primitives/protocol.ts'
+import {
+  asBinding,
+  directiveCounts,
+  earlierDirectives,
+  listDirectives,
+} from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
+import { hasLimits } from '../consent/limits.ts'
 import type { Reader } from '../runtime/table.ts'
 
 /** One account, an institution as a whole, or with neither, anyone. */
@@ -25,7 +32,7 @@ export interface Export {
   readonly timeMs: bigint
 }
 
-/** The directives that were live, each in its newest version that `isTooLate` accepts. */
+/** The directives that were binding, each in its newest version that `isTooLate` accepts. */
 export function directivesAsOf(
   reader: Reader,
   patient: Uint8Array,
@@ -36,7 +43,10 @@ export function directivesAsOf(
     let found: Directive | undefined = newest
     while (found !== undefined && isTooLate(found))
       found = found.version > 1 ? reader.get(earlierDirectives, id, found.version - 1) : undefined
-    return found?.state === 'live' && found.terms.active ? [{ ...found, id }] : []
+    if (found === undefined || !found.terms.active) return []
+    // Only a sharing with limits can have kept any, and each row costs a remote reader a proof.
+    if (found.state === 'revoked' && !hasLimits(found.terms)) return []
+    return asBinding({ reader, protocol: STOPPING_PROTOCOL }, id, found) ?? []
   })
 }
 

@@ -14,9 +14,9 @@ export const CONSENT_CODES = {
 export const CONSENT_V2_CODES = {
   NOT_REPRESENTATIVE: 'the caller is neither the patient nor a current representative of the patient',
   RULES_INVALID: 'a rule has an empty period or condition, comes before its parent, or is nested more than 4 deep',
-  DIRECTIVES_TOO_MANY: 'a patient can have 32 directives with 128 rules and 96 KiB in all, expired ones included; revoke one first',
-  REFUSAL_OF_PATIENT: 'a representative cannot change or revoke a refusal that the patient signed',
-  REFUSAL_WHILE_SUSPENDED: 'a suspended account cannot revoke a directive that refuses anything, because that could open data; no consent applies until the account is resumed',
+  DIRECTIVES_TOO_MANY: 'a patient can have 32 directives with 128 rules and 96 KiB in all, counting expired ones and the limits of stopped sharings; revoke one first, or run `stele consent lift-limits`',
+  REFUSAL_OF_PATIENT: 'a representative cannot change or revoke a refusal that the patient signed, or change the limits of her sharing; stopping a sharing with limits needs protocol 4',
+  REFUSAL_WHILE_SUSPENDED: 'a suspended account cannot revoke a refusal, or before protocol 4 a sharing with limits, because that could open data; no consent applies until the account is resumed',
 } as const
 
 export const CONSENT_V3_CODES = {

@@ -4,8 +4,10 @@ import { DIRECTIVE_LIMITS, directiveRow } from '../../primitives/calls/directive
 import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
 import { array, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
+import { STOPPING_PROTOCOL } from '../../primitives/protocol.ts'
 import { accounts, certifiedValue } from '../identity/accounts.ts'
 import { groupsOf } from '../identity/groups.ts'
+import type { PersonSources } from '../identity/persons.ts'
 import { defineTable, idPart, u32Part } from '../runtime/table.ts'
 import type { Reader } from '../runtime/table.ts'
 
@@ -29,7 +31,7 @@ export const earlierDirectives = defineTable({
   value: directiveRow,
 })
 
-/** patient → the directives that are not revoked, oldest first, with their sizes. */
+/** patient → the directives that are not revoked or keep their limits, oldest first, with their sizes. */
 export const liveLists = defineTable({
   contract,
   name: 'liveDirectives',
@@ -58,15 +60,46 @@ export const directiveLists = defineTable({
   value: fixedBytes(32),
 })
 
+/**
+ * consent id → who had signed a sharing that was stopped, for as long as its limits are kept. Such a
+ * directive is revoked, but stays in `liveLists`. The table is empty before protocol 4.
+ */
+export const keptLimits = defineTable({
+  contract,
+  name: 'keptLimits',
+  number: 14,
+  key: [idPart],
+  value: fixedBytes(32),
+})
+
 export interface ListedDirective extends Directive {
   readonly id: Uint8Array
 }
 
+/**
+ * The directive as it binds decisions, or undefined if nothing is left of it. A stopped sharing has
+ * the version and author of its terms, but the state and height of its revocation.
+ * Nothing is read under an older protocol, so that the cost of its calls stays the same.
+ */
+export function asBinding(
+  { reader, protocol }: PersonSources,
+  id: Uint8Array,
+  row: Directive,
+): ListedDirective | undefined {
+  if (row.state === 'live') return { ...row, id }
+  const author = protocol >= STOPPING_PROTOCOL ? reader.get(keptLimits, id) : undefined
+  return author && { ...row, id, author, version: row.version - 1 }
+}
+
+/** A stopped sharing permits nothing. Only its limits count. */
+export const isStopped = ({ state }: Directive): boolean => state === 'revoked'
+
+/** The directives that are not revoked, and the stopped sharings that keep their limits. */
 export function liveDirectives(reader: Reader, patient: Uint8Array): ListedDirective[] {
-  return (reader.get(liveLists, patient) ?? []).map(({ id }) => ({
-    ...reader.get(directives, id)!,
-    id,
-  }))
+  const sources = { reader, protocol: STOPPING_PROTOCOL }
+  return (reader.get(liveLists, patient) ?? []).map(({ id }) =>
+    asBinding(sources, id, reader.get(directives, id)!)!,
+  )
 }
 
 /** Revoked ones too, oldest first. The positions [from, from + count) must exist. */
@@ -83,11 +116,17 @@ export function listDirectives(
 }
 
 /** Newest first, each read only when it is asked for. */
-export function* revokedTerms(reader: Reader, patient: Uint8Array): Generator<DirectiveTerms> {
+export function* revokedTerms(
+  { reader, protocol }: PersonSources,
+  patient: Uint8Array,
+): Generator<DirectiveTerms> {
   const live = reader.get(liveLists, patient) ?? []
   for (let at = (reader.get(directiveCounts, patient) ?? 0) - 1; at >= 0; at--) {
     const id = reader.get(directiveLists, patient, at)!
-    if (!live.some((each) => equalBytes(each.id, id))) yield reader.get(directives, id)!.terms
+    const isRevoked =
+      !live.some((each) => equalBytes(each.id, id)) ||
+      (protocol >= STOPPING_PROTOCOL && reader.get(keptLimits, id) !== undefined)
+    if (isRevoked) yield reader.get(directives, id)!.terms
   }
 }
 

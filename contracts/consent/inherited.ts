@@ -9,8 +9,9 @@ import { isSuspended, type FamilySources } from '../guardians/read.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { bindersIn, memberOf, restatements, storedMergeRow } from '../identity/merges/tables.ts'
 import type { MergeRow } from '../identity/merges/tables.ts'
+import type { PersonSources } from '../identity/persons.ts'
 import type { Reader } from '../runtime/table.ts'
-import { directives, earlierDirectives, liveDirectives } from './directives.ts'
+import { asBinding, directives, earlierDirectives, liveDirectives } from './directives.ts'
 import type { ListedDirective } from './directives.ts'
 
 export function liveVersion(
@@ -27,16 +28,21 @@ function isRestated(sources: FamilySources, refusal: ListedDirective, at: Uint8A
   const found = reader.get(restatements, refusal.id, at)
   if (found?.item.refusal.version !== refusal.version) return false
   if (found.height <= (reader.get(keyChanges, refusal.patient)?.height ?? -1n)) return false
-  const copy = liveVersion(reader, found.item.copy)
-  return copy !== undefined && (isInForce(copy.terms, timeMs) || !isInForce(refusal.terms, timeMs))
+  const { id, version } = found.item.copy
+  const copy = asBinding(sources, id, reader.get(directives, id)!)
+  return (
+    copy?.version === version &&
+    (isInForce(copy.terms, timeMs) || !isInForce(refusal.terms, timeMs))
+  )
 }
 
-/** Each as it stood at the unmerge, until it is revoked. */
-export const keptRefusals = (reader: Reader, { kept }: MergeRow): ListedDirective[] =>
+/** Each as it stood at the unmerge, until nothing is left of it. */
+export const keptRefusals = (sources: PersonSources, { kept }: MergeRow): ListedDirective[] =>
   kept.flatMap(({ id, version }) => {
-    const newest = reader.get(directives, id)!
-    if (newest.state !== 'live') return []
-    return [{ ...(reader.get(earlierDirectives, id, version) ?? newest), id }]
+    const newest = asBinding(sources, id, sources.reader.get(directives, id)!)
+    if (newest === undefined) return []
+    const { author, terms } = sources.reader.get(earlierDirectives, id, version) ?? newest
+    return [{ ...newest, author, terms, version }]
   })
 
 /** Those that have not ended, and that the patient has not signed again for `subject`. */
@@ -47,7 +53,7 @@ export function inheritedRefusals(sources: FamilySources, subject: Uint8Array): 
   return bindersIn(row.group, subject)
     .flatMap((account) => liveDirectives(reader, account))
     .filter((each) => isRefusal(each.terms) && !isRestated(sources, each, subject))
-    .concat(keptRefusals(reader, row))
+    .concat(keptRefusals(sources, row))
     .filter(({ terms }) => timeMs < terms.rules[0]!.until)
 }
 

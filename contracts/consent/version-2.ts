@@ -8,7 +8,7 @@ import {
 } from '../../primitives/calls/directives.ts'
 import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { decode, encode } from '../../primitives/codec.ts'
-import type { Schema } from '../../primitives/codec.ts'
+import type { Infer, Schema } from '../../primitives/codec.ts'
 import { noticeRows } from '../guardians/notices.ts'
 import { oversees } from '../guardians/oversight.ts'
 import { mayRepresent, representationOf } from '../guardians/read.ts'
@@ -43,9 +43,13 @@ type Code = keyof typeof codes
 const refuse = refuserOf(codes)
 
 /** Fixed, so that a refusal does not tell whether a consent exists. */
-const DIRECT_COST = 30_000
+export const DIRECT_COST = 30_000
 
-function writerFault(context: CheckContext, patient: Uint8Array, seq: bigint): Code | undefined {
+export function writerFault(
+  context: CheckContext,
+  patient: Uint8Array,
+  seq: bigint,
+): Code | undefined {
   const { account, kind } = context.caller
   if (equalBytes(account, patient)) {
     if (kind !== 'patient') return 'CALLER_NOT_PATIENT'
@@ -56,7 +60,11 @@ function writerFault(context: CheckContext, patient: Uint8Array, seq: bigint): C
 }
 
 /** Another patient's directive is as unknown as one that does not exist. */
-function directiveOf(reader: Reader, patient: Uint8Array, id: Uint8Array): Directive | undefined {
+export function directiveOf(
+  reader: Reader,
+  patient: Uint8Array,
+  id: Uint8Array,
+): Directive | undefined {
   const found = reader.get(directives, id)
   return found !== undefined && equalBytes(found.patient, patient) ? found : undefined
 }
@@ -95,59 +103,85 @@ function putVersion(
   return version
 }
 
+export type Direction = Infer<typeof consentCalls.direct>
+
+export interface PlannedDirection {
+  readonly id: Uint8Array
+  readonly before: Directive | undefined
+  readonly list: readonly { id: Uint8Array; rules: number; bytes: number }[]
+}
+
+/** `dropped` leave the patient's list, to make room. */
+export function checkDirection(
+  context: CheckContext,
+  { seq, patient, replaces, terms }: Direction,
+  dropped: readonly Uint8Array[] = [],
+): Checked<PlannedDirection> {
+  const fault = writerFault(context, patient, seq)
+  if (fault !== undefined) return refuse(fault)
+  if (!areRulesValid(terms.rules)) return refuse('RULES_INVALID')
+  const id = replaces?.consent ?? context.transactionId
+  const before = directiveOf(context, patient, id)
+  if (replaces === null) {
+    if (context.get(tombstones, patient, id) !== undefined) return refuse('CONSENT_REVOKED')
+  } else {
+    if (before === undefined) return refuse('CONSENT_UNKNOWN')
+    if (before.state === 'revoked') return refuse('CONSENT_REVOKED')
+    if (before.version !== replaces.version) return refuse('CONSENT_VERSION_STALE')
+    if (isBeyondCaller(context, before)) return refuse('REFUSAL_OF_PATIENT')
+  }
+  if (!areActorsKnown(context, terms)) return refuse('GRANTEE_UNKNOWN')
+  const own = { id, rules: terms.rules.length, bytes: encode(directiveTerms, terms).length }
+  const listed = (context.get(liveLists, patient) ?? []).filter(
+    (each) => !dropped.some((other) => equalBytes(other, each.id)),
+  )
+  const list =
+    before === undefined
+      ? [...listed, own]
+      : listed.map((each) => (equalBytes(each.id, id) ? own : each))
+  const total = (field: 'rules' | 'bytes'): number =>
+    list.reduce((sum, each) => sum + each[field], 0)
+  const fits =
+    list.length <= DIRECTIVE_LIMITS.perPatientMax &&
+    total('rules') <= DIRECTIVE_LIMITS.rulesPerPatientMax &&
+    total('bytes') <= DIRECTIVE_LIMITS.bytesPerPatientMax
+  return fits ? pass({ id, before, list }) : refuse('DIRECTIVES_TOO_MANY')
+}
+
+export function applyDirection(
+  context: ApplyContext,
+  { seq, patient, terms }: Direction,
+  { id, before, list }: PlannedDirection,
+): void {
+  const author = context.caller.account
+  writeSequence(context, author, seq)
+  const version = putVersion(context, id, before, { patient, state: 'live', terms })
+  context.put(liveLists, [patient], list)
+  if (before === undefined) {
+    const count = context.get(directiveCounts, patient) ?? 0
+    context.put(directiveLists, [patient, count], id)
+    context.put(directiveCounts, [patient], count + 1)
+  }
+  context.emit('directed', consentEvents.directed, { consent: id, patient, author, version })
+}
+
 const direct = call({
   args: consentCalls.direct,
   fixedCost: () => DIRECT_COST,
-  check(context, { seq, patient, replaces, terms }) {
-    const fault = writerFault(context, patient, seq)
-    if (fault !== undefined) return refuse(fault)
-    if (!areRulesValid(terms.rules)) return refuse('RULES_INVALID')
-    const id = replaces?.consent ?? context.transactionId
-    const before = directiveOf(context, patient, id)
-    if (replaces === null) {
-      if (context.get(tombstones, patient, id) !== undefined) return refuse('CONSENT_REVOKED')
-    } else {
-      if (before === undefined) return refuse('CONSENT_UNKNOWN')
-      if (before.state === 'revoked') return refuse('CONSENT_REVOKED')
-      if (before.version !== replaces.version) return refuse('CONSENT_VERSION_STALE')
-      if (isBeyondCaller(context, before)) return refuse('REFUSAL_OF_PATIENT')
-    }
-    if (!areActorsKnown(context, terms)) return refuse('GRANTEE_UNKNOWN')
-    const own = { id, rules: terms.rules.length, bytes: encode(directiveTerms, terms).length }
-    const listed = context.get(liveLists, patient) ?? []
-    const list =
-      before === undefined
-        ? [...listed, own]
-        : listed.map((each) => (equalBytes(each.id, id) ? own : each))
-    const total = (field: 'rules' | 'bytes'): number =>
-      list.reduce((sum, each) => sum + each[field], 0)
-    const fits =
-      list.length <= DIRECTIVE_LIMITS.perPatientMax &&
-      total('rules') <= DIRECTIVE_LIMITS.rulesPerPatientMax &&
-      total('bytes') <= DIRECTIVE_LIMITS.bytesPerPatientMax
-    return fits ? pass({ id, before, list }) : refuse('DIRECTIVES_TOO_MANY')
-  },
-  apply(context, { seq, patient, terms }, { id, before, list }) {
-    const author = context.caller.account
-    writeSequence(context, author, seq)
-    const version = putVersion(context, id, before, { patient, state: 'live', terms })
-    context.put(liveLists, [patient], list)
-    if (before === undefined) {
-      const count = context.get(directiveCounts, patient) ?? 0
-      context.put(directiveLists, [patient, count], id)
-      context.put(directiveCounts, [patient], count + 1)
-    }
-    context.emit('directed', consentEvents.directed, { consent: id, patient, author, version })
-  },
+  check: checkDirection,
+  apply: applyDirection,
 })
 
-interface Revocation {
+export interface Revocation {
   readonly seq: bigint
   readonly patient: Uint8Array
   readonly consent: Uint8Array
 }
 
-function checkRevocation(context: CheckContext, args: Revocation): Checked<Directive | undefined> {
+export function checkRevocation(
+  context: CheckContext,
+  args: Revocation,
+): Checked<Directive | undefined> {
   const fault = writerFault(context, args.patient, args.seq)
   if (fault !== undefined) return refuse(fault)
   const found = directiveOf(context, args.patient, args.consent)
@@ -159,7 +193,7 @@ function checkRevocation(context: CheckContext, args: Revocation): Checked<Direc
   return opensData && isSuspended ? refuse('REFUSAL_WHILE_SUSPENDED') : pass(found)
 }
 
-function applyRevocation(context: ApplyContext, args: Revocation, found?: Directive): void {
+export function applyRevocation(context: ApplyContext, args: Revocation, found?: Directive): void {
   const { seq, patient, consent: id } = args
   const author = context.caller.account
   writeSequence(context, author, seq)

@@ -21,7 +21,10 @@ interface Write {
  * A thief may have appointed the representative, so none writes while the patient is suspended. For
  * one whom a refusal names, the consents of others do not exist: no code tells of them.
  */
-function representativeFault(context: CheckContext, write: Write): { code: string } | undefined {
+export function representativeFault(
+  context: CheckContext,
+  write: Write,
+): { code: string } | undefined {
   const { patient, replaces, consent = replaces?.consent } = write
   const { account } = context.caller
   if (equalBytes(account, patient)) return undefined

@@ -2,7 +2,7 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { Rule } from '../../primitives/calls/directives.ts'
 import { actingRepresentatives } from '../../primitives/calls/guardians.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { AUTHORITY_PROTOCOL, NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { liveDirectives } from '../consent/directives.ts'
 import type { ListedDirective } from '../consent/directives.ts'
 import { inheritedRefusals } from '../consent/inherited.ts'
@@ -83,7 +83,7 @@ export function oversees(
   account: Uint8Array,
   timeMs: bigint,
 ): boolean {
-  const sources = { reader, timeMs, protocol: AUTHORITY_PROTOCOL }
+  const sources = { reader, timeMs, protocol: NEWEST_PROTOCOL }
   return (
     mayRepresent(reader, subject, account, timeMs) && !refusalsOf(sources, subject).names(account)
   )

@@ -5,6 +5,7 @@ export const POLICY_READS = {
 
 /** The tables that `inheritedRefusals` reads. */
 const MERGE_READS = {
+  'consent.keptLimits': 'read',
   'identity.merges': 'read', 'identity.restatements': 'read', 'guardians.keyChanges': 'read', 'consent.directives': 'read', 'consent.earlierDirectives': 'read', 'consent.liveDirectives': 'read',
 } as const
 
@@ -33,11 +34,11 @@ export const PERMISSIONS = {
     'membership.members': 'read', 'identity.accounts': 'write', 'identity.attributes': 'write', 'identity.sequences': 'write', 'identity.suspensions': 'write',
     'identity.interventions': 'write', 'identity.groups': 'write', 'charts.auditors': 'write',
     'identity.readBackApprovals': 'write', 'identity.readBackUpgrades': 'write',
-    'identity.persons': 'write', 'identity.withdrawn': 'write',
+    'identity.persons': 'write', 'identity.withdrawn': 'write', 'identity.resumptions': 'write', 'identity.newClientKeys': 'write',
   },
   consent: {
     ...MERGE_READS,
-    'identity.persons': 'read',
+    'identity.persons': 'read', 'consent.keptLimits': 'write',
     'membership.members': 'read', 'identity.accounts': 'read', 'identity.sequences': 'write',
     'consent.consents': 'write', 'consent.earlier': 'write', 'consent.pairs': 'write', 'consent.tombstones': 'write', 'consent.counts': 'write', 'consent.lists': 'write',
     'consent.directives': 'write', 'consent.earlierDirectives': 'write', 'consent.liveDirectives': 'write', 'consent.directiveCounts': 'write', 'consent.directiveLists': 'write',

@@ -13,7 +13,7 @@ import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import type { ResearchUse } from '../../interop/genomics/data-use.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { PURPOSES, purposeCovers, type Purpose } from '../../primitives/calls/purposes.ts'
-import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 
 const RESEARCH = PURPOSES.filter((each) => purposeCovers('HRESCH', each))
 const HEALTH = RESEARCH.filter((each) => each !== 'POARCH')
@@ -46,7 +46,7 @@ export class Refusals {
       prefetchDirectives(state, people),
     ])
     const asked = { party: {}, level: 'R', timeMs: BigInt(this.#client.nowMs()) } as const
-    const sources = { reader: state.reader, timeMs: asked.timeMs, protocol: AUTHORITY_PROTOCOL }
+    const sources = { reader: state.reader, timeMs: asked.timeMs, protocol: NEWEST_PROTOCOL }
     const found = await state.read((reader) =>
       people.filter(
         ({ account }) =>

@@ -34,7 +34,8 @@ export class Detector {
     const period = Math.floor(timeMs / windowMs)
     if (recent.length < threshold || tally.alertedIn === period) return undefined
     tally.alertedIn = period
-    const patients = [...new Set(recent.map((each) => each.subject))]
+    const patients =
+      activity.act === 'new-key' ? [] : [...new Set(recent.map((each) => each.subject))]
     const sinceMs = recent[0]!.timeMs
     return { kind, height, position, timeMs, sinceMs, requester, count: threshold, patients }
   }

@@ -9,7 +9,7 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
 import { consentCount, isOfItsInstitution, listConsents, listRecords, readAccount, readerOf, readVersion, recordCount } from '../../contracts/index.ts'
 import type { ListedConsent, ReadVersion } from '../../contracts/index.ts'
-import { directiveCounts, listDirectives, type ListedDirective } from '../../contracts/consent/directives.ts'
+import { directiveCounts, keptLimits, listDirectives, type ListedDirective } from '../../contracts/consent/directives.ts'
 import { mayRepresent } from '../../contracts/guardians/read.ts'
 import { attributes, sequences } from '../../contracts/identity/accounts.ts'
 import { readMember, readNode, readRoster, readRecord } from '../../contracts/index.ts'
@@ -141,16 +141,17 @@ export class NodeReaders implements IdentityReader, RecordReader {
   async directives(patient: string, page: PageQuery, caller: Caller): Promise<PageOf<Directive>> {
     const reader = this.#reader
     const id = fromHex(patient)
+    const shown = (each: ListedDirective): Directive => ({ ...directiveJson(each), ...(reader.get(keptLimits, each.id) && { keepsLimits: true }) })
     if (this.#seesOwnOnly(id, caller)) {
       const all = listDirectives(reader, id, 0, reader.get(directiveCounts, id) ?? 0)
       const own = all.filter(({ author }) => toHex(author) === caller.account)
-      return this.#page(page, own.length, (from, limit) => Promise.resolve(own.slice(from, from + limit).map(directiveJson)))
+      return this.#page(page, own.length, (from, limit) => Promise.resolve(own.slice(from, from + limit).map(shown)))
     }
     if (!maySeeChart(reader, id, caller)) this.#mustSee(patient, caller)
     requireCharts(this.#node.parts)
     const refusals = caller.kind === 'institution' ? inheritedOnCollection(presentSources(this.#node.parts), id) : []
     const inherited = refusals.map((each) => ({ patient: toHex(each.patient), terms: directiveJson(each).terms }))
-    const listed = await this.#page(page, reader.get(directiveCounts, id) ?? 0, (from, limit) => Promise.resolve(listDirectives(reader, id, from, limit).map(directiveJson)))
+    const listed = await this.#page(page, reader.get(directiveCounts, id) ?? 0, (from, limit) => Promise.resolve(listDirectives(reader, id, from, limit).map(shown)))
     return { ...listed, ...(inherited.length > 0 && { inherited }) }
   }
 

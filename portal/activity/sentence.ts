@@ -4,7 +4,7 @@ import { capacityOf } from 'stele/portal'
 import { text } from '../text/activity.ts'
 import { PURPOSE_WORDS, typeNoun } from '../text/audit-words.ts'
 import { roleName } from '../text/common.ts'
-import { joinWords } from '../ui/format.ts'
+import { formatDate, joinWords } from '../ui/format.ts'
 import { isOwn } from './feed.ts'
 import type { Entry } from './trail.ts'
 
@@ -56,6 +56,12 @@ function whatOf({ count, records }: Entry): string {
 }
 
 export function entrySentence(entry: Entry): string {
+  const sentence = decisionSentence(entry)
+  const newKeyMs = entry.requester?.newKeyMs
+  return newKeyMs === undefined ? sentence : `${sentence} ${text.newKey(formatDate(newKeyMs))}`
+}
+
+function decisionSentence(entry: Entry): string {
   const { decision, count, search } = entry
   const capacity = capacityOf(entry)
   const who = whoOf(entry)

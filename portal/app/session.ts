@@ -1,7 +1,7 @@
 /** The person who is signed in. Their keys are only in memory, and go when the session ends. */
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
-import { createClient } from 'stele'
+import { createClient, getAccountRow } from 'stele'
 import type { Account, Client, Wallet } from 'stele'
 import { errorCode, listFeaturesOn, provenStanding } from 'stele/portal'
 import type { Feature, Role, Standing } from 'stele/portal'
@@ -33,6 +33,8 @@ export interface OpenWallet {
 export interface Session extends OpenWallet {
   /** Empty for staff. */
   readonly patientAccounts: readonly OwnAccount[]
+  /** The relations of her suspended accounts, which can only list and stop their sharings. */
+  readonly suspendedRelations: readonly number[]
   readonly staff: OwnAccount | undefined
   /** The optional features that were on at sign-in. Undefined if that could not be read. */
   readonly features: readonly Feature[] | undefined
@@ -58,17 +60,20 @@ export const useSession = (): Session => usePortal().session!
 export async function openSession(network: Network, opened: OpenWallet): Promise<Session> {
   const { transport, chain } = network.client
   const enrolled = opened.wallet.relations.filter(({ account }) => account !== undefined)
+  const suspendedRelations: number[] = []
   const accounts = await Promise.all(
     enrolled.map(async ({ index: relation, member }): Promise<OwnAccount[]> => {
       const account = opened.wallet.account(relation)
       const client = createClient({ transport, chain, account })
       const standing = await standingOf(client)
+      if (!standing && (await isSuspendedPatient(client))) suspendedRelations.push(relation)
       return standing ? [{ relation, member, account, client, ...standing }] : []
     }),
   ).then((each) => each.flat())
   return {
     ...opened,
     patientAccounts: accounts.filter(({ kind }) => kind === 'patient'),
+    suspendedRelations,
     staff: accounts.find(({ kind }) => kind !== 'patient'),
     features: await featuresFor(accounts.find(({ suspended }) => !suspended)?.client),
     details: { who: opened.name, device: text.device },
@@ -84,7 +89,7 @@ async function featuresFor(client: Client | undefined): Promise<Session['feature
   }
 }
 
-/** Undefined if the account no longer has these keys, as after a recovery. */
+/** Undefined if the account is suspended or no longer has these keys, as after a recovery. */
 async function standingOf(
   client: Client,
 ): Promise<Pick<OwnAccount, 'kind' | 'role' | 'suspended'> | undefined> {
@@ -94,5 +99,15 @@ async function standingOf(
   } catch (error) {
     if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
     return undefined
+  }
+}
+
+/** Nodes refuse most requests of a suspended patient, but still prove her own account to her. */
+async function isSuspendedPatient(client: Client): Promise<boolean> {
+  try {
+    return (await getAccountRow(client))?.suspended === true
+  } catch (error) {
+    if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
+    return false
   }
 }

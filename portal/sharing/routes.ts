@@ -5,7 +5,7 @@ import { menu } from '../text/patient-menu.ts'
 export const routes: readonly Route[] = [
   {
     path: '/sharing',
-    isFor: isPatient,
+    isFor: (session) => isPatient(session) || session.suspendedRelations.length > 0,
     menu: { label: menu.sharing, icon: 'people', order: 30 },
     load: () => import('./sharing.tsx'),
   },

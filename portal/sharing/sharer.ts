@@ -14,8 +14,18 @@ export function useSharer(): Sharer {
   )
 }
 
-export function useSharing(): Load<Sharing> {
+/** For listing and stopping, which must reach her suspended accounts too. */
+export function useSharerWithSuspended(): Sharer {
   const sharer = useSharer()
+  const { suspendedRelations } = useSession()
+  return useMemo(
+    () => ({ ...sharer, relations: [...sharer.relations, ...suspendedRelations] }),
+    [sharer, suspendedRelations],
+  )
+}
+
+export function useSharing(): Load<Sharing> {
+  const sharer = useSharerWithSuspended()
   return useLoad((signal) => listSharing(sharer, signal), [sharer])
 }
 

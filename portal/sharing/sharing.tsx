@@ -15,6 +15,7 @@ import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { savingOf, startWith } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
+import { KeptLimits } from './kept-limits.tsx'
 import { ListState } from './list-state.tsx'
 import { Merges } from './merges.tsx'
 import { isApplication, namedGroup } from './names.ts'
@@ -24,6 +25,8 @@ import { StopDialog, type Stopping } from './stop.tsx'
 
 export default function SharingScreen(): JSX.Element {
   const load = useSharing()
+  const { wallet, patientAccounts, suspendedRelations } = useSession()
+  const suspendedAt = usePlaces()(suspendedRelations.map((at) => wallet.relations[at]!.member))
   const [stopping, setStopping] = useState<Stopping>()
   const cardsOf = (sharing: Sharing, effect: SharingGroup['effect']): JSX.Element[] =>
     sharing.groups
@@ -43,7 +46,8 @@ export default function SharingScreen(): JSX.Element {
     </Button>
   )
   return (
-    <Page title={text.title} lead={text.lead} actions={share}>
+    <Page title={text.title} lead={text.lead} actions={patientAccounts.length > 0 && share}>
+      {suspendedAt && <Note tone="warning">{text.suspended(suspendedAt)}</Note>}
       <Merges onChange={load.reload} />
       <Loaded load={load}>
         {(sharing) => (
@@ -51,6 +55,7 @@ export default function SharingScreen(): JSX.Element {
             <ListState sharing={sharing} onRetry={load.reload} />
             {cardsOf(sharing, 'permit')}
             {cardsOf(sharing, 'deny')}
+            <KeptLimits sharing={sharing} onChange={load.reload} />
           </>
         )}
       </Loaded>

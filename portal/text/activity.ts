@@ -87,6 +87,7 @@ export const text = {
   recovered: (who: string, what: string): string => `${who} restored its keys to ${what}.`,
 
   requestCount: (count: number): string => `${count.toLocaleString('en')} requests`,
+  newKey: (day: string): string => `This system got a new key on ${day}.`,
   alsoListed: (count: number): string =>
     `Only the titles of ${count.toLocaleString('en')} more were shown.`,
 }

@@ -38,7 +38,8 @@ export const text = {
   record: 'Record the review',
   recorded: 'Your review is recorded. It is final.',
   alerts: 'Alerts',
-  alertsLead: 'Unusual access to your patients’ records in the last 30 days.',
+  alertsLead:
+    'Unusual access to your patients’ records, and new keys of your systems, in the last 30 days.',
   noAlerts: 'No alerts',
   alertsNeedAuditor:
     'Only an auditor’s account can see alerts. Your account has the privacy officer’s role, which covers reviews. Ask your administrator for an auditor’s account.',

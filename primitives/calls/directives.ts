@@ -132,6 +132,8 @@ export const directiveCalls = {
   }),
   /** Like `revoke`, which also ends directives, but for the patient that it names. */
   revokeFor: struct({ seq: u64, patient: accountId, consent: transactionId }),
+  /** From protocol 4 on: ends the limits that a stopped sharing has kept. */
+  liftLimits: struct({ seq: u64, patient: accountId, consent: transactionId }),
 } as const
 
 export const directiveEvents = {

@@ -45,6 +45,7 @@ export const identityCalls = {
   claim: struct({ account: accountId, signKey: keyId, sealKey }),
   ...personCalls,
   ...mergeCalls,
+  reportClientKey: struct({ account: accountId }),
 } as const
 
 export const identityEvents = {
@@ -60,5 +61,6 @@ export const identityEvents = {
   ...readBackEvents,
   claimed: struct({ account: accountId }),
   ...personEvents,
+  clientKeyReported: struct({ account: accountId }),
   mergeChanged,
 } as const

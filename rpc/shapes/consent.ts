@@ -25,5 +25,6 @@ export const directive = record({
   author: described(accountId, 'who signed this version: the patient or a representative'),
   terms: hexUpTo(65_536, 'the rules, in the canonical encoding of `directiveTerms`'),
   changedAt: height, changedAtMs: timeMs,
+  keepsLimits: Type.Optional(Type.Boolean({ description: 'a stopped sharing whose limits hold until its last day' })),
 })
 export type Directive = Static<typeof directive>

@@ -156,7 +156,7 @@ t.test('to a refused representative, the consents of others do not exist', async
   t.equal(revoke(own), 'OK')
 })
 
-t.test("a representative cannot end the patient's exclusive directive", async (t) => {
+t.test("a representative cannot end what the patient's exclusive directive closes", async (t) => {
   const { world, subject, kin, appoint } = familyScene()
   const [parent, other] = kin
   for (const each of [parent, other]) appoint(each)
@@ -166,7 +166,9 @@ t.test("a representative cannot end the patient's exclusive directive", async (t
     world.send(by, 'consent', 'revokeFor', { seq: ++by.seq, patient: subject, consent }).code
   const consent = write(world.patient, true)
   const amended = world.direct(permit, { by: parent, replaces: { consent, version: 1 } })
-  t.same([amended.code, revoke(parent, consent)], ['REFUSAL_OF_PATIENT', 'REFUSAL_OF_PATIENT'])
+  t.same([amended.code, revoke(parent, consent)], ['REFUSAL_OF_PATIENT', 'OK'])
+  const lift = { seq: ++parent.seq, patient: subject, consent }
+  t.equal(world.send(parent, 'consent', 'liftLimits', lift).code, 'REFUSAL_OF_PATIENT')
   t.equal(revoke(parent, write(world.patient, false)), 'OK', 'a plain permit refuses nothing')
   t.equal(revoke(parent, write(other, true)), 'OK', 'the patient did not sign this one')
   t.equal(revoke(world.patient, consent), 'OK')

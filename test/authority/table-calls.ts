@@ -85,6 +85,7 @@ function* identity(world) {
     (caller) => ({ ...approval, signature: keyOf(caller).sign(approved) }),
   ]
   yield ['identity.withdrawReadBack', { account }]
+  yield ['identity.reportClientKey', { account }]
   yield ['identity.endCarryOver', {}]
 }
 
@@ -171,6 +172,7 @@ function* consent(world) {
   yield ['consent.direct', directive()]
   const second = world.must(representative, 'consent.direct', directive())
   yield ['consent.revokeFor', { seq: world.seq, patient: patient.account, consent: second }]
+  yield ['consent.liftLimits', { seq: world.seq, patient: patient.account, consent: second }]
 }
 
 function* reading(world) {

@@ -17,6 +17,7 @@ export const EXCUSED = {
     identity.enroll, identity.enrollUnclaimed, identity.claim, identity.certify, identity.decertify,
     identity.setGroup, identity.addKey, identity.removeKey, identity.suspend, identity.resume,
     identity.approveReadBack, identity.withdrawReadBack, identity.endCarryOver, identity.link,
+    identity.reportClientKey,
     identity.confirmLink, identity.unlink, identity.setSignIn, guardians.*, policy.*, credentials.*,
     search.claim, search.answer, charts.setAuditors, identity_*, directory_*, family_*, credential_*,
     client_*, invitePatient, inviteStaff, listInvitations, cancelInvitation, previewInvitation,
@@ -64,6 +65,7 @@ export const EXCUSED = {
     stele emergency opt-out, stele emergency deny-restricted, stele erasure skip-delay`,
 
   'It opens data on purpose.': `
+    consent.liftLimits, stele consent lift-limits,
     stele consent anonymous, stele emergency opt-in, stele emergency allow-restricted,
     stele emergency allow-restricted-allergies, stele erasure undo`,
 

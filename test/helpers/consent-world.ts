@@ -73,6 +73,10 @@ export class ConsentWorld extends ChartWorld {
     return this.send(by, 'consent', 'direct', { seq: ++by.seq, patient, replaces, terms })
   }
 
+  liftLimits(consent, by = this.patient) {
+    return this.send(by, 'consent', 'liftLimits', { seq: ++by.seq, patient: by.account, consent })
+  }
+
   /** The names of the entries that a chart request opens, or 'deny'. */
   reads(actor = this.doctor, changes = {}) {
     const outcome = this.ask(actor, changes)

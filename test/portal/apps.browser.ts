@@ -1,8 +1,9 @@
 // An application on SMART's own `fhirclient` is approved by a patient and by a clinician.
 import { randomUUID } from 'node:crypto'
 import t from 'tap'
-import { grantConsentEverywhere, listAudit } from '../../client/index.ts'
-import { createInvitation } from '../../client/portal/index.ts'
+import { appointRepresentative } from '../../client/actions/guardians.ts'
+import { fromHex, grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
+import { createInvitation, listSharing, saveSharing } from '../../client/portal/index.ts'
 import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { addPasskeyDevice, identify, joinWithPasskey } from '../helpers/portal-join.ts'
 import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
@@ -31,14 +32,14 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     const details = { id: account, identifier: [identifier], name, birthDate: BORN }
     await write(net, member, 'PUT', `Patient/${account}`, { resourceType: 'Patient', ...details })
     await addResults(net, member, account)
-    return `${portal}/${new URL(link).hash}`
+    return { link: `${portal}/${new URL(link).hash}`, account: fromHex(account) }
   }
 
   await t.test('a patient connects two hospitals, and stops it', LONG, async (t) => {
     const [page, first, second] = await Promise.all([openDevice(portal), invite(HOME), invite(1)])
     await addPasskeyDevice(page)
-    await joinWithPasskey(page, first, BORN)
-    await page.goto(second)
+    await joinWithPasskey(page, first.link, BORN)
+    await page.goto(second.link)
     await identify(page, BORN)
     await press(page, 'Yes, add it')
     await see(page, 'is now part of your account')
@@ -76,6 +77,58 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await see(page, 'descifra estos registros para Lab Diary')
     await press(page, 'No permitir')
     t.match(await outcomeOn(page), 'access_denied')
+  })
+
+  await t.test('she stops a sharing as a representative, and while suspended', LONG, async (t) => {
+    const [page, { link, account }, ward] = await Promise.all([
+      openDevice(portal),
+      invite(HOME),
+      newPerson(net, 'patient', [HOME]),
+    ])
+    const identity = (call, args) =>
+      sendAndWait(net.institution(HOME).client, { contract: 'identity', call, args })
+    async function stop(name) {
+      await press(page, name)
+      await press(page, 'Yes, stop sharing')
+      await see(page, 'You have stopped sharing with')
+      await page.keyboard.press('Escape')
+    }
+    await addPasskeyDevice(page)
+    await joinWithPasskey(page, link, BORN)
+    const choices = {
+      grantee: { member: 1 },
+      topics: ['hiv'],
+      purpose: 'TREAT',
+      until: '2090-01-01',
+    }
+    const share = () => saveSharing(ward, choices, { saveWallet: async () => {} })
+    const counts = async () => {
+      const { groups, stopped } = await listSharing(ward)
+      return [groups.length, stopped.length]
+    }
+    await share()
+    await appointRepresentative(ward.client, { representative: account })
+    await goTo(page, '/emergency/helping')
+    await stop('Stop sharing with City Hospital')
+    t.same(await counts(), [0, 1])
+    await share()
+    t.same(await counts(), [1, 0], 'sharing again replaces the kept limits')
+
+    await page.goto(startOf(ASKED))
+    await unlockWithPasskey(page)
+    await press(page, 'Allow')
+    t.match(await outcomeOn(page), 'Sodium 2')
+    await identity('suspend', { account })
+    await page.goto(`${portal}/#/sharing`)
+    await unlockWithPasskey(page)
+    await see(page, 'Your account at Lakeside Clinic is blocked')
+    await stop(/^Stop sharing with/)
+    await identity('resume', { account, without: [] })
+    await page.getByText('Limits that still hold').click()
+    await see(page, 'This sharing has stopped')
+    await checkScreen(t, page, 'kept-limits')
+    await press(page, /^Remove the limits/)
+    await see(page, 'The limits are removed')
   })
 
   await t.test('a clinician picks a patient, or launches from a chart', LONG, async (t) => {

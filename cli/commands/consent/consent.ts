@@ -31,6 +31,7 @@ import { registerDeny } from './deny.ts'
 import { saveChanges, type SaveOptions } from './directive.ts'
 import { afterSingleGrant, allHospitalsOption, grantEverywhere, revokeEverywhere, warnOfCounterparts, warnOfRefusals } from './everywhere.ts'
 import { registerAnonymous } from './anonymous.ts'
+import { registerLiftLimits } from './lift-limits.ts'
 import { registerImport } from './import.ts'
 import { printDirectives, type ListOptions } from './list.ts'
 import { explainRevocation, revokeFor } from './revoke.ts'
@@ -109,6 +110,7 @@ hold against your other consents for the same grantee, purposes and actions.`)
   personOptions(forOption(consent.command('list')).description('list your consents and refusals, newest first').option('--directives', 'only consents with exceptions, refusals and imported Consents; --json lists these only with this option').addOption(allHospitalsOption('list those of every account in this wallet'))).addHelpText('after', `
 Examples:
   stele consent list --wallet ana.json --genesis genesis.json`).action(list)
+  registerLiftLimits(consent)
   registerImport(consent)
 }
 

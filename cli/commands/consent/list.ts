@@ -1,5 +1,5 @@
 /** The directives in `stele consent list`, each in sentences. */
-import { storedDirectives } from '../../../client/directives/stored.ts'
+import { isLimiting, storedDirectives } from '../../../client/directives/stored.ts'
 import { describeConsent } from '../../../client/directives/sentences.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
@@ -45,9 +45,13 @@ export async function printDirectives(
   if (json === true) return printJson(rows)
   if (rows.length === 0 && isAlone === true) print('no directives')
   for (const [i, { id, state, hospital, byRepresentative, meaning }] of rows.entries()) {
-    const facts = [state, hospital, byRepresentative && 'signed by a representative'].filter(
-      Boolean,
-    )
+    const limits = isLimiting(rows[i]!, client.nowMs()) && 'its limits still hold'
+    const facts = [
+      state,
+      limits,
+      hospital,
+      byRepresentative && 'signed by a representative',
+    ].filter(Boolean)
     const gap = i > 0 || isAlone !== true ? '\n' : ''
     print(gap + [`directive ${toHex(id)} (${facts.join(', ')})`, ...meaning].join('\n  '))
   }

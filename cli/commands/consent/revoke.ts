@@ -70,7 +70,12 @@ export async function explainRevocation(
       `note: the directives could not be checked (${stored.code}); see \`stele consent list\``,
     )
   const ended = stored.filter(({ id }) => revoked.some((each) => equalBytes(each, id)))
-  if (ended.some(({ terms }) => hasEffect(terms, 'deny') || terms.exclusive))
+  for (const { id } of ended.filter(({ keepsLimits }) => keepsLimits))
+    say(
+      `note: its limits still narrow earlier consents, so that stopping opens nothing; \`stele consent lift-limits ${toHex(id)}\` ends them`,
+    )
+  const lifted = ended.filter(({ keepsLimits }) => !keepsLimits)
+  if (lifted.some(({ terms }) => hasEffect(terms, 'deny') || terms.exclusive))
     say("note: what it refused is now decided by the other consents and the network's default")
   if (!('grantee' in target)) return
   for (const { id } of sharedPermits(stored, target.grantee, client.nowMs()))

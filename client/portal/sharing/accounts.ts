@@ -11,6 +11,8 @@ export interface Sharer {
   readonly client: Client
   readonly wallet: Wallet
   readonly relations: readonly number[]
+  /** To list and stop as a representative: the patient's accounts, in place of `relations`. */
+  readonly wards?: readonly { subject: Uint8Array; member: number; relation: number }[]
 }
 
 export interface SharerAccount extends PatientAccount {
@@ -25,7 +27,11 @@ export interface HospitalOutcome {
   readonly error?: SteleError
 }
 
-export const accountsOf = ({ wallet, relations }: Sharer): SharerAccount[] =>
+export const accountsOf = ({ wallet, relations, wards }: Sharer): SharerAccount[] =>
+  wards?.map(({ subject: patient, member, relation }) => {
+    const account = wallet.account(relation)
+    return { relation, member, account, patient, tags: wallet.wards.tags(patient) }
+  }) ??
   relations.map((relation) => {
     const { member, tagKey } = wallet.relations[relation]!
     const account = wallet.account(relation)

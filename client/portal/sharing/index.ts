@@ -10,7 +10,7 @@ export type { Grantee, SharingChoices, SharingPurpose, SharingTopic } from './ch
 export { listSharing, type Sharing, type SharingGroup, type SharedTerms } from './list.ts'
 export type { PlainActor, PlainCondition, PlainRule } from './plain-rules.ts'
 export { openStaffSearch, type StaffFound, type StaffSearch } from './staff-search.ts'
-export { stopSharing } from './stop.ts'
+export { liftSharingLimits, stopSharing } from './stop.ts'
 export { isOpeningCause } from './causes.ts'
 export { researchConsentAt, setResearchConsent } from './research.ts'
 export { listOpenKeyReviews, type OpenKeyReview } from './key-review.ts'

@@ -1,12 +1,17 @@
 /** Lists a patient's current grants and directives by grantee, merged over their hospitals. */
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { SteleError } from '../../../primitives/error.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { attemptInto } from '../../audit/attempt.ts'
 import { loadRequesters, type Requester } from '../../audit/requesters.ts'
 import { attempt } from '../../charts/own-accounts.ts'
 import { splitIncluded } from '../../directives/included.ts'
-import { isCurrent, storedConsents, type StoredConsent } from '../../directives/stored.ts'
+import {
+  isCurrent,
+  isLimiting,
+  storedConsents,
+  type StoredConsent,
+} from '../../directives/stored.ts'
 import { granteeOf } from '../../directives/targets.ts'
 import { withCommonMeanings } from '../../fhir-consent/export-conditions.ts'
 import { accountsOf, hasChart, type Sharer, type SharerAccount } from './accounts.ts'
@@ -45,6 +50,8 @@ export interface SharingGroup {
 
 export interface Sharing {
   readonly groups: readonly SharingGroup[]
+  /** The sharings that were stopped, and whose limits still hold. */
+  readonly stopped: readonly SharingGroup[]
   /** By account id in hex. An account is absent if its lookup failed. */
   readonly people: ReadonlyMap<string, Requester>
   /** The hospitals whose consents could not be read. If there are any, the list is incomplete. */
@@ -61,7 +68,12 @@ export async function listSharing(
   const read = async (at: SharerAccount) => {
     const [stored, isOpen] = await Promise.all([
       storedConsents(client, at, { signal }),
-      hasChart(client, at),
+      sharer.wards === undefined &&
+        hasChart(client, at).catch((error: unknown) => {
+          // A suspended account may not ask this, but must see its consents to stop them.
+          if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
+          return false
+        }),
     ])
     return { at, stored, isOpen }
   }
@@ -74,7 +86,7 @@ export async function listSharing(
   const all = lists.flatMap(({ at, stored }) => {
     const current = stored.filter(
       (each) =>
-        isCurrent(each, nowMs) &&
+        (isCurrent(each, nowMs) || isLimiting(each, nowMs)) &&
         each.terms.active &&
         !isOfDevice(each) &&
         !isOwnResearchConsent(each, at.member),
@@ -112,7 +124,7 @@ export async function listSharing(
   const ids = actors.flatMap(({ kind, id }) => (kind === 'account' ? [fromHex(id)] : []))
   // A name that cannot be found must not hide a consent, or the patient could not stop it.
   const lookUp = attemptInto([], signal)
-  const signed = { account: lists[0]!.at.account, signal }
+  const signed = { account: (lists.find(({ isOpen }) => isOpen) ?? lists[0]!).at.account, signal }
   const personAt = await lookUp('requesters', () => loadRequesters(client, ids, lookUp, signed))
   const people = ids.flatMap((id) => {
     const person = personAt?.(id, nowMs)
@@ -125,14 +137,21 @@ export async function listSharing(
     const key = grantee === undefined ? meaning : granteeKey(grantee)
     return accountsOfPerson.get(key) ?? [key]
   }
-  const byGrantee = groupBy(all, (each) => keysOf(each)[0]!)
-  const groups = [...byGrantee].map(([key, own]) => ({
-    key,
-    keys: keysOf(own[0]!),
-    effect: own[0]!.rules[0]!.effect,
-    grantee: granteeOf(own[0]!.consent),
-    terms: [...groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
-  }))
+  const groupsOf = (status: StoredConsent['status']): SharingGroup[] => {
+    const listed = all.filter(({ consent }) => consent.status === status)
+    return [...groupBy(listed, (each) => keysOf(each)[0]!)].map(([key, own]) => ({
+      key,
+      keys: keysOf(own[0]!),
+      effect: own[0]!.rules[0]!.effect,
+      grantee: granteeOf(own[0]!.consent),
+      terms: [...groupBy(own, ({ meaning }) => meaning).values()].map(termsOf),
+    }))
+  }
   const unread = accounts.filter((_, i) => results[i] instanceof SteleError)
-  return { groups, people: new Map(people), unread: unread.map(({ member }) => member) }
+  return {
+    groups: groupsOf('active'),
+    stopped: groupsOf('revoked'),
+    people: new Map(people),
+    unread: unread.map(({ member }) => member),
+  }
 }

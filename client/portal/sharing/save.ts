@@ -4,6 +4,7 @@ import { soleGrantee } from '../../../primitives/calls/directive-grantee.ts'
 import { conditionsOf, type DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { checkAccount } from '../../actions/check-account.ts'
 import { revokeConsent } from '../../actions/consent.ts'
+import { liftLimits } from '../../actions/directives.ts'
 import { ensureDirective, findOverrides, replaceConsent } from '../../actions/patient-consents.ts'
 import { grantOnce, storeAtEach } from '../../charts/consent-steps.ts'
 import { invalid } from '../../consent-choices.ts'
@@ -160,7 +161,13 @@ async function store(
       .map((each) => toHex(each.id))
     id = await grantOnce(client, grant, revoked, signed)
   }
-  for (const each of [...earlier, ...ofOtherAccounts])
-    if (each !== kept) await revokeConsent(client, each.id, signed)
+  const surplus = [...earlier, ...ofOtherAccounts].filter((each) => each !== kept)
+  for (const each of surplus) await revokeConsent(client, each.id, signed)
+  // Her new choices for a grantee also replace the limits of the sharings that were stopped.
+  const grantees = replaced ? [replaced, ...(linked ?? []).map((account) => ({ account }))] : []
+  for (const each of surplus.length > 0 ? await storedConsents(client, at) : stored) {
+    if (each.keepsLimits && grantees.some((grantee) => isOf(grantee, each)))
+      await liftLimits(client, each.id, signed)
+  }
   return id
 }

@@ -4,7 +4,7 @@ import { isRefusal } from '../../../primitives/calls/directives.ts'
 import { mergeCalls, mergeChanged, releaseApproval } from '../../../primitives/calls/merges.ts'
 import type { MergePair } from '../../../primitives/calls/merges.ts'
 import { decode, encode, type Infer } from '../../../primitives/codec.ts'
-import { AUTHORITY_PROTOCOL } from '../../../primitives/protocol.ts'
+import { NEWEST_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { SignatureItem } from '../../../primitives/signature.ts'
 import { isCustodianOf } from '../../charts/read.ts'
 import { closedCharts, heads } from '../../charts/tables.ts'
@@ -196,7 +196,7 @@ export const awaitingAgreement = (claim: Call<unknown, unknown>): Call<unknown, 
 /** Tells every account on both sides, and the representatives who may see everything of one. */
 export function mergeNotices(event: IndexedEvent, reader: Reader): IndexRow[] {
   const changed = decode(mergeChanged, event.data)
-  const sources = { reader, timeMs: event.timeMs, protocol: AUTHORITY_PROTOCOL }
+  const sources = { reader, timeMs: event.timeMs, protocol: NEWEST_PROTOCOL }
   const rows = bothGroups(reader, changed).flatMap(({ account: subject }) => {
     const data = encode(mergeChanged, { ...changed, subject })
     const told = [subject, ...unrestrictedRepresentatives(sources, subject)]

@@ -80,5 +80,6 @@ export const text: typeof en.text = {
   recovered: (who, what) => `${who} recuperó las claves de ${what}.`,
 
   requestCount: (count) => counted(count, 'solicitud', 'solicitudes'),
+  newKey: (day) => `Este sistema recibió una clave nueva el ${day}.`,
   alsoListed: (count) => `De ${count} más solo se mostró el título.`,
 }

@@ -11,13 +11,16 @@ export const text: typeof en.text = {
   nobodyHint:
     'El hospital que guarda sus registros puede usarlos. También un médico en una emergencia.',
   unread: (places) => `No pudimos consultar a ${places}. Puede faltar alguien en esta lista.`,
+  suspended: (places) =>
+    `Su cuenta en ${places} está suspendida. Allí solo puede dejar de compartir. Pueden faltar algunos nombres.`,
   change: 'Cambiar',
   changeFor: (name) => `Cambiar lo que puede ver ${name}`,
   covers: (places) => `Incluye sus registros en ${places}.`,
   missing: (places) => `No incluye sus registros en ${places}.`,
   extend: 'Usarlo en todos mis hospitales',
   extended: 'Listo. Ya incluye todos sus hospitales.',
-  refusalsLead: 'Una prohibición tiene prioridad sobre todo lo que comparte.',
+  refusalsLead:
+    'Una prohibición tiene prioridad sobre todo lo que comparte. En una emergencia, puede no valer si no nombra a ese médico o las emergencias.',
   refusal: 'Una prohibición',
   several: 'Varias personas',
   anyone: 'Todo el personal',
@@ -41,9 +44,23 @@ export const text: typeof en.text = {
   stopYes: 'Sí, dejar de compartir',
   stopping: 'Guardando…',
   stopped: (name) => `Ya no comparte con ${name}. Está confirmado.`,
+  forWard: {
+    title: (name, place) => `Usted representa a ${name} en ${place}`,
+    none: 'No hay nada que usted pueda dejar de compartir.',
+    stopEffect: 'Se aplica de inmediato en este hospital. El paciente recibe un aviso.',
+    mayStillRead: (names) =>
+      `Quizá aún pueda leer los registros, porque el paciente también comparte con: ${names}.`,
+  },
+  limits: {
+    title: 'Límites que siguen vigentes',
+    lead: 'Al dejar de compartir, lo que estaba cerrado sigue así hasta el último día previsto, salvo que usted lo comparta. Si quita los límites, otros podrían ver más.',
+    said: (terms) => `Esto ya no se comparte. Decía: “${terms}”`,
+    lift: (name) => `Quitar los límites para ${name}`,
+    lifted: 'Se quitaron los límites.',
+  },
   lift: 'Quitar esta prohibición',
   liftQuestion: '¿Quitar esta prohibición?',
-  liftEffect: 'Las personas con quienes comparte podrían ver lo que estaba cerrado.',
+  liftEffect: 'Quien pueda leer sus registros podría ver lo que estaba cerrado.',
   liftYes: 'Sí, quitarla',
   lifted: 'Se quitó la prohibición. Está confirmado.',
   unfinished: (places) => `Esto no se completó en ${places}.`,

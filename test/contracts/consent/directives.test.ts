@@ -42,6 +42,8 @@ t.test('an exception closes what it names, also against another consent', async 
   t.same(world.recheck(before), { gone: 'ENTRY_CLOSED' }, 'an earlier permit releases nothing')
   t.same(world.reads(world.patient), ALL, 'the patient still reads it')
   t.equal(world.revoke(id), 'OK')
+  t.same(world.reads(), ['lab', 'note'], 'stopping opens nothing')
+  world.liftLimits(id)
   t.same(world.reads(), ALL)
 })
 

@@ -77,6 +77,7 @@ t.test('refusals close the allergy and nothing else, also across a merge', async
     t.same([glass(), glass(other)], [CLOSED, CLOSED])
     t.same(world.recheck(permit), { gone: 'ENTRY_CLOSED' }, 'share holders refuse too')
     revoke(own, refusal)
+    world.liftLimits(refusal.id, own)
   }
   direct(own, [ruleOf('permit', { actors: [{ kind: 'member', value: 2 }] }), topic])
   t.same([glass(), glass(other)], [OPEN, OPEN], 'the limits of a sharing are no refusal')

@@ -61,6 +61,7 @@ t.test('a refusal of this export keeps out a person who has a grant', async (t) 
     t.equal(code, 'OK')
     t.equal((await select()) !== undefined, isIn, name)
     world.revoke(id)
+    world.liftLimits(id)
   }
 })
 
