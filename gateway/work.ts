@@ -1,6 +1,7 @@
 /** What only one of an institution's gateways does at a time: the services and the background jobs. */
 import type { HealthCheck } from '../custodian/health/checks.ts'
 import type { MetricsRegister } from '../primitives/ports.ts'
+import { NewKeys } from './auth/new-keys.ts'
 import { Clients } from './clients/clients.ts'
 import { GatewayMark } from './clients/mark.ts'
 import type { GatewayConfig } from './config/config.ts'
@@ -71,6 +72,7 @@ export async function startWork(
   // A broken list must stop the start. Without lists, the labeller loads on first use.
   if (config.labelLists.length > 0) (await import('./core/labeller.ts')).labellerOf(context)
   context.service(Availability).start(config.database ? undefined : config.file(config.dataDir))
+  context.service(NewKeys).start()
   context.service(StaffRenewals).watch(metrics)
   undo.defer(await watchFeed(context, metrics))
   return async () => {

@@ -5,6 +5,7 @@ import { heads } from '../../contracts/charts/tables.ts'
 import { directives } from '../../contracts/consent/directives.ts'
 import { accounts, certifiedValue } from '../../contracts/identity/accounts.ts'
 import { lendersIn, personRowOf } from '../../contracts/identity/persons.ts'
+import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
 import { policyJudge, type PolicySources } from '../../contracts/policy/judge.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
@@ -26,6 +27,8 @@ export interface Approval {
   /** The first gives the Patient's id. */
   readonly charts: readonly ApprovedChart[]
   readonly untilMs: number
+  /** `resumptionsOf` each account when it signed. Release 0.3.0 stored none, and none was counted. */
+  readonly resumptions?: Readonly<Record<string, number>>
 }
 
 interface Sources extends PolicySources {
@@ -40,14 +43,14 @@ export function upheldCharts(sources: Sources, approval: Approval): ApprovedChar
   const held = charts.filter((chart) =>
     [
       isOpen(sources, chart),
-      !('key' in chart) || hasKey(sources, chart),
+      !('key' in chart) || stillSigns(sources, chart, approval),
       !('consent' in chart) || hasConsent(sources, chart, reader.account),
     ].every(Boolean),
   )
   const holds = [
     sources.timeMs < untilMs,
     held[0] === charts[0],
-    hasKey(sources, owner),
+    stillSigns(sources, owner, approval),
     reader.profile.kind === 'clinician' ? standsIn(sources, approval) : isOpen(sources, owner),
   ]
   return holds.every(Boolean) ? held : undefined
@@ -58,8 +61,14 @@ function isOpen({ reader, protocol }: Sources, { account }: ApprovedChart): bool
   return !isChartClosed(reader, protocol, id) && reader.get(heads, id)?.erased !== true
 }
 
-function hasKey({ reader }: Sources, { account, key }: Actor): boolean {
+/** Whether the account has kept the key that approved, and has not been suspended since. */
+function stillSigns(
+  { reader }: Sources,
+  { account, key }: Actor,
+  { resumptions }: Approval,
+): boolean {
   const found = reader.get(accounts, fromHex(account))
+  if (resumptionsOf(reader, fromHex(account)) !== (resumptions?.[account] ?? 0)) return false
   return found?.suspended === false && found.signKeys.some((each) => toHex(each.key) === key)
 }
 

@@ -1,5 +1,6 @@
 /** Keeps people's approvals of applications, and asks the ledger about one before each use. */
 import { randomUUID } from 'node:crypto'
+import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -60,7 +61,8 @@ export class Connections {
   }
 
   /** Returns the connection's id. Throws unless the ledger upholds all of the approval. */
-  async open(approval: Approval): Promise<string> {
+  async open(given: Approval): Promise<string> {
+    const approval = { ...given, resumptions: await this.#resumptions(given) }
     if ((await this.#upheld(approval))?.length !== approval.charts.length) {
       throw forbidden(
         isOfPatient(approval)
@@ -143,6 +145,15 @@ export class Connections {
     if (charts.length < found.charts.length)
       await this.#change(listOf(id), (list) => list.map((each) => (each.id === id ? live : each)))
     return live
+  }
+
+  #resumptions({ owner, charts }: Approval): Promise<Record<string, number>> {
+    const { institution, signal } = this.#context
+    return remoteState(institution.client, 'linearizable', { signal }).read((reader) =>
+      Object.fromEntries(
+        [owner, ...charts].map(({ account }) => [account, resumptionsOf(reader, fromHex(account))]),
+      ),
+    )
   }
 
   async #upheld(approval: Approval): Promise<ApprovedChart[] | undefined> {

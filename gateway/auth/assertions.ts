@@ -1,5 +1,6 @@
 /** Authenticates a client by a JWT that it signed (`private_key_jwt`). */
-import { decodeProtectedHeader, type JWTPayload } from 'jose'
+import { KeyObject, type webcrypto } from 'node:crypto'
+import { decodeProtectedHeader, type JWTPayload, type JWTVerifyGetKey } from 'jose'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
@@ -7,6 +8,7 @@ import { unauthenticated } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { ClientKeys } from './client-keys.ts'
 import { CLOCK_TOLERANCE_S, issuerOf, isUrl, verifyJwt } from './jwt.ts'
+import { NewKeys } from './new-keys.ts'
 
 const ASSERTION_TYPE = 'urn:ietf:params:oauth:client-assertion-type:jwt-bearer'
 const ASSERTION_LIFETIME_S = 300
@@ -14,12 +16,14 @@ const ASSERTION_LIFETIME_S = 300
 export class Assertions {
   readonly #clients: Clients
   readonly #keys: ClientKeys
+  readonly #newKeys: NewKeys
   /** Client and `jti` → when the assertion ends. It is on disk, so a restart allows no replay. */
   readonly used: () => Promise<Store<number>>
 
   constructor(context: GatewayContext) {
     this.#clients = context.service(Clients)
     this.#keys = context.service(ClientKeys)
+    this.#newKeys = context.service(NewKeys)
     this.used = () => context.store('assertions', { ...NO_PATIENTS, expiresAt: (endMs) => endMs })
   }
 
@@ -38,7 +42,10 @@ export class Assertions {
     if (form.getAll('client_id').some((id) => id !== client.id))
       throw unauthenticated("client_id must be the assertion's iss")
     const expected = { subject: client.id, audience, requiredClaims: ['exp', 'jti'] }
-    const claims = await verifyJwt(assertion, keys, expected)
+    let signingKey: unknown
+    const noting: JWTVerifyGetKey = async (header, token) =>
+      (signingKey = await keys(header, token))
+    const claims = await verifyJwt(assertion, noting, expected)
     const { jku } = decodeProtectedHeader(assertion)
     if (jku !== undefined && (jku !== client.keys || !isUrl(jku)))
       throw unauthenticated("the assertion's jku is not the registered URL of the client's keys")
@@ -50,6 +57,7 @@ export class Assertions {
         throw unauthenticated('the assertion has been used before; give each a new jti')
       await used.put(key, (claims.exp! + CLOCK_TOLERANCE_S + 1) * 1000)
     })
+    await this.#newKeys.report(client, KeyObject.from(signingKey as webcrypto.CryptoKey))
     return { client, claims }
   }
 }

@@ -9,8 +9,17 @@ import type { NetworkMarks } from '../rollback/network-marks.ts'
 export interface StoredLink extends HealthLinkState {
   /** The key that made it. */
   readonly key: string
+  /** The account's count when it was made. Release 0.3.0 stored none, and none was counted. */
+  readonly resumptions?: number
   /** Empty once it has ended. */
   readonly hash: string
+}
+
+export interface LinkStanding {
+  /** The keys whose links may work now. */
+  readonly keys: readonly string[]
+  /** How many suspensions of the account have ended. Each ends the links that were made before. */
+  readonly resumptions: number
 }
 
 export interface LinkParts {
@@ -20,8 +29,8 @@ export interface LinkParts {
   readonly files: Store<{ readonly account: string; readonly file: string }>
   /** Keeps a link ended, even if an older copy of the stores comes back. */
   readonly marks?: Pick<NetworkMarks, 'has' | 'add' | 'confirm'>
-  /** The keys whose links may work now. Throws if the ledger cannot be asked. */
-  keysOf(account: string): Promise<readonly string[]>
+  /** Throws if the ledger cannot be asked. */
+  standingOf(account: string): Promise<LinkStanding>
   nowMs(): number
 }
 
@@ -50,7 +59,12 @@ const hashOf = (passcode: string, id: string): Promise<Buffer> =>
   )
 
 const markOf = ({ id }: StoredLink): string => `health link ${id}`
-const stateOf = ({ key: _key, hash: _hash, ...state }: StoredLink): HealthLinkState => state
+const stateOf = ({
+  key: _key,
+  hash: _hash,
+  resumptions: _count,
+  ...state
+}: StoredLink): HealthLinkState => state
 const end = (link: StoredLink, ended: NonNullable<StoredLink['ended']>): StoredLink => ({
   ended,
   ...link,
@@ -68,9 +82,10 @@ export class HealthLinks {
     { account, key }: Actor,
     { file, salt, passcode, validMs }: NewLink,
   ): Promise<HealthLinkState> {
-    const { files, keysOf, nowMs } = this.#parts
+    const { files, standingOf, nowMs } = this.#parts
     return this.#change(account, async (links) => {
-      if (!(await keysOf(account)).includes(key)) throw forbidden('the account is closed')
+      const { keys, resumptions } = await standingOf(account)
+      if (!keys.includes(key)) throw forbidden('the account is closed')
       // A link that was opened stays, so that new links cannot push its openings out.
       const unused = [...links.values()].find(({ ended, openings }) => ended && !openings[0])
       if (links.size >= LINKS_MAX && unused) links.delete(unused.id)
@@ -86,7 +101,12 @@ export class HealthLinks {
         wrongPasscodes: 0,
         openings: [],
       }
-      links.set(id, { ...state, key, hash: (await hashOf(passcode, id)).toString('hex') })
+      links.set(id, {
+        ...state,
+        key,
+        resumptions,
+        hash: (await hashOf(passcode, id)).toString('hex'),
+      })
       // The list comes first, so that a crash leaves no file that a sweep would miss.
       await this.#save(account, links)
       await files.put(id, { account, file })
@@ -160,13 +180,15 @@ export class HealthLinks {
 
   /** Ends the links that may no longer work, and then runs `task`. */
   #change<T>(account: string, task: (links: Map<string, StoredLink>) => Promise<T>): Promise<T> {
-    const { keysOf, nowMs, marks } = this.#parts
+    const { standingOf, nowMs, marks } = this.#parts
     return this.#locked(account, async (links) => {
       const live = [...links.values()].filter(({ ended }) => !ended)
-      const keys = live.length > 0 ? await keysOf(account) : []
+      const standing = live.length > 0 ? await standingOf(account) : undefined
+      const isUpheld = ({ key, resumptions = 0 }: StoredLink): boolean =>
+        resumptions === standing?.resumptions && standing.keys.includes(key)
       for (const link of live) {
         if (link.untilMs <= nowMs()) await this.#save(account, links, end(link, 'expired'))
-        else if (!keys.includes(link.key)) await this.#save(account, links, end(link, 'account'))
+        else if (!isUpheld(link)) await this.#save(account, links, end(link, 'account'))
         else if (await marks?.has(markOf(link)))
           await this.#save(account, links, end(link, 'revoked'))
       }

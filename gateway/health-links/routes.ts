@@ -1,8 +1,10 @@
 /** The methods with which this institution's patients manage their SMART Health Links. */
 import { Type } from 'typebox'
 import { HEALTH_LINK_LIMITS as LIMITS } from '../../client/health-links/types.ts'
-import { provenStanding } from '../../client/portal/standing.ts'
 import { catchUp } from '../../client/proven-rows.ts'
+import { accounts } from '../../contracts/identity/accounts.ts'
+import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { actorOf, type Actor } from '../core/acting.ts'
 import type { PortalApi } from '../core/api.ts'
@@ -13,7 +15,7 @@ import { badRequest, forbidden } from '../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../core/schemas.ts'
 import type { Signer } from '../core/signatures.ts'
 import { NetworkMarks } from '../rollback/network-marks.ts'
-import { HealthLinks, LIST_BYTES_MAX, plainPasscode } from './links.ts'
+import { HealthLinks, LIST_BYTES_MAX, plainPasscode, type LinkStanding } from './links.ts'
 import { serveManifests } from './manifest.ts'
 
 const SWEEP_PAUSE_MS = 3_600_000
@@ -35,16 +37,19 @@ function ownerOf(signer: Signer): Actor {
   throw forbidden('this institution keeps links only for its own patients')
 }
 
-/** None for an account that is suspended or erased, or whose erasure waits. */
-async function keysOf(context: GatewayContext, account: string): Promise<string[]> {
+/** No keys for an account that is suspended or erased, or whose erasure waits. */
+async function standingOf(context: GatewayContext, account: string): Promise<LinkStanding> {
   const { institution, signal } = context
   await catchUp(institution.client, { signal })
-  const [found, closed] = await Promise.all([
-    provenStanding(institution.client, fromHex(account), { signal }),
+  const [{ found, resumptions }, closed] = await Promise.all([
+    remoteState(institution.client, 'linearizable', { signal }).read((reader) => ({
+      found: reader.get(accounts, fromHex(account)),
+      resumptions: resumptionsOf(reader, fromHex(account)),
+    })),
     closedAmong(context, [account]),
   ])
-  if (found === undefined || found.suspended || closed.size > 0) return []
-  return found.signKeys.map(({ key }) => toHex(key))
+  if (found === undefined || found.suspended || closed.size > 0) return { keys: [], resumptions }
+  return { keys: found.signKeys.map(({ key }) => toHex(key)), resumptions }
 }
 
 export async function serveHealthLinks(api: PortalApi, context: GatewayContext): Promise<void> {
@@ -58,7 +63,7 @@ export async function serveHealthLinks(api: PortalApi, context: GatewayContext):
       patientsOf: ({ account }) => [account],
     }),
     marks: context.service(NetworkMarks),
-    keysOf: (account) => keysOf(context, account),
+    standingOf: (account) => standingOf(context, account),
     nowMs: Date.now,
   })
   context.every('dropping health links that have ended', SWEEP_PAUSE_MS, () =>

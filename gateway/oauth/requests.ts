@@ -3,6 +3,7 @@ import { unescape } from 'node:querystring'
 import type { FastifyRequest } from 'fastify'
 import { CallerAccounts } from '../auth/accounts.ts'
 import { Assertions } from '../auth/assertions.ts'
+import { NewKeys } from '../auth/new-keys.ts'
 import { tokenUrlOf } from '../auth/smart.ts'
 import { digestOf, profileOf } from '../auth/tokens.ts'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
@@ -56,5 +57,6 @@ export async function authenticateClient(
     client?.keys === undefined && client?.secretDigest === undefined && client?.redirectUris?.length
   if (client === undefined || (secret ? digestOf(secret) !== client.secretDigest : !isPublic))
     throw unauthenticated('the client is not registered, or its credentials are missing or wrong')
+  await context.service(NewKeys).report(client)
   return client
 }

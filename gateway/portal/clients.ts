@@ -13,6 +13,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { verify } from '../../primitives/signature.ts'
 import { callersOf, findOrEnrol, wasEnrolled } from '../auth/enrolled.ts'
+import { NewKeys } from '../auth/new-keys.ts'
 import { readStanding, writeFact } from '../auth/standing.ts'
 import { profileOf } from '../auth/tokens.ts'
 import { Clients, profileIdOf } from '../clients/clients.ts'
@@ -115,8 +116,12 @@ async function save(context: GatewayContext, params: Saving, signer: Signer): Pr
       )
     addToLog(signer, { client: id, fields: fields.join() })
     const step = nextRevision(before, signer, { action: before ? 'changed' : 'added', fields })
+    const newKeys = context.service(NewKeys)
+    // Also before the change: just after an upgrade, the former keys may not be known yet.
+    await newKeys.tryToReport(id)
     await clients.put({ settings, state: 'registered', ...step })
     await context.service(GatewayMark).clientsChanged()
+    await newKeys.tryToReport(id)
   }
   if (readBack) {
     // The ledger's approval names the account, so it must exist before the first request.

@@ -1,11 +1,13 @@
 // `stele client` at a running gateway: read-back needs the governance key, and a removal ends everything.
-import { globSync, writeFileSync } from 'node:fs'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import t from 'tap'
+import { parse } from 'yaml'
 import { listReadBack } from '../../client/actions/read-back.ts'
 import { governanceSigner } from '../../cli/commands/member/member.ts'
+import { describeAlerts, describeAudit, listAlerts, listAudit } from '../../client/index.ts'
 import * as portal from '../../client/portal/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
@@ -135,3 +137,84 @@ await t.test('a secret is shown once, and a change keeps the other settings', LO
   await stele('client', 'remove', 'diary')
   t.match((await line.run('client', 'list', '--config', config)).stdout, /diary +Diary +removed/)
 })
+
+await t.test(
+  'a new key alerts the officer and shows in trails, however it came',
+  LONG,
+  async (t) => {
+    const { client: officer } = await net.person('weber')
+    const [first, second, third] = await Promise.all([1, 2, 3].map(newClientKeys))
+    const setOf = (...pairs) => ({ keys: pairs.flatMap(({ keys }) => keys.keys) })
+    const signIn = (id, pair) => signInSystem(net.gateway(1), id, pair)
+    const accountOf = async (id) =>
+      (await portal.listFhirClients(operator, at)).find(({ settings }) => settings.id === id)
+        .account
+    async function alertsOn(id) {
+      const account = await accountOf(id)
+      const { alerts } = await listAlerts(officer)
+      return alerts.filter(
+        ({ kind, requester }) => kind === 'new-client-key' && requester === account,
+      )
+    }
+    const count = async (id) => (await alertsOn(id)).length
+
+    const { id, settings } = await registerClient(net, 1, { role: 'physician', keys: third.keys })
+    let revision = 1
+    async function change(changes) {
+      await portal.saveFhirClient(operator, at, {
+        settings: { ...settings, ...changes },
+        revision: revision++,
+      })
+      return count(id)
+    }
+    await change({ keys: first.keys })
+    await read(await signIn(id, first))
+    t.equal(await count(id), 0, 'a client without an account held no consent')
+    t.equal(await change({ keys: setOf(first, second) }), 1)
+    await read(await signIn(id, second))
+    const account = await accountOf(id)
+    const { entries } = await listAudit(officer, { subject: fromHex(patient.id) })
+    const own = entries
+      .filter(({ decision }) => toHex(decision.requester) === account)
+      .sort((a, b) => a.height - b.height)
+    const trail = (await describeAudit(officer, own)).entries
+    t.notMatch(trail[0].sentence, 'new key')
+    t.match(trail.at(-1).sentence, /This system got a new key on \d{4}-/)
+    t.match(
+      (await describeAlerts(officer, await alertsOn(id))).alerts[0].sentence,
+      /^Test client.* got a new key/,
+    )
+    t.equal(await change({ keys: second.keys, name: 'Renamed' }), 1, 'a key less is no new key')
+    t.equal(await change({ keys: first.keys }), 2, 'a removed key comes back')
+    const application = { keys: undefined, scopes: 'patient/*.rs', redirectUris: ['diary://a'] }
+    t.equal(await change({ ...application, secretDigest: 'ab'.repeat(32) }), 3)
+    t.equal(await change(application), 4, 'it needs no secret any more')
+
+    let served = first.keys
+    const server = createServer((_request, response) =>
+      response.setHeader('cache-control', 'no-store').end(JSON.stringify(served)),
+    )
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    t.teardown(() => server.close().closeAllConnections())
+    const configure = (keys) =>
+      net.restartGateway(1, {
+        clients: [
+          ...configured,
+          { id: 'rotating', name: 'Rotating', scopes: 'system/*.cruds', keys },
+        ],
+      })
+    const { clients: configured } = parse(readFileSync(net.gateway(1).config, 'utf8'))
+    const use = (pair) => signIn('rotating', pair).then(() => count('rotating'))
+    const file = join(folder, 'rotating.json')
+    writeFileSync(file, JSON.stringify(first.keys))
+    await configure(file)
+    t.equal(await use(first), 0)
+    writeFileSync(file, JSON.stringify(setOf(first, second)))
+    t.same([await use(first), await use(second)], [1, 1], 'a key file')
+    await configure(`http://127.0.0.1:${server.address().port}/keys`)
+    t.equal(await use(first), 2, 'an address in the configuration')
+    served = setOf(first, third)
+    t.same([await use(third), await use(first), await use(third)], [3, 3, 3], 'a key server')
+    t.equal(await count(id), 4, 'a restart repeats nothing')
+  },
+)

@@ -29,7 +29,8 @@ async function setUp(t) {
   const parts = {
     lists: await store('lists'),
     files: await store('files'),
-    keysOf: async () => world.keys ?? Promise.reject(new Error('no quorum')),
+    standingOf: async () =>
+      world.keys ? { keys: world.keys, resumptions: 0 } : Promise.reject(new Error('no quorum')),
     nowMs: () => world.ms,
   }
   const [links, app] = [new HealthLinks(parts), Fastify()]

@@ -3,6 +3,7 @@ import { createHash, randomBytes } from 'node:crypto'
 import { CHART_PROOF } from '../../../client/apps/types.ts'
 import { compileDirective } from '../../../client/directives/choices.ts'
 import { signedMethod } from '../../../client/gateway/call.ts'
+import { createHealthLink, listHealthLinks } from '../../../client/health-links/own.ts'
 import * as stele from '../../../client/index.ts'
 import * as api from '../../../client/portal/index.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
@@ -168,6 +169,35 @@ export async function approvalRules(t, net) {
     await prepare()
     await stele.unlinkAccount(office, { account })
     await t.rejects(prepare(), FORBIDDEN)
+  })
+
+  await t.test('a suspension that nobody noticed ends applications and links', LONG, async (t) => {
+    const ida = await newPerson(net, 'patient', [HOME, 1])
+    const bundle = { resourceType: 'Bundle' }
+    const link = () =>
+      createHealthLink(ida.client, at, { bundle, passcode: 'long enough', validMs: 3_600_000 })
+    async function suspendBriefly(member, account) {
+      const { client } = net.institution(member)
+      await sendAndWait(client, { contract: 'identity', call: 'suspend', args: { account } })
+      await sendAndWait(client, {
+        contract: 'identity',
+        call: 'resume',
+        args: { account, without: [] },
+      })
+    }
+    const token = await connect(ida, [HOME, 1])
+    await link()
+    await suspendBriefly(1, ida.clients[1].signer().id)
+    t.equal(await seen(token, ida), 'Sodium 2', "the other hospital's chart has left")
+    await suspendBriefly(HOME, ida.client.signer().id)
+    await net.restartGateway(HOME)
+    t.equal(await seen(token, ida), 401)
+    await link()
+    t.same(
+      (await listHealthLinks(ida.client, at)).map(({ ended }) => ended),
+      ['account', undefined],
+    )
+    t.equal(await seen(await connect(ida, [HOME]), ida), 'Sodium 2', 'a new approval works')
   })
 
   await t.test('a narrower approval ends her wider connections', LONG, async (t) => {
