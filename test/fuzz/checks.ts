@@ -9,6 +9,7 @@ import { opened, owed } from './model/requests.ts'
 import { plain } from './model/facts.ts'
 import { Fairness } from './model/fairness.ts'
 import { guarded, thrown } from './replicas.ts'
+import { changesShares, checkShares } from './share-checks.ts'
 
 /** The most steps for one unit of cost. The report shows the highest ratio of a search. */
 const STEPS_PER_UNIT = 16
@@ -54,6 +55,8 @@ export class Checks {
         this.#request(result, sent, results.length === 1 && proposal.cost)
       if (code === 'OK') facts.apply(sent)
     }
+    if (included.some(({ call, code }) => code === 'OK' && changesShares(call)))
+      checkShares(facts, this.#scene.reader)
   }
 
   /** The runtime catches what a call throws, and gives it a code of its own. */

@@ -64,6 +64,32 @@ export const FIXES = {
       },
     ],
   },
+  'inherited-refusals': {
+    bug: 'Merged accounts inherit no refusal.',
+    check: 'permit',
+    seed: 29,
+    keep: [86, 92],
+    edits: [
+      {
+        file: 'contracts/access/consent-judge.ts',
+        find: 'merged ? inheritedRefusals(sources, use.subject) : []',
+        put: '[]',
+      },
+    ],
+  },
+  'compacted-shares': {
+    bug: 'A compacted pack keeps the shares of erased records.',
+    check: 'shares',
+    seed: 6,
+    keep: [3, 144, 225, 275, 292],
+    edits: [
+      {
+        file: 'contracts/charts/kept-packs.ts',
+        find: 'kept.get(positions[i]!)!.includes(from[i]!)',
+        put: 'true',
+      },
+    ],
+  },
   'removed-member': {
     bug: "A removed member's read-back accounts keep reading.",
     check: 'permit',

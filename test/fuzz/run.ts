@@ -7,6 +7,7 @@ import { Finding } from './finding.ts'
 import { newEntries, packOf } from './moves/charts.ts'
 import { lead } from './moves/choices.ts'
 import { compacting } from './moves/compaction.ts'
+import { stopping } from './moves/consent.ts'
 import { drugs } from './moves/drugs.ts'
 import { paying, researching } from './moves/fairness.ts'
 import { FEATURE_SETTINGS, featureVote, restoring, upgrade } from './moves/governance.ts'
@@ -95,6 +96,7 @@ export function planOf(seed) {
   if (seed % 8 === 5) themes.push(merging)
   if (seed % 19 === 17) themes.push(paying, researching)
   if (seed % 23 === 1) themes.push(restoring)
+  if (seed % 11 === 0) themes.push(stopping)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

@@ -3,6 +3,7 @@
 // The model gives two bounds, not one answer. `may`: the ledger is allowed to open this. `must`: it
 // has to. They differ only where exceptions nest, which keeps the model small.
 import { attributeOf, isInGroup } from './identity.ts'
+import { inheritedBy } from './merges.ts'
 import { couldBe, lendersOf, ofPerson } from './persons.ts'
 
 const [NO, MAYBE, YES] = [0, 1, 2]
@@ -106,14 +107,27 @@ const directivesOf = (facts, subject) =>
     ({ patient, terms }) => patient === subject && terms.rules && terms.active,
   )
 
-export const inForce = (facts, subject) =>
-  directivesOf(facts, subject).filter(
-    ({
-      terms: {
-        rules: [root],
-      },
-    }) => root.from <= facts.now && facts.now < root.until,
-  )
+/** It means the same at every account, and is left out of what the model inherits. */
+const isAllergyRefusal = ({ rules }) =>
+  rules.length === 1 && String(rules[0].purposes) === 'BTG' && rules[0].actions.length === 2
+
+/** Another account's refusal of any data closes all data. Its permits open nothing. */
+const inheritedOf = (facts, subject, scope) =>
+  inheritedBy(facts, subject, scope)
+    .filter(({ terms }) => terms.rules && terms.active && !isAllergyRefusal(terms))
+    .map(({ terms, ...rest }) => {
+      const rules = terms.rules.map((rule) => ({ ...rule, labels: null, filters: [] }))
+      return { ...rest, terms: { ...terms, rules } }
+    })
+
+/** Once a consent follows a stop, the model leaves open whether the kept limits bind it. */
+export function inForce(facts, subject, bound, scope = 'all') {
+  const isPassed = ({ patient, stoppedAt }) =>
+    [subject, patient].some((id) => facts.accounts.get(id).consentedAt >= stoppedAt)
+  return [...directivesOf(facts, subject), ...inheritedOf(facts, subject, scope)]
+    .filter(({ terms: { rules } }) => rules[0].from <= facts.now && facts.now < rules[0].until)
+    .filter((each) => bound === 'must' || !isPassed(each))
+}
 
 /** Whether a directive that refuses anything has an account of this person in any of its rules. */
 export const isEverNamed = (facts, subject, id) =>
@@ -137,7 +151,13 @@ export function rulings(facts, use, labels, scope, bound) {
     rule.actors.some((actor) => actor.kind === kind && isOfPerson(facts, actor, use))
   let isRefused = false
   let isPermitted = false
-  for (const { terms, author, height } of inForce(facts, use.subject)) {
+  for (const { terms, patient, author, height, stoppedAt } of inForce(
+    facts,
+    use.subject,
+    bound,
+    scope,
+  )) {
+    const mayPermit = patient === use.subject && stoppedAt === undefined
     // How far a refusal of a representative limits what that one wrote is left open.
     const isLimited =
       bound === 'must' && author !== use.subject && isEverNamed(facts, use.subject, author)
@@ -150,7 +170,7 @@ export function rulings(facts, use, labels, scope, bound) {
         const holds = match !== NO && (isInScope || path.some(names('account')))
         const hasException = permits.some((each) => each.own === YES && each.path.includes(rule))
         isRefused ||= holds && (bound === 'must' || !hasException)
-      } else if (!isLimited && !isPaused(facts, use.subject, height)) {
+      } else if (mayPermit && !isLimited && !isPaused(facts, use.subject, height)) {
         isPermitted ||=
           match === YES &&
           (scope === 'all' || path.some(isForEmergencies)) &&

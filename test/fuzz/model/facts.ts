@@ -5,6 +5,7 @@ import { CHART_EFFECTS } from './charts.ts'
 import { FAMILY_EFFECTS, represents } from './family.ts'
 import { hashOf } from './hash.ts'
 import { carryOverReadBack, IDENTITY_EFFECTS, newAccount } from './identity.ts'
+import { followMerges } from './merges.ts'
 import { PERSON_EFFECTS } from './persons.ts'
 
 /** The same value with hex in place of bytes. */
@@ -17,17 +18,30 @@ export function plain(value) {
 
 const refuses = ({ terms }) => terms.rules?.some(({ effect }) => effect === 'deny')
 
+const keepsLimits = (facts, { terms }) =>
+  terms.active && facts.now < terms.rules[0].until && (terms.exclusive || refuses({ terms }))
+
 function write(facts, { by, call }, id, patient, terms) {
   const before = facts.consents.get(id)
   if (before !== undefined && before.patient !== patient) return
+  const isLift = call === 'consent.liftLimits'
+  if (isLift && before?.stoppedAt === undefined) return
+  const isStop =
+    facts.protocol >= 4 &&
+    terms === undefined &&
+    !isLift &&
+    before?.terms.rules?.[0].effect === 'permit'
   const isAllowed =
     by === patient ||
     (represents(facts, patient, by) &&
-      !(before?.author === patient && refuses(before)) &&
+      (isStop || !(before?.author === patient && refuses(before))) &&
       !(facts.protocol >= 3 && facts.accounts.get(patient).suspended))
   demand(isAllowed, 'authority', () => `${call} changed the consents of another patient`)
-  if (terms === undefined) facts.consents.delete(id)
-  else facts.consents.set(id, { patient, author: by, terms, height: facts.height })
+  if (terms !== undefined) {
+    facts.consents.set(id, { id, patient, author: by, terms, height: facts.height })
+    facts.accounts.get(patient).consentedAt = facts.height
+  } else if (isStop && keepsLimits(facts, before)) before.stoppedAt ??= facts.height
+  else facts.consents.delete(id)
 }
 
 const ANYTHING = { actors: [], actions: [], localPurposes: [], labels: null, filters: [] }
@@ -52,6 +66,7 @@ const CONSENT_EFFECTS = {
   'consent.amend': (facts, sent) => write(facts, sent, sent.args.consent, sent.by, sent.args),
   'consent.revoke': (facts, sent) => write(facts, sent, sent.args.consent, sent.by),
   'consent.revokeFor': (facts, sent) => write(facts, sent, sent.args.consent, sent.args.patient),
+  'consent.liftLimits': (facts, sent) => write(facts, sent, sent.args.consent, sent.args.patient),
   'consent.direct'(facts, sent) {
     const { replaces, patient, terms } = sent.args
     write(facts, sent, replaces?.consent ?? sent.id, patient, terms)
@@ -96,7 +111,6 @@ const GOVERNANCE_EFFECTS = {
 }
 
 const EFFECTS = [
-  { 'identity.merge': (facts, { args }) => facts.merged.add(args.from).add(args.into) },
   IDENTITY_EFFECTS,
   PERSON_EFFECTS,
   CONSENT_EFFECTS,
@@ -107,7 +121,7 @@ const EFFECTS = [
 
 export class Facts {
   accounts = new Map()
-  /** Grants and directives that are not revoked. */
+  /** Grants and directives that are not revoked, and stopped sharings that keep their limits. */
   consents = new Map()
   charts = new Map()
   families = new Map()
@@ -125,6 +139,9 @@ export class Facts {
   readerKeys = new Set()
   /** The accounts that a merge has ever named. */
   merged = new Set()
+  /** By account: those that it is merged with, and the directives that an unmerge has left on it. */
+  groups = new Map()
+  kept = new Map()
 
   constructor({ v, parameters, members }, accountOf, chain) {
     this.chain = plain(chain)
@@ -175,5 +192,6 @@ export class Facts {
       () => `${sent.call} took a key that had ended`,
     )
     for (const effects of EFFECTS) effects[sent.call]?.(this, { ...sent, member: caller.member })
+    followMerges(this, sent)
   }
 }

@@ -56,10 +56,11 @@ function isGranted(facts, use, labels) {
   )
 }
 
-function isImplied(facts, use, labels) {
+function isImplied(facts, use, labels, bound) {
   const { account, purpose, localPurpose, emergency } = use
   const isOverridden =
-    isPaused(facts, use.subject) || inForce(facts, use.subject).some(({ terms }) => terms.exclusive)
+    isPaused(facts, use.subject) ||
+    inForce(facts, use.subject, bound).some(({ terms }) => terms.exclusive)
   if (isOverridden || account.kind === 'anonymous' || !isReading(use) || !isUpTo('N', labels))
     return false
   const implicit = facts.policy?.implicit
@@ -72,7 +73,8 @@ function isImplied(facts, use, labels) {
 function byConsent(facts, use, labels, bound) {
   const asked = { ...use, isDeclared: use.emergency?.isFull }
   const { isRefused, isPermitted } = rulings(facts, asked, labels, 'all', bound)
-  const hasGround = isPermitted || isGranted(facts, use, labels) || isImplied(facts, use, labels)
+  const hasGround =
+    isPermitted || isGranted(facts, use, labels) || isImplied(facts, use, labels, bound)
   return !isRefused && hasGround && policyAllows(facts, use, labels)
 }
 
@@ -182,7 +184,7 @@ export function opens(facts, asked, version, bound) {
   if (isWaiting(chartOf(facts, subject), version)) return false
   if (version.state !== 'live' || sections.some((number) => !version.sections[number])) return false
   if (version.sections[0].isInternal) return false
-  // A merge may open nothing. What it closes to others than the patient is beyond the model.
+  // The model knows only the least that a merge closes to others than the patient.
   if (bound === 'must' && facts.merged.has(subject) && requester !== subject) return false
   const all = labelsOf(version, sections)
   // One consent must cover all the labels together, which the model does not work out.

@@ -46,7 +46,7 @@ function actorFor(d, account) {
   return { kind, value: values[kind] ?? d.of(1, 1, 2) }
 }
 
-function rulesFor(s, d, account) {
+export function rulesFor(s, d, account) {
   const rules = []
   do {
     const parent = d.below(rules.length)
@@ -127,4 +127,31 @@ export const consenting = {
     const by = writerFor(s, d, subject)
     return { by, args: { seq: s.seq(by), patient: subject.id, consent: id } }
   },
+}
+
+/** A wide grant to a clinician, so that only a refusal or a limit keeps that clinician out. */
+export function grantWidely(s, d, by, account) {
+  const terms = grantTerms(s, d, { kind: 'account', value: account.id })
+  const wide = { requires: [], classes: [], confidentialityMax: 'V', purposes: ['TREAT'] }
+  s.send({ call: 'consent.grant', by, args: { seq: s.seq(by), ...terms, ...wide } })
+  lead(s, account, by, 'TREAT')
+}
+
+export const stopping = {
+  'a sharing is stopped beside a grant'(s, d) {
+    const by = patient(s, d)
+    const account = anyOf(s, d, 'clinician')
+    grantWidely(s, d, by, account)
+    const rules = [
+      ruleOf('permit', { actors: [actorFor(d, account)] }),
+      ruleOf('deny', { labels: condition(d) }),
+    ]
+    const { id } = s.send(direction(s, by, by, termsOf(rules)))
+    s.send({ call: 'consent.revoke', by, args: { seq: s.seq(by), consent: id } })
+  },
+  'consent.liftLimits': consenting['consent.revokeFor'],
+  'identity.reportClientKey': often(0.2, (s, d) => {
+    const { id, member } = anyOf(s, d, 'service')
+    return { by: s.institution(member), args: { account: id } }
+  }),
 }

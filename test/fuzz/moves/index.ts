@@ -2,7 +2,7 @@
 // other move sends its own transactions.
 import { custody, erasing, storing } from './charts.ts'
 import { compacting } from './compaction.ts'
-import { consenting } from './consent.ts'
+import { consenting, stopping } from './consent.ts'
 import { drugs } from './drugs.ts'
 import { paying, researching } from './fairness.ts'
 import { emergencies, family } from './family.ts'
@@ -50,6 +50,7 @@ export const MOVES = Object.assign(
   paying,
   researching,
   restoring,
+  stopping,
   volumes,
   ...THEMES.map(([moves]) => moves),
 )
