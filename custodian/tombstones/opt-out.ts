@@ -3,7 +3,7 @@ import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { resultOf } from '../../client/failed-call.ts'
-import { directiveCounts, listDirectives } from '../../contracts/consent/directives.ts'
+import { directiveCounts, keptLimits, listDirectives } from '../../contracts/consent/directives.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -31,16 +31,17 @@ async function choiceAt(
   const { merged = [] } = await followChartLog(client, account)
   const group = [...new Set([toHex(account), ...merged])].map(fromHex)
   const lists = await remoteState(client, 'linearizable').readEach(group, (reader, id) =>
-    listDirectives(reader, id, 0, reader.get(directiveCounts, id) ?? 0),
+    listDirectives(reader, id, 0, reader.get(directiveCounts, id) ?? 0).map((each) => ({
+      ...each,
+      holds: each.state === 'live' || reader.get(keptLimits, each.id) !== undefined,
+    })),
   )
   const optOuts = lists
     .flat()
     .filter(({ terms }) => isInForce(terms, nowMs) && isOptOut([terms], nowMs))
   if (optOuts.length === 0) return undefined
   // Her erasure goes on to revoke each directive that also permits something.
-  const isOut = optOuts.some(
-    ({ state, sinceMs }) => state === 'live' || sinceMs >= (erasedMs ?? Infinity),
-  )
+  const isOut = optOuts.some(({ holds, sinceMs }) => holds || sinceMs >= (erasedMs ?? Infinity))
   return { isOut, atMs: Math.max(...optOuts.map(({ sinceMs }) => Number(sinceMs))) }
 }
 
