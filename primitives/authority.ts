@@ -282,6 +282,7 @@ const rpc: Rows = {
 
   visit_check: OWN_NODE,
   visit_add: OWN_NODE,
+  visit_links: OWN_NODE,
   visit_rows: OWN_NODE,
 
   search_evaluate: ['author'],

@@ -1352,6 +1352,25 @@ export interface RpcStorageReceipts {
   readonly asOf: AsOf
 }
 
+export interface RpcVisitLinks {
+  readonly items: ReadonlyArray<{
+    readonly made: readonly {
+      /** account id */
+      readonly subject: string
+      /** record id */
+      readonly record: string
+      readonly version: number
+    }[]
+    readonly citers: readonly {
+      /** account id */
+      readonly subject: string
+      /** record id */
+      readonly record: string
+      readonly version: number
+    }[] | null
+  } | null>
+}
+
 export interface RpcVisitRows {
   readonly values: ReadonlyArray<string | null>
   /** of the state that was read */
@@ -2037,6 +2056,19 @@ export interface SignedMethods {
       readonly visit?: string
     }
     readonly result: RpcVisitVersions
+  }
+  /** Lists the records that were made from some versions, and the records that cite them. */
+  visit_links: {
+    readonly params: {
+      /** account id */
+      readonly subject: string
+      readonly versions: readonly {
+        /** record id */
+        readonly record: string
+        readonly version: number
+      }[]
+    }
+    readonly result: RpcVisitLinks
   }
   /** Returns the current values of a few state keys, without proofs. */
   visit_rows: {

@@ -8,7 +8,8 @@ import { getStateProofs } from '../../client/actions/get-state-proofs.ts'
 import { provenAccount } from '../../client/charts/sources.ts'
 import { concatBytes, fromHex, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { chartHead, chartRow, foldChart, historyOf } from '../../primitives/calls/chart-log.ts'
-import { visibleHeights, type ChartHead, type ChartRow } from '../../primitives/calls/chart-log.ts'
+import { visibleHeights } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
 import { consentTerms } from '../../primitives/calls/consent.ts'
 import { directiveRow } from '../../primitives/calls/directives.ts'
 import { secondHalf } from '../../primitives/calls/pack-labels.ts'
@@ -98,13 +99,10 @@ export async function chartHeadOf(
   return value && decode(chartHead, value)
 }
 
-/** The block time at which a packed version became visible. Undefined if the log lacks it. */
-export type VersionTimes = (record: Uint8Array, version: number) => number | undefined
-
-export async function versionTimes(
+export async function provenLog(
   context: GatewayContext,
   subject: Uint8Array,
-): Promise<VersionTimes> {
+): Promise<{ readonly rows: readonly ChartRow[]; readonly chart: Chart }> {
   const length = (await chartHeadOf(context, subject))?.revision ?? 0
   const keys = Array.from({ length }, (_, at) => concatBytes(ROWS, subject, u32Bytes(at)))
   const byKey = new Map<string, ChartRow>()
@@ -115,7 +113,17 @@ export async function versionTimes(
   // A second node may be behind the first, and lack the last rows.
   const end = keys.findIndex((key) => !byKey.has(toHex(key)))
   const rows = keys.slice(0, end < 0 ? length : end).map((key) => byKey.get(toHex(key))!)
-  const chart = foldChart(subject, rows)
+  return { rows, chart: foldChart(subject, rows) }
+}
+
+/** The block time at which a packed version became visible. Undefined if the log lacks it. */
+export type VersionTimes = (record: Uint8Array, version: number) => number | undefined
+
+export async function versionTimes(
+  context: GatewayContext,
+  subject: Uint8Array,
+): Promise<VersionTimes> {
+  const { rows, chart } = await provenLog(context, subject)
   const timeAt = new Map(rows.map(({ height, timeMs }) => [height, Number(timeMs)]))
   const times = visibleHeights(rows).map((height) => timeAt.get(height))
   return (record, version) => {

@@ -9,13 +9,14 @@ import { recordCount, type Reader } from '../../contracts/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { VisitPort, VisitQuestion } from '../../rpc/methods/visit.ts'
+import type { LinksQuestion, VisitPort, VisitQuestion } from '../../rpc/methods/visit.ts'
 import type { Caller } from '../../rpc/ports.ts'
-import type { VisitRows, VisitState, VisitVersions } from '../../rpc/shapes/visit.ts'
+import type { VisitLinks, VisitRows, VisitState, VisitVersions } from '../../rpc/shapes/visit.ts'
 import { isOneImport, revisionOf, rowAt } from '../charts/chart-walk.ts'
 import { mergedField, mergedForReader } from '../charts/merged-accounts.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import { finalPermit, releaseRefused, type PermitParts } from '../charts/permits.ts'
+import { versionLinks } from '../charts/version-links.ts'
 import { VisitWatch } from '../charts/visit-watch.ts'
 import { presentSources } from './chart-reader.ts'
 import type { NodeView } from './node-view.ts'
@@ -104,6 +105,12 @@ export class NodeVisits implements VisitPort {
       timeMs: timeOf(entry.position),
     }))
     return { kept, items }
+  }
+
+  async links({ subject, versions }: LinksQuestion, caller: Caller): Promise<VisitLinks> {
+    this.#requireOwnInstitution(caller)
+    const { reader } = presentSources(this.#node.parts)
+    return { items: versionLinks(reader, fromHex(subject), versions) }
   }
 
   async rows(keys: readonly string[], caller: Caller): Promise<VisitRows> {

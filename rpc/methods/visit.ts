@@ -6,9 +6,18 @@ import { fresh, FRESHNESS_ERRORS, minHeight } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
-import { accountId, auth, hexBytes, hexUpTo, oneOf, transactionId } from '../schema.ts'
-import { visitRows, visitState, visitVersions } from '../shapes/visit.ts'
-import type { VisitRows, VisitState, VisitVersions } from '../shapes/visit.ts'
+import {
+  accountId,
+  auth,
+  hexBytes,
+  hexUpTo,
+  oneOf,
+  record,
+  recordId,
+  transactionId,
+} from '../schema.ts'
+import { visitLinks, visitRows, visitState, visitVersions } from '../shapes/visit.ts'
+import type { VisitLinks, VisitRows, VisitState, VisitVersions } from '../shapes/visit.ts'
 import { callerOf } from '../signed.ts'
 
 export interface VisitQuestion {
@@ -20,9 +29,15 @@ export interface VisitQuestion {
   readonly older?: boolean
 }
 
+export interface LinksQuestion {
+  readonly subject: string
+  readonly versions: readonly { readonly record: string; readonly version: number }[]
+}
+
 export interface VisitPort {
   check(question: VisitQuestion, caller: Caller): Promise<VisitState>
   add(request: string, visit: string | undefined, caller: Caller): Promise<VisitVersions>
+  links(question: LinksQuestion, caller: Caller): Promise<VisitLinks>
   rows(keys: readonly string[], caller: Caller): Promise<VisitRows>
 }
 
@@ -99,6 +114,41 @@ const add = defineMethod({
     ports.visit.add(params.request, params.visit, callerOf(context)),
 })
 
+const links = defineMethod({
+  name: 'visit_links',
+  summary: 'Lists the records that were made from some versions, and the records that cite them.',
+  description:
+    "For the node's own institution, whose gateway applies a token's scopes to them. `items` follows the order of `versions`, and may end early. An item is null if the version or one of its records is not found. `citers` has the live versions, and is null if nothing has ever cited the record.",
+  params: {
+    subject: accountId,
+    versions: Type.Array(record({ record: recordId, version: Type.Integer({ minimum: 1 }) }), {
+      minItems: 1,
+      maxItems: 512,
+    }),
+    auth,
+  },
+  result: visitLinks,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN'],
+  examples: [
+    {
+      name: 'a message with one result',
+      params: {
+        subject: SAMPLE.patient,
+        versions: [{ record: SAMPLE.record, version: 1 }],
+        auth: SAMPLE.auth,
+      },
+      result: {
+        items: [
+          { made: [{ subject: SAMPLE.patient, record: SAMPLE.hash, version: 1 }], citers: null },
+        ],
+      },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'read',
+  handle: (ports, params, context) => ports.visit.links(params, callerOf(context)),
+})
+
 const rows = defineMethod({
   name: 'visit_rows',
   summary: 'Returns the current values of a few state keys, without proofs.',
@@ -122,4 +172,4 @@ const rows = defineMethod({
   },
 })
 
-export const visitMethods = [check, add, rows] as const
+export const visitMethods = [check, add, links, rows] as const

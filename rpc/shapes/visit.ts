@@ -1,7 +1,7 @@
 /** Results of the `visit` methods. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
-import { hexBytes, nullable, record, recordId, timeMs } from '../schema.ts'
+import { accountId, hexBytes, nullable, record, recordId, timeMs } from '../schema.ts'
 import { chartRecords } from './chart-reader.ts'
 import { mergedAccounts } from './merge.ts'
 
@@ -20,6 +20,14 @@ export const visitVersions = record({
   items: Type.Array(record({ record: recordId, version: Type.Integer({ minimum: 1 }), timeMs })),
 })
 export type VisitVersions = Static<typeof visitVersions>
+
+const linked = Type.Array(
+  record({ subject: accountId, record: recordId, version: Type.Integer({ minimum: 1 }) }),
+)
+export const visitLinks = record({
+  items: Type.Array(nullable(record({ made: linked, citers: nullable(linked) }))),
+})
+export type VisitLinks = Static<typeof visitLinks>
 
 export const visitRows = record({
   values: Type.Array(nullable(Type.String({ description: 'hex; null if there is no row' }))),

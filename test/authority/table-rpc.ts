@@ -150,6 +150,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('volume_next', sent.volume_next)
   yield rpc('visit_check', { reader: toHex(doctor.id), subject, purpose: 'TREAT' })
   yield rpc('visit_add', { request })
+  yield rpc('visit_links', { subject: random(), versions: [{ record: random(), version: 1 }] })
   yield rpc('visit_rows', { keys: [random()] })
   yield rpc('access_audit', { subject })
   yield rpc('access_explain', { request })

@@ -3,8 +3,10 @@ import { hash, randomUUID } from 'node:crypto'
 import t from 'tap'
 import { mergeAccounts } from '../../client/actions/merges.ts'
 import * as stele from '../../client/index.ts'
-import { approveAppAsPatient } from '../../client/portal/index.ts'
+import { approveAppAsPatient, ordinaryResources } from '../../client/portal/index.ts'
+import { linkFinder } from '../../gateway/fhir/read/ledger-links.ts'
 import { provenanceId } from '../../gateway/fhir/us-core/provenance.ts'
+import { eventually } from '../helpers/dev.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { newPerson } from '../portal/apps/scene.ts'
@@ -246,6 +248,139 @@ await t.test("a bundle's label closes the copy from the catalogue", LONG, async 
   t.same([await count(), await count(staff)], [1, 0])
   await ok('DELETE', reference)
 })
+
+await t.test('scopes follow links, also at another hospital', LONG, async (t) => {
+  const vera = await newPatient('S-404')
+  const { id, subject } = vera
+  const shared = { ...terms, grantee: { member: 2 } }
+  const { consent } = await stele.grantConsent(vera.client, shared, vera.wallet.tags(0))
+  const oru = [
+    `MSH|^~\\&|LAB|WARD|STELE|WARD|20240301090000+0000||ORU^R01|${randomUUID()}|P|2.5.1`,
+    `PID|1||S-404^^^&${system.slice(9)}&UUID^MR||Szendrey^Ilka||19481003`,
+    'OBR|1||F-404|2951-2^Sodium^LN|||20240301080000+0000||||||||||||||||||F',
+    'OBX|1|NM|2951-2^Sodium^LN||141|mmol/L|||||F',
+  ].join('\r')
+  await ok('POST', '$ingest', oru, { 'content-type': 'x-application/hl7-v2+er7' })
+  const namesIn = ({ entry = [] }) => entry.map(({ resource }) => nameOf(resource)).sort()
+  const [message] = namesIn(await ok('GET', `DocumentReference?patient=${id}`))
+  const upload = async (text) =>
+    nameOf(await ok('POST', 'Binary', text, { 'content-type': 'text/plain' }))
+  const letter = await create(
+    note({ subject, content: [{ attachment: { url: await upload('Walks well.') } }] }),
+  )
+  await create(
+    result({
+      resourceType: 'DiagnosticReport',
+      subject,
+      presentedForm: [{ url: await upload('Sodium 141') }],
+    }),
+  )
+  // Only the uploader knows a file by the id of its upload.
+  const stored = (await net.fhir(2, 'GET', `Binary?patient=${id}`)).json.entry
+  const [file, printout] = ['Walks well.', 'Sodium 141'].map((text) =>
+    nameOf(stored.find(({ resource }) => resource.data === btoa(text)).resource),
+  )
+
+  const away = await registerClient(net, 2, { role: 'physician' })
+  const scopeOf = (level, ...more) =>
+    ['Patient.rs', 'Provenance.rs', 'DocumentReference.rs', 'Binary.rs', ...more]
+      .map((each) => `${level}/${each}`)
+      .join(' ')
+  const withResults = (query) =>
+    away.signIn(
+      scopeOf('system', 'DiagnosticReport.rs', 'ServiceRequest.rs', `Observation.rs${query}`),
+    )
+  const narrow = await away.signIn(scopeOf('system'))
+  const wide = await withResults('')
+  const all = [message, printout, letter, file]
+  for (const [member, token, open] of [
+    [1, await connect(vera, scopeOf('patient')), [letter, file]],
+    [2, wide, all],
+    [2, narrow, [letter, file]],
+    [2, await withResults('?code=2951-2'), all],
+    [2, await withResults('?code=2823-3'), [printout, letter, file]],
+  ]) {
+    const ask = (path) => net.fhir(member, 'GET', path, undefined, token)
+    for (const name of all) {
+      const derived = `Provenance/${provenanceId({ record: recordOf(name), version: 1 })}`
+      for (const path of [name, `${name}/_history/1`, `${name}/_history`, derived])
+        t.equal((await ask(path)).status, open.includes(name) ? 200 : 404, path)
+    }
+    const documents = open.filter((name) => name.startsWith('Doc'))
+    t.equal(
+      (await ask(`DocumentReference?patient=${id}&_summary=count`)).json.total,
+      documents.length,
+    )
+    for (const [path, expected] of [
+      [`Patient/${id}/$everything`, open],
+      [`DocumentReference/$docref?patient=${id}`, documents],
+      [`Patient?_id=${id}&_revinclude=DocumentReference:subject`, documents],
+    ]) {
+      const names = namesIn((await ask(path)).json).filter((name) => all.includes(name))
+      t.same(names, expected.toSorted(), path)
+    }
+  }
+
+  const exportAs = async (token) => {
+    const path = `Patient/$export?patient=Patient/${id}&_type=DocumentReference`
+    const { headers } = await net.fhir(2, 'GET', path, undefined, {
+      ...token,
+      prefer: 'respond-async',
+    })
+    const poll = () => net.fhir(2, 'GET', headers.get('content-location'), undefined, token)
+    const { json } = await eventually(poll, ({ status }) => status !== 202)
+    return async (reader) => {
+      const { text } = await net.fhir(2, 'GET', json.output[0].url, undefined, reader)
+      return all.filter((name) => text.includes(`"id":"${name.slice(-64)}"`))
+    }
+  }
+  const download = await exportAs(wide)
+  t.same(await download(wide), all)
+  t.same(await download(narrow), [letter, file])
+  t.same(await (await exportAs(narrow))(wide), [letter, file])
+
+  const institution = net.institution(2)
+  const versions = all.map((name) => ({ record: name.slice(-64), version: 1 }))
+  const withoutOwnNode = { institution, service: () => ({ ask: async () => undefined }) }
+  const told = await institution.client.callSigned('visit_links', { subject: id, versions })
+  t.same(await linkFinder(withoutOwnNode)(id, versions), told.items, 'proofs give the same links')
+
+  const second = await create(note({ subject, content: [{ attachment: { url: printout } }] }))
+  const files = async () =>
+    namesIn((await net.fhir(2, 'GET', `Binary?patient=${id}`, undefined, narrow)).json)
+  t.same(await files(), [file, printout].sort())
+  await ok('DELETE', second)
+  t.same(await files(), [file], 'a visit loses a file with its last citer within the scopes')
+  const [sodium] = namesIn(await ok('GET', `Observation?patient=${id}&code=2951-2`))
+  await ok('DELETE', sodium)
+  t.same(await download(wide), [printout, letter, file], 'an earlier export loses the message')
+  await stele.revokeConsent(vera.client, consent)
+  await away.remove()
+})
+
+await t.test(
+  "a health link's ordinary records lack the drug of a sensitive order",
+  LONG,
+  async (t) => {
+    const reference = await create({ resourceType: 'Medication', code: { text: 'Ibuprofen' } })
+    const order = { status: 'active', intent: 'order', subject, medicationReference: { reference } }
+    const name = await create({ resourceType: 'MedicationRequest', ...order })
+    const drugs = async () => {
+      const input = {
+        subject: recordOf(ilka.id),
+        purpose: 'PATRQT',
+        details: { who: 'Ilka', device: 'phone', reason: '' },
+      }
+      const { resources } = await stele.readChart(ilka.client, input)
+      const ordinary = await ordinaryResources([ilka.client], resources)
+      return ordinary.filter(({ descriptor }) => descriptor.resourceType === 'Medication').length
+    }
+    t.equal(await drugs(), 1)
+    await ok('PATCH', name, [{ op: 'add', path: '/meta', value: meta }], PATCH)
+    t.equal(await drugs(), 0)
+    await ok('DELETE', reference)
+  },
+)
 
 await t.test('leaves the shared gateway as it was', LONG, async () => {
   await stele.revokeConsent(ilka.client, consent)

@@ -2,6 +2,7 @@
 import { errorCode } from '../../../primitives/error.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { Reading } from '../read/reading.ts'
 import { permittedVersions, readableCharts, versionKey } from '../readable.ts'
 
 /** The most records that one `custody_readable` call names. */
@@ -33,4 +34,24 @@ export async function stillPermitted(
     return permittedVersions(context, caller, subject)
   }
   return permitted
+}
+
+/**
+ * Those of the permitted versions that links close to the token of the download. It may have fewer
+ * scopes than the token of the kick-off, and a file may have lost its only citer within them.
+ */
+export async function outsideScopes(
+  context: GatewayContext,
+  caller: Caller,
+  subject: string,
+  keys: readonly string[],
+): Promise<Set<string>> {
+  const reading = new Reading(context, caller)
+  const versions = keys.map((key) => {
+    const [record, version] = key.split('/')
+    return { subject, record: record!, version: Number(version) }
+  })
+  const withheld = (await reading.scopeLinks?.withheld(versions)) ?? new Set<string>()
+  reading.requireSettled()
+  return withheld
 }

@@ -10,6 +10,7 @@ import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { locate } from '../locate.ts'
 import { streamEverything } from '../interactions/everything.ts'
 import { Reading } from '../read/reading.ts'
+import { mayHaveLinks } from '../read/scope-links.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf, readableCharts, versionKey } from '../readable.ts'
 import { binaryAsDocument } from './binary.ts'
@@ -61,11 +62,13 @@ export async function runExport(context: GatewayContext, run: Run): Promise<void
       const mayRetry = attempts++ < RETRY_PAUSES_MS.length
       for await (const batch of readPatient(context, run, subject, found, mayRetry)) {
         signal.throwIfAborted()
-        for (const { type, id, json, record, version, subject: home } of batch) {
+        for (const { type, id, json, record, version, timeMs, subject: home } of batch) {
           const key = versionKey(record, version)
           if (written.has(key)) continue
           const tie = toHex(home) === subject ? { version: key } : { shared: id }
-          await spool.add(type, { text: JSON.stringify(json), subject, ...tie })
+          // Only a packed version has a time, and only such a version has links.
+          const links = mayHaveLinks(type) && timeMs !== undefined && { mayHaveLinks: true }
+          await spool.add(type, { text: JSON.stringify(json), subject, ...tie, ...links })
           written.add(key)
         }
       }

@@ -5,7 +5,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import type { Ended } from '../../core/lifetime.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
-import { stillPermitted } from './recheck.ts'
+import { outsideScopes, stillPermitted } from './recheck.ts'
 
 const PART_CHARACTERS = 1024 * 1024
 /** A part ends with the line that fills it, and one resource may be very large. */
@@ -21,6 +21,8 @@ export interface Line {
   readonly version?: string
   /** The id of a directory resource, which many patients may cite. */
   readonly shared?: string
+  /** It may be an original, a file or a drug, so the scopes for other records count too. */
+  readonly mayHaveLinks?: boolean
 }
 
 /** `parts` has the type of each part, by its number. */
@@ -131,6 +133,12 @@ export async function* download(
               own.map(({ version }) => version),
             )
       if (permitted?.size === 0) continue
+      const linked = own.flatMap(({ mayHaveLinks, version = '' }) =>
+        mayHaveLinks && permitted?.has(version) ? version : [],
+      )
+      if (linked.length > 0)
+        for (const key of await outsideScopes(context, caller, subject!, linked))
+          permitted!.delete(key)
       let text = ''
       for (const { text: json, version, shared } of own) {
         if (version !== undefined && permitted?.has(version) !== true) continue

@@ -1,4 +1,10 @@
-/** What one request may see of one chart: what its caller's visit holds, and what new permits open. */
+/**
+ * What one request may see of one chart: what its caller's visit holds, and what new permits open.
+ *
+ * Three limits apply, in this order: the ledger's decision, a granular scope's query, and the links
+ * to records outside the token's scopes. A visit holds all that the ledger permits, so `listing`,
+ * `open` and `version` apply the other two for each request. No content leaves in any other way.
+ */
 import { LRUCache } from 'lru-cache'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -11,8 +17,10 @@ import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
 import { readableAccountsOf } from '../readable.ts'
 import { decisionsFor, inPackOrder, Listing, type Row, type Wanted } from './listing.ts'
-import { collect, DECISIONS_AT_ONCE, Permits, type Opened, type Permitted } from './permits.ts'
+import { collect, DECISIONS_AT_ONCE, Permits, unavailable } from './permits.ts'
+import type { Opened, Permitted } from './permits.ts'
 import { Names, type Target } from './references.ts'
+import type { ScopeLinks, UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
 import { visitName, Visits, type Visit } from './visits.ts'
 
@@ -33,6 +41,7 @@ interface ChartOptions {
   /** It is empty, and the ledger is not asked. */
   readonly isClosed: boolean
   readonly filter: ScopeFilter | undefined
+  readonly links: ScopeLinks | undefined
   readonly mark: (served: Served) => Promise<void>
   /** Throws, unless the answer will state the gap. */
   readonly onFailure: (error: unknown) => undefined
@@ -52,7 +61,7 @@ interface Checked {
 const gapsIn = (pages: readonly Permitted[]): [id: string, code: string][] =>
   pages.flatMap(({ missing = [] }) => missing).map(({ record, code }) => [toHex(record), code])
 
-export class Chart {
+export class Chart implements UnlinkedChart {
   readonly subject: Uint8Array
   readonly hex: string
   /** The permitted records that could not be read, each with its error code. */
@@ -75,6 +84,7 @@ export class Chart {
   #hasFailed = false
   #checked: Promise<Checked> | undefined
   #checkedWithOlder: Promise<Checked> | undefined
+  #unlinked: Promise<Record<'permitted' | 'inScope', Listing>> | undefined
   #listing: Promise<Listing> | undefined
 
   constructor(context: GatewayContext, caller: Caller, subject: Uint8Array, options: ChartOptions) {
@@ -92,6 +102,10 @@ export class Chart {
     return this.#listing !== undefined
   }
 
+  get isUnsettled(): boolean {
+    return this.#hasFailed || [...this.missing.values()].some((code) => code !== RECORD_LOST)
+  }
+
   /** The patient's accounts that the caller may open, the survivor first; or else only this one. */
   async accounts(): Promise<readonly string[]> {
     const { accounts } = await (this.#checked ?? this.#checkToList())
@@ -103,7 +117,31 @@ export class Chart {
    * records are opened whole by the same decisions.
    */
   listing(bodies = 0): Promise<Listing> {
-    return (this.#listing ??= this.#list('listed', bodies).then((all) => this.#inScope(all)))
+    return (this.#listing ??= this.#listUnlinked(bodies).then(
+      ({ permitted, inScope }) =>
+        this.#options.links?.narrow(this.hex, permitted, inScope) ?? inScope,
+    ))
+  }
+
+  /** It uses a listing if there is one, and otherwise asks only for what the visit lacks. */
+  async rowsInScope(ids: readonly string[]): Promise<Row[]> {
+    const visit = await this.#visit()
+    if (this.#unlinked ?? visit?.listed) {
+      const { inScope } = await this.#listUnlinked(0)
+      return ids.flatMap((id) => inScope.byId.get(id) ?? [])
+    }
+    const known = ids.flatMap((id) => this.#known(visit, id)?.row ?? [])
+    const wanted = ids
+      .filter((id) => !this.#known(visit, id))
+      .map((id) => ({ id, record: fromHex(id) }))
+    const pages = (await this.#unlessDown(this.#named(undefined, wanted, 'descriptor'))) ?? []
+    const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
+    return [...(await this.#inScope(new Listing(known.concat(fetched)))).rows]
+  }
+
+  async isVersionInScope(id: string, version: number): Promise<boolean> {
+    const read = this.#version(fromHex(id), version).then((item) => item && this.#serve(item))
+    return (await this.#unlessFailed(id, read)) !== undefined
   }
 
   /** The rows of the permitted ones among these records. */
@@ -165,21 +203,44 @@ export class Chart {
 
   /** Version 0 is the newest. */
   async version(record: Uint8Array, version: number): Promise<Served | undefined> {
-    const visit = await this.#visit()
-    const known = this.#known(visit, toHex(record))
-    if (known && [0, known.row.version].includes(version)) return this.#serve(known)
-    const asOf = visit?.seen ?? 0
-    const found = await this.#permits?.single(visit?.id, record, version)
-    if (found && version === 0) this.#keep(visit, asOf, [found])
-    return found && this.#serve(found.items[0]!)
+    const found = await this.#version(record, version)
+    if (found === undefined) return undefined
+    const [item] = await this.#withinLinks([found])
+    if (item === undefined && this.isUnsettled) throw unavailable('a linked record did not open')
+    return item && this.#serve(item)
   }
 
   /** The newest versions of the permitted ones, in batches of bounded size and in no order. */
-  async *open(wanted: readonly Wanted[]): AsyncGenerator<Served[]> {
+  open(wanted: readonly Wanted[]): AsyncGenerator<Served[]> {
+    return this.#batches(wanted, async (part) => this.#withinLinks(await this.#bodies(part)))
+  }
+
+  async #withinLinks(items: Opened[]): Promise<Opened[]> {
+    const withheld = await this.#options.links?.withheldRows(
+      this.hex,
+      items.map(({ row }) => row),
+    )
+    return withheld?.size ? items.filter(({ row }) => !withheld.has(row.id)) : items
+  }
+
+  async #version(record: Uint8Array, version: number): Promise<Opened | undefined> {
+    const visit = await this.#visit()
+    const known = this.#known(visit, toHex(record))
+    if (known && [0, known.row.version].includes(version)) return known
+    const asOf = visit?.seen ?? 0
+    const found = await this.#permits?.single(visit?.id, record, version)
+    if (found && version === 0) this.#keep(visit, asOf, [found])
+    return found?.items[0]
+  }
+
+  async *#batches(
+    wanted: readonly Wanted[],
+    fetch: (part: readonly Wanted[]) => Promise<Opened[]>,
+  ): AsyncGenerator<Served[]> {
     const byPack = inPackOrder(wanted)
     for (let at = 0; at < byPack.length; at += PAGE_LIMITS.entriesMax) {
       const part = byPack.slice(at, at + PAGE_LIMITS.entriesMax)
-      const items = (await this.#unlessDown(this.#bodies(part))) ?? []
+      const items = (await this.#unlessDown(fetch(part))) ?? []
       while (items.length > 0) {
         const batch: Served[] = []
         for (let bytes = 0; bytes < BATCH_BYTES && items.length > 0;) {
@@ -199,6 +260,13 @@ export class Chart {
     await this.#unlessDown(this.#bodies(inPackOrder(wanted.filter(({ format }) => format !== 1))))
   }
 
+  #listUnlinked(bodies: number): Promise<Record<'permitted' | 'inScope', Listing>> {
+    return (this.#unlinked ??= this.#list('listed', bodies).then(async (permitted) => ({
+      permitted,
+      inScope: await this.#inScope(permitted),
+    })))
+  }
+
   /** Only bodies show what a granular scope asks about. A visit remembers the verdicts. */
   async #inScope(all: Listing): Promise<Listing> {
     const { filter } = this.#options
@@ -206,7 +274,7 @@ export class Chart {
     if (limited.size === 0) return all
     const verdicts = await this.memo<boolean>('scopes')
     const due = [...limited].filter((row) => !verdicts.has(row))
-    for await (const batch of this.open(due))
+    for await (const batch of this.#batches(due, (part) => this.#bodies(part)))
       for (const { record } of batch) verdicts.set(all.byId.get(toHex(record))!, true)
     for (const row of due)
       if (this.#outOfScope.has(`${row.id}/${row.version}`)) verdicts.set(row, false)

@@ -19,6 +19,7 @@ import { isLedgerId, prefixOf } from '../ids.ts'
 import { enrollerOf } from '../ledger.ts'
 import { locate } from '../locate.ts'
 import { Chart, type ScopeFilter } from './chart.ts'
+import { linkFinder } from './ledger-links.ts'
 import { onePatient, patientAt } from './merged.ts'
 import { unavailable } from './permits.ts'
 import {
@@ -29,6 +30,7 @@ import {
   type Reference,
 } from './references.ts'
 import { Resolver, type Open } from './resolve.ts'
+import { ScopeLinks } from './scope-links.ts'
 import type { Served } from './served.ts'
 import { markSource, sourceOf } from './sources.ts'
 
@@ -49,6 +51,8 @@ export class Reading {
   readonly context: GatewayContext
   readonly caller: Caller
   readonly filter: ScopeFilter | undefined
+  /** Undefined for a token that may read everything. */
+  readonly scopeLinks: ScopeLinks | undefined
   readonly #charts = new Map<string, Chart>()
   readonly #issues: OutcomeIssue[] = []
   /** The references of each linked resource, as `Type/id` on the ledger. */
@@ -82,6 +86,12 @@ export class Reading {
     this.#isVisit = isVisit
     this.context = context
     this.caller = caller
+    this.scopeLinks = ScopeLinks.of({
+      allows: (type) => caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's'),
+      limits: (type) => filter?.limits(type) === true,
+      findLinks: linkFinder(context),
+      chart: (subject) => this.chart(fromHex(subject)),
+    })
     // An application's token names the patient by her id on the ledger.
     const hasAliases = caller.grant.connection === undefined
     this.#aliasOf = hasAliases ? context.service(Aliases).reader(caller) : async () => undefined
@@ -298,6 +308,7 @@ export class Reading {
       isVisit: this.#isVisit,
       isClosed: this.#isClosed(subject),
       filter,
+      links: this.scopeLinks,
       mark: async ({ json }) => {
         if (this.#joined.size > 0) markSource(json, await sourceOf(context, subject))
       },

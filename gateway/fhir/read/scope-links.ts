@@ -1,0 +1,164 @@
+/**
+ * Applies the links between records to a token's scopes, as the ledger applies them to consents:
+ *
+ * - An original is served only if the token may read every record that was made from it.
+ * - A file or a drug that records cite is served only if the token may read one of them.
+ *
+ * The ledger knows the links, but not the types of records. Those come from descriptors that the
+ * caller's own permits open. A record that does not open counts as outside the scopes.
+ */
+import { CITED_TYPES, ORIGINAL_TYPES } from '../../../interop/fhir/originals.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { LINK_DEPTH_MAX, type VersionName } from '../../../primitives/calls/link-needs.ts'
+import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
+import { versionKey } from '../readable.ts'
+import type { LinkFinder } from './ledger-links.ts'
+import { Listing, type Row } from './listing.ts'
+import { DECISIONS_AT_ONCE } from './permits.ts'
+
+/** A drug may have thousands of doses. One citer is tried first, and then this many times more. */
+const CITERS_GROWTH = 32
+
+export const mayHaveLinks = (type: string): boolean =>
+  ORIGINAL_TYPES.has(type) || CITED_TYPES.has(type)
+
+/** One chart as the ledger and the granular scopes leave it, before any link counts for scopes. */
+export interface UnlinkedChart {
+  /** The rows of those among the records whose newest versions are left. */
+  rowsInScope(ids: readonly string[]): Promise<Row[]>
+  isVersionInScope(id: string, version: number): Promise<boolean>
+  /** Whether something that is permitted did not open, and may open at the next try. */
+  readonly isUnsettled: boolean
+}
+
+export interface ScopeParts {
+  /** Whether the token may read at least some resources of the type. */
+  allows(type: string): boolean
+  /** Whether a granular scope leaves only some of them. */
+  limits(type: string): boolean
+  readonly findLinks: LinkFinder
+  chart(subject: string): UnlinkedChart
+}
+
+/**
+ * What the last token's scopes left of each listing. A visit replaces its listing whenever one of the
+ * permitted records changes or closes, so the result holds as long as the listing does. Tokens with
+ * different queries never share a visit.
+ */
+const narrowed = new WeakMap<Listing, { readonly types: string; readonly open: Set<string> }>()
+
+const keyOf = ({ record, version }: VersionName): string => versionKey(record, version)
+const typeOf = ({ descriptor }: Row): string => descriptor.resourceType ?? 'DocumentReference'
+const bySubject = (versions: readonly VersionName[]): Map<string, VersionName[]> =>
+  Map.groupBy(new Map(versions.map((each) => [keyOf(each), each])).values(), (each) => each.subject)
+
+/** It belongs to one request. */
+export class ScopeLinks {
+  readonly #parts: ScopeParts
+  /** By `versionKey`. */
+  readonly #verdicts = new Map<string, boolean>()
+  /** The charts that have links into a merged account, whose changes their visits do not follow. */
+  readonly #crossing = new Set<string>()
+
+  private constructor(parts: ScopeParts) {
+    this.#parts = parts
+  }
+
+  /** Undefined for a token that may read everything. The ledger's decision is all that it needs. */
+  static of(parts: ScopeParts): ScopeLinks | undefined {
+    const isWhole = RESOURCE_TYPES.every((type) => parts.allows(type) && !parts.limits(type))
+    return isWhole ? undefined : new ScopeLinks(parts)
+  }
+
+  /** The `versionKey` of each of these permitted, packed versions that its links close. */
+  async withheld(versions: readonly VersionName[]): Promise<Set<string>> {
+    const due = versions.filter((each) => !this.#verdicts.has(keyOf(each)))
+    const open = await this.#openByLinks(due, 0)
+    for (const key of due.map(keyOf)) this.#verdicts.set(key, open.has(key))
+    return new Set(versions.map(keyOf).filter((key) => !this.#verdicts.get(key)))
+  }
+
+  /** As `withheld`, for any permitted rows of one chart. It returns their ids. */
+  async withheldRows(subject: string, rows: readonly Row[]): Promise<Set<string>> {
+    const versions = this.#linkable(subject, rows)
+    const closed = await this.withheld(versions)
+    return new Set(versions.filter((each) => closed.has(keyOf(each))).map(({ record }) => record))
+  }
+
+  /** `inScope` without what links close. It is what granular scopes have left of `permitted`. */
+  async narrow(subject: string, permitted: Listing, inScope: Listing): Promise<Listing> {
+    const types = String(RESOURCE_TYPES.filter((type) => this.#parts.allows(type)))
+    const versions = this.#linkable(subject, inScope.ofTypes([...ORIGINAL_TYPES, ...CITED_TYPES]))
+    const known = narrowed.get(permitted)
+    // This request's earlier verdicts may be older than the listing, so they are not used.
+    const open = known?.types === types ? known.open : await this.#openByLinks(versions, 0)
+    if (!this.#crossing.has(subject) && !this.#parts.chart(subject).isUnsettled)
+      narrowed.set(permitted, { types, open })
+    const closed = new Set<string>()
+    for (const each of versions) {
+      const isOpen = open.has(keyOf(each))
+      this.#verdicts.set(keyOf(each), isOpen)
+      if (!isOpen) closed.add(each.record)
+    }
+    if (closed.size === 0) return inScope
+    return new Listing(inScope.rows.filter(({ id }) => !closed.has(id)))
+  }
+
+  /** Format 1 has no links. A type that the token may not read is refused where it is asked for. */
+  #linkable(subject: string, rows: readonly Row[]): VersionName[] {
+    return rows
+      .filter((row) => row.format !== 1 && mayHaveLinks(typeOf(row)))
+      .filter((row) => this.#parts.allows(typeOf(row)))
+      .map(({ id, version }) => ({ subject, record: id, version }))
+  }
+
+  /** The keys of the versions that their links leave open. All are judged together, to share decisions. */
+  async #openByLinks(versions: readonly VersionName[], depth: number): Promise<Set<string>> {
+    const open = new Set<string>()
+    if (depth > LINK_DEPTH_MAX) return open
+    for (const [subject, own] of bySubject(versions)) {
+      const found = await this.#parts.findLinks(subject, own)
+      const all = found.flatMap((needs, at) => (needs ? { ...needs, key: keyOf(own[at]!) } : []))
+      const records = all.flatMap(({ made }) => made)
+      const linked = records.concat(all.flatMap(({ citers }) => citers ?? []))
+      if (linked.some((each) => each.subject !== subject)) this.#crossing.add(subject)
+
+      const readable = await this.#readable(records, 'made', depth)
+      let waiting = all.filter(({ made }) => made.every((each) => readable.has(keyOf(each))))
+      for (let from = 0, to = 1; waiting.length > 0; from = to, to *= CITERS_GROWTH) {
+        const tried = waiting.flatMap(({ citers }) => citers?.slice(from, to) ?? [])
+        const citing = await this.#readable(tried, 'citer', depth)
+        for (const { key, citers } of waiting)
+          if (citers?.some((each) => citing.has(keyOf(each))) ?? true) open.add(key)
+        waiting = waiting.filter(({ key, citers }) => !open.has(key) && citers!.length > to)
+      }
+    }
+    return open
+  }
+
+  /** The keys of the versions that the token may read, together with the newest of their records. */
+  async #readable(
+    versions: readonly VersionName[],
+    role: 'made' | 'citer',
+    depth: number,
+  ): Promise<Set<string>> {
+    const plain: string[] = []
+    const linked: VersionName[] = []
+    for (const [subject, own] of bySubject(versions)) {
+      const chart = this.#parts.chart(subject)
+      const ids = [...new Set(own.map(({ record }) => record))]
+      const rows = new Map((await chart.rowsInScope(ids)).map((row) => [row.id, row]))
+      await forEachBounded(own, DECISIONS_AT_ONCE, async (each) => {
+        const row = rows.get(each.record)
+        if (row === undefined || !this.#parts.allows(typeOf(row))) return
+        // The ledger has judged the earlier versions behind an original, but not every citer.
+        const isSettled =
+          row.version === each.version || (role === 'made' && !this.#parts.limits(typeOf(row)))
+        if (!isSettled && !(await chart.isVersionInScope(each.record, each.version))) return
+        if (mayHaveLinks(typeOf(row))) linked.push(each)
+        else plain.push(keyOf(each))
+      })
+    }
+    return new Set([...plain, ...(await this.#openByLinks(linked, depth + 1))])
+  }
+}
