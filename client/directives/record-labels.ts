@@ -6,12 +6,17 @@ import type { Labelled, RuleUse } from '../../primitives/calls/directive-matcher
 import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
 import type { CoarseClass } from '../../primitives/calls/labels.ts'
 import { encodeFlags, isInternal } from '../../primitives/calls/pack-labels.ts'
+import { linkedFold, type Linked } from '../../primitives/calls/record-links.ts'
 import { getChartLog } from '../actions/get-chart-log.ts'
 import type { Client } from '../create-client.ts'
 import { collectPages } from '../pages.ts'
 import type { PatientAccount } from './stored.ts'
 
-export type RecordLabels = Labelled & { readonly version: number }
+export interface RecordLabels extends Labelled {
+  readonly version: number
+  /** Absent in format 1, which has no links. */
+  readonly linked?: Linked
+}
 
 /** Of each live record's newest version, by record id in hex. It makes no access request. */
 export async function recordLabels(
@@ -33,9 +38,12 @@ export async function recordLabels(
     const lists = { tags, keys: [], flags: [encodeFlags(own)], indexes: [[...tags.keys()]] }
     found.set(record, { labels: { kinds: ['type'], ...lists }, at: 0, version })
   }
+  const fold = linkedFold(chart)
   for (const entry of chart.entries) {
+    const { labels, at, version } = entry
     const record = toHex(recordIdOf(chart, entry))
-    if (entry.state === 'live' && !isInternal(flagsOf(entry))) found.set(record, entry)
+    if (entry.state === 'live' && !isInternal(flagsOf(entry)))
+      found.set(record, { labels, at, version, linked: { chart: fold, entry } })
     else found.delete(record)
   }
   return found

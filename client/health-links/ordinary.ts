@@ -1,12 +1,21 @@
 /** Tells a patient's ordinary records from her sensitive ones, by the ledger's present labels. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { passesWithLinks } from '../../primitives/calls/link-needs.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import type { MergedCharts } from '../../primitives/calls/record-links.ts'
 import type { ChartResource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { recordLabels } from '../directives/record-labels.ts'
 
-/** Each client signs as one of her accounts. A record whose label none can see counts as sensitive. */
+const isOrdinary = ({ labels, at }: Labelled): boolean =>
+  isWithinConfidentiality(decodeFlags(labels.flags[at]!).confidentiality, 'N')
+
+/**
+ * Each client signs as one of her accounts. A record whose label none can see counts as sensitive.
+ * So does the original of a sensitive record, and a file or drug that only such records cite.
+ */
 export async function ordinaryResources(
   clients: readonly Client[],
   resources: readonly ChartResource[],
@@ -21,9 +30,11 @@ export async function ordinaryResources(
     }),
   )
   const byRecord = new Map(lists.flat())
+  const charts = new Set(lists.flat().flatMap(([, { linked }]) => linked?.chart ?? []))
+  const others: MergedCharts = (own) => [...charts].filter((each) => each !== own)
   return resources.filter(({ record, version }) => {
     const found = byRecord.get(toHex(record))
     if (found?.version !== version) return false
-    return isWithinConfidentiality(decodeFlags(found.labels.flags[found.at]!).confidentiality, 'N')
+    return found.linked ? passesWithLinks(found.linked, others, isOrdinary) : isOrdinary(found)
   })
 }
