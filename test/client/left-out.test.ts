@@ -9,15 +9,19 @@ import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { compileSharing, includedAt } from '../../client/portal/sharing/choices.ts'
 import { findLeftOut } from '../../client/portal/sharing/left-out.ts'
+import { readChart } from '../../contracts/charts/read.ts'
 import { resourceEntry } from '../../institution/resource-entry.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { originalMark } from '../../primitives/calls/link-tags.ts'
+import { firstHalf, LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import { linkedFold } from '../../primitives/calls/record-links.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { ConsentWorld } from '../helpers/consent-world.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
-function scene(bytes) {
+/** `made` gives the places of the records that were made from the last resource. */
+function scene(bytes, made = []) {
   const world = new ConsentWorld()
   const [tags, nowMs, patient] = [
     createTagDictionary(world.fresh()),
@@ -29,6 +33,8 @@ function scene(bytes) {
     name: `${at} ${each.id}`,
     record: world.recordId(`${at} ${each.id}`),
   }))
+  const keys = made.map((at) => firstHalf(entries[at].record))
+  if (keys.length > 0) entries.at(-1).tags.push(originalMark(keys.length), ...keys)
   const labels = packLabelsOf(entries, LABEL_KINDS, { bytes: (length) => world.fresh(length) })
   world.store(
     entries.map(({ name }) => name),
@@ -43,12 +49,16 @@ function scene(bytes) {
     bytes: content,
   }))
   const { account } = world.doctor
+  const chart = linkedFold(readChart(world.reader, patient))
+  const linkedOf = (record) => ({ chart, entry: chart.versionAt(firstHalf(record), 0) })
   const own = {
     patient,
     tags,
     others: [],
     requester: { account, member: 2, groups: [] },
-    labels: new Map(entries.map(({ record }, at) => [toHex(record), { labels, at }])),
+    labels: new Map(
+      entries.map(({ record }, at) => [toHex(record), { labels, at, linked: linkedOf(record) }]),
+    ),
   }
   const ordinary = {
     grantee: { account },
@@ -120,6 +130,13 @@ t.test('including a thing opens exactly its records, under any choices', async (
         for (const thing of leftOut(choices))
           t.same(opened(choices, [thing]).sort(), [...before, ...thing.records].sort())
       }
+})
+
+t.test('an original is included with its closed records, and she is told', async (t) => {
+  const original = { resourceType: 'DocumentReference', id: 'o', description: 'HIV clinic' }
+  const { leftOut, opened } = scene(bundle(coded('Condition', 'c', 'HIV infection'), original), [0])
+  t.same(leftOut()[0].alsoOpens, ['HIV infection'])
+  t.equal(opened({}, leftOut()).length, 2)
 })
 
 t.test('what cannot be included alone is said so', async (t) => {

@@ -1,7 +1,9 @@
 /** Finds the allergies, current medicines and documents that a sharing would leave out. */
 import { toHex } from '../../../primitives/bytes.ts'
+import { recordIdOf } from '../../../primitives/calls/chart-log.ts'
 import type { RuleUse } from '../../../primitives/calls/directive-matcher.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
+import { madeFrom } from '../../../primitives/calls/record-links.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 import type { ChartResource } from '../../charts/types.ts'
@@ -24,7 +26,7 @@ export interface LeftOut {
   readonly include: readonly IncludedRecord[]
   /** `refused`: another consent closes it. `untagged`: no rule can name it alone. */
   readonly obstacle: 'refused' | 'untagged' | undefined
-  /** The names of other closed records that would open with it, because they have the same id. */
+  /** The names of other closed records that would open with it, because it holds them or has their id. */
   readonly alsoOpens: readonly string[]
 }
 
@@ -49,6 +51,12 @@ const neededBy = (item: Item): Item[] =>
   ]
     .flatMap((reference) => (reference === undefined ? [] : (item.resolve(reference) ?? [])))
     .filter(({ json }) => /^(?:Medication|Binary)$/.test(textAt(json, 'resourceType')))
+
+/** The ids of the records of its own account that were made from an original. */
+const recordsIn = ({ linked }: RecordLabels): string[] =>
+  [...(linked ? madeFrom(linked, () => []) : [])].map(({ chart, entry }) =>
+    toHex(recordIdOf(chart, entry)),
+  )
 
 function currentThings(items: readonly Item[], kind: Thing['kind'], nowMs: number): Thing[] {
   return sameThings(items.filter((each) => each.kind === kind)).flatMap((all) => {
@@ -98,10 +106,10 @@ export function findLeftOut(
       const own = labels.get(item.record)
       if (own === undefined || judge(own) === 'open') return []
       const isRefused = judge(own) === 'refused'
-      return [{ item, tags, account: toHex(patient), has: tagsIn(own), isRefused }]
+      return [{ item, tags, account: toHex(patient), has: tagsIn(own), isRefused, own }]
     })
   })
-  const byItem = new Map(closed.map((each) => [each.item, each]))
+  const byRecord = new Map(closed.map((each) => [each.item.record, each]))
   const byTag = groupBy(
     closed.flatMap(({ item, has, isRefused }) =>
       (isRefused ? [] : has).map((tag) => ({ tag, item })),
@@ -114,7 +122,10 @@ export function findLeftOut(
     ...documents(items, choices.types),
   ].flatMap(({ parts, ...thing }): LeftOut[] => {
     const needed = new Set([...parts, ...parts.flatMap(neededBy)])
-    const missing = [...needed].flatMap((each) => byItem.get(each) ?? [])
+    const shut = [...needed].flatMap(({ record }) => byRecord.get(record) ?? [])
+    // An original opens only with its records, so including it alone would open nothing.
+    const held = shut.flatMap(({ own }) => recordsIn(own)).flatMap((id) => byRecord.get(id) ?? [])
+    const missing = [...new Set([...shut, ...held])]
     if (missing.length === 0) return []
     const named = missing.flatMap(({ item, tags, account, has }) => {
       const tag = tags && namingTags(item, tags).find((each) => has.includes(each))
