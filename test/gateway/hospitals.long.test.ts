@@ -89,7 +89,12 @@ async function newChart(member, given, numbers, grantees = readers) {
     },
     observation('survey', { meta: forged }),
     observation('lab', { hasMember: [{ reference: urls[1] }] }),
-    { resourceType: 'Condition', code: { text: `Gout of ${given} ${member}` }, subject: her },
+    {
+      resourceType: 'Condition',
+      code: { text: `Gout of ${given} ${member}` },
+      subject: her,
+      evidence: [{ detail: [{ reference: urls[4] }] }],
+    },
     { resourceType: 'Binary', contentType: 'text/plain', data: btoa(given), securityContext: her },
   ].map((resource, at) => ({
     fullUrl: urls[at],
