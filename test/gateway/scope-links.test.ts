@@ -90,6 +90,7 @@ t.test('scopes and a filter by labels open what the same refusals would', async 
       else if (kind === 'withdraw') world.call(world.hospital, 'charts', 'withdraw', withdrawal)
       else world.store([entryOf(original, { made: facts, cites })])
     }
+    world.store([entryOf('Observation of susceptibility', { made: ['Observation'] })])
     const visit = visitIn(world)
     // Another token of the same caller must leave nothing behind for this one.
     await visit.read(['Claim'], isGranular)

@@ -55,6 +55,8 @@ const bySubject = (versions: readonly VersionName[]): Map<string, VersionName[]>
 /** It belongs to one request. */
 export class ScopeLinks {
   readonly #parts: ScopeParts
+  /** The types whose links may lead out of the scopes. */
+  readonly #types = [...ORIGINAL_TYPES, ...CITED_TYPES]
   /** By `versionKey`. */
   readonly #verdicts = new Map<string, boolean>()
   /** The charts that have links into a merged account, whose changes their visits do not follow. */
@@ -62,6 +64,8 @@ export class ScopeLinks {
 
   private constructor(parts: ScopeParts) {
     this.#parts = parts
+    // A susceptibility repeats the result that names its organism. Only a query can divide the two.
+    if (parts.limits('Observation')) this.#types.push('Observation')
   }
 
   /** Undefined for a token that may read everything. The ledger's decision is all that it needs. */
@@ -88,7 +92,7 @@ export class ScopeLinks {
   /** `inScope` without what links close. It is what granular scopes have left of `permitted`. */
   async narrow(subject: string, permitted: Listing, inScope: Listing): Promise<Listing> {
     const types = String(RESOURCE_TYPES.filter((type) => this.#parts.allows(type)))
-    const versions = this.#linkable(subject, inScope.ofTypes([...ORIGINAL_TYPES, ...CITED_TYPES]))
+    const versions = this.#linkable(subject, inScope.ofTypes(this.#types))
     const known = narrowed.get(permitted)
     // This request's earlier verdicts may be older than the listing, so they are not used.
     const open = known?.types === types ? known.open : await this.#openByLinks(versions, 0)
@@ -107,7 +111,7 @@ export class ScopeLinks {
   /** Format 1 has no links. A type that the token may not read is refused where it is asked for. */
   #linkable(subject: string, rows: readonly Row[]): VersionName[] {
     return rows
-      .filter((row) => row.format !== 1 && mayHaveLinks(typeOf(row)))
+      .filter((row) => row.format !== 1 && this.#types.includes(typeOf(row)))
       .filter((row) => this.#parts.allows(typeOf(row)))
       .map(({ id, version }) => ({ subject, record: id, version }))
   }
@@ -155,7 +159,7 @@ export class ScopeLinks {
         const isSettled =
           row.version === each.version || (role === 'made' && !this.#parts.limits(typeOf(row)))
         if (!isSettled && !(await chart.isVersionInScope(each.record, each.version))) return
-        if (mayHaveLinks(typeOf(row))) linked.push(each)
+        if (this.#types.includes(typeOf(row))) linked.push(each)
         else plain.push(keyOf(each))
       })
     }
