@@ -126,7 +126,7 @@ export const CLOSINGS = {
   'she erases everything': {
     ...ERASURE,
     reach: 'chart',
-    covers: ['charts.eraseAll'],
+    covers: ['charts.eraseAll', 'consent.carryOptOut'],
     async close(scene, story) {
       await optOut(scene, story)
       await stele.erasePatient(story.patient.client)
@@ -276,7 +276,7 @@ export const CLOSINGS = {
   "a system's token has only other types": {
     binds: ['system'],
     reach: 'type',
-    covers: ['POST /auth/token'],
+    covers: ['POST /auth/token', 'visit_links'],
     close(_scene, story) {
       story.systemScope = scopesOf('system', story)
     },
