@@ -15,7 +15,7 @@ export const FAIRNESS_FIXES = {
     'contracts/claims/version-2.ts',
     'isDisputable({ ...row, disputesLeft })',
     'isDisputable(row)',
-    [18, 19, 20],
+    [16, 17, 18],
   ),
   'one-reference': fix(
     'One reference serves a held payment and another payment.',

@@ -6,14 +6,14 @@ export const SUPPLY_FIXES = {
     bug: 'A recalled or expired case is shipped.',
     check: 'recall',
     seed: 97,
-    keep: [18],
+    keep: [135],
     edits: [{ file: STEPS, find: '[...item.contents, ...cases]', put: 'item.contents' }],
   },
   'returned-packs': {
     bug: 'A seller is paid for packs that the buyer has sent back.',
     check: 'payment',
     seed: 224,
-    keep: [0],
+    keep: [108, 134],
     edits: [{ file: 'contracts/drugs/deliveries.ts', find: 'count > 0 && isBack', put: 'false' }],
   },
   'taken-hash': {
