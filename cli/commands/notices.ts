@@ -80,7 +80,7 @@ async function show(
   listed: readonly Notice[],
   { json, follow: isFollowing }: NoticesOptions,
 ): Promise<void> {
-  const { notices, gaps } = await describeNotices(client, listed)
+  const { notices, gaps } = await describeNotices(client, listed, { wallet })
   if (gaps.length > 0) say(`note: some names could not be looked up (${gaps[0]!.error.code})`)
   if (json === true) return isFollowing === true ? notices.forEach(printJson) : printJson(notices)
   const enrolled = wallet.relations.filter(({ account }) => account !== undefined)

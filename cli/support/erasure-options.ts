@@ -2,6 +2,7 @@
 import { createInterface } from 'node:readline/promises'
 import { Option } from 'commander'
 import type { Command } from 'commander'
+import type { Account } from '../../client/account.ts'
 import type { Client } from '../../client/create-client.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -60,6 +61,8 @@ export interface Actor {
   readonly subject: Uint8Array
   /** Set if the patient acts. */
   readonly person?: Person
+  /** All accounts of the wallet, if one acts. */
+  readonly accounts?: readonly Account[]
 }
 
 /** Runs `work` as the patient or as the institution, and closes the connections. */
@@ -80,7 +83,10 @@ export async function withActor(
   const { client } = person
   const own = client.signer().id
   const isOwn = subject === undefined || equalBytes(subject, own)
-  return work({ client, subject: subject ?? own, ...(isOwn && { person }) }).finally(() =>
+  const accounts = person.wallet.relations
+    .filter(({ account }) => account !== undefined)
+    .map(({ index }) => person.wallet.account(index))
+  return work({ client, subject: subject ?? own, accounts, ...(isOwn && { person }) }).finally(() =>
     client.transport.close(),
   )
 }

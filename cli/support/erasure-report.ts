@@ -1,6 +1,7 @@
 /** Prints erasures with the members that have confirmed them, and what an erasure does not reach. */
 import { getErasureStatus } from '../../client/actions/erase.ts'
 import type { Erasure, ErasureStatus, MemberConfirmation } from '../../client/actions/erase.ts'
+import type { ExplainedErasure } from '../../client/links/follow-ups.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { timeText } from './audit-text.ts'
 import type { Actor, ErasureOptions } from './erasure-options.ts'
@@ -38,8 +39,11 @@ function describe({
   members,
   state,
   dueMs,
-}: Erasure & ErasureStatus): string {
-  const what = all ? 'everything' : countOf(records.length, 'record')
+  isFollowUp,
+}: ExplainedErasure & ErasureStatus): string {
+  const some =
+    countOf(records.length, 'record') + (isFollowUp ? ' linked with records erased before' : '')
+  const what = all ? 'everything' : some
   const day = new Date(timeMs).toISOString().slice(0, 16).replace('T', ' ')
   if (state !== 'final') {
     const fate =

@@ -91,6 +91,7 @@ export async function listErasures(
  * Erases up to 256 records in all their versions, for the patient or the institution that keeps the
  * chart. It returns when the records are closed. The patient's own erasure cannot be undone; any
  * other is `waiting` at first (docs/staff/erasure.md). A repeat changes nothing.
+ * It names no other record: the custodian later destroys what `previewErasure` lists.
  * Throws `CLIENT_TX_FAILED` with the result `RECORD_UNKNOWN` or `ERASE_NOT_PERMITTED`.
  */
 export async function eraseRecords(

@@ -6,12 +6,13 @@ import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
 import { loadRequesters } from '../audit/requesters.ts'
 import { sourceFinder } from '../charts/sources.ts'
-import type { Client, SignedOptions } from '../create-client.ts'
+import type { Client } from '../create-client.ts'
+import { followUpNotices } from '../notices/follow-ups.ts'
 import { nextSteps } from '../notices/next-steps.ts'
 import type { NoticeStep } from '../notices/next-steps.ts'
 import { oldestFirst } from '../notices/notice.ts'
 import type { Notice } from '../notices/notice.ts'
-import { noticeSentence, peopleOf } from '../notices/sentence.ts'
+import { FOLLOW_UP, noticeSentence, peopleOf } from '../notices/sentence.ts'
 import { allOf, pageOf, silenceOf, sourcesOf } from '../notices/sources.ts'
 import type { ReaderOptions, SilentNode, Source } from '../notices/sources.ts'
 import { sleep } from '../platform.ts'
@@ -46,6 +47,8 @@ export type DescribedNotice = Notice & {
   readonly sentence: string
   /** What the reader can do about it, unless a later notice of the same list has settled that. */
   readonly next: NoticeStep | null
+  /** Set for an erasure of only the originals, files and drugs of the reader's erased records. */
+  readonly isFollowUp?: true
 }
 
 /** Longer than any petition can stay open. */
@@ -155,7 +158,7 @@ export async function watchNotices(
 export async function describeNotices(
   client: Client,
   notices: readonly Notice[],
-  options: SignedOptions = {},
+  { wallet, ...options }: ReaderOptions = {},
 ): Promise<{ readonly notices: DescribedNotice[]; readonly gaps: readonly AuditGap[] }> {
   const gaps: AuditGap[] = []
   const attempt = attemptInto(gaps, options.signal)
@@ -168,10 +171,12 @@ export async function describeNotices(
     const source = await attempt('names', () => sourceOf(event.claimant))
     if (source !== undefined) members.set(source.member, source.name)
   }
+  const followUps = await followUpNotices(client, notices, { ...options, wallet }, attempt)
   const steps = nextSteps(notices, client.nowMs())
   const described = notices.map((notice) => ({
     ...notice,
-    sentence: noticeSentence(notice, personAt, members),
+    sentence: noticeSentence(notice, personAt, members) + (followUps.has(notice) ? FOLLOW_UP : ''),
+    ...(followUps.has(notice) && { isFollowUp: true as const }),
     next: steps.get(notice) ?? null,
   }))
   return { notices: described, gaps }

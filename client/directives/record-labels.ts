@@ -7,7 +7,7 @@ import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
 import type { CoarseClass } from '../../primitives/calls/labels.ts'
 import { encodeFlags, isInternal } from '../../primitives/calls/pack-labels.ts'
 import { linkedFold, type Linked } from '../../primitives/calls/record-links.ts'
-import { getChartLog } from '../actions/get-chart-log.ts'
+import { getChartLog, type ChartLog } from '../actions/get-chart-log.ts'
 import type { Client } from '../create-client.ts'
 import { collectPages } from '../pages.ts'
 import type { PatientAccount } from './stored.ts'
@@ -22,8 +22,9 @@ export interface RecordLabels extends Labelled {
 export async function recordLabels(
   client: Client,
   { patient, account }: PatientAccount,
+  log?: ChartLog,
 ): Promise<Map<string, RecordLabels>> {
-  const { chart, head, originals } = await getChartLog(client, patient, { account })
+  const { chart, head, originals } = log ?? (await getChartLog(client, patient, { account }))
   const found = new Map<string, RecordLabels>()
   if (head.erased || chart.isClosed) return found
   const list = (page: object) =>

@@ -7,6 +7,9 @@ import type { Notice } from './notice.ts'
 
 const LAST_DATE_MS = 253_402_300_800_000n
 
+export const FOLLOW_UP =
+  ' Your institution lists them as the messages, files or drugs of records that were erased before.'
+
 const short = (id: Uint8Array): string => toHex(id).slice(0, 12)
 const capital = (text: string): string => text[0]!.toUpperCase() + text.slice(1)
 const timeWords = (ms: bigint): string =>

@@ -33,10 +33,15 @@ export interface SilentNode {
   readonly error: SteleError
 }
 
-/** One list for each account. */
-export function sourcesOf(client: Client, { wallet, account: signer }: ReaderOptions): Source[][] {
+/** All enrolled accounts of the wallet, or else the signing account. */
+export function readersOf(client: Client, { wallet, account: signer }: ReaderOptions): Account[] {
   const enrolled = wallet?.relations.filter(({ account }) => account !== undefined)
-  const accounts = enrolled?.map(({ index }) => wallet!.account(index)) ?? [client.signer(signer)]
+  return enrolled?.map(({ index }) => wallet!.account(index)) ?? [client.signer(signer)]
+}
+
+/** One list for each account. */
+export function sourcesOf(client: Client, options: ReaderOptions): Source[][] {
+  const accounts = readersOf(client, options)
   if (accounts.length === 0) throw clientError('CLIENT_NO_ACCOUNT')
   return accounts.map((account) =>
     client.transport.nodes().map((node) => ({ account, client: withTransport(client, node) })),

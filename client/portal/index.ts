@@ -71,3 +71,7 @@ export { readStudyTable, type ReleasedTable } from '../studies/released-table.ts
 export type * from '../studies/study-types.ts'
 export * from '../drugs/index.ts'
 export { watchNetwork, type NetworkState } from './network-watch.ts'
+export { eraseConfirmed } from '../links/erase-confirmed.ts'
+export { hasLinks } from '../links/has-links.ts'
+export { explainErasures, type ExplainedErasure } from '../links/follow-ups.ts'
+export { previewErasure, type ErasurePreview, type LinkedRecord } from '../links/preview-erasure.ts'

@@ -4,6 +4,7 @@ import { listNotices } from '../actions/notices.ts'
 import { attemptInto, type AuditGap } from '../audit/attempt.ts'
 import { loadRequesters, type Requester } from '../audit/requesters.ts'
 import type { Client } from '../create-client.ts'
+import { followUpNotices } from '../notices/follow-ups.ts'
 import { nextSteps, type NoticeStep } from '../notices/next-steps.ts'
 import type { Notice } from '../notices/notice.ts'
 import type { Wallet } from '../wallet.ts'
@@ -12,6 +13,8 @@ export type OwnNotice = Notice & {
   /** The clinician of an emergency. Null for other notices, and if the lookup failed. */
   readonly clinician: Requester | null
   readonly next: NoticeStep | null
+  /** Set for an erasure of only the originals, files and drugs of records erased before. */
+  readonly isFollowUp?: true
 }
 
 /** Newest first. `isComplete` is false if notices or names may be missing. */
@@ -28,11 +31,17 @@ export async function listOwnNotices(
   const personAt = await attempt('requesters', () =>
     loadRequesters(client, ids, attempt, { signal }),
   )
+  const followUps = await followUpNotices(client, own, { wallet, signal }, attempt)
   const steps = nextSteps(own, client.nowMs())
   const notices = own.map((notice) => {
     const { event, timeMs } = notice
     const clinician = 'clinician' in event ? personAt?.(event.clinician, timeMs) : null
-    return { ...notice, clinician: clinician ?? null, next: steps.get(notice) ?? null }
+    return {
+      ...notice,
+      clinician: clinician ?? null,
+      next: steps.get(notice) ?? null,
+      ...(followUps.has(notice) && { isFollowUp: true as const }),
+    }
   })
   return { notices: notices.reverse(), isComplete: !stale && unread.length + gaps.length === 0 }
 }

@@ -7,6 +7,7 @@ import { savingOf } from '../sharing/draft.ts'
 import { lastDayAfter } from '../sharing/periods.ts'
 import { HowLong, Kinds, toggled, Topics } from '../sharing/questions.tsx'
 import { useSharer } from '../sharing/sharer.ts'
+import { Repeats } from '../sharing/repeats.tsx'
 import { text } from '../text/apps.ts'
 import { Check, Group } from '../ui/form.tsx'
 import { Card, Note } from '../ui/page.tsx'
@@ -87,6 +88,7 @@ export function PatientApproval(asking: Asking): JSX.Element {
       </Card>
       <Note tone="warning">{text.decrypts(at.name, app.name)}</Note>
       <p class="muted">{text.canStop}</p>
+      <Repeats />
       {hasFailed && <Note>{text.maybeSaved}</Note>}
       <Answer {...asking} approve={approve} />
     </>

@@ -16,7 +16,7 @@ import { hospitalsOf } from './accounts.ts'
 
 const FIRST_SHOWN = 8
 
-function sentenceOf({ kind, event, clinician }: OwnNotice, network: Network): string {
+function sentenceOf({ kind, event, clinician, isFollowUp }: OwnNotice, network: Network): string {
   const { said } = text
   const who = clinician
     ? text.personAt(clinician.name ?? text.someone, clinician.institution)
@@ -43,8 +43,11 @@ function sentenceOf({ kind, event, clinician }: OwnNotice, network: Network): st
     case 'guardians.vetoed':
       return said.vetoed
     case 'charts.erasureAnnounced':
-      return said.erasureAnnounced(formatMoment(Number(event.dueMs)))
+      return (isFollowUp ? said.followUpAnnounced : said.erasureAnnounced)(
+        formatMoment(Number(event.dueMs)),
+      )
     case 'charts.erasureSettled':
+      if (isFollowUp) return said.followUpFinal
       return event.undone ? said.erasureUndone : said.erasureFinal
     case 'guardians.keysChanged':
       return event.cause === 'theft' ? said.keysStolen : said.keysChanged

@@ -21,17 +21,21 @@ const PAGES: Partial<Record<Topic, string>> = {
   changed: '/sharing',
   merged: '/sharing',
   erasure: '/erase',
+  followUp: '/erase',
 }
 
 /** Nothing settles a notice that a representative changed a consent, so it goes by itself. */
 const CHANGE_SHOWN_MS = 14 * 86_400_000
 
-function topicOf({ kind, event, next, timeMs }: DescribedNotice, nowMs: number): Topic | undefined {
+function topicOf(
+  { kind, event, next, timeMs, isFollowUp }: DescribedNotice,
+  nowMs: number,
+): Topic | undefined {
   if (next === null) return undefined
   if (kind.startsWith('consent.')) return nowMs - timeMs < CHANGE_SHOWN_MS ? 'changed' : undefined
   if (kind === 'guardians.mergeChanged')
     return event.change === 'asked' || nowMs - timeMs < CHANGE_SHOWN_MS ? 'merged' : undefined
-  if (kind === 'charts.erasureAnnounced') return 'erasure'
+  if (kind === 'charts.erasureAnnounced') return isFollowUp ? 'followUp' : 'erasure'
   if (kind === 'emergency.declared') return 'emergency'
   if (kind === 'guardians.keysChanged') return 'keys'
   return next === 'veto' ? 'veto' : next === 'answer' ? 'claim' : 'family'
@@ -39,7 +43,7 @@ function topicOf({ kind, event, next, timeMs }: DescribedNotice, nowMs: number):
 
 /** The time of the newest notice of each topic. */
 function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> {
-  const { patientAccounts } = useSession()
+  const { patientAccounts, wallet } = useSession()
   const [round, setRound] = useState(0)
   const load = useLoad(
     async (signal) => {
@@ -47,7 +51,7 @@ function useNotices(): Load<{ newest: Map<Topic, number>; isPartial: boolean }> 
         const { notices } = await listNotices(client, { signal })
         return notices.length === 0
           ? []
-          : (await describeNotices(client, notices, { signal })).notices
+          : (await describeNotices(client, notices, { wallet, signal })).notices
       })
       // One hospital's failure must not hide an emergency at another.
       const answers = await Promise.allSettled(lists)

@@ -12,7 +12,8 @@ import { Note } from '../ui/page.tsx'
 
 export function ConfirmErasure(props: {
   readonly title: string
-  readonly erase: () => Promise<void>
+  /** Undefined until the dialog shows all that she has to know. */
+  readonly erase: (() => Promise<void>) | undefined
   readonly onClose: () => void
   readonly children: ComponentChildren
 }): JSX.Element {
@@ -21,6 +22,7 @@ export function ConfirmErasure(props: {
   const [error, setError] = useState<string>()
   const change = useChange()
   async function submit(): Promise<void> {
+    if (erase === undefined) return
     const isMeant = typed.trim().toUpperCase() === text.word
     setError(isMeant ? undefined : text.wrongWord(text.word))
     if (isMeant && (await change.run(erase))) onClose()
@@ -33,9 +35,11 @@ export function ConfirmErasure(props: {
         <Field label={text.typeWord(text.word)} value={typed} onInput={setTyped} error={error} />
         <ChangeStatus change={change} pending={text.erasing} />
         <div class="actions">
-          <Button kind="danger" submit busy={change.isPending}>
-            {text.confirm}
-          </Button>
+          {erase && (
+            <Button kind="danger" submit busy={change.isPending}>
+              {text.confirm}
+            </Button>
+          )}
           <Button busy={change.isPending} onClick={onClose}>
             {common.cancel}
           </Button>

@@ -2,7 +2,8 @@
 import type { JSX } from 'preact'
 import { useEffect } from 'preact/hooks'
 import { getErasureStatus, toHex } from 'stele'
-import type { Erasure, ErasureStatus, MemberConfirmation } from 'stele'
+import type { ErasureStatus, MemberConfirmation } from 'stele'
+import type { ExplainedErasure } from 'stele/portal'
 import { useNetwork, type OwnAccount } from '../app/session.ts'
 import { text } from '../text/records.ts'
 import { formatMoment } from '../ui/format.ts'
@@ -32,9 +33,15 @@ function statusText(
   return complete ? text.allConfirmed : text.waiting
 }
 
+/** A follow-up waits if its link was added later, and such a link is only the hospital's word. */
+function reasonText({ isFollowUp, waiting }: ExplainedErasure): string {
+  if (!isFollowUp) return text.byHospital
+  return waiting ? text.followUpWaiting : text.followUp
+}
+
 export function PastErasure(props: {
   readonly own: OwnAccount
-  readonly erasure: Erasure
+  readonly erasure: ExplainedErasure
 }): JSX.Element {
   const { own, erasure } = props
   const network = useNetwork()
@@ -57,7 +64,7 @@ export function PastErasure(props: {
       <Loaded load={status}>
         {({ by, complete, members, state, dueMs }) => (
           <>
-            {by === 'custodian' && <p>{text.byHospital}</p>}
+            {by === 'custodian' && <p>{reasonText(erasure)}</p>}
             <p role="status">{statusText(state, dueMs, complete)}</p>
             <List>
               {(state === 'final' ? members : []).map((each) => (

@@ -1,8 +1,8 @@
 /** Explains erasure, erases everything at a hospital, and lists what was erased. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { erasePatient, listErasures, toHex } from 'stele'
-import type { Erasure } from 'stele'
+import { erasePatient, toHex } from 'stele'
+import { explainErasures, type ExplainedErasure } from 'stele/portal'
 import { useNetwork, useSession, type OwnAccount, type Session } from '../app/session.ts'
 import { UnheldAccounts } from '../sharing/merges.tsx'
 import { text } from '../text/records.ts'
@@ -17,17 +17,21 @@ import { forgetChart } from './own-chart.ts'
 
 interface Past {
   readonly own: OwnAccount
-  readonly erasure: Erasure
+  readonly erasure: ExplainedErasure
 }
 
 const PAGE = 3
 
 async function listPast({ patientAccounts }: Session, signal: AbortSignal): Promise<Past[]> {
+  const accounts = patientAccounts.map(({ account }) => account)
   const lists = await Promise.all(
     patientAccounts
       .filter(({ suspended }) => !suspended)
       .map(async (own) =>
-        (await listErasures(own.client, { signal })).map((erasure) => ({ own, erasure })),
+        (await explainErasures(own.client, { accounts, signal })).map((erasure) => ({
+          own,
+          erasure,
+        })),
       ),
   )
   return lists.flat().sort((a, b) => b.erasure.timeMs - a.erasure.timeMs)

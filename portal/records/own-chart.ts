@@ -89,12 +89,16 @@ export function forgetChart(session: Session): void {
   partOf(session).set(undefined)
 }
 
-/** Drops an erased record without another reading. */
-export function forgetRecord(session: Session, { record }: ChartResource): void {
+/** Drops erased records without another reading. */
+export function forgetRecords(
+  session: Session,
+  gone: readonly Pick<ChartResource, 'record'>[],
+): void {
+  const ids = new Set(gone.map(({ record }) => toHex(record)))
   partOf(session).set(undefined)
   const without = charts.get(session)?.then((chart) => ({
     ...chart,
-    resources: chart.resources.filter((each) => toHex(each.record) !== toHex(record)),
+    resources: chart.resources.filter((each) => !ids.has(toHex(each.record))),
   }))
   if (without !== undefined) charts.set(session, without)
 }

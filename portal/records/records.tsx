@@ -1,7 +1,6 @@
 /** The patient's chart, from all their hospitals. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { eraseRecords, toHex } from 'stele'
 import type { Item } from 'stele/summary'
 import { useNetwork, useSession } from '../app/session.ts'
 import { ChartViewer } from '../chart/viewer.tsx'
@@ -14,8 +13,8 @@ import { joinWords } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note, Page } from '../ui/page.tsx'
 import { ReportMistake } from '../writing/report.tsx'
-import { ConfirmErasure } from './confirm.tsx'
-import { forgetChart, forgetRecord, ownChart, useFirstPart } from './own-chart.ts'
+import { EraseRecord } from './erase-record.tsx'
+import { forgetChart, ownChart, useFirstPart } from './own-chart.ts'
 
 export default function Records(): JSX.Element {
   const [network, session] = [useNetwork(), useSession()]
@@ -42,13 +41,8 @@ export default function Records(): JSX.Element {
       await ownChart(network, session)
       load.reload()
     })
-  async function erase({ resource }: Item): Promise<void> {
-    const { client } = session.patientAccounts.find(
-      ({ account }) => toHex(account.id) === toHex(resource.subject),
-    )!
-    const { erasures } = await eraseRecords(client, [resource.record])
-    forgetRecord(session, resource)
-    setErasedText(erasures.some(({ waiting }) => waiting) ? text.recordDelayed : text.recordDone)
+  function onErased(message: string): void {
+    setErasedText(message)
     load.reload()
   }
   const placesOf = (members: readonly number[]): string =>
@@ -88,14 +82,7 @@ export default function Records(): JSX.Element {
         {chart.erased.length > 0 && <Note>{text.erasedAt(placesOf(chart.erased))}</Note>}
       </ChartViewer>
       {doomed && (
-        <ConfirmErasure
-          title={text.recordQuestion}
-          erase={() => erase(doomed)}
-          onClose={() => setDoomed(undefined)}
-        >
-          <p class="written">{text.recordWarning(doomed.title, doomed.resource.source.name)}</p>
-          <p>{text.recordLimits}</p>
-        </ConfirmErasure>
+        <EraseRecord item={doomed} onErased={onErased} onClose={() => setDoomed(undefined)} />
       )}
     </>
   )

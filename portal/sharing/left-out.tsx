@@ -96,7 +96,7 @@ export function LeftOutCard(props: {
   const offered = vital.filter(({ obstacle }) => !obstacle)
   const row = (each: LeftOut): JSX.Element =>
     each.obstacle ? (
-      <p>{text.obstacles[each.obstacle](nameOf(each))}</p>
+      <p>{text.obstacles[each.isOrphan ? 'orphan' : each.obstacle](nameOf(each))}</p>
     ) : (
       <Check
         label={nameOf(each)}

@@ -19,6 +19,7 @@ import { UserError } from '../ui/states.tsx'
 import { savingOf, type Draft } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import { LeftOutCard, useInclusion } from './left-out.tsx'
+import { Repeats } from './repeats.tsx'
 import { choiceSentences } from './sentences.ts'
 import { usePlaces, useSharer } from './sharer.ts'
 
@@ -114,6 +115,7 @@ export function Review({ draft, choices, replaced, lead, onBack }: Props): JSX.E
       <div inert={saving.change.isPending}>
         <LeftOutCard of={inclusion} isForCare={choices.purpose === 'TREAT'} />
       </div>
+      <Repeats />
       {replaced.length > 0 && (
         <Note>
           <p class="row-title">{text.replaces}</p>

@@ -19,6 +19,7 @@ import { KeptLimits } from './kept-limits.tsx'
 import { ListState } from './list-state.tsx'
 import { Merges } from './merges.tsx'
 import { isApplication, namedGroup } from './names.ts'
+import { Repeats } from './repeats.tsx'
 import { termsSentences } from './sentences.ts'
 import { usePlaces, useSharer, useSharing } from './sharer.ts'
 import { StopDialog, type Stopping } from './stop.tsx'
@@ -56,6 +57,7 @@ export default function SharingScreen(): JSX.Element {
             {cardsOf(sharing, 'permit')}
             {cardsOf(sharing, 'deny')}
             <KeptLimits sharing={sharing} onChange={load.reload} />
+            {sharing.groups.length > 0 && <Repeats />}
           </>
         )}
       </Loaded>

@@ -88,6 +88,9 @@ export const text = {
   said: {
     erasureAnnounced: (when: string): string =>
       `Records of yours will be erased on ${when}. If you do not want that, tell your hospital now.`,
+    followUpAnnounced: (when: string): string =>
+      `Your hospital says that some messages or files belong to records that were erased before. They will go too, on ${when}. If you miss other records, tell your hospital now.`,
+    followUpFinal: 'The messages or files of records that were erased before are now gone too.',
     erasureUndone: 'Your hospital stopped an erasure. The records are back.',
     erasureFinal: 'Records of yours were erased for good.',
     declared: (who: string): string => `${who} used emergency access to ask for your summary.`,

@@ -10,6 +10,7 @@ export const text = {
     keys: 'An old device was shut out. Check what was set up with it.',
     changed: 'Someone who acts for you changed your sharing',
     merged: 'A hospital has news about a second file. Check your sharing.',
+    followUp: 'Your hospital is finishing an earlier erasure',
     erasure: 'Records of yours are about to be erased',
     family: 'Someone you look after needs your help',
   },

@@ -18,7 +18,9 @@ export const text = {
   alsoOpens: (names: string): string => `This also opens: ${names}.`,
   obstacles: {
     refused: (name: string): string =>
-      `${name}: you have refused this before. To include it, remove that refusal under Sharing.`,
+      `${name}: you have refused this before, or a record that goes with it. To include it, remove that refusal under Sharing.`,
+    orphan: (name: string): string =>
+      `${name}: this cannot be shared here, because we cannot find the records that it goes with. You can download it and pass it on.`,
     untagged: (name: string): string =>
       `${name}: this cannot be included by itself. Go back and tick its kind or topic, or private files.`,
   },

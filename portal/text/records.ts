@@ -25,7 +25,8 @@ export const text = {
   instead: 'Do you only want to stop someone from reading? Then you do not need to erase.',
   toSharing: 'Go to Sharing',
   one: 'Erase one record',
-  oneHow: 'Open the record, and choose “Erase this record”.',
+  oneHow:
+    'Open the record, and choose “Erase this record”. Before you confirm, you see what goes with it.',
   toRecords: 'Go to your records',
   all: 'Erase everything at a hospital',
   allButton: 'Erase everything',
@@ -44,8 +45,21 @@ export const text = {
   eraseRecord: 'Erase this record',
   recordQuestion: 'Erase this record?',
   recordWarning: (title: string, place: string): string =>
-    `“${title}” from ${place} will go. Nobody can open it here again, even in an emergency.`,
+    `“${title}” from ${place} will go. Nobody can open this record here again, even in an emergency.`,
   recordLimits: 'We cannot erase copies that people saved, or the hospital’s own files.',
+  linked: {
+    checking: 'Checking what goes with it…',
+    originals: 'Messages and documents that hold it will go too:',
+    files: 'Files and medicine details that belong to it will go too:',
+    closed: 'These will be closed, but not erased:',
+    staying: 'Records that came with it or from it will stay. You can erase each one:',
+    stillUsed: 'These will stay, because other records use them:',
+    notShown: (n: number): string => `${n} not shown here`,
+    unread: 'Your hospital has another file of yours that we could not check. More may go.',
+    notYet:
+      'For now, only this record goes. The message or document that it came in can still be read. So can its files, its medicine details and any records made from it. Erase those one by one.',
+    otherWords: 'A letter, a scan or an older message may still mention it.',
+  },
   recordDone: 'The record is erased. This is final.',
   seeConfirmations: 'See which hospitals have confirmed',
 
@@ -54,6 +68,8 @@ export const text = {
   nothingErased: 'Nothing has been erased',
   pastAll: (place: string): string => `Everything at ${place}`,
   pastSome: (n: number, place: string): string => `${n} record${n === 1 ? '' : 's'} at ${place}`,
+  followUp: 'These are messages, files or medicine details of records that were erased before.',
+  followUpWaiting: 'Your hospital says that these belong to records that were erased before.',
   byHospital: 'The hospital asked for this.',
   delayed: (when: string): string =>
     `Nobody can open these records now. They will be erased for good on ${when}. If you do not want that, tell your hospital before then.`,

@@ -20,6 +20,12 @@ export const text = {
   extended: 'Done. It now covers all your hospitals.',
   refusalsLead:
     'A refusal wins over anything that you share. In an emergency, it may not hold unless it names that doctor or emergencies.',
+  repeats: {
+    closed: 'When a record stays closed, so does the hospital message or summary that it came in.',
+    otherWords: 'A letter, a scan or an older message may still mention what you keep closed.',
+    notYet:
+      'Letters and hospital messages can repeat your other records. For now, anyone who may read your documents may see there what you refused or left out.',
+  },
   refusal: 'A refusal',
   several: 'Several people',
   anyone: 'Any staff',

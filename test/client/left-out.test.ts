@@ -15,7 +15,6 @@ import { readBundle } from '../../interop/fhir/bundle.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { originalMark } from '../../primitives/calls/link-tags.ts'
 import { firstHalf, LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
-import { linkedFold } from '../../primitives/calls/record-links.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { ConsentWorld } from '../helpers/consent-world.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
@@ -49,16 +48,13 @@ function scene(bytes, made = []) {
     bytes: content,
   }))
   const { account } = world.doctor
-  const chart = linkedFold(readChart(world.reader, patient))
-  const linkedOf = (record) => ({ chart, entry: chart.versionAt(firstHalf(record), 0) })
   const own = {
     patient,
     tags,
     others: [],
+    chart: readChart(world.reader, patient),
     requester: { account, member: 2, groups: [] },
-    labels: new Map(
-      entries.map(({ record }, at) => [toHex(record), { labels, at, linked: linkedOf(record) }]),
-    ),
+    labels: new Map(entries.map(({ record }, at) => [toHex(record), { labels, at }])),
   }
   const ordinary = {
     grantee: { account },

@@ -1,6 +1,7 @@
 /** `stele patient`: finds a patient, erases everything of an account, and shows the state of erasures. */
 import type { Command } from 'commander'
 import { erasePatient, listErasures } from '../../../client/actions/erase.ts'
+import { explainErasures } from '../../../client/links/follow-ups.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import {
@@ -66,7 +67,10 @@ Examples:
       withActor(command, async (actor) =>
         reportErasures(
           actor,
-          await listErasures(actor.client, { subject: actor.subject }),
+          await explainErasures(actor.client, {
+            subject: actor.subject,
+            accounts: actor.accounts ?? [],
+          }),
           options,
         ),
       ),

@@ -1,6 +1,8 @@
 /** `stele record erase`: destroys the keys of single records at every member. */
 import type { Command } from 'commander'
-import { eraseRecords, listErasures } from '../../../client/actions/erase.ts'
+import { eraseRecords } from '../../../client/actions/erase.ts'
+import { previewErasure } from '../../../client/links/preview-erasure.ts'
+import { eraseConfirmed } from '../../../client/links/erase-confirmed.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
 import { collect } from '../../support/command-options.ts'
@@ -15,6 +17,7 @@ import type { ErasureOptions } from '../../support/erasure-options.ts'
 import { countOf, reportErasures } from '../../support/erasure-report.ts'
 import { recordId } from '../../support/references.ts'
 import { usage } from '../../support/usage.ts'
+import { erasureLines } from './linked-text.ts'
 
 export function registerErase(record: Command): void {
   const command = record
@@ -34,6 +37,10 @@ Examples:
   stele record erase --wallet ana.json --record HEX
   stele record erase --config city-hospital/custodian.yaml --subject HEX --record HEX --yes --wait 60
 
+A record takes with it the message or document that it came in, and the files and drugs that no other
+record cites. The command lists them before it asks. If the patient confirms the list, they are
+erased at once. With --yes or --config they close, and the custodian destroys them.
+
 The custodian need not be running. Repeating the command is safe. Earlier readers keep what they
 have read. \`stele patient erasures\` shows which members have confirmed.
 ${ERASURE_DELAY_HELP}`,
@@ -51,15 +58,21 @@ async function erase(
   }
   requireWayToConfirm(options)
   await withActor(command, async (actor) => {
-    const { client, subject } = actor
+    const { client, subject, person, accounts = [] } = actor
     const what = countOf(ids.length, 'record')
+    const linked = await previewErasure(client, options.record, { subject, accounts })
+    // The list is one node's word, so only a patient who has seen it signs for it.
+    const namesLinked = person !== undefined && options.yes !== true
+    const lines = erasureLines(linked, namesLinked)
     if (options.yes !== true) {
-      await listErasures(client, { subject }) // Asks nobody to confirm what would then be refused.
       const heading = `This erases ${what} of account ${toHex(subject)}, in every version:`
-      await confirmErasure([heading, ...ids].join('\n  '))
+      await confirmErasure([heading, ...ids.map((id) => `  ${id}`), ...lines].join('\n'))
     }
-    const { isNew, erasures } = await eraseRecords(client, options.record, { subject })
-    const text = isNew ? `Erased ${what}.` : `Already erased: ${what}.`
-    await reportErasures(actor, erasures, options, { text, fields: { isNew } })
+    const { isNew, erasures } = namesLinked
+      ? await eraseConfirmed(client, options.record, linked.erased, accounts)
+      : await eraseRecords(client, options.record, { subject })
+    const done = isNew ? `Erased ${what}.` : `Already erased: ${what}.`
+    const text = [done, ...(options.yes === true ? lines : [])].join('\n')
+    await reportErasures(actor, erasures, options, { text, fields: { isNew, linked } })
   })
 }

@@ -9,7 +9,6 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { COARSE_CLASSES } from '../../../primitives/calls/labels.ts'
 import type { CoarseClass } from '../../../primitives/calls/labels.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
-import type { RpcRecordVersion } from '../../../primitives/rpc-types.ts'
 import { BLOB_LIMITS } from '../../../privacy/blob.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
@@ -18,6 +17,7 @@ import type { PersonOptions } from '../../support/command-options.ts'
 import type { Institution } from '../../../institution/institution.ts'
 import { flushOrWarn } from '../../support/flush-index.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
+import { withLinkStates, type ListedRecord } from './link-states.ts'
 import { saveRecord } from './save-record.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 import { openInput } from '../../../host/large-input.ts'
@@ -213,7 +213,7 @@ async function list(options: PersonOptions & ConsentListOptions & { readonly con
   if (options.config !== undefined) return listAsInstitution(options as typeof options & { readonly config: string })
   const { client, wallet, relation } = await openPerson(options)
   const records = await listRecords(client, options.subject === undefined ? {} : { subject: options.subject })
-    .catch((refusal: unknown) => listUnderConsent(client, options, refusal))
+    .then((listed) => withLinkStates(client, listed, wallet), (refusal: unknown) => listUnderConsent(client, options, refusal))
   await client.transport.close()
   if (records === undefined) return
   if (options.json === true) return printJson(records)
@@ -226,7 +226,7 @@ async function listAsInstitution(options: Pick<PutOptions, 'config' | 'rpc' | 's
   const desk = await openDesk(options)
   try {
     const { subject = desk.client.signer().id } = options
-    const records = await listRecords(desk.client, { subject })
+    const records = await withLinkStates(desk.client, await listRecords(desk.client, { subject }))
     if (options.json === true) return printJson(records)
     const tagKey = await desk.door.tagKey(subject).catch((error: unknown) => {
       if (errorCode(error) !== 'CUSTODIAN_UNREACHABLE') throw error
@@ -239,12 +239,12 @@ async function listAsInstitution(options: Pick<PutOptions, 'config' | 'rpc' | 's
   }
 }
 
-function printRecords(records: readonly RpcRecordVersion[], tags: TagDictionary | undefined): void {
+function printRecords(records: readonly ListedRecord[], tags: TagDictionary | undefined): void {
   for (const value of COMMON_TYPES) tags?.add({ kind: 'type', system: RESOURCE_TYPE_SYSTEM, value })
-  const rows = records.map(({ record, version, sections, registeredAt, state, reason }) => {
+  const rows = records.map(({ record, version, sections, registeredAt, state, reason, closedByLink }) => {
     const content = sections[1] ?? sections[0]!
     const type = tags === undefined ? '' : namedTags(content, tags).find(({ kind }) => kind === 'type')?.value ?? 'unknown'
-    return [record, String(version), type, content.class, content.confidentiality, String(registeredAt), [state, reason].filter(Boolean).join(': ')]
+    return [record, String(version), type, content.class, content.confidentiality, String(registeredAt), [state ?? (closedByLink && 'closed with a linked record'), reason].filter(Boolean).join(': ')]
   })
   print(table([['RECORD', 'VERSION', 'TYPE', 'CLASS', 'LEVEL', 'BLOCK', ...(records.some(({ state }) => state !== undefined) ? ['STATE'] : [])], ...rows]))
 }

@@ -1,15 +1,19 @@
 /** `stele record withdraw`: closes misfiled records, with a reason that the patient sees. */
 import { Option, type Command } from 'commander'
+import { previewErasure } from '../../../client/links/preview-erasure.ts'
 import { withdrawRecords, type WithdrawalInput } from '../../../client/actions/withdraw-records.ts'
+import { attempt } from '../../../client/charts/own-accounts.ts'
+import type { Client } from '../../../client/create-client.ts'
 import { resultOf } from '../../../client/failed-call.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { CHART_LIMITS, WITHDRAWAL_REASONS } from '../../../primitives/calls/charts.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { collect, institutionOptions, openDesk } from '../../support/command-options.ts'
 import { countOf } from '../../support/erasure-report.ts'
-import { print, printJson } from '../../support/output.ts'
+import { print, printJson, say } from '../../support/output.ts'
 import { accountId, recordId } from '../../support/references.ts'
 import { usage } from '../../support/usage.ts'
+import { withdrawalLines } from './linked-text.ts'
 
 interface WithdrawOptions extends Pick<WithdrawalInput, 'subject' | 'reason'> {
   readonly record: readonly Uint8Array[]
@@ -44,6 +48,9 @@ export function registerWithdraw(record: Command): void {
 Example:
   stele record withdraw --config city-hospital/custodian.yaml --subject HEX --record HEX --reason wrong-patient
 
+The message or document that a record came in closes too, and so do the files and drugs that no open
+record cites. The command lists them.
+
 The custodian need not be running. Importing the same export again does not bring a record back; a
 corrected resource becomes its next version. The keys are kept: \`stele record erase\` destroys them.
 \`stele record reopen\` undoes a withdrawal, with the governance key.`,
@@ -58,21 +65,34 @@ async function withdraw(options: WithdrawOptions): Promise<void> {
     throw usage(`give at most ${CHART_LIMITS.recordsPerCallMax} records at a time`)
   }
   const institution = await openDesk(options)
-  const receipt = await withdrawRecords(institution.client, { subject, records, reason })
-    .catch((error: unknown) => {
-      throw explained(error, subject)
-    })
-    .finally(() => institution.close())
-  const what = countOf(records.length, 'record')
-  if (options.json === true) {
+  await withdrawAndReport(institution.client, { subject, records, reason }, options).finally(() =>
+    institution.close(),
+  )
+}
+
+async function withdrawAndReport(
+  client: Client,
+  input: WithdrawalInput,
+  { json }: WithdrawOptions,
+): Promise<void> {
+  const { subject, records, reason } = input
+  const receipt = await withdrawRecords(client, input).catch((error: unknown) => {
+    throw explained(error, subject)
+  })
+  // Afterwards, so that a long log does not keep a misfiled record open.
+  const linked = await attempt(() => previewErasure(client, records, { subject }), {})
+  const isListed = !(linked instanceof SteleError)
+  if (!isListed)
+    say(`note: could not list what else this closes (${linked.code}); repeat the command`)
+  const isNew = receipt !== undefined
+  if (json === true) {
     const { id: transaction = null, height = null } = receipt ?? {}
-    printJson({ subject, records, reason, isNew: receipt !== undefined, transaction, height })
-  } else
-    print(
-      receipt === undefined
-        ? `Already withdrawn or erased: ${what}.`
-        : `Withdrew ${what}: ${reason}.`,
-    )
+    const alsoClosed = isListed ? linked.closed : null
+    return printJson({ ...input, isNew, transaction, height, alsoClosed })
+  }
+  const what = countOf(records.length, 'record')
+  const done = isNew ? `Withdrew ${what}: ${reason}.` : `Already withdrawn or erased: ${what}.`
+  print([done, ...(isListed ? withdrawalLines(linked) : [])].join('\n'))
 }
 
 function explained(cause: unknown, subject: Uint8Array): unknown {

@@ -1,6 +1,7 @@
 /** Checks a sharing against the patient's chart, its labels and her other consents. */
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
+import { getChartLog } from '../../actions/get-chart-log.ts'
 import { getMergeStatus } from '../../actions/on-demand.ts'
 import { requesterOf } from '../../directives/requester.ts'
 import { attempt } from '../../charts/own-accounts.ts'
@@ -8,6 +9,8 @@ import type { ChartResource } from '../../charts/types.ts'
 import { actorOf } from '../../directives/choices.ts'
 import { recordLabels } from '../../directives/record-labels.ts'
 import { hasEffect, isCurrent, storedDirectives } from '../../directives/stored.ts'
+import { hasLinks } from '../../links/has-links.ts'
+import { closedByLinks } from '../../links/opening.ts'
 import { accountsOf, type Sharer, type SharerAccount } from './accounts.ts'
 import type { SharingChoices } from './choices.ts'
 import { findLeftOut, type LeftOut } from './left-out.ts'
@@ -31,32 +34,40 @@ export async function checkSharing(
   const versions = new Map(resources.map(({ record, version }) => [toHex(record), version]))
   const read = async (at: SharerAccount) => {
     const signed = { account: at.account }
-    const [labels, directives, requester, { merged = [], inherited }] = await Promise.all([
-      recordLabels(client, at),
+    const [log, isLinked, directives, requester, { merged = [], inherited }] = await Promise.all([
+      getChartLog(client, at.patient, signed),
+      hasLinks(client),
       storedDirectives(client, at),
       requesterOf(client, actorOf(choices.grantee), signed),
       getMergeStatus(client, at.patient, signed),
     ])
+    const labels = await recordLabels(client, at, log)
     const others = directives
       .filter((each) => isCurrent(each, client.nowMs()) && !isOf(choices.grantee, each))
       .map(({ terms }) => terms)
       .filter((terms) => hasEffect(terms, 'deny'))
-    const isOutdated = [...labels].some(([record, { version }]) => versions.get(record) !== version)
     // She cannot see who is in a staff group, or what an account that she does not hold contains.
     const isInDoubt =
       inherited > 0 ||
       merged.some((id) => !own.some(({ patient }) => toHex(patient) === id)) ||
       others.some(({ rules }) => rules.some(({ actors }) => actors.some((a) => a.kind === 'group')))
-    return { ...at, labels, others, requester, isOutdated, isInDoubt }
+    return { ...at, labels, others, requester, isInDoubt, chart: isLinked ? log.chart : undefined }
   }
   const results = await Promise.all(own.map((at) => attempt(() => read(at), { attempts: 1 })))
   const accounts = results.flatMap((each) => (each instanceof SteleError ? [] : [each]))
-  const checked = accounts.filter((each) => !each.isOutdated && !each.isInDoubt)
+  const closed = closedByLinks(accounts.flatMap(({ chart }) => chart ?? []))
+  const outdated = accounts.filter(({ labels }) =>
+    [...labels].some(
+      ([record, { version }]) =>
+        versions.get(record) !== (closed.has(record) ? undefined : version),
+    ),
+  )
+  const checked = accounts.filter((each) => !outdated.includes(each) && !each.isInDoubt)
   return {
     leftOut: findLeftOut(resources, accounts, choices, client.nowMs()),
     unchecked: own
       .filter(({ relation }) => !checked.some((each) => each.relation === relation))
       .map(({ member }) => member),
-    isOutdated: accounts.some(({ isOutdated }) => isOutdated),
+    isOutdated: outdated.length > 0,
   }
 }

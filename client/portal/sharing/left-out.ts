@@ -1,9 +1,8 @@
 /** Finds the allergies, current medicines and documents that a sharing would leave out. */
 import { toHex } from '../../../primitives/bytes.ts'
-import { recordIdOf } from '../../../primitives/calls/chart-log.ts'
-import type { RuleUse } from '../../../primitives/calls/directive-matcher.ts'
+import type { Chart } from '../../../primitives/calls/chart-log.ts'
+import type { Labelled, RuleUse } from '../../../primitives/calls/directive-matcher.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
-import { madeFrom } from '../../../primitives/calls/record-links.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'
 import type { ChartResource } from '../../charts/types.ts'
@@ -14,19 +13,22 @@ import { textAt, textsAt } from '../../summary/json.ts'
 import { nameOf, sameThings } from '../../summary/lines.ts'
 import { standingOf } from '../../summary/standing.ts'
 import { compileSharing, type IncludedRecord, type SharingChoices } from './choices.ts'
+import { linkedNeeds } from './linked-needs.ts'
 
 export interface LeftOut {
   readonly kind: 'allergies' | 'medicines' | 'documents'
   readonly name: string
   /** Of a document, as written, or ''. */
   readonly date: string
-  /** The ids of its closed records, in hex. */
+  /** The ids of the records that keep it closed, in hex. */
   readonly records: readonly string[]
   /** What to add to the choices' `included`. Empty if there is an obstacle. */
   readonly include: readonly IncludedRecord[]
   /** `refused`: another consent closes it. `untagged`: no rule can name it alone. */
   readonly obstacle: 'refused' | 'untagged' | undefined
-  /** The names of other closed records that would open with it, because it holds them or has their id. */
+  /** Set beside `untagged` if no consent opens it, because the records that it goes with are missing. */
+  readonly isOrphan?: true
+  /** The names of other closed records that would open with it: by a link, or by the same id. */
   readonly alsoOpens: readonly string[]
 }
 
@@ -34,6 +36,8 @@ export interface AccountLabels {
   readonly patient: Uint8Array
   readonly tags: TagDictionary | undefined
   readonly labels: ReadonlyMap<string, RecordLabels>
+  /** Absent where links do not count. */
+  readonly chart?: Chart | undefined
   /** The directives that stay in force beside the new one. */
   readonly others: readonly DirectiveTerms[]
   readonly requester: RuleUse['requester']
@@ -51,12 +55,6 @@ const neededBy = (item: Item): Item[] =>
   ]
     .flatMap((reference) => (reference === undefined ? [] : (item.resolve(reference) ?? [])))
     .filter(({ json }) => /^(?:Medication|Binary)$/.test(textAt(json, 'resourceType')))
-
-/** The ids of the records of its own account that were made from an original. */
-const recordsIn = ({ linked }: RecordLabels): string[] =>
-  [...(linked ? madeFrom(linked, () => []) : [])].map(({ chart, entry }) =>
-    toHex(recordIdOf(chart, entry)),
-  )
 
 function currentThings(items: readonly Item[], kind: Thing['kind'], nowMs: number): Thing[] {
   return sameThings(items.filter((each) => each.kind === kind)).flatMap((all) => {
@@ -99,17 +97,22 @@ export function findLeftOut(
   nowMs: number,
 ): LeftOut[] {
   const items = itemsOf(resources, nowMs)
-  const closed = accounts.flatMap(({ patient, tags, labels, others, requester }) => {
+  const judged = accounts.map((account) => {
+    const { tags, others, requester } = account
     const use = { requester, purpose: choices.purpose, timeMs: BigInt(nowMs) }
-    const judge = readingUnder(compileSharing(choices, tags, nowMs), others, use)
-    return items.flatMap((item) => {
-      const own = labels.get(item.record)
+    return { ...account, judge: readingUnder(compileSharing(choices, tags, nowMs), others, use) }
+  })
+  const needsOf = linkedNeeds(judged.flatMap(({ chart, judge }) => (chart ? { chart, judge } : [])))
+  /** Empty if its labels leave the record open. By default, they are those of its newest version. */
+  const ifClosed = (item: Item, version?: Labelled) =>
+    judged.flatMap(({ patient, tags, labels, judge }) => {
+      const own = labels.has(item.record) ? (version ?? labels.get(item.record)) : undefined
       if (own === undefined || judge(own) === 'open') return []
       const isRefused = judge(own) === 'refused'
-      return [{ item, tags, account: toHex(patient), has: tagsIn(own), isRefused, own }]
+      return [{ item, tags, account: toHex(patient), has: tagsIn(own), isRefused }]
     })
-  })
-  const byRecord = new Map(closed.map((each) => [each.item.record, each]))
+  const closed = items.flatMap((item) => ifClosed(item))
+  const byRecord = groupBy(items, ({ record }) => record)
   const byTag = groupBy(
     closed.flatMap(({ item, has, isRefused }) =>
       (isRefused ? [] : has).map((tag) => ({ tag, item })),
@@ -122,10 +125,19 @@ export function findLeftOut(
     ...documents(items, choices.types),
   ].flatMap(({ parts, ...thing }): LeftOut[] => {
     const needed = new Set([...parts, ...parts.flatMap(neededBy)])
-    const shut = [...needed].flatMap(({ record }) => byRecord.get(record) ?? [])
-    // An original opens only with its records, so including it alone would open nothing.
-    const held = shut.flatMap(({ own }) => recordsIn(own)).flatMap((id) => byRecord.get(id) ?? [])
-    const missing = [...new Set([...shut, ...held])]
+    const { versions, isImpossible } = needsOf([...needed].map(({ record }) => record))
+    if (isImpossible) {
+      const records = parts.map(({ record }) => record)
+      return [
+        { ...thing, records, include: [], obstacle: 'untagged', isOrphan: true, alsoOpens: [] },
+      ]
+    }
+    const missing = [
+      ...[...needed].flatMap((item) => ifClosed(item)),
+      ...versions.flatMap(({ record, labels }) =>
+        (byRecord.get(record) ?? []).flatMap((item) => ifClosed(item, labels)),
+      ),
+    ]
     if (missing.length === 0) return []
     const named = missing.flatMap(({ item, tags, account, has }) => {
       const tag = tags && namingTags(item, tags).find((each) => has.includes(each))
@@ -133,10 +145,13 @@ export function findLeftOut(
     })
     const untagged = named.length < missing.length ? 'untagged' : undefined
     const obstacle = missing.some(({ isRefused }) => isRefused) ? 'refused' : untagged
-    const include = obstacle ? [] : named
-    const opened = include.flatMap(({ tag }) => byTag.get(tag)!).map(({ item }) => item)
+    const include = obstacle ? [] : [...new Map(named.map((each) => [each.tag, each])).values()]
+    const opened = [
+      ...(obstacle ? [] : missing),
+      ...include.flatMap(({ tag }) => byTag.get(tag) ?? []),
+    ].map(({ item }) => item)
     const alsoOpens = [...new Set(opened.filter((each) => !needed.has(each)).map(nameOf))]
-    const records = missing.map(({ item }) => item.record)
+    const records = [...new Set(missing.map(({ item }) => item.record))]
     return [{ ...thing, records, include, obstacle, alsoOpens }]
   })
 }

@@ -89,6 +89,9 @@ export const text: typeof en.text = {
   said: {
     erasureAnnounced: (when) =>
       `Se borrarán registros suyos (${when}). Si no quiere eso, avise a su hospital ahora.`,
+    followUpAnnounced: (when) =>
+      `Su hospital indica que algunos mensajes o archivos pertenecen a registros ya borrados. También se borrarán (${when}). Si le faltan otros registros, avise a su hospital ahora.`,
+    followUpFinal: 'También se borraron los mensajes o archivos de registros ya borrados.',
     erasureUndone: 'Su hospital detuvo un borrado. Los registros están de vuelta.',
     erasureFinal: 'Se borraron registros suyos para siempre.',
     declared: (who) => `${who} usó el acceso de emergencia para pedir su resumen.`,

@@ -11,6 +11,7 @@ export const text: typeof en.text = {
     keys: 'Se quitó el acceso a un dispositivo. Revise lo que se hizo con él.',
     changed: 'Alguien que actúa en nombre de usted cambió lo que comparte',
     merged: 'Un hospital tiene noticias de un segundo expediente. Revise lo que comparte.',
+    followUp: 'Su hospital está terminando un borrado anterior',
     erasure: 'Pronto se borrarán registros suyos',
     family: 'Alguien a quien usted cuida necesita su ayuda',
   },

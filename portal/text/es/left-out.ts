@@ -21,7 +21,9 @@ export const text: typeof en.text = {
   alsoOpens: (names) => `Esto también abre: ${names}.`,
   obstacles: {
     refused: (name) =>
-      `${name}: usted lo prohibió antes. Para incluirlo, quite esa prohibición en Compartir.`,
+      `${name}: usted lo prohibió antes, o prohibió un registro relacionado. Para incluirlo, quite esa prohibición en Compartir.`,
+    orphan: (name) =>
+      `${name}: no se puede compartir aquí, porque no encontramos los registros a los que pertenece. Puede descargarlo y entregarlo usted.`,
     untagged: (name) =>
       `${name}: no se puede incluir por separado. Vuelva atrás y marque el tipo o el tema, o los archivos privados.`,
   },

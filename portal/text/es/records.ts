@@ -26,7 +26,8 @@ export const text: typeof en.text = {
   instead: '¿Solo quiere que alguien deje de leer? Entonces no necesita borrar.',
   toSharing: 'Ir a Compartir',
   one: 'Borrar un registro',
-  oneHow: 'Abra el registro y elija “Borrar este registro”.',
+  oneHow:
+    'Abra el registro y elija “Borrar este registro”. Antes de confirmar, verá qué más se borra.',
   toRecords: 'Ir a sus registros',
   all: 'Borrar todo en un hospital',
   allButton: 'Borrar todo',
@@ -45,9 +46,24 @@ export const text: typeof en.text = {
   eraseRecord: 'Borrar este registro',
   recordQuestion: '¿Borrar este registro?',
   recordWarning: (title, place) =>
-    `Se borrará “${title}”, de ${place}. Nadie podrá volver a abrirlo aquí, ni en una emergencia.`,
+    `Se borrará “${title}”, de ${place}. Nadie podrá volver a abrir este registro aquí, ni en una emergencia.`,
   recordLimits:
     'No podemos borrar las copias que otros guardaron ni los archivos del propio hospital.',
+  linked: {
+    checking: 'Comprobando qué más se borra…',
+    originals: 'También se borrarán los mensajes y documentos que lo contienen:',
+    files: 'También se borrarán sus archivos y datos de medicamentos asociados:',
+    closed: 'Estos quedarán cerrados, pero no se borrarán:',
+    staying:
+      'Los registros que llegaron con él o salieron de él se conservan. Puede borrar cada uno:',
+    stillUsed: 'Estos se conservan, porque otros registros los usan:',
+    notShown: (n) => `${n} sin mostrar aquí`,
+    unread:
+      'Su hospital tiene otro expediente suyo que no pudimos comprobar. Puede que se borre algo más.',
+    notYet:
+      'Por ahora, solo se borra este registro. El mensaje o documento en el que llegó aún se puede leer. También sus archivos, sus datos de medicamentos y los registros que salieron de él. Bórrelos uno por uno.',
+    otherWords: 'Una carta, un documento escaneado o un mensaje antiguo aún puede mencionarlo.',
+  },
   recordDone: 'El registro se borró. Es definitivo.',
   seeConfirmations: 'Ver qué hospitales lo confirmaron',
 
@@ -56,6 +72,8 @@ export const text: typeof en.text = {
   nothingErased: 'No se ha borrado nada',
   pastAll: (place) => `Todo en ${place}`,
   pastSome: (n, place) => `${counted(n, 'registro')} en ${place}`,
+  followUp: 'Son mensajes, archivos o datos de medicamentos de registros que ya se borraron.',
+  followUpWaiting: 'Su hospital indica que pertenecen a registros que ya se borraron.',
   byHospital: 'Lo pidió el hospital.',
   delayed: (when) =>
     `Nadie puede abrir estos registros ahora. Se borrarán para siempre (${when}). Si no quiere eso, avise antes a su hospital.`,

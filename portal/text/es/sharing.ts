@@ -21,6 +21,14 @@ export const text: typeof en.text = {
   extended: 'Listo. Ya incluye todos sus hospitales.',
   refusalsLead:
     'Una prohibición tiene prioridad sobre todo lo que comparte. En una emergencia, puede no valer si no nombra a ese médico o las emergencias.',
+  repeats: {
+    closed:
+      'Si un registro queda cerrado, también queda cerrado el mensaje o resumen del hospital en el que llegó.',
+    otherWords:
+      'Una carta, un documento escaneado o un mensaje antiguo aún puede mencionar lo que usted mantiene cerrado.',
+    notYet:
+      'Las cartas y los mensajes del hospital pueden repetir sus otros registros. Por ahora, quien pueda leer sus documentos podría ver allí lo que usted prohibió o dejó fuera.',
+  },
   refusal: 'Una prohibición',
   several: 'Varias personas',
   anyone: 'Todo el personal',
