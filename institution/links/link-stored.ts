@@ -118,12 +118,12 @@ class Planning {
     if (madeCountIn(tagsOf(entry)) > 0 && !this.#recordsIn(tags).some(isErased)) return
     if (CITED_TYPES.has(resourceType) && !isFile(this.#tagsOf(newest)))
       this.#marked.set(newest, { account, entry, descriptor })
-    // A `fullUrl` is erased with its record. Counting one more closes the document, and keeps it.
-    const mayListErased =
-      resourceType === 'Composition' &&
+    // A converter's record is missing if collecting it was forbidden, and a Composition's `fullUrl`
+    // is erased with its record. Counting one more closes the original, and keeps it.
+    const mayListClosed =
       links.unknownNamesIn(resource).some((name) => name.startsWith('urn:')) &&
-      account.storedWith(entry).some(isErased)
-    this.#add(account, newest, tags, madeCountIn(tags) + Number(mayListErased))
+      (resource.madeInto !== undefined || account.storedWith(entry).some(isErased))
+    this.#add(account, newest, tags, madeCountIn(tags) + Number(mayListClosed))
   }
 
   /** Joins a record's new tags with the links that it has, also from its other versions. */

@@ -62,7 +62,7 @@ class ImportWorld extends ChartWorld {
   }
 
   /** Returns the ids of what stayed out. */
-  async import(text) {
+  async import(text, isStored = () => true) {
     const open = async function* () {
       yield Buffer.from(text)
     }
@@ -70,7 +70,7 @@ class ImportWorld extends ChartWorld {
     const subject = this.patient.account
     const client = { signer: () => ({ id: this.hospital.account }), nowMs: () => Date.now() }
     const chart = new StoredChart({ client, door: { packNotes: async () => [] } }, this.log, [])
-    const resources = recognise(input.allResources())
+    const resources = recognise(input.allResources().filter(isStored))
     const plan = await planVersions(chart, { subject, tags, source }, resources, Date.now())
     const entries = plan.versions.map(({ known: { resource }, record, version }) => {
       const entry = resourceEntry(resource, labelling)
@@ -398,6 +398,19 @@ t.test('linking opens only an old message, and is no news to a subscriber', asyn
   t.same(await news(height - 1), before, 'a subscriber that is behind still gets it')
   old.close('erase', ({ resourceType }) => resourceType === 'Observation')
   t.equal(old.leftovers.length, 1)
+})
+
+t.test('an old message closes if collecting one of its results was forbidden', async (t) => {
+  const old = new ImportWorld({ isLinking: false })
+  await old.import(
+    message('ORU^R01', obr(), obx('NM', '5.10')),
+    (each) => each.resourceType !== 'Observation',
+  )
+  await old.link()
+  t.same(
+    [old.withheld.map((each) => each.resourceType), old.leftovers],
+    [['DocumentReference'], []],
+  )
 })
 
 t.test('a document that is too long to list goes with an unlisted record', async (t) => {
