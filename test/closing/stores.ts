@@ -21,7 +21,7 @@ const valueBytesMax = 0xffff_ffff
 
 /** Key files, locks, cursors, and indexes of ids and versions. They are searched as they are. */
 const WITHOUT_CONTENT =
-  /^(?:key\.json|lock(?:\.pid)?|erasures|cursor|dealings|recovery|compactions-\d+|(?:progress|terms)\.db(?:-\w+)?)$/
+  /^(?:key\.json|lock(?:\.pid)?|erasures|cursor|dealings|links|recovery|compactions-\d+|(?:progress|terms)\.db(?:-\w+)?)$/
 
 /** The custodian compresses its backup copies. */
 function inflated(bytes) {
