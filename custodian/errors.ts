@@ -29,6 +29,7 @@ export const CUSTODIAN_ERRORS = {
   IMPORT_CHART_FULL: 'The import would take the chart beyond its size limit on the ledger, so it was not stored. The limit ends with protocol 3: ask the members to vote with `stele member upgrade`.',
   IMPORT_UPDATE_PENDING: 'An update must be merged with the stored records, and either no node delivered one of them, or other writers kept changing the chart. Send it again; nothing is stored twice.',
   IMPORT_CHART_ERASED: 'Everything of this patient was erased, and the chart takes nothing new. Enrol the person again to store new records.',
+  IMPORT_FILE_CLOSED: 'The same file was erased or withdrawn from this chart. Check the patient. To undo a withdrawal, use `stele record reopen`.',
   IMPORT_RESOURCE_TOO_LARGE: 'A resource has more labels, or a longer list of codes, than one entry of a pack can hold. Labels are never truncated, so nothing was stored for this account. Leave the resource out or split it.',
   IMPORT_ALREADY_PACKED: 'Format 1 was asked for, but a resource of the input is already in a pack and would be stored twice. Import it without `--format 1`.',
   PATIENT_FILE_FULL: 'The names and labels of one import for one account exceed 512 MiB, so nothing was stored for it. Split the import.',

@@ -33,6 +33,8 @@ export async function findOrEnrolPatient(
   }
   if (found !== undefined) {
     await claimIdentity(institution.door, found, identity, 'check')
+    // An earlier attempt may have ended just after the enrolment.
+    await carryOptOut(institution, found)
     return { account: found, isNew: false }
   }
   return { account: await enrolUnclaimed(institution, identity, false), isNew: true }
@@ -56,13 +58,15 @@ export async function enrolUnclaimed(
   const { account } = await enrolPatient(institution, card, identity, isConfirmed).catch(
     explainMissingVote,
   )
-  // The answer is not needed, but asking gives the account the opt-out of her former ones.
-  await retry(institution.client, () =>
-    institution.door.tombstones({ kind: 'accounts', value: [account] }),
-  )
+  await carryOptOut(institution, account)
   // Records that came before the patient file would be nobody's after the loss of the custodian.
   await retry(institution.client, () => institution.door.backUp(account))
   return account
+}
+
+/** The custodian gives an account the opt-out of her former ones before it names those. */
+async function carryOptOut({ client, door: custodian }: Parts, account: Uint8Array): Promise<void> {
+  await retry(client, () => custodian.tombstones({ kind: 'accounts', value: [account] }))
 }
 
 export const isUnclaimed = async (client: Client, account: Uint8Array): Promise<boolean> =>

@@ -14,7 +14,7 @@ import type { RecordScope } from '../record-lookup.ts'
 import { retry } from '../retry.ts'
 import { readStoredChart, type PackParts, type StoredChart } from '../stored-chart.ts'
 import { ageOf, ageOfCare, arrivalOf } from './arrival.ts'
-import { isOriginal, isReusable, parseResource } from './fingerprints.ts'
+import { isOriginal, isReusable, parseResource, type Fingerprints } from './fingerprints.ts'
 import { ClosedRecords, ErasedChart, type Closure, type Tombstones } from './rules.ts'
 
 /** For the sender of data that `isErasedPerson` has stopped. */
@@ -41,6 +41,13 @@ async function erasedCharts(
   )
 }
 
+const questionOf = (subject: Uint8Array): string => `tombstones ${toHex(subject)}`
+
+/** Call it when an account has been given identifiers, which may be those of an erased one. */
+export function forgetTombstones({ parts, log }: StoredChart): void {
+  parts.answers?.delete(questionOf(log.chart.subject))
+}
+
 /** Those of the chart, of the accounts merged with it, and of her former accounts. Usually none. */
 async function tombstonesOf(
   { log, parts }: StoredChart,
@@ -56,7 +63,7 @@ async function tombstonesOf(
     if (tagKey) all.push(new ClosedRecords(other, createTagDictionary(tagKey)))
   }
   const sinceMs = Number(log.rows[0]?.timeMs ?? Infinity)
-  const erased = await askOnce(parts, `tombstones ${toHex(subject)}`, () =>
+  const erased = await askOnce(parts, questionOf(subject), () =>
     erasedCharts(parts, { kind: 'accounts', value: [subject, ...others] }, sinceMs),
   )
   return [...all, ...erased]
@@ -86,6 +93,16 @@ export async function findBarred(
   }
   if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)
   return barred
+}
+
+/** For a plain file, which has no date and so stays out only by its fingerprints. */
+export async function findFileBar(
+  chart: StoredChart,
+  scope: RecordScope,
+  fingerprints: Fingerprints,
+): Promise<Closure | undefined> {
+  const arrival = { ...arrivalOf({ resourceType: 'Binary' }), ...fingerprints }
+  return (await tombstonesOf(chart, scope)).map((each) => each.bars(arrival)).find(Boolean)
 }
 
 /** A drug or a file stays out if all that cites it does. */

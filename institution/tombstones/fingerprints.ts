@@ -5,6 +5,8 @@
  * What goes into them is part of the format (docs/reference/spec/packs.md#tombstones). After a
  * change, earlier erasures would no longer be recognized.
  */
+import { createHash } from 'node:crypto'
+import { identifierKey } from '../../custodian/patient-identity.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import type { Coding } from '../../interop/fhir/codings.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
@@ -13,9 +15,9 @@ import { identifiersOf } from '../../interop/fhir/search.ts'
 import { DIRECTORY_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
 import { codeOf, isValue, msOf, textAt, typeOf } from '../../interop/updates/elements.ts'
 import { isFixed, originOf } from '../../interop/updates/keys.ts'
-import { identifierKey } from '../../custodian/patient-identity.ts'
 import { TAG_BYTES } from '../../primitives/calls/labels.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
+import type { ByteStream } from '../../privacy/encrypt-section.ts'
 
 const IDENTIFIERS_MAX = 4
 /** A server or a route sets these, and they may differ each time that a resource is sent. */
@@ -67,6 +69,17 @@ export function fingerprintsOf(json: JsonObject, codes: readonly Coding[]): Fing
     content: JSON.stringify([type, content]),
     identifiers: identifiers.map((each) => `${type} ${each}`),
   }
+}
+
+/** The bytes identify a plain file. A withdrawn one may return with other labels, as a correction. */
+export async function fileFingerprints(
+  bytes: Uint8Array | ByteStream,
+  labels: readonly unknown[],
+): Promise<Fingerprints> {
+  const hash = createHash('sha256')
+  for await (const piece of bytes instanceof Uint8Array ? [bytes] : bytes) hash.update(piece)
+  const name = `file ${hash.digest('hex')}`
+  return { content: JSON.stringify([name, ...labels]), identifiers: [name] }
 }
 
 /** One test, time and value are one result, in whichever format they were written. */

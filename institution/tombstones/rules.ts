@@ -7,7 +7,13 @@ import { fingerprintKeyOf } from '../../custodian/tombstones/blocks.ts'
 import { coarseClass } from '../../interop/fhir/classes.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import {
+  flagsOf,
+  historyOf,
+  newestOf,
+  recordIdOf,
+  tagsOf,
+} from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
@@ -54,8 +60,15 @@ export class ClosedRecords implements Tombstones {
         .filter(isClosed)
         .find((entry) => entry.state === 'erased' || !isJudged(entry)) ??
       this.#withIdentifier(arrival).find(isNoNewer) ??
+      this.#erasedVersions(arrival, record).find(isNoNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(isNoNewer)
     return found && this.#closureOf(found)
+  }
+
+  /** A later message about an erased result, such as its final value, has a new stamp but is no new care. */
+  #erasedVersions(arrival: Arrival, record: Uint8Array | undefined): ChartEntry[] {
+    const versions = record === undefined ? [] : historyOf(this.#log.chart, record)
+    return versions.filter((entry) => entry.state === 'erased' && this.#isAlike(entry, arrival))
   }
 
   /** A withdrawal for any other reason than the wrong patient leaves room for a correction. */
@@ -125,7 +138,7 @@ export class ClosedRecords implements Tombstones {
   }
 }
 
-/** Plain files and device readings are not labelled by day, and never have fingerprints. */
+/** Plain files and device readings are not labelled by day, and have no marker in any release. */
 function lacksFingerprints({ pack: { labels } }: ChartEntry, marker: Uint8Array | null): boolean {
   const hasMarker = marker !== null && labels.tags.some((tag) => equalBytes(tag, marker))
   return labels.kinds.includes('day') && !hasMarker

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { erasePatient, eraseRecords, getChartLog } from '../../client/actions/all.ts'
 import { breakGlass } from '../../client/actions/break-glass.ts'
 import { setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
@@ -132,7 +133,13 @@ export async function checkTombstones(t, { net, hospital, doctor, shell, config 
     reason: 'wrong-patient',
   })
 
+  const scan = join(dirname(config), 'scan.bin')
+  writeFileSync(scan, randomUUID())
+  const putScan = () => stele('record', 'put', '--subject', owner.id, '--file', scan)
+  await eraseRecords(owner.client, [fromHex(JSON.parse((await putScan()).stdout).record)])
+
   async function resendRecords(t) {
+    t.match(JSON.stringify(await putScan()), 'IMPORT_FILE_CLOSED')
     for (const [value, state] of [
       [1, 'erased'],
       [2, 'withdrawn'],
@@ -214,6 +221,16 @@ export async function checkTombstones(t, { net, hospital, doctor, shell, config 
     t.match(await stele('erasure', 'undo', '--all', ...governance), { code: 0 })
     t.same(await accountsOf(bea.number), [bea.id])
     await send('POST', '', bundleOf('transaction', exportOf(bea.number)))
+  })
+
+  await t.test('a later message about an erased result', async (t) => {
+    const { json } = await send('GET', `Observation?patient=${ana.id}`)
+    await eraseRecords(ana.client, [fromHex(json.entry[0].resource.id)])
+    // Its stamp has whole seconds, and must be later than the erasure.
+    await sleep(1_000)
+    const corrected = oldResult(ana.number).replace(result('9.5'), result('9.6', 'C'))
+    t.match((await send('POST', '$ingest', corrected, ER7)).text, /erased/)
+    t.same(await factsOf(ana.id), ['Gout'])
   })
 
   await t.test('an erased patient', async (t) => {

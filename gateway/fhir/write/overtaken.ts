@@ -1,9 +1,11 @@
 /** Brings checked resources up to date with a chart that another program has changed since. */
 import { isStored, type WrittenResource } from '../../../institution/pack-import.ts'
 import { latestVersion } from '../../../institution/stored-chart.ts'
+import { findBarred } from '../../../institution/tombstones/consult.ts'
 import { jsonOf } from '../../../institution/updates/current-chart.ts'
 import { lateAmong } from '../../../institution/updates/store-fhir.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import { recognise } from '../../../interop/fhir/record.ts'
 import type { OpenChart } from './chart.ts'
 
 export type Checked = PlannedResource & WrittenResource
@@ -11,7 +13,7 @@ export type Checked = PlannedResource & WrittenResource
 /**
  * For a transaction that can no longer be refused, since a part may be stored. Where a record has
  * changed, the resource follows that change if `mayFollow` and the update rules allow it. Otherwise
- * it counts as replaced by that change, and is left out.
+ * it counts as replaced by that change, and is left out, as is one that a tombstone has come to bar.
  */
 export async function rebase(
   { institution, stored, scope }: OpenChart,
@@ -20,7 +22,9 @@ export async function rebase(
 ): Promise<Checked[]> {
   const kept: Checked[] = []
   const overtaken = []
-  for (const each of resources) {
+  const known = recognise(resources)
+  const barred = await findBarred(stored, scope, known)
+  for (const each of resources.filter((_, at) => !barred.has(known[at]!))) {
     const place = stored.find(scope, each)
     const { onlyAfter = latestVersion(place), ...unguarded } = each
     const state = place.packed.at(-1)?.state ?? place.original?.state ?? 'live'

@@ -1,6 +1,7 @@
 /** Carries out the writes of one request: checks them all, enrols new patients, and stores. */
 import { claimIdentity } from '../../../institution/identity-check.ts'
 import { retry } from '../../../institution/retry.ts'
+import { forgetTombstones } from '../../../institution/tombstones/consult.ts'
 import { asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -265,6 +266,7 @@ class Run {
     for (const write of writes) {
       const { chart, keeps } = targets.get(write)![0]!
       if (keeps) continue
+      forgetTombstones(chart.stored)
       const identity = await identityOf(this.#lookups, write)
       await refusing([write], () =>
         retry(client, () =>
