@@ -95,7 +95,13 @@ await t.test('a patch keeps the level, names and tags of an imported record', LO
   const [visit, pulse] = [randomUUID(), randomUUID()]
   const resources = [
     { resourceType: 'Encounter', id: visit, status: 'arrived', class: { code: 'AMB' }, subject },
-    result({ id: pulse, encounter: { reference: `urn:uuid:${visit}` } }),
+    // With a time and a value, its fingerprint does not depend on its status.
+    result({
+      id: pulse,
+      effectiveDateTime: '2024-03-01',
+      valueInteger: 60,
+      encounter: { reference: `urn:uuid:${visit}` },
+    }),
   ].map((resource) => ({ fullUrl: `urn:uuid:${resource.id}`, resource }))
   const file = { ...bundle('collection', ...resources), meta: { security: RESTRICTED } }
   const path = join(t.testdir({ 'a.json': JSON.stringify(file) }), 'a.json')
@@ -121,7 +127,9 @@ await t.test('a patch keeps the level, names and tags of an imported record', LO
 })
 
 await t.test('deletions', LONG, async (t) => {
-  const [one, two, three] = await Promise.all([1, 2, 3].map(() => create(result())))
+  const [one, two, three] = await Promise.all(
+    [1, 2, 3].map((valueInteger) => create(result({ valueInteger }))),
+  )
   t.equal(await statusAt(2, 'DELETE', one), 403)
   t.equal(await statusAt(1, 'DELETE', one, undefined, { 'if-match': 'W/"2"' }), 412)
   t.equal(await statusAt(1, 'DELETE', `Observation?patient=${me}`), 412)

@@ -171,7 +171,8 @@ await t.test('withheld records and patients change no answer', LONG, async (t) =
   const double = await create(details('S-303'))
   const kinds = [
     { meta },
-    {},
+    // These two are closed below, and so must differ from what later tests write.
+    { language: 'en' },
     { category: [coded('out')] },
     { subject: namesake.subject },
     { subject: { reference: double } },
