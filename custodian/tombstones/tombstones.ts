@@ -45,7 +45,7 @@ export class Tombstones {
   readonly #parts: Parts
   readonly #byAccount = new Map<string, Tombstone>()
   readonly #accountsByBlock = new Map<Block, string[]>()
-  /** Account → the blocks that the ledger lacks, for each tombstone that `#secure` has yet to see. */
+  /** Account → the blocks that the ledger lacks. */
   readonly #unsecured = new Map<string, Block[]>()
   /** Each names an account and the former ones whose choice it has been given. */
   readonly #carried = new Set<string>()
@@ -161,7 +161,7 @@ export class Tombstones {
     this.#byAccount.set(name, { account, erasedMs: file.ledger.erasedMs, blocks })
     for (const block of blocks)
       this.#accountsByBlock.set(block, [...(this.#accountsByBlock.get(block) ?? []), name])
-    if (file.blocks.length > 0) this.#unsecured.set(name, lacking)
+    if (lacking.length > 0) this.#unsecured.set(name, lacking)
   }
 
   async #open(account: Uint8Array, { keepers, sealed }: LedgerPart): Promise<Block[]> {
@@ -181,23 +181,16 @@ export class Tombstones {
     await mayAnswer()
     const own = client.signer()
     const key = await directoryKeyOf(keys, own)
-    // Until it is kept, the key would change with the operator key.
+    // A chart with entries but no tag key would count as one whose key is lost.
     if ((await keys.tagKey(own.id)) === undefined) {
       await keys.putTagKey(own.id, key)
       backups.changed(own.id)
     }
     for (const [name, lacking] of this.#unsecured) {
-      if (lacking.length > 0) {
-        const account = fromHex(name)
-        const tags = sealBlocks(key, account, lacking)
-        await storeSupplement(
-          { client, packs: keys.packs, member },
-          account,
-          tags,
-          this.#stop.signal,
-        )
-        await keys.tombstones.add(account)
-      }
+      const account = fromHex(name)
+      const tags = sealBlocks(key, account, lacking)
+      await storeSupplement({ client, packs: keys.packs, member }, account, tags, this.#stop.signal)
+      await keys.tombstones.add(account)
       this.#unsecured.delete(name)
     }
   }
