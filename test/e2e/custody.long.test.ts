@@ -130,6 +130,7 @@ async function put(member, name, ids, ...flags) {
       ? { resourceType: 'Practitioner', id }
       : {
           resourceType: 'Observation',
+          note: [{ text: id }],
           id,
           status: 'final',
           code: { coding: [{ system: 'http://loinc.org', code: '718-7' }] },
