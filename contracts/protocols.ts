@@ -12,7 +12,6 @@ import { claims } from './claims/contract.ts'
 import { claimsV2 } from './claims/version-2.ts'
 import { coin } from './coin/contract.ts'
 import { coinV2 } from './coin/version-2.ts'
-import { withOptOut } from './consent/carry-opt-out.ts'
 import { consentV2 } from './consent/version-2.ts'
 import { consentV3 } from './consent/version-3.ts'
 import { consentV4 } from './consent/version-4.ts'
@@ -80,7 +79,7 @@ const THIRD: readonly Contract[] = [
 ]
 
 /** The versions that protocol 4 adds. */
-const FOURTH: readonly Contract[] = [chartsV3, withOptOut(consentV4), identityV4]
+const FOURTH: readonly Contract[] = [chartsV3, consentV4, identityV4]
 
 /** A network may skip a protocol, so each brings the newest version of every changed contract. */
 const over = (older: readonly Contract[], newer: readonly Contract[]): Contract[] => [

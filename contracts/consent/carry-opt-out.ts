@@ -9,16 +9,11 @@ import { consentCalls, consentEvents } from '../../primitives/calls/consent.ts'
 import { directiveTerms, NO_END, type DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { encode } from '../../primitives/codec.ts'
 import { accounts } from '../identity/accounts.ts'
-import { call, defineContract, pass, refuserOf, type Contract } from '../runtime/contract.ts'
+import { call, pass, refuserOf } from '../runtime/contract.ts'
+import { CONSENT_V4_CODES } from './codes.ts'
 import { directiveCounts, directiveLists, directives, liveLists } from './directives.ts'
 
-const OPT_OUT_CODES = {
-  NOT_OWN_PATIENT: 'only the institution that enrolled a patient can carry her opt-out over',
-  ACCOUNT_NOT_BLANK:
-    'the account is claimed, so the patient decides herself, or it is closed to break-glass already',
-} as const
-
-const refuse = refuserOf(OPT_OUT_CODES)
+const refuse = refuserOf(CONSENT_V4_CODES)
 
 /** The very terms that a wallet signs, so that every release shows them as an opt-out. */
 const OPT_OUT: DirectiveTerms = {
@@ -41,7 +36,7 @@ const OPT_OUT: DirectiveTerms = {
   ],
 }
 
-const carryOptOut = call({
+export const carryOptOut = call({
   args: consentCalls.carryOptOut,
   check(context, { patient }) {
     const { kind, member } = context.caller
@@ -72,12 +67,3 @@ const carryOptOut = call({
     context.emit('directed', consentEvents.directed, { ...common, consent: id })
   },
 })
-
-/** Adds the call to version 4 of `consent`. */
-export const withOptOut = (consent: Contract): Contract =>
-  defineContract({
-    ...consent,
-    version: 4,
-    codes: { ...consent.codes, ...OPT_OUT_CODES },
-    calls: { ...consent.calls, carryOptOut },
-  })

@@ -22,3 +22,9 @@ export const CONSENT_V2_CODES = {
 export const CONSENT_V3_CODES = {
   PATIENT_SUSPENDED: 'the patient\'s account is suspended, so no representative can act for it; ask the patient\'s institution',
 } as const
+
+export const CONSENT_V4_CODES = {
+  NOT_OWN_PATIENT: 'only the institution that enrolled a patient can carry her opt-out over',
+  ACCOUNT_NOT_BLANK:
+    'the account is claimed, so the patient decides herself, or it is closed to break-glass already',
+} as const

@@ -8,7 +8,8 @@ import { refusalsOf } from '../guardians/oversight.ts'
 import { writeSequence } from '../identity/accounts.ts'
 import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
 import type { ApplyContext, CheckContext, Checked } from '../runtime/contract.ts'
-import { CONSENT_CODES, CONSENT_V2_CODES } from './codes.ts'
+import { carryOptOut } from './carry-opt-out.ts'
+import { CONSENT_CODES, CONSENT_V2_CODES, CONSENT_V4_CODES } from './codes.ts'
 import { NAMING_COST } from './contract.ts'
 import { isStopped, keptLimits, liveDirectives, liveLists } from './directives.ts'
 import { hasLimits, isSharing, isSignedByPatient } from './limits.ts'
@@ -131,5 +132,6 @@ const direct = call<Direction, PlannedDirection & { readonly dropped?: readonly 
 export const consentV4 = defineContract({
   ...consentV3,
   version: 4,
-  calls: { ...consentV3.calls, direct, revoke, revokeFor, liftLimits },
+  codes: { ...consentV3.codes, ...CONSENT_V4_CODES },
+  calls: { ...consentV3.calls, carryOptOut, direct, revoke, revokeFor, liftLimits },
 })
