@@ -2,12 +2,12 @@
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
 import type { Labelled, RuleUse } from '../../primitives/calls/directive-matcher.ts'
-import type { DirectiveTerms } from '../../primitives/calls/directives.ts'
+import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
-import type { ListedDirective } from '../consent/directives.ts'
+import { liveDirectives, type ListedDirective } from '../consent/directives.ts'
 import { refusedAccounts } from '../guardians/oversight.ts'
-import { isSuspended } from '../guardians/read.ts'
+import { isSuspended, type FamilySources } from '../guardians/read.ts'
 import { keyChanges } from '../guardians/tables.ts'
 import { accountsOfPerson } from '../identity/persons.ts'
 import type { UseSources } from './verdict.ts'
@@ -41,6 +41,26 @@ const forEveryUse = (terms: DirectiveTerms): DirectiveTerms => ({
       : rule,
   ),
 })
+
+/**
+ * Whether a directive may hold one of the places of refused authors while another author has none.
+ * If it left the patient's list, that author's permits could begin to count.
+ */
+export function holdsScarcePlace(sources: FamilySources, { author, patient }: Directive): boolean {
+  if (equalBytes(author, patient)) return false
+  const listed = liveDirectives(sources.reader, patient)
+  const named = new Set(
+    listed.flatMap((each) => refusedAccounts(each, sources.timeMs)).map(bytesToText),
+  )
+  const placesOf = (writer: Uint8Array): Uint8Array[] =>
+    accountsOfPerson(sources, writer).filter((account) => named.has(bytesToText(account)))
+  const authors = new Map(listed.map((each) => [bytesToText(each.author), each.author]))
+  authors.delete(bytesToText(patient))
+  return (
+    placesOf(author).length > 0 &&
+    [...authors.values()].flatMap(placesOf).length > REFUSED_AUTHORS_MAX
+  )
+}
 
 /** Undefined if no author is limited, which is the usual case. */
 export function authorLimit(

@@ -4,6 +4,7 @@ import { consentCalls, consentEvents } from '../../primitives/calls/consent.ts'
 import { actor } from '../../primitives/calls/directives.ts'
 import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { encode } from '../../primitives/codec.ts'
+import { holdsScarcePlace } from '../access/authors.ts'
 import { refusalsOf } from '../guardians/oversight.ts'
 import { writeSequence } from '../identity/accounts.ts'
 import { call, defineContract, pass, refuserOf, sourcesOf } from '../runtime/contract.ts'
@@ -35,8 +36,15 @@ function checkStop(context: CheckContext, args: Revocation): Checked<Directive |
   return isSharing(found.terms) ? pass(found) : checked
 }
 
+/** Whether it is a sharing whose removal from the patient's list could open something. */
+function mustStayListed(context: CheckContext, found: Directive): boolean {
+  const { terms } = found
+  if (!isSharing(terms) || !terms.active || hasEnded(context, terms)) return false
+  return hasLimits(terms) || holdsScarcePlace(sourcesOf(context), found)
+}
+
 function applyStop(context: ApplyContext, args: Revocation, found: Directive | undefined): void {
-  if (found?.state !== 'live' || !hasLimits(found.terms) || hasEnded(context, found.terms))
+  if (found?.state !== 'live' || !mustStayListed(context, found))
     return applyRevocation(context, args, found)
   // The sharing keeps its place in the list, so stopping needs no room and cannot fail for lack of it.
   const list = context.get(liveLists, args.patient)!

@@ -206,6 +206,23 @@ t.test('the limits keep her row out of a table, until she consents again', async
   t.same([grant, id, later].map(carries), [false, false, true])
 })
 
+t.test("a stop does not let a third refused author's sharing count", async (t) => {
+  const world = new ConsentWorld()
+  world.store(['lab'])
+  const family = ['son', 'daughter', 'niece'].map((name) => appoint(world, world.patient, name))
+  world.direct([ruleOf('deny', { actors: family.map(person), labels: levels('R') })])
+  const nurse = world.staff('nurse')
+  const [first] = [nurse, nurse, world.doctor].map((grantee, at) =>
+    world.direct([ruleOf('permit', { actors: [person(grantee)] })], { by: family[at] }),
+  )
+  const closed = world.reads()
+  t.notSame(closed, ['lab'])
+  t.equal(world.revoke(first.id), 'OK')
+  t.same(world.reads(), closed)
+  t.equal(sendFor(world, 'liftLimits', world.patient, first.id), 'OK')
+  t.same(world.reads(), ['lab'])
+})
+
 t.test('sharing with one person and stopping never fills her list', async (t) => {
   const { world, rules } = narrowed()
   const codes = new Set()
