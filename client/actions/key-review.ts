@@ -12,7 +12,13 @@ import { DAY_MS } from '../../primitives/time.ts'
 import { provenAccount, signedOf } from '../charts/sources.ts'
 import { sendUntilAccepted } from '../consent-sequence.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
-import { hasEffect, isCurrent, meansTheSame, storedConsents } from '../directives/stored.ts'
+import {
+  hasEffect,
+  isCurrent,
+  isLimiting,
+  meansTheSame,
+  storedConsents,
+} from '../directives/stored.ts'
 import type { PatientAccount, StoredConsent } from '../directives/stored.ts'
 import { clientError } from '../errors.ts'
 import { sendFamilyCall } from '../family/send.ts'
@@ -43,6 +49,8 @@ export interface KeyReview {
   readonly change: KeyChange | null
   /** The consents and refusals that are neither revoked nor expired. */
   readonly consents: readonly StoredConsent[]
+  /** Stopped sharings whose limits still close something, until `liftLimits`. */
+  readonly stopped: readonly StoredConsent[]
   readonly lifted: readonly LiftedRefusal[]
   /** Those who hold these positions now. `change` has those whom it ended. */
   readonly guardians: readonly Uint8Array[]
@@ -69,7 +77,7 @@ export async function getKeyChange(
  *
  * @example
  * const { change, consents } = await reviewKeyChange(client, at)
- * // Revoke what the patient does not know, then:
+ * // Revoke what the patient does not know, lift its limits, then:
  * if (change !== null) await confirmKeyChange(client, change, { account: at.account })
  */
 export async function reviewKeyChange(
@@ -106,6 +114,7 @@ export async function reviewKeyChange(
   return {
     change,
     consents,
+    stopped: stored.filter((each) => isLimiting(each, client.nowMs())),
     lifted,
     guardians: family.circle?.guardians ?? [],
     representatives: family.representatives.map(({ account }) => account),

@@ -6,11 +6,12 @@ import { join } from 'node:path'
 import t from 'tap'
 import { saveContext } from '../../cli/demo/sample-context.ts'
 import { revokeConsent } from '../../client/actions/consent.ts'
-import { listDirectives } from '../../client/actions/directives.ts'
+import { listDirectives, setDirective } from '../../client/actions/directives.ts'
 import { getEmergencyChoices, setEmergencyChoices } from '../../client/actions/emergency-choices.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
 import { EMERGENCY_CAUTION, SUMMARY_CAUTION } from '../../client/emergency/caution.ts'
 import { appointRepresentative } from '../../client/family/index.ts'
-import { fromHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually } from '../helpers/dev.ts'
@@ -189,6 +190,20 @@ t.test(
     t.match(await stele('notices', '--as', 'ben'), /wrote consent .* as your representative/)
   },
 )
+
+t.test("a review removes the opt-outs inside a thief's sharings", SLOW, async (t) => {
+  const { client } = await person('ben')
+  const rule = { effect: 'permit', exceptions: [{ effect: 'deny', purposes: ['BTG'] }] }
+  const share = async () =>
+    (await setDirective(client, compileDirective(rule, undefined, Date.now()))).consent
+  const [live, stopped] = [await share(), await share()]
+  await revokeConsent(client, stopped)
+  t.match(await getEmergencyChoices(client), { optedOut: true })
+  const remove = (id) => stele('wallet', 'review', '--as', 'ben', '--remove', toHex(id))
+  t.match(await remove(live), /stopped consent \w+, whose limits still hold/)
+  await remove(stopped)
+  t.match(await getEmergencyChoices(client), { optedOut: false })
+})
 
 t.test('a suspended patient follows notices', SLOW, async (t) => {
   await stele('identity', 'suspend', '--account', 'ben')

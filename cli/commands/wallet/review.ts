@@ -2,6 +2,7 @@
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import { revokeConsent } from '../../../client/actions/consent.ts'
+import { liftLimits } from '../../../client/actions/directives.ts'
 import type { FamilyOutcome } from '../../../client/actions/family-everywhere.ts'
 import {
   confirmKeyChange,
@@ -13,8 +14,8 @@ import { ensureDirective } from '../../../client/actions/patient-consents.ts'
 import { attempt, ownAccounts } from '../../../client/charts/own-accounts.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { describeConsent } from '../../../client/directives/sentences.ts'
-import { hasEffect } from '../../../client/directives/stored.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { hasEffect, storedDirectives } from '../../../client/directives/stored.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { timeText } from '../../support/audit-text.ts'
@@ -55,7 +56,10 @@ export function registerReview(wallet: Command): void {
       'list refusals lifted since YYYY-MM-DD (default: 90 days before the keys changed)',
       day,
     )
-    .option('--remove <id...>', 'revoke these listed consents or refusals, and remove these keys')
+    .option(
+      '--remove <id...>',
+      'end these listed consents, refusals or limits, and remove these keys',
+    )
     .option('--restore <id@version...>', 'write these lifted refusals again')
     .option('--confirm', 'end the review; every consent that is left counts again')
     .addHelpText('after', HELP)
@@ -75,6 +79,15 @@ interface Reviewed {
 
 const labelOf = ({ id, version }: LiftedRefusal): string => `${shortId(id)}@${version}`
 
+/** A revocation alone would keep a thief's limits, which can close her chart even to break-glass. */
+async function removeConsent(client: Client, at: ConsentAccount, id: Uint8Array): Promise<void> {
+  const signed = { account: at.account }
+  await revokeConsent(client, id, signed)
+  const left = await storedDirectives(client, at)
+  if (left.some((each) => each.keepsLimits && equalBytes(each.id, id)))
+    await liftLimits(client, id, signed)
+}
+
 /** One change for each id. A mistyped id stops the command before anything is sent or confirmed. */
 function plan(
   client: Client,
@@ -85,10 +98,10 @@ function plan(
     if (found instanceof SteleError) return []
     const signed = { account: at.account }
     return [
-      ...found.consents.map(({ id }) => ({
+      ...[...found.consents, ...found.stopped].map(({ id }) => ({
         id,
         version: undefined,
-        send: () => revokeConsent(client, id, signed),
+        send: () => removeConsent(client, at, id),
       })),
       ...found.otherKeys.map((key) => ({
         id: key.value,
@@ -172,6 +185,7 @@ type Meant<T> = T & { readonly meaning: readonly string[] }
 
 interface Described extends KeyReview {
   readonly consents: readonly Meant<KeyReview['consents'][number]>[]
+  readonly stopped: Described['consents']
   readonly lifted: readonly Meant<LiftedRefusal>[]
 }
 
@@ -182,13 +196,18 @@ async function describe(
 ): Promise<Described> {
   const nameOf = await namesIn(
     client,
-    [...found.consents, ...found.lifted].map(({ terms }) => terms),
+    [...found.consents, ...found.stopped, ...found.lifted].map(({ terms }) => terms),
   )
   const meant = <T extends { terms: DirectiveTerms }>(each: T): Meant<T> => ({
     ...each,
     meaning: describeConsent(each.terms, { tags, nameOf }),
   })
-  return { ...found, consents: found.consents.map(meant), lifted: found.lifted.map(meant) }
+  return {
+    ...found,
+    consents: found.consents.map(meant),
+    stopped: found.stopped.map(meant),
+    lifted: found.lifted.map(meant),
+  }
 }
 
 function headline({ change }: KeyReview): string {
@@ -217,6 +236,10 @@ function reviewText(found: Described): string {
     ...people('representatives', found.representatives, 'to end: stele representative dismiss'),
     ...consents.flatMap(({ id, terms, meaning }) => [
       `${hasEffect(terms, 'permit') ? 'consent' : 'refusal'} ${shortId(id)}`,
+      ...indented(meaning),
+    ]),
+    ...found.stopped.flatMap(({ id, meaning }) => [
+      `stopped consent ${shortId(id)}, whose limits still hold`,
       ...indented(meaning),
     ]),
     ...lifted.flatMap((each) => [
