@@ -21,7 +21,7 @@ export interface HealthLinkState {
   readonly wrongPasscodes: number
   /** Oldest first. Nobody has checked the recipient's name. */
   readonly openings: readonly { readonly timeMs: number; readonly recipient: string }[]
-  readonly ended?: 'revoked' | 'expired' | 'locked' | 'used' | 'account'
+  readonly ended?: 'revoked' | 'expired' | 'locked' | 'used' | 'account' | 'record'
 }
 
 export interface HealthLink extends HealthLinkState {

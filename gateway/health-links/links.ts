@@ -1,16 +1,20 @@
 /** Keeps patients' SMART Health Links: the encrypted file, a passcode hash, and each opening. */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { HealthLinkState } from '../../client/health-links/types.ts'
 import type { Actor } from '../core/acting.ts'
 import { forbidden, notFound, Refusal } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import type { NetworkMarks } from '../rollback/network-marks.ts'
+import { hasClosedSince, heightOf } from './closed-records.ts'
 
 export interface StoredLink extends HealthLinkState {
   /** The key that made it. */
   readonly key: string
   /** The account's count when it was made. Release 0.3.0 stored none, and none was counted. */
   readonly resumptions?: number
+  /** Of her charts' last change before it was made. Release 0.3.0 stored none. */
+  readonly height?: number
   /** Empty once it has ended. */
   readonly hash: string
 }
@@ -20,6 +24,8 @@ export interface LinkStanding {
   readonly keys: readonly string[]
   /** How many suspensions of the account have ended. Each ends the links that were made before. */
   readonly resumptions: number
+  /** Of the account, and of those that are merged with it. */
+  readonly logs: readonly ChartLog[]
 }
 
 export interface LinkParts {
@@ -63,6 +69,7 @@ const stateOf = ({
   key: _key,
   hash: _hash,
   resumptions: _count,
+  height: _height,
   ...state
 }: StoredLink): HealthLinkState => state
 const end = (link: StoredLink, ended: NonNullable<StoredLink['ended']>): StoredLink => ({
@@ -84,7 +91,7 @@ export class HealthLinks {
   ): Promise<HealthLinkState> {
     const { files, standingOf, nowMs } = this.#parts
     return this.#change(account, async (links) => {
-      const { keys, resumptions } = await standingOf(account)
+      const { keys, resumptions, logs } = await standingOf(account)
       if (!keys.includes(key)) throw forbidden('the account is closed')
       // A link that was opened stays, so that new links cannot push its openings out.
       const unused = [...links.values()].find(({ ended, openings }) => ended && !openings[0])
@@ -105,6 +112,7 @@ export class HealthLinks {
         ...state,
         key,
         resumptions,
+        height: heightOf(logs),
         hash: (await hashOf(passcode, id)).toString('hex'),
       })
       // The list comes first, so that a crash leaves no file that a sweep would miss.
@@ -191,6 +199,8 @@ export class HealthLinks {
         else if (!isUpheld(link)) await this.#save(account, links, end(link, 'account'))
         else if (await marks?.has(markOf(link)))
           await this.#save(account, links, end(link, 'revoked'))
+        else if (link.height !== undefined && hasClosedSince(standing!.logs, link.height))
+          await this.#save(account, links, end(link, 'record'))
       }
       const old = [...links.values()].filter(({ untilMs }) => untilMs + HISTORY_MS <= nowMs())
       for (const { id } of old) links.delete(id)

@@ -4,6 +4,8 @@ import { HEALTH_LINK_LIMITS as LIMITS } from '../../client/health-links/types.ts
 import { catchUp } from '../../client/proven-rows.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
+import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
+import { mergedLogs } from '../../custodian/links/leftovers.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { actorOf, type Actor } from '../core/acting.ts'
@@ -48,8 +50,11 @@ async function standingOf(context: GatewayContext, account: string): Promise<Lin
     })),
     closedAmong(context, [account]),
   ])
-  if (found === undefined || found.suspended || closed.size > 0) return { keys: [], resumptions }
-  return { keys: found.signKeys.map(({ key }) => toHex(key)), resumptions }
+  if (found === undefined || found.suspended || closed.size > 0)
+    return { keys: [], resumptions, logs: [] }
+  const asking = { client: institution.client, signal }
+  const logs = (await mergedLogs(asking, fromHex(account)).catch(unlessBeforeUpgrade)) ?? []
+  return { keys: found.signKeys.map(({ key }) => toHex(key)), resumptions, logs }
 }
 
 export async function serveHealthLinks(api: PortalApi, context: GatewayContext): Promise<void> {

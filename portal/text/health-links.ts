@@ -12,7 +12,8 @@ export const text = {
   incomplete: 'Some records could not be read when this summary was made.',
   printed: (day: string): string => `Printed by the patient on ${day}. It may be incomplete.`,
   newLink: 'Make a link',
-  newLinkLead: 'It holds your summary as it is now. Later changes do not go into it.',
+  newLinkLead:
+    'It holds your summary as it is now. Later changes do not go into it. It may stop if a record is erased or withdrawn.',
   period: 'How long should it work?',
   periods: { hour: '1 hour', day: '1 day', week: '1 week', month: '30 days', year: '1 year' },
   passcode: 'Passcode',
@@ -40,6 +41,7 @@ export const text = {
     locked: 'It stopped after too many wrong passcodes.',
     used: 'It stopped because it was opened too often.',
     account: 'It stopped because your account or its keys changed.',
+    record: 'It stopped because one of your records was erased or withdrawn. Make a new link.',
   },
   show: 'Show the code',
   stop: 'Stop this link',

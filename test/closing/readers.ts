@@ -163,7 +163,7 @@ export const READERS = {
       return inChart(await unlessDenied(extendBreakGlass(doctor, input)), seen)
     },
   },
-  // A link is a copy, so only her erasure of everything ends an earlier one.
+  // A link is a copy, which a refusal or a new level does not reach, so she makes a new one.
   'a health link': {
     party: 'link',
     covers: ['healthLink_create', 'POST /shl/:id', 'GET /shl/files/:id'],

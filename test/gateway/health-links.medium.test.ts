@@ -5,10 +5,12 @@ import Fastify from 'fastify'
 import { CompactEncrypt } from 'jose'
 import t from 'tap'
 import * as sdk from '../../client/health-links/index.ts'
+import { readChart, readRows } from '../../contracts/charts/read.ts'
 import { Store } from '../../gateway/core/store.ts'
 import { HealthLinks } from '../../gateway/health-links/links.ts'
 import { serveManifests } from '../../gateway/health-links/manifest.ts'
 import { withViewerAt } from '../../portal/health-links/own-viewer.ts'
+import { ConsentWorld } from '../helpers/consent-world.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
@@ -25,12 +27,14 @@ async function setUp(t) {
   const directory = t.testdir()
   const store = (name) =>
     Store.open({ directory: join(directory, name), valueBytesMax: 2e6 }, new Uint8Array(32))
-  const world = { ms: Date.UTC(2030, 0), keys: ['phone'], sent: '' }
+  const world = { ms: Date.UTC(2030, 0), keys: ['phone'], sent: '', logs: () => [] }
   const parts = {
     lists: await store('lists'),
     files: await store('files'),
     standingOf: async () =>
-      world.keys ? { keys: world.keys, resumptions: 0 } : Promise.reject(new Error('no quorum')),
+      world.keys
+        ? { keys: world.keys, resumptions: 0, logs: world.logs() }
+        : Promise.reject(new Error('no quorum')),
     nowMs: () => world.ms,
   }
   const [links, app] = [new HealthLinks(parts), Fastify()]
@@ -134,6 +138,36 @@ t.test('nothing opens without the ledger, or unrecorded', SLOW, async (t) => {
   t.equal((await post()).statusCode, 200)
   lists.put = () => Promise.reject(new Error('the disk is full'))
   for (const more of [{}, { passcode: 'no' }]) t.equal((await post(more)).statusCode, 500)
+})
+
+t.test('it ends when a record that it may hold is erased or withdrawn', SLOW, async (t) => {
+  const { make, world, links, files } = await setUp(t)
+  const ledger = new ConsentWorld()
+  const { hospital, patient } = ledger
+  const subject = patient.account
+  world.logs = () => {
+    const { reader, revision } = ledger
+    const rows = readRows(reader, subject, 0, revision)
+    return [{ head: { revision }, rows, chart: readChart(reader, subject) }]
+  }
+  function close(by, call, name, more) {
+    const args = { subject, records: [ledger.recordId(name)], ...more }
+    t.equal(ledger.call(by, 'charts', call, args).code, 'OK')
+  }
+  ledger.store(['result', 'allergy', { name: 'message', made: ['result'] }])
+  const first = await make()
+  close(patient, 'erase', 'result')
+  await t.rejects(first.open(), ENDED)
+  t.equal(await files.get(first.id), undefined)
+
+  const second = await make()
+  close(hospital, 'eraseLinked', 'message')
+  ledger.store(['later'])
+  close(patient, 'erase', 'later')
+  await t.resolves(second.open(), 'it can hold neither of these')
+  close(hospital, 'withdraw', 'allergy', { reason: 'wrong-patient' })
+  await t.rejects(second.open(), ENDED)
+  t.match(await links.list('ana'), [{ ended: 'record' }, { ended: 'record' }])
 })
 
 t.test('it ends with its time, its key and its account', SLOW, async (t) => {

@@ -16,7 +16,8 @@ export const text: typeof en.text = {
   incomplete: 'Algunos registros no se pudieron leer al crear este resumen.',
   printed: (day) => `Impreso por el paciente el ${day}. Puede estar incompleto.`,
   newLink: 'Crear un enlace',
-  newLinkLead: 'Contiene su resumen tal como está ahora. No incluirá cambios posteriores.',
+  newLinkLead:
+    'Contiene su resumen tal como está ahora. No incluirá cambios posteriores. Puede desactivarse si se borra o se retira un registro.',
   period: '¿Cuánto tiempo debe servir?',
   periods: { hour: '1 hora', day: '1 día', week: '1 semana', month: '30 días', year: '1 año' },
   passcode: 'Clave del enlace',
@@ -45,6 +46,7 @@ export const text: typeof en.text = {
     locked: 'Se desactivó tras demasiadas claves incorrectas.',
     used: 'Se desactivó porque se abrió demasiadas veces.',
     account: 'Se desactivó porque cambió su cuenta o las claves de su cuenta.',
+    record: 'Se desactivó porque se borró o se retiró uno de sus registros. Cree otro enlace.',
   },
   show: 'Mostrar el código',
   stop: 'Desactivar este enlace',

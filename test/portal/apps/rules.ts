@@ -1,5 +1,7 @@
 // What an approval opens and what ends it, through the SDK and without a browser.
 import { createHash, randomBytes } from 'node:crypto'
+import { eraseRecords } from '../../../client/actions/erase.ts'
+import { getChartLog } from '../../../client/actions/get-chart-log.ts'
 import { CHART_PROOF } from '../../../client/apps/types.ts'
 import { compileDirective } from '../../../client/directives/choices.ts'
 import { signedMethod } from '../../../client/gateway/call.ts'
@@ -7,6 +9,7 @@ import { createHealthLink, listHealthLinks } from '../../../client/health-links/
 import * as stele from '../../../client/index.ts'
 import * as api from '../../../client/portal/index.ts'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
+import { isStoredAsInternal, recordIdOf } from '../../../primitives/calls/chart-log.ts'
 import { newClientKeys, registerClient, signInSystem } from '../../helpers/fhir-clients.ts'
 import { HOME, newPerson, SCOPES } from './scene.ts'
 
@@ -198,6 +201,10 @@ export async function approvalRules(t, net) {
       ['account', undefined],
     )
     t.equal(await seen(await connect(ida, [HOME]), ida), 'Sodium 2', 'a new approval works')
+    const { chart } = await getChartLog(ida.client, ida.client.signer().id)
+    const entry = chart.entries.findLast((each) => !isStoredAsInternal(each))
+    await eraseRecords(ida.client, [recordIdOf(chart, entry)])
+    t.equal((await listHealthLinks(ida.client, at))[1].ended, 'record', 'an erasure ends a link')
   })
 
   await t.test('a narrower approval ends her wider connections', LONG, async (t) => {
