@@ -274,7 +274,7 @@ export class Backups {
     // The copy is stored at the log's revision, so it reflects every erasure below it.
     const files = divideFile({ identity, labels: withoutErased(labels, log) })
     const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))
-    const tags = await this.#tombstoneTags(log, blocksOf(identity, tagKey))
+    const tags = await this.#tombstoneTags(log, blocksOf(identity))
     const stored =
       base === undefined
         ? await this.#replaceAll(log, parts, tags)

@@ -12,7 +12,7 @@ import type { Logger } from '../primitives/ports.ts'
 import type { CustodianKeys } from './master-key.ts'
 import { latestVersions } from './proven-erasures.ts'
 import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
-import { blocksOf, type Block } from './tombstones/blocks.ts'
+import { blocksOf, keyBlockOf, type Block } from './tombstones/blocks.ts'
 
 export interface DestroyParts {
   readonly keys: CustodianKeys
@@ -101,7 +101,8 @@ async function lastBlocks(
 ): Promise<Block[]> {
   try {
     const tagKey = await keys.tagKey(subject)
-    return tagKey === undefined ? [] : blocksOf(await keys.patients.identity(subject), tagKey)
+    if (tagKey === undefined) return []
+    return [keyBlockOf(tagKey), ...blocksOf(await keys.patients.identity(subject))]
   } catch (error) {
     if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
     onDamaged(error)

@@ -24,8 +24,17 @@ const LIMITS = { numbers: 16, sourceIds: 4, details: 3 } as const
 export const fingerprintKeyOf = ({ tagOf }: Pick<TagDictionary, 'tagOf'>): Uint8Array =>
   tagOf({ kind: 'source', system: 'urn:stele:fingerprint', value: 'key' }).slice(0, PAYLOAD_BYTES)
 
+/**
+ * Only for an erased chart. The operator key opens the blocks on the ledger, and with this one its
+ * thief could test guesses at the records of a chart that is still in use.
+ */
+export const keyBlockOf = (tagKey: Uint8Array): Block =>
+  KIND.key + toHex(fingerprintKeyOf(createTagDictionary(tagKey)))
+
+export const isKeyBlock = (block: Block): boolean => block.startsWith(KIND.key)
+
 export function fingerprintKeyIn(blocks: Iterable<Block>): Uint8Array | undefined {
-  const block = [...blocks].find((each) => each.startsWith(KIND.key))
+  const block = [...blocks].find(isKeyBlock)
   return block === undefined ? undefined : fromHex(block.slice(KIND.key.length))
 }
 
@@ -58,19 +67,16 @@ function handlesOf(identity: PatientIdentity): string[] {
 }
 
 /** A name or birth date is hashed with each handle, so that it cannot be guessed without one. */
-export function blocksOf(identity: PatientIdentity, tagKey: Uint8Array): Block[] {
+export function blocksOf(identity: PatientIdentity): Block[] {
   const details = [
     ...namesOf(identity).map((name) => `name ${name}`),
     ...birthDatesOf(identity).map((date) => `born ${date}`),
     ...(isDescribed(identity) ? [] : ['undescribed']),
   ]
-  return [
-    KIND.key + toHex(fingerprintKeyOf(createTagDictionary(tagKey))),
-    ...handlesOf(identity).flatMap((handle) => [
-      hashOf(handle),
-      ...details.map((detail) => hashOf(handle, detail)),
-    ]),
-  ]
+  return handlesOf(identity).flatMap((handle) => [
+    hashOf(handle),
+    ...details.map((detail) => hashOf(handle, detail)),
+  ])
 }
 
 /** A tombstone that fits the claim has at least one of these. */

@@ -2,9 +2,10 @@
  * Recognizes a person whose account was erased, or whose tag key is lost (ADR 0108).
  *
  * Her blocks come from two places: the tags of her backup copies on the ledger, and her patient
- * file at the moment of the erasure. Either is enough. No question is answered before every former
- * account in the folder is in the index. What only the folder has is put on the ledger in the
- * background, so that an erasure never waits for a transaction.
+ * file at the moment of the erasure. Either is enough to recognize her, but only the second has the
+ * key of her fingerprints. No question is answered before every former account in the folder is in
+ * the index. What only the folder has is put on the ledger in the background, so that an erasure
+ * never waits for a transaction.
  */
 import type { Client } from '../../client/create-client.ts'
 import { Changes } from '../../host/changes.ts'
@@ -17,7 +18,7 @@ import { directoryKeyOf } from '../directory-key.ts'
 import type { CustodianKeys } from '../master-key.ts'
 import type { PatientIdentity } from '../patient-identity.ts'
 import { fingerprintKeyIn, fitsClaim, openBlocks, sealBlocks, searchBlocks } from './blocks.ts'
-import type { Block } from './blocks.ts'
+import { isKeyBlock, type Block } from './blocks.ts'
 import { readTombstone, storeSupplement } from './ledger.ts'
 import type { TombstoneAnswer, TombstoneRequest } from './messages.ts'
 import { carryOptOut, type FormerAccount } from './opt-out.ts'
@@ -178,8 +179,11 @@ export class Tombstones {
     const { client, keys, member, backups, mayAnswer } = this.#parts
     await this.#catchUp()
     if (this.#unsecured.size === 0) return
-    await mayAnswer()
     const own = client.signer()
+    // A fingerprint key alone waits until something else has begun the institution's own chart.
+    const hasOnlyKeys = [...this.#unsecured.values()].flat().every(isKeyBlock)
+    if (hasOnlyKeys && (await keys.tagKey(own.id)) === undefined) return
+    await mayAnswer()
     const key = await directoryKeyOf(keys, own)
     // A chart with entries but no tag key would count as one whose key is lost.
     if ((await keys.tagKey(own.id)) === undefined) {
