@@ -12,6 +12,8 @@ import { fingerprintsOf, type Fingerprints } from './fingerprints.ts'
 const RECORDED = ['issued', 'recordedDate', 'recorded', 'dateAsserted', 'authoredOn']
 /** The span of a date without a time, by the length of its text. */
 const SPAN_MS: Readonly<Record<number, number>> = { 4: 366 * DAY_MS, 7: 31 * DAY_MS, 10: DAY_MS }
+/** Such a date has no offset either. In the last time zone it ends this much later than in UTC. */
+const WESTMOST_MS = DAY_MS / 2
 
 export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
   readonly json: JsonObject
@@ -22,6 +24,8 @@ export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
   readonly updated: string
   /** It comes from a message or document, which is stamped anew each time. */
   readonly isConverted: boolean
+  /** The fingerprints of the Binaries that it cites and that came with it. */
+  readonly files?: () => readonly Fingerprints[]
 }
 
 export function arrivalOf(
@@ -44,7 +48,8 @@ export function ageOf(time: string | undefined, closedMs: number): Age {
   if (fromMs > closedMs) return 'after'
   // Messages often give whole minutes.
   const spanMs = SPAN_MS[time.length] ?? [60_000, 1_000, 1].find((step) => fromMs % step === 0)!
-  return fromMs + spanMs > closedMs ? 'around' : 'before'
+  const untilMs = fromMs + spanMs + (time.length in SPAN_MS ? WESTMOST_MS : 0)
+  return untilMs > closedMs ? 'around' : 'before'
 }
 
 /** By the latest of the times at which the care took place, ended or was recorded. */

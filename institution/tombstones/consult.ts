@@ -14,7 +14,13 @@ import type { RecordScope } from '../record-lookup.ts'
 import { retry } from '../retry.ts'
 import { readStoredChart, type PackParts, type StoredChart } from '../stored-chart.ts'
 import { ageOf, ageOfCare, arrivalOf } from './arrival.ts'
-import { isOriginal, isReusable, parseResource, type Fingerprints } from './fingerprints.ts'
+import {
+  fingerprintsOf,
+  isOriginal,
+  isReusable,
+  parseResource,
+  type Fingerprints,
+} from './fingerprints.ts'
 import { ClosedRecords, ErasedChart, type Closure, type Tombstones } from './rules.ts'
 
 /** For the sender of data that `isErasedPerson` has stopped. */
@@ -81,6 +87,7 @@ export async function findBarred(
   const tombstones = await tombstonesOf(chart, scope)
   if (tombstones.length === 0) return barred
   const accessories: KnownResource[] = []
+  const binaries = resources.filter(({ resource }) => resource.resourceType === 'Binary')
   for (const known of resources) {
     const { record, packed, original } = chart.find(scope, known)
     if ((packed.at(-1) ?? original)?.state === 'live') continue
@@ -88,7 +95,8 @@ export async function findBarred(
     if (isAccessory(resource.resourceType)) accessories.push(known)
     if (isReusable(resource.resourceType)) continue
     const arrival = arrivalOf(parseResource(resource), resource.codes, resource.sentUpdated)
-    const closure = tombstones.map((each) => each.bars(arrival, record)).find(Boolean)
+    const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
+    const closure = tombstones.map((each) => each.bars({ ...arrival, files }, record)).find(Boolean)
     if (closure !== undefined) barred.set(known, closure)
   }
   if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)
@@ -105,6 +113,19 @@ export async function findFileBar(
   return (await tombstonesOf(chart, scope)).map((each) => each.bars(arrival)).find(Boolean)
 }
 
+/** The names by which the other resources of its input cite a resource. */
+const citedAs = ({ resource: { resourceType, id, reference } }: KnownResource) => [
+  `${resourceType}/${id}`,
+  localName(reference),
+]
+
+function citedFiles(json: JsonObject, binaries: readonly KnownResource[]): Fingerprints[] {
+  const cited = new Set(linksOf(json).map(({ target }) => localName(String(target['reference']))))
+  return binaries
+    .filter((binary) => citedAs(binary).some((name) => cited.has(name)))
+    .map(({ resource }) => fingerprintsOf(parseResource(resource), []))
+}
+
 /** A drug or a file stays out if all that cites it does. */
 function barOrphans(
   resources: readonly KnownResource[],
@@ -118,8 +139,7 @@ function barOrphans(
     ({ target }) => localName(String(target['reference'])),
   )
   for (const accessory of accessories) {
-    const { resourceType, id, reference } = accessory.resource
-    const closures = [`${resourceType}/${id}`, localName(reference)]
+    const closures = citedAs(accessory)
       .flatMap((name) => citers.get(name) ?? [])
       .map(({ known }) => barred.get(known))
     if (closures.length > 0 && closures.every(Boolean)) barred.set(accessory, closures[0]!)
@@ -152,5 +172,10 @@ export async function isErasedPerson(
   const admitted = care.filter((each) => charts.every((chart) => chart.bars(each) === undefined))
   // Beside erased data, a resource without a date is no sign of new care.
   const isDated = admitted.some((each) => ageOfCare(each, erasedMs) !== 'unknown')
-  return admitted.length < care.length && !isDated
+  // But an ADT message often has no time of admission, and always repeats her allergies.
+  const hasNewVisit = admitted.some(
+    ({ type, isConverted, identifiers }) =>
+      type === 'Encounter' && isConverted && identifiers.length > 0,
+  )
+  return admitted.length < care.length && !isDated && !hasNewVisit
 }

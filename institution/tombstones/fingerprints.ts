@@ -23,6 +23,17 @@ const IDENTIFIERS_MAX = 4
 /** A server or a route sets these, and they may differ each time that a resource is sent. */
 const INCIDENTAL = ['id', 'meta', 'text', 'issued']
 const IDENTIFIERS = ['identifier', 'masterIdentifier']
+/** Two of these on one day may differ in nothing but their numbers. */
+const RECURRING_TYPES = ['Encounter', 'MedicationAdministration']
+
+/** How far a result has come, in order. Its entry has the stage as a tag, unless that is `final`. */
+export const STAGES = ['preliminary', 'final', 'corrected'] as const
+
+export function stageOf(json: JsonObject): (typeof STAGES)[number] {
+  const status = typeOf(json) === 'Observation' ? textAt(json, 'status') : ''
+  if (status === 'corrected' || status === 'amended') return 'corrected'
+  return status === 'preliminary' || status === 'registered' ? 'preliminary' : 'final'
+}
 
 /** The texts that are hashed. */
 export interface Fingerprints {
@@ -50,8 +61,10 @@ export const isOriginal = (json: JsonObject): boolean =>
 export function fingerprintTags(key: Uint8Array, resource: FhirResource): Uint8Array[] {
   const texts = [HAS_FINGERPRINTS]
   if (!isReusable(resource.resourceType)) {
-    const { content, identifiers } = fingerprintsOf(parseResource(resource), resource.codes)
+    const json = parseResource(resource)
+    const { content, identifiers } = fingerprintsOf(json, resource.codes)
     texts.push(content, ...identifiers)
+    if (stageOf(json) !== 'final') texts.push(stageOf(json))
   }
   return texts.map((text) => fingerprintTag(key, text))
 }
@@ -100,7 +113,9 @@ function statementOf(
   date: string | undefined,
   codes: readonly Coding[],
 ): unknown {
-  const ignored = date === undefined ? INCIDENTAL : [...INCIDENTAL, ...IDENTIFIERS]
+  const needsNumbers =
+    date === undefined || (!date.includes('T') && RECURRING_TYPES.includes(typeOf(json)))
+  const ignored = needsNumbers ? INCIDENTAL : [...INCIDENTAL, ...IDENTIFIERS]
   const rest = Object.entries(json).filter(([name]) => !ignored.includes(name))
   const drug = json['medicationReference']
   return [

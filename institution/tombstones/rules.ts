@@ -21,7 +21,7 @@ import { closedMsOf, everTagged } from '../log-index.ts'
 import { taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
 import type { ClosedVersion } from '../version-rules.ts'
 import { ageOf, ageOfCare, type Arrival } from './arrival.ts'
-import { fingerprintTag, HAS_FINGERPRINTS, isOriginal } from './fingerprints.ts'
+import { fingerprintTag, HAS_FINGERPRINTS, isOriginal, stageOf, STAGES } from './fingerprints.ts'
 
 export type Closure = ClosedVersion['state']
 
@@ -58,6 +58,7 @@ export class ClosedRecords implements Tombstones {
     const found =
       this.#printed(arrival.content)
         .filter(isClosed)
+        .filter((entry) => !this.#isCorrectedBy(entry, arrival))
         .find((entry) => entry.state === 'erased' || !isJudged(entry)) ??
       this.#withIdentifier(arrival).find(isNoNewer) ??
       this.#erasedVersions(arrival, record).find(isNoNewer) ??
@@ -72,6 +73,18 @@ export class ClosedRecords implements Tombstones {
   }
 
   /** A withdrawal for any other reason than the wrong patient leaves room for a correction. */
+  #mayBeCorrected(entry: ChartEntry): boolean {
+    return this.#closureOf(entry) === 'withdrawn' && entry.reason !== 'wrong-patient'
+  }
+
+  /** A fingerprint ignores a result's status and flags, and which file a letter cites. */
+  #isCorrectedBy(entry: ChartEntry, { json, files }: Arrival): boolean {
+    if (!this.#mayBeCorrected(entry)) return false
+    const stage = STAGES.find((each) => hasTag(entry, fingerprintTag(this.#key, each))) ?? 'final'
+    if (STAGES.indexOf(stageOf(json)) > STAGES.indexOf(stage)) return true
+    return files?.().some(({ content }) => this.#printed(content).length === 0) ?? false
+  }
+
   #withIdentifier(arrival: Arrival): ChartEntry[] {
     return arrival.identifiers.flatMap((identifier) => {
       const entries = this.#printed(identifier)
@@ -79,7 +92,8 @@ export class ClosedRecords implements Tombstones {
       const mayBeShared = arrival.isConverted || !entries.map(newestOf).every(isClosed)
       return entries
         .filter(isClosed)
-        .filter((entry) => this.#closureOf(entry) === 'erased' || entry.reason === 'wrong-patient')
+        .filter((entry) => !this.#mayBeCorrected(entry))
+        .filter((entry) => arrival.type !== 'Observation' || this.#hasCode(entry, arrival))
         .filter((entry) => !mayBeShared || this.#isAlike(entry, arrival))
     })
   }
@@ -110,12 +124,17 @@ export class ClosedRecords implements Tombstones {
   }
 
   /** Whether the entry has a code and the day of the resource, as far as that has any. */
-  #isAlike(entry: ChartEntry, { type, codes, date }: Arrival): boolean {
-    const codeTags = typeAndCodes(type, codes).slice(1).map(this.#tagOf)
+  #isAlike(entry: ChartEntry, arrival: Arrival): boolean {
+    const { date } = arrival
     return (
-      (codeTags.length === 0 || codeTags.some((tag) => hasTag(entry, tag))) &&
+      this.#hasCode(entry, arrival) &&
       (date === undefined || hasTag(entry, this.#tagOf(dateFacets(date)[0]!)))
     )
+  }
+
+  #hasCode(entry: ChartEntry, { type, codes }: Arrival): boolean {
+    const codeTags = typeAndCodes(type, codes).slice(1).map(this.#tagOf)
+    return codeTags.length === 0 || codeTags.some((tag) => hasTag(entry, tag))
   }
 
   #printed(text: string): readonly ChartEntry[] {

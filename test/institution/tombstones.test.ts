@@ -5,19 +5,23 @@ import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { webRandom } from '../../client/platform.ts'
 import { NO_IDENTITY, toIdentity } from '../../custodian/patient-identity.ts'
 import { blocksOf, fingerprintKeyIn, fitsClaim } from '../../custodian/tombstones/blocks.ts'
-import { openBlocks, sealBlocks } from '../../custodian/tombstones/blocks.ts'
+import { keyBlockOf, openBlocks, sealBlocks } from '../../custodian/tombstones/blocks.ts'
 import { entryMakerOf, planVersions } from '../../institution/pack-import.ts'
+import { resourcesOf } from '../../institution/patient-index/claim.ts'
 import { resourceEntry } from '../../institution/resource-entry.ts'
 import { readStoredChart } from '../../institution/stored-chart.ts'
+import { ageOf } from '../../institution/tombstones/arrival.ts'
 import { isErasedPerson } from '../../institution/tombstones/consult.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { recognise } from '../../interop/fhir/record.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { announcingChanges, undoingChange } from '../../primitives/calls/announcements.ts'
 import { chartHead, chartRow } from '../../primitives/calls/chart-log.ts'
 import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
 import { encode } from '../../primitives/codec.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
+import { adt, at } from '../helpers/feed-messages.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
 const BEFORE = '2024-03-01T09:00:00Z'
@@ -71,7 +75,7 @@ function newWorld() {
   function eraseAll(chart) {
     close(chart, [{ kind: 'erasure', value: { records: [] } }])
     chart.isErased = true
-    const fingerprintKey = fingerprintKeyIn(blocksOf(NO_IDENTITY, chart.tagKey))
+    const fingerprintKey = fingerprintKeyIn([keyBlockOf(chart.tagKey)])
     erased.push({ account: chart.subject, erasedMs: BigInt(Date.parse(CLOSED)), fingerprintKey })
   }
   /** With `isOld`, it labels as release 0.3.0 did. */
@@ -202,6 +206,68 @@ await t.test(
   },
 )
 
+await t.test('a withdrawn result gives way to its final or corrected form', async (t) => {
+  const statuses = ['preliminary', 'final', 'corrected']
+  for (const reason of ['deleted-at-source', 'entered-in-error', 'wrong-patient', undefined]) {
+    for (const [rank, status] of statuses.entries()) {
+      const { newChart, send, close } = newWorld()
+      const chart = newChart()
+      const fact = { ...factOf('Observation', 'a', BEFORE), status }
+      const { records } = await send(chart, [fact])
+      close(chart, [reason ? withdrawal(records, reason) : erasure(records)])
+      const { closed } = await send(
+        chart,
+        statuses.map((each) => ({ ...fact, id: each, status: each })),
+      )
+      const isForGood = reason === undefined || reason === 'wrong-patient'
+      t.equal(closed.length, isForGood ? 3 : rank + 1, `${status}, ${reason ?? 'erased'}`)
+    }
+  }
+})
+
+await t.test('a deleted letter can be filed again with the right file', async (t) => {
+  const { newChart, send, close } = newWorld()
+  const chart = newChart()
+  const letter = (id, data) => [
+    {
+      ...factOf('DocumentReference', 'letter', BEFORE),
+      id,
+      content: [{ attachment: { url: `Binary/${id}` } }],
+    },
+    { resourceType: 'Binary', id, contentType: 'text/plain', data },
+  ]
+  const [document] = (await send(chart, letter('a', 'AAAA'))).records
+  close(chart, [withdrawal([document], 'deleted-at-source')])
+  t.same((await send(chart, letter('b', 'AAAA'))).closed, ['withdrawn', 'withdrawn'])
+  t.same((await send(chart, letter('c', 'BBBB'))).closed, [])
+})
+
+await t.test("erasing an order's first result bars none of its other tests", async (t) => {
+  const { newChart, send, close } = newWorld()
+  const chart = newChart()
+  const fact = factOf('Observation', 'a', BEFORE, true)
+  close(chart, [erasure((await send(chart, [fact])).records)])
+  t.same((await send(chart, [{ ...fact, id: 'b', code: coded('b') }])).closed, [])
+})
+
+await t.test('an admission on the day of the erasure needs no time of day', async (t) => {
+  const { newChart, send, eraseAll } = newWorld()
+  const visit = (value) => ({
+    resourceType: 'Encounter',
+    identifier: [{ system: 'urn:oid:2.999', value }],
+    class: { code: 'EMER' },
+    period: { start: CLOSED.slice(0, 10) },
+  })
+  const chart = newChart()
+  await send(chart, [visit('morning')])
+  eraseAll(chart)
+  t.same((await send(newChart(), [visit('morning')])).closed, ['erased'])
+  t.same((await send(newChart(), [visit('evening')])).closed, [])
+  const eveningMs = Date.parse('2025-06-01T18:00:00-07:00')
+  t.equal(ageOf('2025-06-01', eveningMs), 'around', 'also when that day has ended in UTC')
+  t.equal(ageOf('2025-05-31', eveningMs), 'before')
+})
+
 await t.test('a drug stays out with its prescription, and comes with a new one', async (t) => {
   const { newChart, send, eraseAll } = newWorld()
   const prescribed = (authoredOn) => [
@@ -219,6 +285,25 @@ await t.test('a drug stays out with its prescription, and comes with a new one',
   t.same((await send(newChart(), prescribed(BEFORE))).closed, ['erased', 'erased'])
   t.same((await send(newChart(), prescribed(AFTER))).closed, [])
 })
+
+await t.test(
+  'a new visit number enrols her, although the message repeats her allergy',
+  async (t) => {
+    const { parts, newChart, send, eraseAll } = newWorld()
+    const admission = (visit, time) => {
+      const message = adt('A04', 1, { 19: visit }, 'AL1|1|DA|PCN^Penicillin').replace(at(1), time)
+      return resourcesOf(convertMessage(utf8Bytes(message)).conversions[0])
+    }
+    const chart = newChart()
+    await send(chart, admission('V1', '202403010900'))
+    eraseAll(chart)
+    const staysOut = (visit, time) =>
+      isErasedPerson(parts, NO_IDENTITY, () => admission(visit, time))
+    t.equal(await staysOut('V2', '202507010900'), false)
+    t.equal(await staysOut('V1', '202507010900'), true, 'the erased visit, stamped anew')
+    t.equal(await staysOut('V0', '202401010900'), true, 'an earlier visit')
+  },
+)
 
 await t.test('only new care enrols an erased person', async (t) => {
   const { parts, newChart, send, eraseAll } = newWorld()
@@ -255,7 +340,8 @@ await t.test(
       })
     const directoryKey = fresh()
     const account = fresh()
-    const blocks = blocksOf(person('A1', 'Ana Lima', '1980-02-03'), fresh())
+    const blocks = blocksOf(person('A1', 'Ana Lima', '1980-02-03'))
+    t.equal(fingerprintKeyIn(blocks), undefined, 'a backup copy allows no guess at her records')
     const sealed = sealBlocks(directoryKey, account, blocks)
     const opened = new Set(openBlocks(directoryKey, account, sealed))
     for (const [fits, ...details] of [
