@@ -96,7 +96,10 @@ export async function findBarred(
     if (isReusable(resource.resourceType)) continue
     const arrival = arrivalOf(parseResource(resource), resource.codes, resource.sentUpdated)
     const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
-    const closure = tombstones.map((each) => each.bars({ ...arrival, files }, record)).find(Boolean)
+    const isLoneFile = binaries.length === resources.length
+    const closure = tombstones
+      .map((each) => each.bars({ ...arrival, files, isLoneFile }, record))
+      .find(Boolean)
     if (closure !== undefined) barred.set(known, closure)
   }
   if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)

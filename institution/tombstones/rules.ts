@@ -16,6 +16,7 @@ import {
 } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { marksOf } from '../../primitives/calls/link-tags.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 import { closedMsOf, everTagged } from '../log-index.ts'
 import { taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
@@ -34,6 +35,10 @@ const isClosed = ({ state }: ChartEntry): boolean => state !== 'live'
 
 const hasTag = (entry: ChartEntry, tag: Uint8Array): boolean =>
   tagsOf(entry).some((each) => equalBytes(each, tag))
+
+/** With no time and no number, the same words may be a new statement, as of an allergy found again. */
+const isOneEvent = ({ type, date, updated, identifiers, isConverted }: Arrival): boolean =>
+  type === 'Binary' || isConverted || date !== undefined || updated !== '' || identifiers.length > 0
 
 /** The withdrawn and erased records of a chart that is still in use. */
 export class ClosedRecords implements Tombstones {
@@ -59,11 +64,23 @@ export class ClosedRecords implements Tombstones {
       this.#printed(arrival.content)
         .filter(isClosed)
         .filter((entry) => !this.#isCorrectedBy(entry, arrival))
+        .filter((entry) => isOneEvent(arrival) || !this.#mayBeCorrected(entry))
         .find((entry) => entry.state === 'erased' || !isJudged(entry)) ??
+      this.#closedCiters(arrival).find(
+        (each) => arrival.isLoneFile || !this.#mayBeCorrected(each),
+      ) ??
       this.#withIdentifier(arrival).find(isNoNewer) ??
       this.#erasedVersions(arrival, record).find(isNoNewer) ??
       this.#alikeWithoutFingerprints(arrival).find(isNoNewer)
     return found && this.#closureOf(found)
+  }
+
+  /** A stored file is closed with the last record that cites it, although its own entry lives. */
+  #closedCiters({ type, content }: Arrival): ChartEntry[] {
+    const citers = (type === 'Binary' ? this.#printed(content) : [])
+      .flatMap((file) => marksOf(file)?.citedBy ?? [])
+      .flatMap((tag) => everTagged(this.#log, tag))
+    return citers.every(isClosed) ? citers : []
   }
 
   /** A later message about an erased result, such as its final value, has a new stamp but is no new care. */

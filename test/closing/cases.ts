@@ -30,6 +30,7 @@ export const KNOWN_CASES = [
   ...known('conditional create', 'result', ERASED_OR_WITHDRAWN, { statusAgain: 410 }),
   ...known('$import', 'problem', ['she erases everything']),
   ...known('ORU by $ingest', 'result', ['she erases everything']),
+  ...known('Binary in the chart', 'letter', ERASED_OR_WITHDRAWN, { isHasty: true }),
 ]
 
 function fits({ route, kind, closing }) {

@@ -360,3 +360,19 @@ await t.test(
     )
   },
 )
+
+t.test(
+  'a bare statement can be made again after a deletion, but not after an erasure',
+  async (t) => {
+    const allergy = { ...factOf('AllergyIntolerance', 'latex'), id: undefined }
+    const closings = [(records) => withdrawal(records, 'deleted-at-source'), erasure]
+    const outcomes = []
+    for (const closing of closings) {
+      const { newChart, send, close } = newWorld()
+      const chart = newChart()
+      close(chart, [closing((await send(chart, [{ ...allergy, id: 'first' }])).records)])
+      outcomes.push((await send(chart, [{ ...allergy, id: 'second' }])).closed)
+    }
+    t.same(outcomes, [[], ['erased']])
+  },
+)
