@@ -2,6 +2,8 @@
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
+import { linkTag } from '../../primitives/calls/link-tags.ts'
+import { everTagged } from '../log-index.ts'
 import type { RecordScope } from '../record-lookup.ts'
 import type { ChartRecord, StoredChart } from '../stored-chart.ts'
 import type { ClosedVersion } from '../version-rules.ts'
@@ -54,7 +56,12 @@ export function applyLinks(
   for (const original of input.made.keys())
     if (isNew(original) && links.storedRecordsOf(original).some(isErased))
       keepOut(original, 'erased')
-  // A drug that was erased with its last prescription is needed again by a new one.
+  // A drug that was erased with its last prescription comes back only for a new one.
+  for (const drug of places.keys()) {
+    if (drug.resourceType !== 'Medication' || !isErased(recordOf(drug))) continue
+    const stored = everTagged(chart.log, linkTag('citation', recordOf(drug)))
+    if (stored.length > 0 && stored.every(({ state }) => state !== 'live')) keepOut(drug, 'erased')
+  }
   const citers = new Set(closed.size === 0 ? [] : [...places.keys()].filter(isNew))
   for (const citer of citers) {
     for (const drug of input.made.has(citer) ? [] : input.citedBy(citer).inside) {

@@ -60,3 +60,10 @@ export function ageOfCare({ json, type, date }: Arrival, closedMs: number): Age 
   const ages = [date, ...paths.map((path) => textAt(json, path))].map((at) => ageOf(at, closedMs))
   return (['after', 'around', 'before'] as const).find((age) => ages.includes(age)) ?? 'unknown'
 }
+
+/**
+ * Whether its date shows that it is another event than a closed one of the same identifier. A date
+ * that is years ahead, as in data whose dates were shifted, shows nothing.
+ */
+export const isDatedAfter = ({ date }: Arrival, closedMs: number): boolean =>
+  ageOf(date, closedMs) === 'after' && ageOf(date, Date.now() + 366 * DAY_MS) !== 'after'

@@ -21,7 +21,7 @@ import type { TagDictionary } from '../../privacy/tags.ts'
 import { closedMsOf, everTagged } from '../log-index.ts'
 import { taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
 import type { ClosedVersion } from '../version-rules.ts'
-import { ageOf, ageOfCare, type Arrival } from './arrival.ts'
+import { ageOf, ageOfCare, isDatedAfter, type Arrival } from './arrival.ts'
 import { fingerprintTag, HAS_FINGERPRINTS, isOriginal, stageOf, STAGES } from './fingerprints.ts'
 
 export type Closure = ClosedVersion['state']
@@ -59,7 +59,7 @@ export class ClosedRecords implements Tombstones {
     const isJudged = (entry: ChartEntry): boolean =>
       !arrival.isConverted && record !== undefined && equalBytes(this.#recordOf(entry), record)
     const isNoNewer = (entry: ChartEntry): boolean =>
-      !isJudged(entry) && ageOf(arrival.date, this.#closedMs(entry)) !== 'after'
+      !isJudged(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
     const found =
       this.#printed(arrival.content)
         .filter(isClosed)
@@ -197,7 +197,7 @@ export class ErasedChart implements Tombstones {
   }
 
   bars(arrival: Arrival): Closure | undefined {
-    const isNewer = ageOf(arrival.date, this.erasedMs) === 'after'
+    const isNewer = isDatedAfter(arrival, this.erasedMs)
     const texts = [arrival.content, ...(isNewer ? [] : arrival.identifiers)]
     const key = this.#key
     const isKnown =

@@ -68,6 +68,30 @@ const result = (more) => ({
 const versionsOf = async (name) =>
   historyOf((await getChartLog(client, account)).chart, stele.fromHex(name.slice(-64)))
 
+// Two prescriptions of another patient. Their erasure waits while the other tests run.
+const treated = await create(person())
+const medication = (id) => ({ resourceType: 'Medication', id, code: { text: 'Amlodipine' } })
+const prescription = (id, authoredOn) => ({
+  resourceType: 'MedicationRequest',
+  status: 'active',
+  intent: 'order',
+  subject: { reference: treated },
+  medicationReference: { reference: `Medication/${id}` },
+  authoredOn,
+})
+const withOwnDrug = (authoredOn) =>
+  bundle(
+    'transaction',
+    entryOf('PUT', 'Medication/own', medication('own')),
+    entryOf('POST', 'MedicationRequest', prescription('own', authoredOn)),
+  )
+await ok('PUT', 'Medication/listed', medication('listed'))
+await create(prescription('listed', '2024-01-01'))
+await ok('POST', '', withOwnDrug('2024-01-02'))
+const idIn = (name) => stele.fromHex(name.slice(-64))
+const prescribed = await found(`MedicationRequest?patient=${treated}`)
+await stele.eraseRecords(client, prescribed.map(idIn), { subject: idIn(treated) })
+
 await t.test('patches', LONG, async (t) => {
   const name = await create(result({ valueQuantity: { value: JSON.rawJSON('1.50') } }))
   await Promise.all(
@@ -319,4 +343,17 @@ await t.test('validation, and errors before any route', LONG, async (t) => {
 
 await t.test('leaves the shared gateway as it was', LONG, async () => {
   await stele.revokeConsent(patient, consent)
+})
+
+await t.test('a drug that went with its prescription returns with the next', LONG, async (t) => {
+  await eventually(
+    () => stele.listErasures(client, { subject: idIn(treated) }),
+    (erasures) => erasures.flatMap(({ records, waiting }) => (waiting ? [] : records)).length === 4,
+  )
+  const now = new Date(Date.now() + 60_000).toISOString()
+  t.equal(await statusAt(1, 'POST', 'MedicationRequest', prescription('own', now)), 410)
+  await create(prescription('listed', now))
+  await ok('POST', '', withOwnDrug(now))
+  const names = await found(`${treated}/$everything`)
+  t.equal(names.filter((name) => name.startsWith('Medication/')).length, 2)
 })

@@ -376,3 +376,14 @@ t.test(
     t.same(outcomes, [[], ['erased']])
   },
 )
+
+t.test('a date that was shifted into the future is no sign of new care', async (t) => {
+  const fact = factOf('MedicationRequest', 'heparin', '2182-01-08T09:00:00Z', true)
+  const reworded = { ...fact, id: 'other', status: 'completed' }
+  const { newChart, send, close, eraseAll } = newWorld()
+  const chart = newChart()
+  close(chart, [erasure((await send(chart, [fact])).records)])
+  t.same((await send(chart, [reworded])).closed, ['erased'])
+  eraseAll(chart)
+  t.same((await send(newChart(), [reworded])).closed, ['erased'])
+})

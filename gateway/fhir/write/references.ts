@@ -2,7 +2,7 @@
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { parseSearch } from '../../../interop/fhir/search.ts'
 import { DIRECTORY_TYPES } from '../../../interop/labels/elements.ts'
-import { toHex } from '../../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import type { OpenChart } from './chart.ts'
@@ -57,6 +57,7 @@ export async function resolveReferences(
       references.set(target, await conditional(reference, from, parts))
     } else if (reference.startsWith('urn:') || LITERAL.test(reference)) {
       const stored = await literal(reference, from, parts)
+      if (target === write.resource['medicationReference']) requireDrug(from, target, stored)
       if (stored !== undefined) references.set(target, { reference: stored })
       else parts.warn(write, `the reference ${reference} was not resolved, and stays as it is`)
     }
@@ -71,6 +72,19 @@ export async function resolveReferences(
     if (file?.packed.at(-1)?.state === 'live') judgedFiles.add(name)
   }
   return { references, url, judgedFiles }
+}
+
+/** A prescription that names its drug only by an erased Medication would say nothing. */
+function requireDrug(
+  { chart, place }: Target,
+  cited: JsonObject,
+  stored: string | undefined,
+): void {
+  const id = /^Medication\/([\da-f]{64})/.exec(stored ?? '')?.[1]
+  if (id === undefined || 'display' in cited || place.packed.length > 0) return
+  if (chart.stored.byId(fromHex(id)).packed.at(-1)?.state !== 'erased') return
+  const message = 'its Medication was erased; for new care, send both in one transaction or import'
+  throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', message)
 }
 
 /** Only records of the same patient and of the directory are found. */

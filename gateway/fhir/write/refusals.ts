@@ -15,11 +15,7 @@ export const patientBeingErased = (): Refusal =>
   )
 
 export const recordClosed = (state: 'withdrawn' | 'erased'): Refusal =>
-  new Refusal(
-    410,
-    'GATEWAY_RECORD_CLOSED',
-    `the record was ${state}; if this is new care, send it with its date`,
-  )
+  new Refusal(410, 'GATEWAY_RECORD_CLOSED', `the record was ${state}; new care needs a later date`)
 
 export const preconditionFailed = (message: string): Refusal =>
   new Refusal(412, 'GATEWAY_PRECONDITION_FAILED', message)
