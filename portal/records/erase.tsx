@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { erasePatient, toHex } from 'stele'
-import { explainErasures, type ExplainedErasure } from 'stele/portal'
+import { explainErasures, hasLinks, type ExplainedErasure } from 'stele/portal'
 import { useNetwork, useSession, type OwnAccount, type Session } from '../app/session.ts'
 import { UnheldAccounts } from '../sharing/merges.tsx'
 import { text } from '../text/records.ts'
@@ -40,6 +40,8 @@ async function listPast({ patientAccounts }: Session, signal: AbortSignal): Prom
 export default function Erase(): JSX.Element {
   const [network, session] = [useNetwork(), useSession()]
   const past = useLoad((signal) => listPast(session, signal), [session])
+  // The same vote brings links and lets an opt-out pass to a new chart.
+  const keepsOptOut = useLoad((signal) => hasLinks(network.client, signal), [network]).value
   const [doomed, setDoomed] = useState<OwnAccount>()
   const [done, setDone] = useState<string>()
   const placeOf = ({ member }: OwnAccount): string => network.institution(member).name
@@ -115,6 +117,7 @@ export default function Erase(): JSX.Element {
           onClose={() => setDoomed(undefined)}
         >
           <p>{text.allWarning(placeOf(doomed))}</p>
+          <p>{keepsOptOut ? text.optOutKept : text.choicesLost}</p>
         </ConfirmErasure>
       )}
     </Page>

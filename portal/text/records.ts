@@ -34,7 +34,10 @@ export const text = {
   erased: 'Erased',
   allQuestion: (place: string): string => `Erase everything at ${place}?`,
   allWarning: (place: string): string =>
-    `All your records from ${place} will go, and your sharing there will stop. If you get care there again, it starts a new chart without your old records. If you turned off emergency access, it stays off. Your other choices do not carry over.`,
+    `All your records from ${place} will go, and your sharing there will stop. If you get care there again, it starts a new chart without your old records.`,
+  optOutKept:
+    'If you turned off emergency access, it stays off, unless staff enrol you with a card. Your other choices do not carry over.',
+  choicesLost: 'You may then need to make your choices again, also about emergency access.',
   noUndo: 'You cannot undo this. If you want a copy, download it first.',
   word: 'ERASE',
   typeWord: (word: string): string => `Type ${word} to go on`,
