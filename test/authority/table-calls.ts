@@ -85,7 +85,7 @@ function* identity(world) {
     (caller) => ({ ...approval, signature: keyOf(caller).sign(approved) }),
   ]
   yield ['identity.withdrawReadBack', { account }]
-  yield ['identity.reportClientKey', { account }]
+  yield ['identity.reportClientKey', { account: world.enroll(1, 'service', 'client').account }]
   yield ['identity.endCarryOver', {}]
 }
 
