@@ -235,7 +235,8 @@ export async function checkTombstones(t, { net, hospital, doctor, shell, config 
 
   await t.test('an erased patient', async (t) => {
     await eraseAndWait(ana)
-    t.match(await fhir('POST', 'Patient', personOf(ana.number)), { status: 410 })
+    const outdated = { ...personOf(ana.number), meta: { lastUpdated: '2024-01-01T00:00:00Z' } }
+    t.match(await fhir('POST', 'Patient', outdated), { status: 410 })
     t.match(await put(exportOf(ana.number)), /records were erased/)
     const added = conditionOf(ana.number, 'Sprain', { recordedDate: inAMinute() })
     const lines = linesOf([...exportOf(ana.number), added])
@@ -281,9 +282,8 @@ export async function checkTombstones(t, { net, hospital, doctor, shell, config 
     await setEmergencyChoices(await claim(hospital, account), { optedOut: false })
     t.equal(await opensInEmergency(doctor, account), true, 'she can lift it')
 
-    t.match(await fhir('POST', 'Patient', personOf(cleo.number)), { status: 410 })
-    const registered = { ...personOf(cleo.number), meta: { lastUpdated: inAMinute() } }
-    const { json } = await send('POST', 'Patient', registered)
+    t.match(await fhir('PUT', `Patient/${cleo.number}`, personOf(cleo.number)), { status: 410 })
+    const { json } = await send('POST', 'Patient', personOf(cleo.number))
     t.equal(await opensInEmergency(doctor, fromHex(json.id)), true, 'she had not opted out')
   })
 }

@@ -5,7 +5,7 @@ import { correctedFields } from '../../../institution/patient-index/correction.t
 import { retry, waitingDoor } from '../../../institution/retry.ts'
 import { ERASED_PERSON, isErasedPerson } from '../../../institution/tombstones/consult.ts'
 import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
-import type { JsonObject } from '../../../interop/fhir/json.ts'
+import { valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -122,6 +122,10 @@ async function meansAnother(
     return fields.includes('name') || fields.includes('birthDate')
   }
 }
+
+/** A plain create with no time of its own is how a desk registers somebody. Few clients send a time. */
+export const registers = ({ isUpdate, condition, resource }: Write): boolean =>
+  !isUpdate && condition === undefined && valuesAt(resource, 'meta.lastUpdated').length === 0
 
 /** Refuses a new Patient with all that is only about her, if that would undo her erasure. */
 export async function refuseIfErased(

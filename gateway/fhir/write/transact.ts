@@ -20,7 +20,14 @@ import { labellerOf } from '../../core/labeller.ts'
 import { chartLock, withLocks } from '../../core/locks.ts'
 import { Lookups } from './lookups.ts'
 import { followMerge } from './merged.ts'
-import { enrol, findPatient, identityOf, refuseIfErased, type PatientTarget } from './patients.ts'
+import {
+  enrol,
+  findPatient,
+  identityOf,
+  refuseIfErased,
+  registers,
+  type PatientTarget,
+} from './patients.ts'
 import { Preparation, type PrepareParts } from './prepare.ts'
 import { noPatient } from './refusals.ts'
 import { resultsOf, type Written } from './results.ts'
@@ -162,7 +169,8 @@ class Run {
     const preparation = new Preparation(homed, parts)
     const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
     if (newcomers.length > 0) {
-      for (const write of newcomers)
+      const isRegistration = !takesAnyId && this.#writes.length === 1 && registers(newcomers[0]!)
+      for (const write of isRegistration ? [] : newcomers)
         await refuseIfErased(context, lookups, write, patients.get(write)!.account, homed)
       if (!isClean()) return undefined
       // A rehearsal, so that a request that fails enrols nobody. Ids need the real accounts.
