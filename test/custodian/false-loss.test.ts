@@ -41,7 +41,12 @@ function stored() {
 t.test('a recovery passes over a pack only if its own folder has given all of it up', async (t) => {
   const { world, subject } = stored()
   const directory = testDirectory(t)
-  const keys = { directory, packs: { async getIntact() {} }, async tagKey() {} }
+  const keys = {
+    directory,
+    packs: { async getIntact() {} },
+    async tagKey() {},
+    tombstones: new Set(),
+  }
   const patients = { labels: { async read() {} } }
   async function failures(...codes) {
     const missing = codes.map((code, i) => ({ record: world.recordId(NAMES[i]), version: 1, code }))

@@ -11,6 +11,7 @@ import { parse } from 'yaml'
 import { CallerAccounts } from '../../gateway/auth/accounts.ts'
 import { lifetimeMsOf } from '../../gateway/auth/key-set.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
+import { NewKeys } from '../../gateway/auth/new-keys.ts'
 import { serveSmart } from '../../gateway/auth/smart.ts'
 import { Tokens } from '../../gateway/auth/tokens.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -53,6 +54,8 @@ async function gatewayIn(t, folder, changes = {}) {
   t.teardown(() => context.stop())
   // What the ledger says of a caller is tested in callers.long.test.ts.
   context.service(CallerAccounts).admit = async () => ({})
+  // So is the report of a new key, in clients.long.test.ts.
+  context.service(NewKeys).report = async () => {}
   const tokens = context.service(Tokens)
   const app = createListener(config, config.fhir)
   app.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body))
