@@ -213,7 +213,10 @@ export const ROUTES = {
   batch: bundle('batch'),
   // An upload that no record cites belongs to no patient, and waits at the gateway for a day.
   'uploaded Binary': { ...binary(() => ({})), unfiled: 'when refused' },
-  'Binary in the chart': binary(({ account }) => ({ 'x-security-context': `Patient/${account}` })),
+  'Binary in the chart': {
+    ...binary(({ account }) => ({ 'x-security-context': `Patient/${account}` })),
+    unfiled: 'when forbidden',
+  },
   'catalogue Medication': {
     kinds: ['prescription'],
     covers: ['PUT /fhir/:type/:id'],

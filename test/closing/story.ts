@@ -185,7 +185,10 @@ export class Story {
   faultsInStores(seen) {
     const { unfiled } = this.route
     const wasRefused = this.wasSentAgain || this.closing.isBeforehand
-    const mayBeUnfiled = unfiled === 'always' || (unfiled === 'when refused' && wasRefused)
+    const mayBeUnfiled =
+      unfiled === 'always' ||
+      (unfiled === 'when refused' && wasRefused) ||
+      (unfiled === 'when forbidden' && this.closing.isBeforehand)
     return [this.fact, ...this.controls].flatMap((fact) => {
       const places = seen
         .placesOf(fact.word)

@@ -39,7 +39,9 @@ export function asRefusal(error: unknown): Refusal | undefined {
   if (error instanceof Refusal) return error
   if (!(error instanceof SteleError)) return undefined
   const { code, message, details } = error
-  if (code === 'IMPORT_CHART_ERASED') return patientBeingErased()
+  // The custodian says so if it applies the erasure in the middle of a write.
+  if (code === 'IMPORT_CHART_ERASED' || details['code'] === 'CHART_ERASED')
+    return patientBeingErased()
   if (code === 'PATIENT_MISMATCH') {
     const fields = (details['fields'] as string[] | undefined) ?? ['identifier']
     return new Refusal(409, code, `${message} (fields: ${fields.join(', ')})`)

@@ -1,11 +1,14 @@
 /** Writes that go to no chart, and the copies that a chart takes of what it cites among them. */
 import { randomUUID } from 'node:crypto'
+import { collectionRule } from '../../../institution/collection.ts'
 import { asObject, asText } from '../../../interop/fhir/json.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf } from '../http.ts'
 import { isLedgerId } from '../ids.ts'
 import { CATALOGUE_TYPES, Unfiled, type UnfiledEntry } from '../unfiled.ts'
+import type { Homed } from './homes.ts'
 import type { Lookups } from './lookups.ts'
 import { inRequest, LITERAL, type ReferenceParts } from './references.ts'
 import { staleVersion } from './refusals.ts'
@@ -39,6 +42,22 @@ export async function withCopies(
     }
   }
   return all
+}
+
+/**
+ * Only the record that cites a file tells whether it may be collected. So if its patient has
+ * forbidden anything, a file that comes alone loses its home, and waits for that record.
+ */
+export async function deferUpload(
+  { institution }: GatewayContext,
+  placed: readonly Homed[],
+  mayStandAlone: (write: Write) => boolean,
+): Promise<void> {
+  for (const { write, homes } of placed) {
+    const [account] = homes
+    if (write.type !== 'Binary' || account === undefined || !mayStandAlone(write)) continue
+    if ((await collectionRule(institution, fromHex(account))).length > 0) homes.clear()
+  }
 }
 
 /** Gives a write its `unfiled`. A new one has version 0. */

@@ -32,7 +32,7 @@ import { Preparation, type PrepareParts } from './prepare.ts'
 import { noPatient } from './refusals.ts'
 import { resultsOf, type Written } from './results.ts'
 import { Siblings } from './siblings.ts'
-import { draftAlone, placeAlone, withCopies } from './standalone.ts'
+import { deferUpload, draftAlone, placeAlone, withCopies } from './standalone.ts'
 import { checkWithdrawal, withdraw } from './withdrawals.ts'
 import { linksIn, refusing, type Write } from './write.ts'
 
@@ -128,6 +128,7 @@ class Run {
       isUnlabelled: ({ type, resource }) =>
         isBundleOpen && labeller.judge(type, resource).confidentiality === 'U',
     })
+    if (open.length === 1) await deferUpload(context, placed, mayStandAlone)
     const homed = placed.filter(({ homes }) => homes.size > 0)
     const alone = placed
       .filter(({ write, homes, patients: named }) => {
