@@ -141,7 +141,7 @@ t.test('packed records that turn out to be sensitive are closed at once', async 
   const ines = await scene.newPatient()
   const first = bundle(patient('k'), prescription('rx', 'k', 'dx'), binary('body'))
   t.match(await put(ines, first), OK)
-  t.same(await scene.opened(ines), ['body', 'k', 'rx'])
+  t.same(await scene.opened(ines), ['k', 'rx'], 'no record cites the Binary yet')
   const letter = note('letter', 'k', { url: 'Binary/body' }, veryRestricted)
   const later = await put(ines, bundle(diagnosis('dx', 'k'), letter))
   t.match(later, { code: 0, stdout: /^2 records stored; 2 of earlier imports closed/ })
