@@ -3,6 +3,7 @@ import { hash } from 'node:crypto'
 import { keysFromSeeds } from '../../client/account.ts'
 import { grantConsent } from '../../client/actions/consent.ts'
 import { agreeToMerge, getMergeStatus, mergedAccounts } from '../../client/actions/merges.ts'
+import { readChart as readWithSdk } from '../../client/actions/read-chart.ts'
 import { createClient } from '../../client/create-client.ts'
 import { claimAccount } from '../../institution/unclaimed.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -65,7 +66,7 @@ async function readChart(net, truth, fault) {
     }
   }
   if (groups.size !== 1) fault(`the patient has ${groups.size} charts`)
-  if (groups.size === 0) return []
+  if (groups.size === 0) return { resources: [], wallets: [] }
   const [[survivor, accounts]] = groups
   if (accounts.length !== truth.accounts)
     fault(`${accounts.length} accounts, not ${truth.accounts}`)
@@ -73,8 +74,28 @@ async function readChart(net, truth, fault) {
     accounts.map((account) => persist(() => claimAndConsent(net, account))),
   )
   for (const wallet of wallets) await persist(() => agree(wallet))
-  return readAll(net, READER, `Patient/${survivor}/$everything`, fault)
+  return {
+    wallets,
+    resources: await readAll(net, READER, `Patient/${survivor}/$everything`, fault),
+  }
 }
+
+/** The messages of her own chart that list a record which is not in it. Only she opens those. */
+async function dividedOriginals(wallet) {
+  const input = {
+    subject: wallet.signer().id,
+    purpose: 'PATRQT',
+    details: { who: 'Patient', reason: '' },
+  }
+  const { resources } = await persist(() => readWithSdk(wallet, input))
+  const own = resources.map(({ bytes }) => JSON.parse(Buffer.from(bytes)))
+  const names = new Set(own.map(({ id }) => `urn:uuid:${id}`))
+  return originalsOf(
+    own.filter(({ context }) => context?.related?.some(({ reference }) => !names.has(reference))),
+  )
+}
+
+const hasUnmerge = ({ messages }) => messages.some(({ text }) => text?.includes('|ADT^A37'))
 
 const isKept = ({ route, isTraining, decision }) =>
   route !== 'fhir' && !isTraining && decision?.choice !== 'discard'
@@ -84,9 +105,11 @@ export const compare = ({ net, stories, counts, fault }) =>
     const originals = []
     for (const truth of story.charts()) {
       const inChart = (text) => fault(story, `${truth.numbers[0]} ${text}`)
-      const resources = await readChart(net, truth, inChart)
+      const { resources, wallets } = await readChart(net, truth, inChart)
       differences(truth.lines, linesOf(resources)).forEach(inChart)
       originals.push(...originalsOf(resources))
+      for (const wallet of hasUnmerge(story) ? wallets : [])
+        originals.push(...(await dividedOriginals(wallet)))
       counts.charts++
       counts.facts += truth.lines.length
     }
