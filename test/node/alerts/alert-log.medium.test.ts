@@ -42,7 +42,7 @@ async function listed(log, after = 0, member = 1) {
 }
 
 t.test('each rule fires at its threshold, and not one act before', async (t) => {
-  for (const [kind, rule] of Object.entries(ALERT_RULES)) {
+  for (const [kind, rule] of Object.entries(ALERT_RULES).filter(([, each]) => each.threshold > 1)) {
     const { block, restart } = chain()
     const log = restart()
     const acts = times(rule.threshold, (i) => act(rule.act, 100 + i))
@@ -56,6 +56,17 @@ t.test('each rule fires at its threshold, and not one act before', async (t) => 
     t.same(await listed(log), [{ kind, ...common, timeMs, sinceMs: START, count: rule.threshold }])
     t.same(await listed(log, 0, 2), [])
   }
+})
+
+t.test("each new key of a client alerts the client's own institution", async (t) => {
+  const { block, restart } = chain()
+  for (const timeMs of [START, START + 1]) await block(timeMs, [act('new-key')])
+  const alerts = await listed(restart())
+  t.same(
+    alerts.map(({ kind, patients }) => [kind, patients]),
+    times(2, () => ['new-client-key', []]),
+  )
+  t.same(await listed(restart(), 0, 2), [])
 })
 
 t.test('the window slides across midnight, and ends after its length', async (t) => {
@@ -115,7 +126,13 @@ function expected(history) {
 t.test('a node that follows and one that restarts agree with the rules', async (t) => {
   const burst = fc.record({
     gapMs: fc.constantFrom(0, 1, HOUR_MS / 3, HOUR_MS, 11 * HOUR_MS, DAY_MS - 1, 3 * DAY_MS),
-    shape: fc.constantFrom(['permit', 30], ['permit', 20], ['deny', 6], ['break-glass', 2]),
+    shape: fc.constantFrom(
+      ['permit', 30],
+      ['permit', 20],
+      ['deny', 6],
+      ['break-glass', 2],
+      ['new-key', 1],
+    ),
     requester: fc.constantFrom(1, 1, 2),
     first: fc.constantFrom(100, 120, 150),
   })
