@@ -7,6 +7,7 @@ import { linksOf } from '../../interop/fhir/links.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { localName } from '../../interop/fhir/references.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { askOnce } from '../answers.ts'
 import { hasClosedRecords } from '../log-index.ts'
@@ -135,7 +136,7 @@ function barOrphans(
   accessories: readonly KnownResource[],
   barred: Map<KnownResource, Closure>,
 ): void {
-  const citers = Map.groupBy(
+  const citers = groupBy(
     resources.flatMap((known) =>
       linksOf(parseResource(known.resource)).map(({ target }) => ({ known, target })),
     ),
