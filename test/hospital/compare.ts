@@ -85,7 +85,7 @@ async function dividedOriginals(wallet) {
   const input = {
     subject: wallet.signer().id,
     purpose: 'PATRQT',
-    details: { who: 'Patient', reason: '' },
+    details: { who: 'Patient', device: 'phone', reason: '' },
   }
   const { resources } = await persist(() => readWithSdk(wallet, input))
   const own = resources.map(({ bytes }) => JSON.parse(Buffer.from(bytes)))
