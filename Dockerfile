@@ -24,6 +24,8 @@ COPY interop ./interop
 COPY node ./node
 COPY host ./host
 COPY keystore ./keystore
+COPY custodian-api ./custodian-api
+COPY storage ./storage
 COPY custodian ./custodian
 COPY institution ./institution
 COPY datasets ./datasets

@@ -1,6 +1,6 @@
 /** Encrypted search against a plaintext index, the cost of indexing, and ten times the records. */
 import { readFileSync, writeFileSync } from 'node:fs'
-import { flushIndex } from '../institution/flush-index.ts'
+import { flushIndex } from '../institution/ingest/flush-index.ts'
 import { forEachBounded } from '../primitives/bounded.ts'
 import { toHex } from '../primitives/bytes.ts'
 import { ChartHospital } from './chart-hospital.ts'

@@ -1,8 +1,8 @@
 /** The gateway's readiness: a node of the network, its custodian, and what only writes need. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { checkNode, PROBE_MS, type HealthCheck } from '../custodian/health/checks.ts'
-import type { Institution } from '../institution/institution.ts'
-import { awaitsRecovery } from '../institution/retry.ts'
+import { checkNode, PROBE_MS, type HealthCheck } from '../institution/core/health-checks.ts'
+import type { Institution } from '../institution/core/institution.ts'
+import { awaitsRecovery } from '../institution/core/retry.ts'
 import { errorCode } from '../primitives/error.ts'
 import { DirectorySignature } from './auth/directory-signature.ts'
 import { Availability } from './core/availability.ts'

@@ -1,5 +1,5 @@
 /** Puts a gateway with a database together: its listeners, and behind the relay its work. */
-import type { HealthCheck } from '../custodian/health/checks.ts'
+import type { HealthCheck } from '../institution/core/health-checks.ts'
 import { loadValidator } from '../interop/validation/validate.ts'
 import { followAddresses } from './core/addresses.ts'
 import { Availability } from './core/availability.ts'

@@ -1,5 +1,5 @@
 /** What only one of an institution's gateways does at a time: the services and the background jobs. */
-import type { HealthCheck } from '../custodian/health/checks.ts'
+import type { HealthCheck } from '../institution/core/health-checks.ts'
 import type { MetricsRegister } from '../primitives/ports.ts'
 import { NewKeys } from './auth/new-keys.ts'
 import { Clients } from './clients/clients.ts'
@@ -15,8 +15,8 @@ import { AliasRecovery } from './fhir/alias-recovery.ts'
 import { EARLY_ERRORS } from './fhir/http.ts'
 import { gatewayHealth } from './health.ts'
 import { servePortal } from './portal-routes.ts'
-import { StaffRenewals } from './portal/staff-renewals.ts'
-import { WalletCopyStore } from './portal/wallet-copy-store.ts'
+import { StaffRenewals } from './portal/staff/staff-renewals.ts'
+import { WalletCopyStore } from './portal/invitations/wallet-copy-store.ts'
 import { NetworkMarks } from './rollback/network-marks.ts'
 import { Position } from './rollback/position.ts'
 

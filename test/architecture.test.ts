@@ -43,7 +43,7 @@ t.test('a new arrow is noticed, also inside contracts/ and for types', async (t)
     example('rpc/x.ts', "import { x } from '../consensus/driver.ts'"), example('p2p/x.ts', "import { x } from '../consensus/ports.ts'"), example('client/x.ts', "export { x } from '../node/keys.ts'"),
     example('node/chain/x.ts', "import type { x } from '../runtime/node-parts.ts'"), example('node/records/x.ts', "import { x } from '../runtime/stele-node.ts'"),
     example('node/api/x.ts', "import { x } from '../../client/index.ts'"), example('state/db/x.ts', "await import('../tree/node.ts')"),
-    example('vault/disk/x.ts', "import { x } from '../errors.ts'"), example('cli/support/x.ts', "import { x } from '../commands/tx.ts'"),
+    example('storage/x.ts', "import { x } from '../vault/errors.ts'"), example('cli/support/x.ts', "import { x } from '../commands/tx.ts'"),
     example('cli/commands/x.ts', "import { x } from '../../node/keys.ts'"), example('datasets/x.ts', "import { x } from '../cli/support/output.ts'"),
   ]
   t.equal(strays(bad.flatMap(importsOf)).length, bad.length)

@@ -1,6 +1,6 @@
 /** The folders of the project and the imports allowed between them (docs/contributors/architecture.md). */
 
-const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* rpc'
+const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* storage rpc'
 const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
   divergence replication verify repair`
 const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop custodian institution datasets gateway node/*`
@@ -24,13 +24,13 @@ const ALLOWED: Record<string, string> = {
   contracts: 'privacy cedar',
   client: 'privacy',
   keystore: 'host privacy client',
-  custodian: 'host keystore contracts datasets privacy client interop vault vault/disk',
+  custodian: 'host keystore contracts datasets privacy client interop vault storage',
   institution: 'custodian keystore host client interop privacy',
   gateway:
-    'institution custodian datasets contracts keystore host client interop privacy cedar vault/disk',
+    'institution custodian datasets contracts keystore host client interop privacy cedar storage',
   // It imports the SDK by the package's name, like any other application.
   portal: '',
-  datasets: 'host contracts client interop privacy vault/disk',
+  datasets: 'host contracts client interop privacy storage',
 
   'state/fs': 'host',
   'state/db': '',
@@ -40,12 +40,12 @@ const ALLOWED: Record<string, string> = {
   'state/snapshot': 'state/fs state/db state/tree state/world',
 
   vault: 'privacy',
-  'vault/disk': '',
-  'vault/blobs': 'vault vault/disk privacy',
-  'vault/s3': 'vault vault/disk vault/blobs host privacy',
-  'vault/mailbox': 'vault vault/disk',
-  'vault/shares': 'vault/disk privacy',
-  'vault/replication': 'vault vault/disk vault/blobs vault/mailbox privacy',
+  storage: '',
+  'vault/blobs': 'vault storage privacy',
+  'vault/s3': 'vault storage vault/blobs host privacy',
+  'vault/mailbox': 'vault storage',
+  'vault/shares': 'storage privacy',
+  'vault/replication': 'vault storage vault/blobs vault/mailbox privacy',
 
   'node/config': inNode(),
   'node/signatures': inNode(),

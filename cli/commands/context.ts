@@ -154,7 +154,7 @@ async function readActor(
   { wallet: path, passphraseFile, fullName, config }: AddOptions,
 ): Promise<{ readonly chain: string; readonly addTo: (context: Context) => Context }> {
   if (config !== undefined) {
-    const { loadCustodianConfig } = await import('../../custodian/config.ts')
+    const { loadCustodianConfig } = await import('../../custodian-api/config/config.ts')
     return {
       chain: chainOfGenesis(loadCustodianConfig(config).genesis),
       addTo: (context) => ({

@@ -21,7 +21,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
 (masterPassphraseFile), because staff who import records know the operator's passphrase.`)
     .action(async ({ config: path, json, standby }: { config: string; json?: boolean; standby?: boolean }) => {
       const [{ loadCustodianConfig }, { createLogger }, { readGenesis }, { readKeys }, { keyPassphrase }, { Custodian }, { masterKeyOf }, { createFatal, reloadOnHangup, stopOnSignal }] = await Promise.all([
-        import('../../custodian/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../custodian/custodian.ts'), import('../../custodian/master-key.ts'), import('../support/lifecycle.ts'),
+        import('../../custodian-api/config/config.ts'), import('../../host/logger.ts'), import('../../host/genesis-file.ts'), import('../../keystore/keys.ts'), import('../../keystore/key-passphrase.ts'), import('../../custodian/custodian.ts'), import('../../custodian/stores/master-key.ts'), import('../support/lifecycle.ts'),
       ])
       const config = loadCustodianConfig(path)
       if (config.remote !== undefined && config.listen === undefined) throw usage('this file has `remote`, so it is a gateway\'s; start the custodian with its own file')
@@ -30,7 +30,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const genesis = readGenesis(config.genesis)
       const passphrase = await keyPassphrase('operator', config)
       const operator = await readKeys(config.operator, 'operator', passphrase)
-      const [{ onReload }, { standBy }, { followOperatorKey }] = await Promise.all([import('../../host/reload.ts'), import('../../custodian/standby.ts'), import('../../custodian/operator-rotation.ts')])
+      const [{ onReload }, { standBy }, { followOperatorKey }] = await Promise.all([import('../../host/reload.ts'), import('../../custodian/server/standby.ts'), import('../../institution/core/operator-rotation.ts')])
       const listen = config.listen && { ...config.listen }
       if (listen !== undefined) onReload('listen.gateways', () => ({ gateways: listen.gateways = loadCustodianConfig(path).listen?.gateways ?? [] }))
       const fatal = createFatal(logger)
@@ -41,7 +41,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, logger, standby }, async (metrics) => {
         let custodian: InstanceType<typeof Custodian> | undefined
         const start = async (): Promise<InstanceType<typeof Custodian>> => {
-          custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics, serveUpdate: async (...asked) => (await import('../../institution/updates/serve.ts')).serveUpdate(...asked), planLinks: async (...asked) => (await import('../../institution/links/link-stored.ts')).planLinks(...asked) })
+          custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics, serveUpdate: async (...asked) => (await import('../../custodian/updates/serve.ts')).serveUpdate(...asked), planLinks: async (...asked) => (await import('../../custodian/links/link-stored.ts')).planLinks(...asked) })
           await custodian.start()
           return custodian
         }

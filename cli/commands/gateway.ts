@@ -29,7 +29,7 @@ export function register(program: Command): void {
 
 async function move({ config: path, json }: Options): Promise<void> {
   const config = (await import('../../gateway/config/config.ts')).loadGatewayConfig(path)
-  const { loadCustodianConfig } = await import('../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../custodian-api/config/config.ts')
   const { keyPassphrase } = await import('../../keystore/key-passphrase.ts')
   const { moveIntoDatabase } = await import('../../gateway/database/move.ts')
   const custodian = loadCustodianConfig(config.file(config.custodian))
@@ -56,7 +56,7 @@ async function run({ config: path, json, startAfresh }: Options): Promise<void> 
   const [{ startGateway }, { loadCustodianConfig }, { keyPassphrase }, { createLogger }, life] =
     await Promise.all([
       import('../../gateway/gateway.ts'),
-      import('../../custodian/config.ts'),
+      import('../../custodian-api/config/config.ts'),
       import('../../keystore/key-passphrase.ts'),
       import('../../host/logger.ts'),
       import('../support/lifecycle.ts'),

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { loadCustodianConfig } from '../../custodian/config.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { writeDurably } from '../../host/durable-file.ts'

@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { SOCKET_PATH_MAX } from '../../custodian/socket-server.ts'
+import { SOCKET_PATH_MAX } from '../../custodian/server/socket-server.ts'
 import { replaceFile } from '../../host/durable-file.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { buildPortalIfChanged } from '../../host/portal-build.ts'

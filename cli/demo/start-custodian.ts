@@ -1,8 +1,8 @@
 /** Starts the custodian of one member of a development network. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { loadCustodianConfig } from '../../custodian/config.ts'
-import { masterKeyOf } from '../../custodian/master-key.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { masterKeyOf } from '../../custodian/stores/master-key.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { startChild } from '../devnet/children.ts'
 import type { Child } from '../devnet/children.ts'

@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { mkdir, rm } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
-import { SOCKET_PATH_MAX } from '../../custodian/socket-server.ts'
+import { SOCKET_PATH_MAX } from '../../custodian/server/socket-server.ts'
 import { exists } from '../../host/files.ts'
 import { takeLock } from '../../host/lock.ts'
 import { newSeed, readKeys, writeKeys } from '../../keystore/keys.ts'

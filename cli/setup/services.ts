@@ -1,5 +1,5 @@
 /** An institution's services, in the order in which they start. */
-import { loadCustodianConfig } from '../../custodian/config.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { exists } from '../../host/files.ts'
 import { loadConfig } from '../../node/config/config.ts'

@@ -9,12 +9,12 @@ import type { Chain } from '../../client/chain.ts'
 import { createClient, withTransport } from '../../client/create-client.ts'
 import type { Client } from '../../client/create-client.ts'
 import { fallback } from '../../client/transports/fallback.ts'
-import { nodeTransports } from '../../custodian/node-transports.ts'
+import { nodeTransports } from '../../institution/core/node-transports.ts'
 import type { Wallet } from '../../client/wallet.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
-import { openInstitution } from '../../institution/institution.ts'
-import type { Institution } from '../../institution/institution.ts'
+import { openInstitution } from '../../institution/core/institution.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import { fillAddressBook, newAddressBook } from './announced.ts'
 import { contextOptions } from './context-options.ts'
 import type { ContextNeeds } from './context-options.ts'
@@ -172,7 +172,7 @@ export async function openPerson(options: PersonOptions): Promise<Person> {
 /** Opens an institution's side: operator keys and the door to its custodian. */
 export async function openDesk(options: { readonly config: string; readonly rpc: readonly string[]; readonly addsAnnounced?: boolean }): Promise<Institution> {
   // Only here: checking a configuration loads some seven hundred modules.
-  const { loadCustodianConfig } = await import('../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../custodian-api/config/config.ts')
   const config = loadCustodianConfig(options.config)
   const passphrase = institutionPassphrases.get(options) ?? await operatorPassphrase(config)
   institutionPassphrases.set(options, passphrase)

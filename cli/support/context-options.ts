@@ -8,7 +8,7 @@ import { Option } from 'commander'
 import type { Command } from 'commander'
 import { fetchChain } from '../../client/chain.ts'
 import { fallback } from '../../client/transports/fallback.ts'
-import { nodeTransports } from '../../custodian/node-transports.ts'
+import { nodeTransports } from '../../institution/core/node-transports.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { parseKeystore } from '../../keystore/format.ts'
 import { readKeystore } from '../../keystore/keystore.ts'
@@ -158,7 +158,7 @@ async function foreignOption(context: Context, given: Target): Promise<string | 
     chains.set('--wallet', parseKeystore(await readKeystore(wallet)).public['chain'])
   }
   if (config !== undefined) {
-    const { loadCustodianConfig } = await import('../../custodian/config.ts')
+    const { loadCustodianConfig } = await import('../../custodian-api/config/config.ts')
     chains.set('--config', chainOfGenesis(loadCustodianConfig(config).genesis))
   }
   if (chains.size === 0 && rpc !== undefined) {

@@ -1,5 +1,5 @@
 /** Text about key shares: their state, the result of a recovery, and warnings before a change. */
-import type { RestoreReport } from '../../custodian/restore-custodian.ts'
+import type { RestoreReport } from '../../custodian/backup/restore-custodian.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { MembershipChange } from '../../primitives/calls/membership.ts'
 import { groupBy } from '../../primitives/group-by.ts'

@@ -11,7 +11,7 @@ import { SEARCH_CLIENT_ERRORS } from '../../client/search/errors.ts'
 import { CONSENSUS_ERRORS } from '../../consensus/errors.ts'
 import { ANONYMIZATION_ERRORS } from '../../contracts/anonymization/errors.ts'
 import { CONTRACT_ERRORS } from '../../contracts/errors.ts'
-import { CUSTODIAN_ERRORS } from '../../custodian/errors.ts'
+import { CUSTODIAN_ERRORS } from '../../custodian-api/errors.ts'
 import { STEWARD_ERRORS } from '../../datasets/anonymize/errors.ts'
 import { STUDY_ERRORS } from '../../datasets/studies/errors.ts'
 import { CLAIM_ERRORS } from '../../gateway/claims/errors.ts'
@@ -23,9 +23,9 @@ import { SUBSCRIPTION_ERRORS } from '../../gateway/fhir/subscriptions/errors.ts'
 import { FHIR_WRITE_ERRORS } from '../../gateway/fhir/write/errors.ts'
 import { BEACON_ERRORS } from '../../gateway/genomics/errors.ts'
 import { MLLP_ERRORS } from '../../gateway/mllp/errors.ts'
-import { INVITATION_ERRORS } from '../../gateway/portal/invitations-errors.ts'
-import { VOTE_ERRORS } from '../../gateway/portal/vote-errors.ts'
-import { WRITING_ERRORS } from '../../gateway/portal/writing-errors.ts'
+import { WRITING_ERRORS } from '../../gateway/portal/documents/writing-errors.ts'
+import { INVITATION_ERRORS } from '../../gateway/portal/invitations/invitations-errors.ts'
+import { VOTE_ERRORS } from '../../gateway/portal/staff/vote-errors.ts'
 import { TRIAL_ERRORS } from '../../gateway/trials/errors.ts'
 import { S3_ERRORS } from '../../host/s3/errors.ts'
 import { TLS_ERRORS } from '../../host/tls-errors.ts'
@@ -66,7 +66,7 @@ export const ERROR_TABLES: readonly Readonly<Record<string, string>>[] = [
   FEATURE_ERRORS, HEALTH_LINK_ERRORS, SEARCH_CLIENT_ERRORS, CONSENSUS_ERRORS, ANONYMIZATION_ERRORS,
   CONTRACT_ERRORS, CUSTODIAN_ERRORS, STEWARD_ERRORS, STUDY_ERRORS, CLAIM_ERRORS, GATEWAY_ERRORS,
   ISSUER_ERRORS, DRUG_ERRORS, EXPORT_ERRORS, SUBSCRIPTION_ERRORS, FHIR_WRITE_ERRORS, BEACON_ERRORS,
-  MLLP_ERRORS, INVITATION_ERRORS, VOTE_ERRORS, WRITING_ERRORS, TRIAL_ERRORS, S3_ERRORS, TLS_ERRORS,
+  MLLP_ERRORS, WRITING_ERRORS, INVITATION_ERRORS, VOTE_ERRORS, TRIAL_ERRORS, S3_ERRORS, TLS_ERRORS,
   CCDA_ERRORS, CLAIM_FILE_ERRORS, EPCIS_ERRORS, INTEROP_ERRORS, GENOMICS_ERRORS, GS1_ERRORS,
   HL7V2_ERRORS, TRIAL_FILE_ERRORS, WEARABLE_ERRORS, KEYSTORE_ERRORS, ARCHIVE_ERRORS, BACKUP_ERRORS,
   CHART_NODE_ERRORS, HOLD_ERRORS, NODE_ERRORS, REPAIR_ERRORS, TRAIL_ERRORS, VERIFY_ERRORS,

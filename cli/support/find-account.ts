@@ -2,7 +2,7 @@
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import { listPatients } from '../../client/actions/list-patients.ts'
 import { mainAccount, provenPeople } from '../../client/staff/people.ts'
-import { hasName } from '../../custodian/patient-identity.ts'
+import { hasName } from '../../custodian-api/patients/patient-identity.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Lookup } from './lookup.ts'

@@ -1,6 +1,6 @@
 /** Ends a command that stored records or identifiers by making them searchable. */
-import { flushIndex } from '../../institution/flush-index.ts'
-import type { Institution } from '../../institution/institution.ts'
+import { flushIndex } from '../../institution/ingest/flush-index.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import { say } from './output.ts'
 
 export async function flushOrWarn({ door }: Pick<Institution, 'door'>): Promise<void> {

@@ -1,8 +1,8 @@
 /** The options and the reading of FHIR files that `record check` and `record put` share. */
 import { Option, type Command } from 'commander'
 import { readWhole } from '../../host/files.ts'
-import { withImportPlan } from '../../institution/fhir-import-plan.ts'
-import { labelListOf } from '../../institution/label-list.ts'
+import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
+import { labelListOf } from '../../institution/ingest/label-list.ts'
 import type { ImportPlan, PlanOptions } from '../../interop/fhir/plan.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'

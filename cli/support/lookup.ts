@@ -1,7 +1,7 @@
 /** What resolving a name may need: nodes, a signer, the context. Each is opened on first use. */
 import { getStateProof } from '../../client/actions/index.ts'
 import type { Client } from '../../client/create-client.ts'
-import type { Institution } from '../../institution/institution.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { memberRow } from '../../primitives/calls/membership.ts'
 import { decode } from '../../primitives/codec.ts'

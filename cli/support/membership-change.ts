@@ -54,4 +54,4 @@ export function mustHold(held: RpcNodeInfo['contracts'], { contract, version }: 
   if (PROTOCOLS.some(({ brings = [] }) => brings.some((each) => each.name === contract && each.version === version))) throw usage('this version is part of a protocol: activate it with `stele member upgrade`', { contract, version })
 }
 
-export { preflight, type Preflight, type Quorums } from '../../institution/preflight.ts'
+export { preflight, type Preflight, type Quorums } from '../../institution/core/preflight.ts'

@@ -1,8 +1,8 @@
 /** The options with which an operator states who a patient is. */
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
-import { IDENTITY_LIMITS, toIdentity } from '../../custodian/patient-identity.ts'
-import type { Identifier, PatientIdentity } from '../../custodian/patient-identity.ts'
+import { IDENTITY_LIMITS, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import type { Identifier, PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { collect } from './command-options.ts'
 import { table } from './output.ts'
 

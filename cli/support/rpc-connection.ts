@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander'
 import type { Command } from 'commander'
 import type { RequestOptions } from '../../client/transports/transport.ts'
-import { nodeTransports } from '../../custodian/node-transports.ts'
+import { nodeTransports } from '../../institution/core/node-transports.ts'
 import type { RpcMethod, RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
 import { contextOptions, RPC_VARIABLE } from './context-options.ts'
 

@@ -5,10 +5,10 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { flagsOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { readEntries, type ReadParts } from '../read-entries.ts'
+import { readEntries, type ReadParts } from '../keys/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 import { currentEntries } from '../search/read-items.ts'
-import type { VisitsAnswer, VisitsRequest } from './messages.ts'
+import type { VisitsAnswer, VisitsRequest } from '../../custodian-api/messages/claims.ts'
 
 const CHART_TIMEOUT_MS = 60_000
 

@@ -19,9 +19,9 @@ import { blobId } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { entriesInPack, joinEntries, loadPack, openEntry } from '../../privacy/packs/pack-format.ts'
 import type { ServedEntry } from '../../privacy/packs/pack-format.ts'
-import { keysToDeal } from '../proven-keys.ts'
-import { download, unlessDamaged } from '../read-entries.ts'
-import type { ReadParts } from '../read-entries.ts'
+import { keysToDeal } from '../keys/proven-keys.ts'
+import { download, unlessDamaged } from '../keys/read-entries.ts'
+import type { ReadParts } from '../keys/read-entries.ts'
 
 const DOWNLOADS_AT_ONCE = 4
 

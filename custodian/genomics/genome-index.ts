@@ -9,7 +9,7 @@ import { changesOf, isSameChange } from '../../interop/genomics/changes.ts'
 import type { Site } from '../../interop/genomics/site.ts'
 import { hasPassed } from '../../interop/genomics/split.ts'
 import { readVcf } from '../../interop/genomics/vcf.ts'
-import type { VariantQuery } from './requests.ts'
+import type { VariantQuery } from '../../custodian-api/messages/genomics.ts'
 
 const BLOCK_ROWS = 1024
 /** A genotype with more copies is that of a pool, and its alleles are not divided. */

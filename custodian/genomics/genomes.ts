@@ -12,14 +12,19 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { newestOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
-import type { PackKeyStore } from '../pack-key-store.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import { IndexLedger } from '../search/index-ledger.ts'
-import { findEntries } from '../read-entries.ts'
+import { findEntries } from '../keys/read-entries.ts'
 import { GenomeIndex } from './genome-index.ts'
-import { decodeGenomicNote, decodeLimits, GENOMIC_NOTES } from './notes.ts'
+import { decodeGenomicNote, decodeLimits, GENOMIC_NOTES } from '../../institution/genomics/notes.ts'
 import { Refusals } from './refusals.ts'
-import type { CountRequest, GenomeCount, GenomeStatus, VariantQuery } from './requests.ts'
+import type {
+  CountRequest,
+  GenomeCount,
+  GenomeStatus,
+  VariantQuery,
+} from '../../custodian-api/messages/genomics.ts'
 
 const CHARTS_AT_ONCE = 8
 const IS_OF_RECORD = /^(PACK_|CODEC_|SECTION_|VCF_|GENOME_|CLIENT_CHUNK_UNAVAILABLE)/

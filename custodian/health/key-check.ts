@@ -12,10 +12,10 @@ import { repeat } from '../../host/repeat.ts'
 import type { PackChange } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { unlessBeforeUpgrade } from '../before-upgrade.ts'
-import type { PackKeyStore } from '../pack-key-store.ts'
-import type { HealthCheck } from './checks.ts'
-import { readMark } from './recovery-mark.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import type { PackKeyStore } from '../keys/pack-key-store.ts'
+import type { HealthCheck } from '../../institution/core/health-checks.ts'
+import { readMark } from '../backup/recovery-mark.ts'
 
 /** Charts compared at each end of the list: a new folder lacks the oldest, an old copy the newest. */
 export const SAMPLE = 3

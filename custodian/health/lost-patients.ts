@@ -13,11 +13,11 @@ import { repeat } from '../../host/repeat.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { unlessBeforeUpgrade } from '../before-upgrade.ts'
-import { PATIENTS_LOST } from '../errors.ts'
-import type { PackKeyStore } from '../pack-key-store.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { PATIENTS_LOST } from '../../custodian-api/errors.ts'
+import type { PackKeyStore } from '../keys/pack-key-store.ts'
 import { packsAtEnds, READ_MAX, SAMPLE } from './key-check.ts'
-import { readMark } from './recovery-mark.ts'
+import { readMark } from '../backup/recovery-mark.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 500 }
 

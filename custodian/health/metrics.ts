@@ -1,8 +1,8 @@
 /** Metrics of the custodian. */
 import type { MetricsRegister } from '../../primitives/ports.ts'
 import type { UnlinkedCharts } from '../links/linker.ts'
-import type { FollowerCounts } from '../permit-follower.ts'
-import type { RepairProgress } from '../repair/pace.ts'
+import type { FollowerCounts } from '../release/permit-follower.ts'
+import type { RepairProgress } from '../../custodian-api/messages/repair-pace.ts'
 
 export interface CustodianReadings {
   readonly counts: FollowerCounts

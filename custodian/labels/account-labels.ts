@@ -1,8 +1,8 @@
 /** The state that an account's label log folds to: the labels, and where each is backed up. */
-import { LabelGraph } from './graph.ts'
-import { fromJson, idOf, isResource, mergeItems, toJson } from './items.ts'
-import type { Item, ItemJson } from './items.ts'
-import { QUALIFIER } from './names.ts'
+import { LabelGraph } from '../../custodian-api/labels/graph.ts'
+import { fromJson, idOf, isResource, mergeItems, toJson } from '../../custodian-api/labels/items.ts'
+import type { Item, ItemJson } from '../../custodian-api/labels/items.ts'
+import { QUALIFIER } from '../../custodian-api/labels/names.ts'
 
 export const ITEMS_PER_FRAME = 1_000
 

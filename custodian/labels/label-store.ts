@@ -4,15 +4,28 @@ import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import { toHex } from '../../primitives/bytes.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
-import { diskError } from '../../vault/disk/disk.ts'
-import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
-import { withoutRecords, type RememberedLabels } from '../patient-file.ts'
+import { diskError } from '../../storage/disk.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { withoutRecords, type RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
 import { AccountLabels, addFrames, ITEMS_PER_FRAME } from './account-labels.ts'
 import type { Frame, Mark, Place } from './account-labels.ts'
-import { LabelGraph } from './graph.ts'
-import { covers, idOf, isResource, itemsOf, labelsOf, mergeItems, type Item } from './items.ts'
+import { LabelGraph } from '../../custodian-api/labels/graph.ts'
+import {
+  covers,
+  idOf,
+  isResource,
+  itemsOf,
+  labelsOf,
+  mergeItems,
+  type Item,
+} from '../../custodian-api/labels/items.ts'
 import { LogFiles } from './log-files.ts'
-import type { AddLabels, FinishLabels, Inherited, LabelsAdded } from './messages.ts'
+import type {
+  AddLabels,
+  FinishLabels,
+  Inherited,
+  LabelsAdded,
+} from '../../custodian-api/messages/labels.ts'
 
 /** In items, of about 800 bytes each. A larger log counts as `countedMax`, so that it stays. */
 const CACHE = { items: 400_000, countedMax: 100_000, perAccount: 120 } as const

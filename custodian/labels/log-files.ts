@@ -19,7 +19,7 @@ import { promisify } from 'node:util'
 import { syncDirectory } from '../../host/durable-file.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { namesIn, withFile, writeFully } from '../../vault/disk/disk.ts'
+import { namesIn, withFile, writeFully } from '../../storage/disk.ts'
 
 /** The length, its complement, and a salt. */
 const HEADER_BYTES = 24

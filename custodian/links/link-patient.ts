@@ -12,9 +12,9 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
 import { retry } from '../../primitives/retry.ts'
-import { BACKUP_TIMES } from '../backups.ts'
-import type { CustodianKeys } from '../master-key.ts'
-import { findEntries, unlessDamaged } from '../read-entries.ts'
+import { BACKUP_TIMES } from '../backup/backups.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import { findEntries, unlessDamaged } from '../keys/read-entries.ts'
 import type { LeftoverParts } from './leftovers.ts'
 
 /** How often a call is sent while other writers get ahead of it. */

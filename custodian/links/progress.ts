@@ -5,8 +5,8 @@ import { replaceFile } from '../../host/durable-file.ts'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
-import { isMissing } from '../../vault/disk/disk.ts'
-import { fileCipher } from '../../vault/disk/file-cipher.ts'
+import { isMissing } from '../../storage/disk.ts'
+import { fileCipher } from '../../storage/file-cipher.ts'
 
 export interface LinkProgress {
   /** Every change up to this height is linked, or is left to `scan` or `failed`. */

@@ -8,7 +8,7 @@ import { closeSync, fdatasync, openSync } from 'node:fs'
 import { promisify } from 'node:util'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
-import { IndexDb } from '../../vault/disk/index-db.ts'
+import { IndexDb } from '../../storage/index-db.ts'
 import { RowKeys } from './row-keys.ts'
 
 /** Raise the version when a store's terms or notes change. */

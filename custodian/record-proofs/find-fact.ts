@@ -9,7 +9,7 @@ import {
   QUANTITY_MAX,
   type Topic,
 } from '../../privacy/record-proofs/statement.ts'
-import type { FactAnswer } from './messages.ts'
+import type { FactAnswer } from '../../custodian-api/messages/record-proofs.ts'
 
 export const RESOURCE_TYPES = { age: 'Patient', result: 'Observation', vaccination: 'Immunization' }
 

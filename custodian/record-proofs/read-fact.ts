@@ -3,11 +3,11 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import { flagsOf } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
-import { readEntries, type ReadParts } from '../read-entries.ts'
+import { readEntries, type ReadParts } from '../keys/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 import { currentEntries } from '../search/read-items.ts'
 import { findFact, RESOURCE_TYPES } from './find-fact.ts'
-import type { FactAnswer, FactRequest } from './messages.ts'
+import type { FactAnswer, FactRequest } from '../../custodian-api/messages/record-proofs.ts'
 
 const CHART_TIMEOUT_MS = 60_000
 

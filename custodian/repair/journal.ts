@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { replaceFile } from '../../host/durable-file.ts'
 import { exists } from '../../host/files.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
-import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
-import type { RepairPace } from './pace.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import type { RepairPace } from '../../custodian-api/messages/repair-pace.ts'
 
 const MINUTE_MS = 60_000
 /** The hashes of dealings that never reached the ledger are not taken out. */

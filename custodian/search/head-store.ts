@@ -4,7 +4,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { Head } from '../../privacy/search/parts.ts'
 import type { Part, PartEntry } from '../../privacy/search/parts.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { intact } from './index-files.ts'
 
 /** It copies what it reads, so that the list of parts does not keep the filters in memory. */

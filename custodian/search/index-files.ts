@@ -6,7 +6,7 @@ import { errorCode } from '../../primitives/error.ts'
 import type { Random } from '../../primitives/ports.ts'
 import { randomScalar } from '../../privacy/search/group.ts'
 import { decodeScalars, encodeScalars } from '../../privacy/search/key-messages.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 
 const [KEYS, PROGRESS] = [utf8Bytes('keys'), utf8Bytes('progress')]
 

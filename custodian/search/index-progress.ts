@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
-import { fileCipher } from '../../vault/disk/file-cipher.ts'
-import { IndexDb } from '../../vault/disk/index-db.ts'
+import { fileCipher } from '../../storage/file-cipher.ts'
+import { IndexDb } from '../../storage/index-db.ts'
 
 /** `patient` is a keyed hash of the account, and `account` its encryption. */
 const LAYOUT = {

@@ -7,8 +7,8 @@ import type { JsonObject } from '../../interop/fhir/json.ts'
 import { drugOf } from '../../interop/fhir/medication.ts'
 import type { IndexedItem, Term } from '../../privacy/search/segment.ts'
 import { ANY_RECORD, codingTerms, typeTerms } from '../../privacy/search/terms.ts'
-import { identityTerms } from '../patient-identity.ts'
-import type { PatientIdentity } from '../patient-identity.ts'
+import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 
 export const RECORD_TERMS_MAX = 10_000
 /** Longer than any FHIR instant. */

@@ -3,7 +3,7 @@ import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import type { IndexedItem } from '../../privacy/search/segment.ts'
-import { readEntries, type ReadParts } from '../read-entries.ts'
+import { readEntries, type ReadParts } from '../keys/read-entries.ts'
 import { recordTerms } from './item-terms.ts'
 import { isPatientItem } from './patient-block.ts'
 

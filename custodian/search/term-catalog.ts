@@ -1,8 +1,8 @@
 /** Which files of terms have which patient. It is derived from the files, and is encrypted too. */
 import { setImmediate } from 'node:timers/promises'
 import { toHex } from '../../primitives/bytes.ts'
-import { fileCipher } from '../../vault/disk/file-cipher.ts'
-import { IndexDb } from '../../vault/disk/index-db.ts'
+import { fileCipher } from '../../storage/file-cipher.ts'
+import { IndexDb } from '../../storage/index-db.ts'
 import { recordsIn, TERMS_FILE_BYTES_MAX } from './patient-block.ts'
 import type { PatientBlock } from './patient-block.ts'
 

@@ -19,10 +19,10 @@ import { flagsOf } from '../../primitives/calls/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import type { Genomes } from '../genomics/genomes.ts'
-import { readEntries, type ReadParts } from '../read-entries.ts'
+import { readEntries, type ReadParts } from '../keys/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 import { currentEntries } from '../search/read-items.ts'
-import type { RowsAnswer, RowsRequest } from './messages.ts'
+import type { RowsAnswer, RowsRequest } from '../../custodian-api/messages/studies.ts'
 
 interface Parts extends Omit<ReadParts, 'signal'> {
   readonly member: number

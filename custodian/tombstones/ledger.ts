@@ -12,8 +12,8 @@ import { historyOf, isBackupCopy, tagsOf } from '../../primitives/calls/chart-lo
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
-import type { PackKeyStore } from '../pack-key-store.ts'
-import type { LedgerPart } from './store.ts'
+import type { PackKeyStore } from '../keys/pack-key-store.ts'
+import type { LedgerPart } from '../patients/tombstone-store.ts'
 
 /** The record in an institution's own chart that holds what the patient's backup copies lack. */
 const supplementOf = (keeper: Uint8Array, account: Uint8Array): Uint8Array =>

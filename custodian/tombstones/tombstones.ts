@@ -12,17 +12,23 @@ import { Changes } from '../../host/changes.ts'
 import { repeat } from '../../host/repeat.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
-import type { Backups } from '../backups.ts'
-import { directoryKeyOf } from '../directory-key.ts'
-import type { CustodianKeys } from '../master-key.ts'
-import type { PatientIdentity } from '../patient-identity.ts'
-import { fingerprintKeyIn, fitsClaim, openBlocks, sealBlocks, searchBlocks } from './blocks.ts'
-import { isKeyBlock, type Block } from './blocks.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import type { Backups } from '../backup/backups.ts'
+import { directoryKeyOf } from '../../institution/charts/directory-key.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import {
+  fingerprintKeyIn,
+  fitsClaim,
+  openBlocks,
+  sealBlocks,
+  searchBlocks,
+} from '../../custodian-api/patients/tombstone-blocks.ts'
+import { isKeyBlock, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { readTombstone, storeSupplement } from './ledger.ts'
-import type { TombstoneAnswer, TombstoneRequest } from './messages.ts'
+import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import { carryOptOut, type FormerAccount } from './opt-out.ts'
-import type { LedgerPart } from './store.ts'
+import type { LedgerPart } from '../patients/tombstone-store.ts'
 
 const SCHEDULE = { firstMs: 0, intervalMs: 1_000, retryMs: 5_000 }
 

@@ -7,7 +7,7 @@ import type { Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { takeLock } from '../../host/lock.ts'
 import { replaceFile } from '../../host/durable-file.ts'
-import { diskError, isMissing } from '../../vault/disk/disk.ts'
+import { diskError, isMissing } from '../../storage/disk.ts'
 
 const { rowsMax: max, bytesMax: maxBytes } = DOCUMENT_LIMITS
 const companionsSchema = array(struct({ floor: u32, accounts: array(fixedBytes(32), { max }) }), { max })

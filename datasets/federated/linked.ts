@@ -9,7 +9,7 @@ import { array, decode, encode, fixedBytes, optional, struct, u32, u64 } from '.
 import { SteleError } from '../../primitives/error.ts'
 import { hash } from '../../primitives/hash.ts'
 import { LINKAGE_ELEMENTS_MAX } from '../../privacy/linkage/noise.ts'
-import type { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import type { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { openLine } from './joint-channel.ts'
 import { linkedMessage } from './linked-transcript.ts'
 import { runLinked } from './linked-session.ts'

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { loadCustodianConfig } from '../../custodian/config.ts'
-import { CustodianKeys, openMasterKey } from '../../custodian/master-key.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { CustodianKeys, openMasterKey } from '../../custodian/stores/master-key.ts'
 import { openBackup, readBackup } from '../../node/backup/backup.ts'
 import { itemSchema, type Item } from '../../node/backup/format.ts'
 import { folderPlace } from '../../node/backup/place.ts'
 import { encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { ObjectLog } from '../../vault/disk/object-log.ts'
+import { ObjectLog } from '../../storage/object-log.ts'
 
 /** The encrypted files of a key store or share store. */
 const filesIn = (folder: string): Buffer[] =>

@@ -1,6 +1,6 @@
 /** Notices a staff directory that a former operator key has signed, to which nobody can be added. */
 import { readOwnDirectory } from '../../client/staff/own-directory.ts'
-import { PROBE_MS } from '../../custodian/health/checks.ts'
+import { PROBE_MS } from '../../institution/core/health-checks.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'

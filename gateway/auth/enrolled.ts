@@ -1,9 +1,9 @@
 /** Finds the ledger account of a caller, or enrols one, and remembers it in the store `callers`. */
 import { keysFromSeeds } from '../../client/account.ts'
 import { getDirectories, type StaffEntry } from '../../client/actions/get-directories.ts'
-import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
-import type { Card } from '../../institution/card-file.ts'
-import { cardId, enrol } from '../../institution/enrolment.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import type { Card } from '../../institution/enrolment/card-file.ts'
+import { cardId, enrol } from '../../institution/enrolment/enrolment.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Role } from '../../primitives/calls/attributes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'

@@ -1,5 +1,5 @@
 /** Finds the accounts of a gateway's `readBack` clients, whether or not the gateway runs. */
-import type { Institution } from '../../institution/institution.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { enrolCaller } from './enrolled.ts'
 import { profileOf } from './tokens.ts'

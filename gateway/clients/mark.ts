@@ -4,7 +4,7 @@
  * Data that is there but too old is noticed by its `Position`, which this class drives.
  */
 import type { FhirClient } from '../../client/portal/clients.ts'
-import type { HealthCheck } from '../../custodian/health/checks.ts'
+import type { HealthCheck } from '../../institution/core/health-checks.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'

@@ -1,6 +1,6 @@
 /** The members' addresses as this gateway uses them: configured, or else announced. */
 import { failureOf } from '../../client/failed-call.ts'
-import type { MemberAddress } from '../../custodian/addresses/address-book.ts'
+import type { MemberAddress } from '../../institution/core/address-book.ts'
 import { repeat } from '../../host/repeat.ts'
 import type { GatewayContext } from './context.ts'
 import { NO_PATIENTS } from './lifetime.ts'

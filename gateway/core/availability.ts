@@ -11,7 +11,7 @@ import {
   checkStorage,
   judgeStorage,
   type HealthCheck,
-} from '../../custodian/health/checks.ts'
+} from '../../institution/core/health-checks.ts'
 import { repeat } from '../../host/repeat.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'

@@ -1,7 +1,7 @@
 /** Keeps work that outlives its term away from the nodes and the custodian. */
 import { withTransport } from '../../client/create-client.ts'
 import type { Transport } from '../../client/transports/transport.ts'
-import type { Institution } from '../../institution/institution.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import type { Term } from '../database/lease.ts'
 
 export function fencedInstitution(institution: Institution, term: Term): Institution {

@@ -1,6 +1,6 @@
 /** The labeller of everything that the gateway stores, with the institution's own lists. */
 import { readFileSync } from 'node:fs'
-import { labelListOf } from '../../institution/label-list.ts'
+import { labelListOf } from '../../institution/ingest/label-list.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
 import type { LabelLists } from '../../interop/labels/lists.ts'
 import type { GatewayContext } from './context.ts'

@@ -1,6 +1,10 @@
 /** Holds several of the gateway's locks at once. */
-import { identifierKey, identityTerms, sourceIdKey } from '../../custodian/patient-identity.ts'
-import type { PatientIdentity } from '../../custodian/patient-identity.ts'
+import {
+  identifierKey,
+  identityTerms,
+  sourceIdKey,
+} from '../../custodian-api/patients/patient-identity.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { Locks } from './context.ts'
 
 export const chartLock = (account: string): string => `chart ${account}`

@@ -8,7 +8,7 @@ import type {
   PatientMerge,
   PatientPair,
 } from '../../client/portal/patient-merges.ts'
-import { NO_IDENTITY } from '../../custodian/patient-identity.ts'
+import { NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'

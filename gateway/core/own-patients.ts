@@ -3,8 +3,8 @@ import type { OwnPatient } from '../../client/portal/imports.ts'
 import { provenAccounts } from '../../client/proven-rows.ts'
 import { closedCharts, heads } from '../../contracts/charts/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
-import type { Institution } from '../../institution/institution.ts'
-import { isUnclaimed } from '../../institution/unclaimed.ts'
+import type { Institution } from '../../institution/core/institution.ts'
+import { isUnclaimed } from '../../institution/enrolment/unclaimed.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 
 /** Leaves out a patient who is being erased. The custodian knows her until that is final. */

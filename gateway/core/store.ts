@@ -8,9 +8,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { isUnreadable } from '../../vault/disk/disk.ts'
-import { ENCRYPTED_VALUE_BYTES_MAX } from '../../vault/disk/encrypted-files.ts'
-import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { isUnreadable } from '../../storage/disk.ts'
+import { ENCRYPTED_VALUE_BYTES_MAX } from '../../storage/encrypted-files.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { folderStorage, type Storage, type Table } from '../database/storage.ts'
 
 /** Turns a value of one version into a value of the next. */

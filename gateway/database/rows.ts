@@ -1,7 +1,7 @@
 /** A gateway's data as it is stored, still encrypted, in its folder or in its database. */
 import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { isMissing, namesIn } from '../../vault/disk/disk.ts'
+import { isMissing, namesIn } from '../../storage/disk.ts'
 import type { GatewayConfig } from '../config/config.ts'
 import { openPool, settingsOf } from './connection.ts'
 import { DatabaseRows } from './database-rows.ts'

@@ -2,7 +2,11 @@
 import { DEVICE_URLS, encodeSeries } from '../../client/devices/entries.ts'
 import type { DeviceFacts, ReceivedBatch } from '../../client/devices/entries.ts'
 import { mergeBatches, summaryValue, type Thefts } from '../../client/devices/series.ts'
-import { resourceEntry, type EntryContent, type Tagger } from '../../institution/resource-entry.ts'
+import {
+  resourceEntry,
+  type EntryContent,
+  type Tagger,
+} from '../../institution/charts/resource-entry.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { LABEL_KINDS, type LabelKind } from '../../primitives/calls/pack-labels.ts'

@@ -2,7 +2,7 @@
 import type { AlertRule, Device, DeviceList } from '../../client/devices/api.ts'
 import { BATCH_LIMITS } from '../../client/devices/batch.ts'
 import { carersIn, consentsToCollect } from '../../client/devices/consents.ts'
-import { enrol } from '../../institution/enrolment.ts'
+import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { isPlausible, MEASURES } from '../../primitives/measures.ts'

@@ -3,11 +3,11 @@
  * A message has one id, which follows the prefix in the entry keys of both.
  */
 import { createHmac } from 'node:crypto'
-import { HELD_LIMITS } from '../../custodian/held-messages.ts'
-import { hasChartLimit } from '../../institution/chart-room.ts'
-import { appendEntries, changeChart, sendChartCall } from '../../institution/chart-writes.ts'
-import type { Institution } from '../../institution/institution.ts'
-import { latestVersion } from '../../institution/stored-chart.ts'
+import { HELD_LIMITS } from '../../custodian/server/held-messages.ts'
+import { hasChartLimit } from '../../institution/charts/chart-room.ts'
+import { appendEntries, changeChart, sendChartCall } from '../../institution/writes/chart-writes.ts'
+import type { Institution } from '../../institution/core/institution.ts'
+import { latestVersion } from '../../institution/charts/stored-chart.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { isInternalOf, newestOf, type QueuePrefix } from '../../primitives/calls/chart-log.ts'
@@ -37,7 +37,7 @@ export class HeldStore {
 
   /** The same for a resend. It is keyed, because the ledger shows it. */
   async idOf(message: Uint8Array, part: number): Promise<string> {
-    const { directoryTagKey } = await import('../../institution/directory.ts')
+    const { directoryTagKey } = await import('../../institution/writes/directory.ts')
     const key = await directoryTagKey(this.#institution, this.#subject)
     if (key === undefined) throw unreadable()
     const text = Buffer.from(message)

@@ -1,6 +1,6 @@
 /** What the sender of a message may do, and where a clerk may file it. */
-import type { PatientIdentity } from '../../custodian/patient-identity.ts'
-import { hasSameName, isUnnamed } from '../../custodian/patient-matching.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { hasSameName, isUnnamed } from '../../custodian-api/patients/patient-matching.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { callerOf, type Caller, type Grant } from '../auth/caller.ts'

@@ -1,9 +1,9 @@
 /** The two steps that a live message and a held one share: converting it, and charting a part. */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { HeldDecision } from '../../client/portal/feed.ts'
-import { recordNumbersOf } from '../../institution/patient-index/claim.ts'
-import { resolvePatient } from '../../institution/patient-index/resolve.ts'
-import { storeUpdate, type StoredUpdate } from '../../institution/updates/store-update.ts'
+import { recordNumbersOf } from '../../institution/identity/claim.ts'
+import { resolvePatient } from '../../institution/identity/resolve.ts'
+import { storeUpdate, type StoredUpdate } from '../../institution/ingest/store-update.ts'
 import { looksLikeCcda } from '../../interop/ccda/detect.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'

@@ -7,9 +7,9 @@
  */
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { isRetryable } from '../../client/errors.ts'
-import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
-import { subjectPages } from '../../custodian/restore-custodian.ts'
-import { awaitsRecovery } from '../../institution/retry.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { subjectPages } from '../../custodian/backup/restore-custodian.ts'
+import { awaitsRecovery } from '../../institution/core/retry.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { retry } from '../../primitives/retry.ts'

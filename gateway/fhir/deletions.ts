@@ -26,7 +26,7 @@ export async function hasDeleted(...[context, caller, type, name]: Deletion): Pr
   )
     return false
   const { subject } = await locate({ context, caller }, type, id)
-  const { readStoredChart } = await import('../../institution/stored-chart.ts')
+  const { readStoredChart } = await import('../../institution/charts/stored-chart.ts')
   const { packed, original } = (await readStoredChart(context.institution, subject)).byId(
     fromHex(id),
   )

@@ -1,5 +1,5 @@
 /** The forms of the FHIR API's ids (docs/integrators/fhir-api.md). */
-import { IMPORTER } from '../../institution/record-lookup.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 
 /** The source of the records that the FHIR API writes, from which their ids are derived. */
 export const SOURCE = { ...IMPORTER, value: 'FHIR gateway' } as const

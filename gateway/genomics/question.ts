@@ -1,5 +1,5 @@
 /** Reads a g_variants request, from a query string or a JSON body, into one canonical question. */
-import { BASES_MAX, type VariantQuery } from '../../custodian/genomics/requests.ts'
+import { BASES_MAX, type VariantQuery } from '../../custodian-api/messages/genomics.ts'
 import { assemblyNamed, contigOf, trimAllele } from '../../interop/genomics/alleles.ts'
 import { VARIANT_TYPES } from '../../interop/genomics/alleles.ts'
 import { DISEASE, duoTermOf, RESEARCH_USES, type DataUse } from '../../interop/genomics/data-use.ts'

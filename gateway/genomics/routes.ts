@@ -1,6 +1,6 @@
 /** GA4GH Beacon v2 under /beacon of the FHIR listener. */
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import type { CountRequest } from '../../custodian/genomics/requests.ts'
+import type { CountRequest } from '../../custodian-api/messages/genomics.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { CallerAccounts } from '../auth/accounts.ts'
 import { Scopes } from '../auth/scopes.ts'

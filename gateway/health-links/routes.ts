@@ -4,7 +4,7 @@ import { HEALTH_LINK_LIMITS as LIMITS } from '../../client/health-links/types.ts
 import { catchUp } from '../../client/proven-rows.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { resumptionsOf } from '../../contracts/identity/resumptions.ts'
-import { unlessBeforeUpgrade } from '../../custodian/before-upgrade.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { mergedLogs } from '../../custodian/links/leftovers.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'

@@ -4,7 +4,7 @@ import {
   ACCOUNTS_AT_ONCE,
   type BareRowsAnswer,
   type RowsAnswer,
-} from '../../custodian/studies/messages.ts'
+} from '../../custodian-api/messages/studies.ts'
 import { groupsOf, oncePerPatient } from '../../datasets/federated/merged-people.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { studyError } from '../../datasets/studies/errors.ts'

@@ -6,11 +6,11 @@ import { isLinkTag, linkTag, originalMark } from '../../primitives/calls/link-ta
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { hasTag, linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
 import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
-import { everTagged } from '../log-index.ts'
-import { secretOf, type RecordScope } from '../record-lookup.ts'
-import { recordIdIn } from '../record-names.ts'
-import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
-import type { StoredChart } from '../stored-chart.ts'
+import { everTagged } from '../charts/log-index.ts'
+import { secretOf, type RecordScope } from '../charts/record-lookup.ts'
+import { recordIdIn } from '../charts/record-names.ts'
+import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
+import type { StoredChart } from '../charts/stored-chart.ts'
 import { citableNames, type InputLinks, type Linkable } from './input-links.ts'
 
 /** The room of one entry, in tags. A citation takes that of five others. */

@@ -2,7 +2,7 @@
 import { isRetryable } from '../../client/errors.ts'
 import { isDiskFull } from '../../host/disk-full.ts'
 import { retry } from '../../primitives/retry.ts'
-import { awaitsRecovery } from '../retry.ts'
+import { awaitsRecovery } from '../core/retry.ts'
 
 /** How much longer than at its best a small request may take before the load backs off. */
 const DELAY_MS_MAX = 100

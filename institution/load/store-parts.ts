@@ -1,8 +1,8 @@
 /** Stores the parts of a sorted export, several at a time, and keeps a checkpoint to resume from. */
 import { isRetryable } from '../../client/errors.ts'
 import { errorCode } from '../../primitives/error.ts'
-import type { Institution } from '../institution.ts'
-import { retry } from '../retry.ts'
+import type { Institution } from '../core/institution.ts'
+import { retry } from '../core/retry.ts'
 import { Pace } from './pace.ts'
 import type { IndexedPart } from './sort-thread.ts'
 import type { ExportSize, SortedExport } from './sorted-export.ts'

@@ -1,6 +1,6 @@
 /** A thread of a first load: it labels the parts that it is given, enrols their patients and stores. */
 import { workerData } from 'node:worker_threads'
-import { loadCustodianConfig } from '../../custodian/config.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { lowerThreadPriority, serveThread } from '../../host/thread.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedPatient } from '../../interop/fhir/plan.ts'
@@ -10,15 +10,20 @@ import type { ImportWarning } from '../../interop/fhir/warnings.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { isForDirectory } from '../directory.ts'
-import { requireTagKey } from '../identity-check.ts'
-import { identityOf, resourceSelector, routePatients, type Route } from '../import-routing.ts'
-import { ImportRun } from '../import-run.ts'
-import { openInstitution } from '../institution.ts'
+import { isForDirectory } from '../writes/directory.ts'
+import { requireTagKey } from '../enrolment/identity-check.ts'
+import {
+  identityOf,
+  resourceSelector,
+  routePatients,
+  type Route,
+} from '../identity/import-routing.ts'
+import { ImportRun } from '../writes/import-run.ts'
+import { openInstitution } from '../core/institution.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
-import { enrolUnclaimed } from '../unclaimed.ts'
-import { storeExport } from '../updates/store-fhir.ts'
+import { enrolUnclaimed } from '../enrolment/unclaimed.ts'
+import { storeExport } from '../ingest/store-fhir.ts'
 import { throughOutage } from './pace.ts'
 import { placesOf, planPart, type Part } from './plan-part.ts'
 import type { Counts } from './store-parts.ts'

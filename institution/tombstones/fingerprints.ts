@@ -6,7 +6,7 @@
  * change, earlier erasures would no longer be recognized.
  */
 import { createHash } from 'node:crypto'
-import { identifierKey } from '../../custodian/patient-identity.ts'
+import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import type { Coding } from '../../interop/fhir/codings.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'

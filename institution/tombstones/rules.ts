@@ -3,7 +3,7 @@
  * They read only the chart's log, so an undo lifts a tombstone and a recovery has nothing to restore.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { fingerprintKeyOf } from '../../custodian/tombstones/blocks.ts'
+import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { coarseClass } from '../../interop/fhir/classes.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
@@ -18,9 +18,9 @@ import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { marksOf } from '../../primitives/calls/link-tags.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
-import { closedMsOf, everTagged } from '../log-index.ts'
-import { taggerOf, typeAndCodes, type Tagger } from '../resource-entry.ts'
-import type { ClosedVersion } from '../version-rules.ts'
+import { closedMsOf, everTagged } from '../charts/log-index.ts'
+import { taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
+import type { ClosedVersion } from '../charts/version-rules.ts'
 import { ageOf, ageOfCare, isDatedAfter, type Arrival } from './arrival.ts'
 import { fingerprintTag, HAS_FINGERPRINTS, isOriginal, stageOf, STAGES } from './fingerprints.ts'
 

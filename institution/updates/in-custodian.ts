@@ -8,12 +8,12 @@ import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
-import type { ImportRun } from '../import-run.ts'
-import { retry } from '../retry.ts'
-import { forgetStoredChart } from '../stored-chart.ts'
+import type { ImportRun } from '../writes/import-run.ts'
+import { retry } from '../core/retry.ts'
+import { forgetStoredChart } from '../charts/stored-chart.ts'
 import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
-import type { Operations } from './serve.ts'
+import type { Operations } from '../../custodian/updates/serve.ts'
 
 interface Asker {
   readonly run: ImportRun
@@ -41,7 +41,10 @@ export async function inCustodian<Name extends keyof Operations>(
     const response = await retry(parts.client, () => parts.door.update(subject, request))
     // With a custodian of an earlier release it runs here, where no stored record can be opened.
     return decodeMessage(
-      response ?? (await (await import('./serve.ts')).serveUpdate(parts, subject, request)),
+      response ??
+        (await (
+          await import('../../custodian/updates/serve.ts')
+        ).serveUpdate(parts, subject, request)),
     )
   }
   if (!digests.has(labelling)) digests.set(labelling, sha256Hex(encodeMessage(labelling)))

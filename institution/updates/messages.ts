@@ -5,9 +5,9 @@ import type { LabellerOptions } from '../../interop/labels/labeller.ts'
 import type { Sender } from '../../interop/senders.ts'
 import { invariant } from '../../primitives/assert.ts'
 import type { SteleErrorInit } from '../../primitives/error.ts'
-import type { ImportRun } from '../import-run.ts'
-import type { StoredRecord } from '../record-import.ts'
-import type { RecordScope } from '../record-lookup.ts'
+import type { ImportRun } from '../writes/import-run.ts'
+import type { StoredRecord } from '../writes/record-import.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
 
 /** What a writer signs with the operator key, because the custodian will use that key for it. */
 export const passBytes = (subject: Uint8Array): Uint8Array =>

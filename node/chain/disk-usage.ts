@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Logger } from '../../primitives/ports.ts'
-import { freeBytesOf } from '../../vault/disk/disk-space.ts'
+import { freeBytesOf } from '../../storage/disk-space.ts'
 import { FolderSize } from './folder-size.ts'
 
 /** How often the sizes are read again, in ms. */

@@ -1,7 +1,7 @@
 /** The index of patients' notes, on disk. It holds only ids and keys that are on the ledger too. */
 import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { IndexDb } from '../../vault/disk/index-db.ts'
+import { IndexDb } from '../../storage/index-db.ts'
 
 /** Nodes compare their notes in buckets, by the first byte of the consent id. */
 export const BUCKETS = 256

@@ -5,7 +5,7 @@ import { u32Bytes } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { DIRECTORY_LIMITS } from '../../primitives/staff-directory.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { slotOf } from './directory-formats.ts'
 import type { DirectoryFormat, SignedDocument } from './directory-formats.ts'
 

@@ -1,5 +1,5 @@
 /** The file that holds a node's map of packs. All of it is derived from the ledger and the shares. */
-import { IndexDb } from '../../vault/disk/index-db.ts'
+import { IndexDb } from '../../storage/index-db.ts'
 
 const schema = `
   CREATE TABLE cursors (name TEXT PRIMARY KEY, value TEXT) WITHOUT ROWID;

@@ -11,8 +11,8 @@ import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { decodeScalars, encodeScalars, keyBoxes } from '../../privacy/search/key-messages.ts'
 import type { KeyBoxes } from '../../privacy/search/key-messages.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
-import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
 
 /** Dealings that are not on the ledger yet. */
 export const ATTEMPTS_MAX = 3

@@ -8,7 +8,7 @@ import { boolean, decode, encode, fixedBytes, struct, u64 } from '../../primitiv
 import type { Infer } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { sealedRef } from '../../state/db/trail-catalog.ts'
-import { ObjectLog } from '../../vault/disk/object-log.ts'
+import { ObjectLog } from '../../storage/object-log.ts'
 
 /** Like the rest of the mailbox, the keys of details stay out of backups. */
 export const ANNEX_FOLDERS = { proofs: 'trail', details: 'mailbox/archived' } as const

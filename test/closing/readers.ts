@@ -7,7 +7,7 @@ import { openHealthLink, parseHealthLink } from '../../client/health-links/open.
 import * as stele from '../../client/index.ts'
 import { createHealthLink, findOwnPatients, ordinaryResources } from '../../client/portal/index.ts'
 import { ipsOfChart, partOfChart } from '../../client/summary/index.ts'
-import { flushIndex } from '../../institution/flush-index.ts'
+import { flushIndex } from '../../institution/ingest/flush-index.ts'
 import { eventually } from '../helpers/dev.ts'
 import { Sightings } from './words.ts'
 

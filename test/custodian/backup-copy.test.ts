@@ -1,8 +1,13 @@
 // Which backup copies a recovery uses, and which format 1 records it reports as at stake.
 import t from 'tap'
 import { readChart } from '../../contracts/charts/read.ts'
-import { copiesToApply, decodeCopy, encodeCopy, newCopyId } from '../../custodian/backup-copy.ts'
-import { formatOneOnly } from '../../custodian/restore-custodian.ts'
+import {
+  copiesToApply,
+  decodeCopy,
+  encodeCopy,
+  newCopyId,
+} from '../../custodian/backup/backup-copy.ts'
+import { formatOneOnly } from '../../custodian/backup/restore-custodian.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
 import { sectionOf } from '../helpers/contract-world.ts'

@@ -1,6 +1,6 @@
 // When a custodian completes the erasures that wait.
 import t from 'tap'
-import { startOf } from '../../custodian/due-erasures.ts'
+import { startOf } from '../../custodian/erasure/due-erasures.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 
 const held = (ms) => ({ dueMs: BigInt(ms), quiet: true, state: 'waiting' })

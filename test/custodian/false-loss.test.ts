@@ -4,9 +4,9 @@ import { registerHooks } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
 import { readChart } from '../../contracts/charts/read.ts'
-import { ForeignDealings } from '../../custodian/foreign-dealings.ts'
-import { writeMark } from '../../custodian/health/recovery-mark.ts'
-import { PackRepair } from '../../custodian/pack-repair.ts'
+import { ForeignDealings } from '../../custodian/repair/foreign-dealings.ts'
+import { writeMark } from '../../custodian/backup/recovery-mark.ts'
+import { PackRepair } from '../../custodian/repair/pack-repair.ts'
 import { RECORD_LOST } from '../../primitives/pack-fault.ts'
 import { ChartWorld } from '../helpers/chart-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -27,7 +27,7 @@ registerHooks({
   },
 })
 // The query gives this file its own copy of the module, which other files of its process load too.
-const { restoreChart } = await import('../../custodian/restore-chart.ts?own')
+const { restoreChart } = await import('../../custodian/backup/restore-chart.ts?own')
 
 const NAMES = ['a', 'b']
 

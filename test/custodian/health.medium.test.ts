@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import t from 'tap'
 import { institutionAccount } from '../../client/account.ts'
 import { chainFromGenesis, createClient, fallback, http } from '../../client/index.ts'
-import { checkNode } from '../../custodian/health/checks.ts'
+import { checkNode } from '../../institution/core/health-checks.ts'
 import { seed, testGenesis } from '../client/fake-node.ts'
 
 t.test('a probe does not wait for every node of a network that hangs', async (t) => {

@@ -4,9 +4,9 @@ import { once } from 'node:events'
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../primitives/bytes.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
-import { KeyStore } from '../../custodian/key-store.ts'
-import type { KeptVersion } from '../../custodian/key-store.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
+import { KeyStore } from '../../custodian/keys/key-store.ts'
+import type { KeptVersion } from '../../custodian/keys/key-store.ts'
 import { filesBelow, filesWith, random } from '../vault/fixtures.ts'
 
 const masterKey = random.bytes(32)
@@ -132,7 +132,7 @@ t.test('neither keys nor record ids are readable on disk', async (t) => {
 t.test('every key reported as kept before a kill -9 is there afterwards', async (t) => {
   const directory = t.testdir({})
   const script = `
-    import { EncryptedFiles } from ${JSON.stringify(new URL('../../vault/disk/encrypted-files.ts', import.meta.url).href)}
+    import { EncryptedFiles } from ${JSON.stringify(new URL('../../storage/encrypted-files.ts', import.meta.url).href)}
     const files = new EncryptedFiles({ directory: ${JSON.stringify(directory)} }, new Uint8Array(32).fill(5))
     await files.start()
     for (let i = 0; ; i++) {

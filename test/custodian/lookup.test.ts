@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
 import { IndexedFiles } from '../../custodian/lookup/indexed-files.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const KEY = new Uint8Array(32).fill(7)

@@ -1,7 +1,7 @@
 // What on the ledger does and does not make a custodian take its folder for incomplete.
 import t from 'tap'
 import { lacksPatients } from '../../custodian/health/lost-patients.ts'
-import { writeMark } from '../../custodian/health/recovery-mark.ts'
+import { writeMark } from '../../custodian/backup/recovery-mark.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ChartWorld, DAY_MS } from '../helpers/chart-world.ts'
 import { testDirectory } from '../helpers/directory.ts'

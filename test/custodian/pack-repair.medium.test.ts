@@ -2,7 +2,7 @@
 import { mkdtempSync } from 'node:fs'
 import t from 'tap'
 import { formatRepair } from '../../cli/commands/custody/repair-status.ts'
-import { PackRepair } from '../../custodian/pack-repair.ts'
+import { PackRepair } from '../../custodian/repair/pack-repair.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { chartsCalls, shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import { decode } from '../../primitives/codec.ts'

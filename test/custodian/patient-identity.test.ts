@@ -7,7 +7,7 @@ import {
   mergeIdentities,
   NO_IDENTITY,
   toIdentity,
-} from '../../custodian/patient-identity.ts'
+} from '../../custodian-api/patients/patient-identity.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 
 const RUNS = { seed: 2104, numRuns: 300 }

@@ -1,8 +1,8 @@
 // The search by name or bare number lists no patient files, and follows their changes.
 import t from 'tap'
-import { toIdentity } from '../../custodian/patient-identity.ts'
-import { PatientStore } from '../../custodian/patient-store.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { PatientStore } from '../../custodian/patients/patient-store.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const account = (n) => new Uint8Array(32).fill(n)

@@ -2,9 +2,9 @@
 import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { CustodianKeys } from '../../custodian/master-key.ts'
-import { NO_IDENTITY, toIdentity } from '../../custodian/patient-identity.ts'
-import { isContradiction } from '../../custodian/patient-store.ts'
+import { CustodianKeys } from '../../custodian/stores/master-key.ts'
+import { NO_IDENTITY, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { isContradiction } from '../../custodian/patients/patient-store.ts'
 import { seed } from '../client/fake-node.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
 

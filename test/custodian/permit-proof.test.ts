@@ -1,7 +1,7 @@
 // The custodian's own node always answers that a format 1 permit holds. Proofs must decide.
 import t from 'tap'
-import { releaseKeys } from '../../custodian/key-release.ts'
-import { provenVerdict } from '../../custodian/permit-proof.ts'
+import { releaseKeys } from '../../custodian/release/key-release.ts'
+import { provenVerdict } from '../../custodian/release/permit-proof.ts'
 import { webRandom } from '../../client/platform.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ROLES } from '../../primitives/calls/index.ts'

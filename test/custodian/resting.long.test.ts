@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
-import { parseCustodianConfig } from '../../custodian/config.ts'
+import { parseCustodianConfig } from '../../custodian-api/config/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'

@@ -1,7 +1,7 @@
 // A gateway and a custodian of different releases still exchange the rows of a study.
 import t from 'tap'
-import { CustodianDoorClient } from '../../custodian/socket-client.ts'
-import { CustodianDoor, doorAnswer, doorRequest } from '../../custodian/socket-server.ts'
+import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import { CustodianDoor, doorAnswer, doorRequest } from '../../custodian/server/socket-server.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 

@@ -1,6 +1,6 @@
 // The watch wakes background work after a change, and in every round if the node cannot be watched.
 import t from 'tap'
-import { watchNode } from '../../custodian/watch-node.ts'
+import { watchNode } from '../../custodian/server/watch-node.ts'
 import { Changes } from '../../host/changes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'

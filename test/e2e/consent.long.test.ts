@@ -15,8 +15,8 @@ import { DETAILS } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
-import { loadCustodianConfig } from '../../custodian/config.ts'
-import { openInstitution } from '../../institution/institution.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { openInstitution } from '../../institution/core/institution.ts'
 
 t.setTimeout(290_000)
 

@@ -1,9 +1,9 @@
 // Whom a clinician's request reaches, and its limits, with the custodian's real patient store.
 import t from 'tap'
-import { toIdentity } from '../../custodian/patient-identity.ts'
-import { PatientStore } from '../../custodian/patient-store.ts'
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { PatientStore } from '../../custodian/patients/patient-store.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
-import { AccessRequestStore } from '../../gateway/portal/access-requests-store.ts'
+import { AccessRequestStore } from '../../gateway/portal/staff/access-requests-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { expireValues } from '../helpers/sweeps.ts'
 

@@ -13,7 +13,7 @@ import { callPortal, callPortalSigned, signedMethod } from '../../client/gateway
 import { uploadSigned } from '../../client/gateway/upload.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
-import { enrol } from '../../institution/enrolment.ts'
+import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { poll } from '../../primitives/retry.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'

@@ -2,7 +2,7 @@
 import { setImmediate } from 'node:timers/promises'
 import fc from 'fast-check'
 import t from 'tap'
-import { toIdentity } from '../../custodian/patient-identity.ts'
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { mayMerge } from '../../gateway/auth/may-merge.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { profileOf } from '../../gateway/auth/tokens.ts'

@@ -14,10 +14,10 @@ import { withLocks } from '../../gateway/core/locks.ts'
 import { rewrite } from '../../gateway/fhir/write/rewrite.ts'
 import { Siblings } from '../../gateway/fhir/write/siblings.ts'
 import { writeOf } from '../../gateway/fhir/write/write.ts'
-import { LabelGraph } from '../../custodian/labels/graph.ts'
-import { RecordNames } from '../../institution/record-names.ts'
+import { LabelGraph } from '../../custodian-api/labels/graph.ts'
+import { RecordNames } from '../../institution/charts/record-names.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { KeyedLock } from '../../vault/disk/keyed-lock.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
 
 const caller = { scopes: new Scopes('system/*.cruds') }
 const put = (resourceType, id, more = {}) =>

@@ -6,7 +6,7 @@ import t from 'tap'
 import { Store } from '../../gateway/core/store.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
-import { EncryptedFiles } from '../../vault/disk/encrypted-files.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 
 const KEY = new Uint8Array(32)
 const TOO_NEW = { code: 'GATEWAY_STORE_TOO_NEW', details: { version: 2, known: 1 } }

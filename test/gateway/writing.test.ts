@@ -3,15 +3,15 @@ import t from 'tap'
 import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { forbidden } from '../../gateway/core/refusal.ts'
-import { planDocument } from '../../gateway/portal/document-chart.ts'
+import { planDocument } from '../../gateway/portal/documents/document-chart.ts'
 import {
   contentTypeOf,
   documentReference,
   readDocument,
-} from '../../gateway/portal/document-content.ts'
-import { DocumentLimits } from '../../gateway/portal/document-limits.ts'
-import { withUploadPlan } from '../../gateway/portal/import-plan.ts'
-import { ReportStore } from '../../gateway/portal/reports-store.ts'
+} from '../../gateway/portal/documents/document-content.ts'
+import { DocumentLimits } from '../../gateway/portal/documents/document-limits.ts'
+import { withUploadPlan } from '../../gateway/portal/imports/import-plan.ts'
+import { ReportStore } from '../../gateway/portal/documents/reports-store.ts'
 import { judgeInThread } from '../../interop/labels/document-thread.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { DAY_MS } from '../../primitives/time.ts'

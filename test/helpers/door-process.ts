@@ -1,7 +1,7 @@
 // A custodian's listeners and key store in a process of their own, so that a test can freeze them.
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CustodianKeys } from '../../custodian/master-key.ts'
-import { CustodianDoor } from '../../custodian/socket-server.ts'
+import { CustodianKeys } from '../../custodian/stores/master-key.ts'
+import { CustodianDoor } from '../../custodian/server/socket-server.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 
 const options = JSON.parse(process.argv[2])

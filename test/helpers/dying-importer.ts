@@ -1,10 +1,10 @@
 // Imports a file, and kills its own process with SIGKILL once two packs are on the ledger.
 import { readFileSync } from 'node:fs'
-import { loadCustodianConfig } from '../../custodian/config.ts'
-import { withImportPlan } from '../../institution/fhir-import-plan.ts'
-import { importFhir } from '../../institution/fhir-import.ts'
-import { openInstitution } from '../../institution/institution.ts'
-import { IMPORTER } from '../../institution/record-lookup.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
+import { importFhir } from '../../institution/ingest/fhir-import.ts'
+import { openInstitution } from '../../institution/core/institution.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 

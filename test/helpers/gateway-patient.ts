@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { grantConsent, sendAndWait } from '../../client/actions/index.ts'
 import { createClient } from '../../client/create-client.ts'
 import { createWallet } from '../../client/wallet.ts'
-import { enrol } from '../../institution/enrolment.ts'
+import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 

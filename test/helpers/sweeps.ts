@@ -5,7 +5,7 @@ import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { Sweeper } from '../../gateway/core/sweeper.ts'
 import { deriveSecret, gatewayKeyOf } from '../../gateway/database/key.ts'
 import { folderRows } from '../../gateway/database/rows.ts'
-import { fileCipher } from '../../vault/disk/file-cipher.ts'
+import { fileCipher } from '../../storage/file-cipher.ts'
 
 /** For a context without a node, which would have to confirm the time. */
 export const expireValues = (context) => new Sweeper(context, { last: async () => '' }).expire()

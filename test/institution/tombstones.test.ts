@@ -3,13 +3,21 @@ import fc from 'fast-check'
 import t from 'tap'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { webRandom } from '../../client/platform.ts'
-import { NO_IDENTITY, toIdentity } from '../../custodian/patient-identity.ts'
-import { blocksOf, fingerprintKeyIn, fitsClaim } from '../../custodian/tombstones/blocks.ts'
-import { keyBlockOf, openBlocks, sealBlocks } from '../../custodian/tombstones/blocks.ts'
-import { entryMakerOf, planVersions } from '../../institution/pack-import.ts'
-import { resourcesOf } from '../../institution/patient-index/claim.ts'
-import { resourceEntry } from '../../institution/resource-entry.ts'
-import { readStoredChart } from '../../institution/stored-chart.ts'
+import { NO_IDENTITY, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import {
+  blocksOf,
+  fingerprintKeyIn,
+  fitsClaim,
+} from '../../custodian-api/patients/tombstone-blocks.ts'
+import {
+  keyBlockOf,
+  openBlocks,
+  sealBlocks,
+} from '../../custodian-api/patients/tombstone-blocks.ts'
+import { entryMakerOf, planVersions } from '../../institution/writes/pack-import.ts'
+import { resourcesOf } from '../../institution/identity/claim.ts'
+import { resourceEntry } from '../../institution/charts/resource-entry.ts'
+import { readStoredChart } from '../../institution/charts/stored-chart.ts'
 import { ageOf } from '../../institution/tombstones/arrival.ts'
 import { isErasedPerson } from '../../institution/tombstones/consult.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'

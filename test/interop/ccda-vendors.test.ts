@@ -1,7 +1,7 @@
 // Goal: the ways in which vendors write statuses, sides, roots and allergens keep their meaning.
 import t from 'tap'
-import { toIdentity } from '../../custodian/patient-identity.ts'
-import { PatientStore } from '../../custodian/patient-store.ts'
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { PatientStore } from '../../custodian/patients/patient-store.ts'
 import { ccda, convert, problem, section, SNOMED, template } from '../helpers/ccda.ts'
 
 const one = (type, code, entry) => convert(ccda(section(code, [entry]))).of(type)[0]

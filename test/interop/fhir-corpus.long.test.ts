@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { withImportPlan } from '../../institution/fhir-import-plan.ts'
+import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'

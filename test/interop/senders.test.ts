@@ -1,7 +1,7 @@
 // Goal: a sender's settings are checked, reach only that sender, and change how its input is read.
 import fc from 'fast-check'
 import t from 'tap'
-import { parseCustodianConfig } from '../../custodian/config.ts'
+import { parseCustodianConfig } from '../../custodian-api/config/config.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { senderOf } from '../../interop/senders.ts'
 import { offsetIn } from '../../interop/time-zone.ts'

@@ -50,7 +50,7 @@ t.test('what stele/node loads at once needs nothing that Node 20 lacks', async (
   for (const file of loaded)
     for (const { path, kind } of metafile.inputs[file]?.imports ?? [])
       if (kind !== 'dynamic-import') loaded.add(path)
-  t.ok(loaded.has('institution/fhir-import.ts'))
+  t.ok(loaded.has('institution/ingest/fhir-import.ts'))
   t.notOk(loaded.has('@medplum/core'), 'it needs the global WebSocket')
   const newer = /(?:Map|Object)\.groupBy\(|Promise\.withResolvers|Array\.fromAsync/
   const isNewer = (file) => newer.test(readFileSync(join(ROOT, file), 'utf8'))

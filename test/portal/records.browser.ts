@@ -16,8 +16,8 @@ import {
   revokeConsentEverywhere,
   toHex,
 } from '../../client/index.ts'
-import { withImportPlan } from '../../institution/fhir-import-plan.ts'
-import { importFhir } from '../../institution/fhir-import.ts'
+import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
+import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { checkScreen, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 

@@ -8,7 +8,7 @@ import { describeBrowser, mergeSignedIn } from '../../client/portal/index.ts'
 import { startRotation, walletInForce } from '../../client/portal/index.ts'
 import { openNote, sealNote } from '../../privacy/patient-note.ts'
 import { newLinkToken } from '../../client/portal/links.ts'
-import { Invitations } from '../../gateway/portal/invitations-store.ts'
+import { Invitations } from '../../gateway/portal/invitations/invitations-store.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { expireValues } from '../helpers/sweeps.ts'
 

@@ -5,7 +5,7 @@ import { ASKED, enrol } from '../../bench/chart-hospital.ts'
 import * as stele from '../../client/index.ts'
 import { S3Client } from '../../host/s3/client.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { ObjectLog } from '../../vault/disk/object-log.ts'
+import { ObjectLog } from '../../storage/object-log.ts'
 import { eventually } from '../helpers/dev.ts'
 
 export async function archivedTrail(t, { site, seaweed, commands, config }) {

@@ -1,8 +1,8 @@
 // Looks at and damages the objects of a log, from outside its owner.
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import { ObjectLog } from '../../vault/disk/object-log.ts'
-import { HEADER_BYTES } from '../../vault/disk/segment-format.ts'
+import { ObjectLog } from '../../storage/object-log.ts'
+import { HEADER_BYTES } from '../../storage/segment-format.ts'
 
 /** The objects of the store in `folder`. Each value starts at `at` in the file `path`. */
 export async function objectsIn(folder: string) {

@@ -1,7 +1,7 @@
 import type { FileHandle } from 'node:fs/promises'
 import { concatBytes, equalBytes, u64Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { blobIdOfHashes, chunkCount } from '../../privacy/blob.ts'
-import { readExactly, writeFully } from '../disk/disk.ts'
+import { readExactly, writeFully } from '../../storage/disk.ts'
 import type { BlobFile } from '../driver.ts'
 
 /**

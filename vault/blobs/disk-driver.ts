@@ -14,8 +14,8 @@ import {
   salvageFile,
   withFile,
   writeFully,
-} from '../disk/disk.ts'
-import { ObjectLog } from '../disk/object-log.ts'
+} from '../../storage/disk.ts'
+import { ObjectLog } from '../../storage/object-log.ts'
 import type { BlobDriver, BlobFile, ListedBlob, Patch, SparePath } from '../driver.ts'
 import { asBlobFile } from './blob-file.ts'
 import { blobError } from './complete-blobs.ts'

@@ -5,8 +5,8 @@ import { BLOB_LIMITS, blobIdOfHashes, chunkHash } from '../../privacy/blob.ts'
 import type { BlobRef } from '../../privacy/blob.ts'
 import { GCM_TAG_BYTES } from '../../privacy/web-crypto.ts'
 import { blobFileBytes, writeIndex } from './blob-file.ts'
-import { diskError, writeFully } from '../disk/disk.ts'
-import type { DiskSpace } from '../disk/disk-space.ts'
+import { diskError, writeFully } from '../../storage/disk.ts'
+import type { DiskSpace } from '../../storage/disk-space.ts'
 import type { BlobStage } from '../ports.ts'
 
 interface StageCollaborators {

@@ -5,8 +5,8 @@ import { setTimeout as rest } from 'node:timers/promises'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import type { DiskSpace } from '../disk/disk-space.ts'
-import { readProgress, writeProgress } from '../disk/progress-file.ts'
+import type { DiskSpace } from '../../storage/disk-space.ts'
+import { readProgress, writeProgress } from '../../storage/progress-file.ts'
 import type { BlobDriver } from '../driver.ts'
 
 const RANGES = 4096

@@ -3,8 +3,8 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import { blobError } from '../blobs/complete-blobs.ts'
-import { ObjectLog } from '../disk/object-log.ts'
-import { readProgress, writeProgress } from '../disk/progress-file.ts'
+import { ObjectLog } from '../../storage/object-log.ts'
+import { readProgress, writeProgress } from '../../storage/progress-file.ts'
 
 export interface Place {
   /** Twenty hex digits. A later group has a greater name. */

@@ -1,7 +1,7 @@
 /** Walks a bucket in slices. It groups the small blobs, and checks the index against the groups. */
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { readProgress, writeProgress } from '../disk/progress-file.ts'
+import { readProgress, writeProgress } from '../../storage/progress-file.ts'
 import type { VaultBucket } from './bucket.ts'
 import { GROUP } from './group-format.ts'
 import type { Groups } from './groups.ts'

@@ -7,8 +7,8 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { replaceFile } from '../../host/durable-file.ts'
 import { firstHalf, idInChart, secondHalf } from '../../primitives/calls/pack-labels.ts'
-import { isMissing } from '../disk/disk.ts'
-import { IndexDb } from '../disk/index-db.ts'
+import { isMissing } from '../../storage/disk.ts'
+import { IndexDb } from '../../storage/index-db.ts'
 import type { HeldSet } from './held-pack.ts'
 
 /** The folder is listed in this many parts, by the first byte of the objects' names. */

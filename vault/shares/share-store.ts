@@ -1,8 +1,8 @@
 /** A node's key shares on disk: one encrypted object for each pack, with the dealings that it holds. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { EncryptedFiles } from '../disk/encrypted-files.ts'
-import { KeyedLock } from '../disk/keyed-lock.ts'
+import { EncryptedFiles } from '../../storage/encrypted-files.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { decodeHeld, encodeHeld, hasBoxes, HELD_BYTES_MAX } from './held-pack.ts'
 import type { HeldPack, HeldSet } from './held-pack.ts'
 import { ShareIndex } from './share-index.ts'

@@ -99,7 +99,7 @@ async function targetOf(key: Key, path: string, options: Options): Promise<Targe
     const files = [{ path: config.keystore, kind: 'stele-node' }]
     return { files, current: () => keyPassphrase(key, config) }
   }
-  const config = (await import('../../../custodian/config.ts')).loadCustodianConfig(path)
+  const config = (await import('../../../custodian-api/config/config.ts')).loadCustodianConfig(path)
   const master = { path: config.keystore, kind: 'stele-custodian' }
   const operator = (): Promise<string> => keyPassphrase('operator', config)
   if (key === 'master') {

@@ -1,7 +1,7 @@
 /** Gives a restored folder a new node: its number, keys, card and configuration. */
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { tlsFromEnvironment } from '../../../custodian/node-transports.ts'
+import { tlsFromEnvironment } from '../../../institution/core/node-transports.ts'
 import { replaceFile } from '../../../host/durable-file.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import type { NodeAccess } from '../../../host/node-access.ts'

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import { chown, mkdir, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { loadCustodianConfig } from '../../../custodian/config.ts'
+import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
 import { hasWorked, IN_USE } from '../../../gateway/clients/mark.ts'
 import { loadGatewayConfig, type GatewayConfig } from '../../../gateway/config/config.ts'
 import { query } from '../../../gateway/database/connection.ts'

@@ -1,7 +1,7 @@
 /** Collects an institution's configuration and key files, and fits their paths to one folder. */
 import { readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
-import { loadCustodianConfig } from '../../../custodian/config.ts'
+import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
 import { loadGatewayConfig, type GatewayConfig } from '../../../gateway/config/config.ts'
 import { exists } from '../../../host/files.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'

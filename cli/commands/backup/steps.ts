@@ -1,6 +1,6 @@
 /** The votes and commands that remain after `stele restore`. */
 import { join } from 'node:path'
-import { canEndDelay } from '../../../custodian/recovery.ts'
+import { canEndDelay } from '../../../custodian/backup/recovery.ts'
 import type { Manifest } from '../../../node/backup/format.ts'
 import { commandText } from '../../support/command-text.ts'
 import type { Replacement } from './replacement.ts'

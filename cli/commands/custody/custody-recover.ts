@@ -3,13 +3,13 @@ import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
-import type { CustodianConfig } from '../../../custodian/config.ts'
-import { writeMark } from '../../../custodian/health/recovery-mark.ts'
-import type { CustodianKeys } from '../../../custodian/master-key.ts'
-import { endRecovery, openRecovery } from '../../../custodian/recovery.ts'
+import type { CustodianConfig } from '../../../custodian-api/config/config.ts'
+import { writeMark } from '../../../custodian/backup/recovery-mark.ts'
+import type { CustodianKeys } from '../../../custodian/stores/master-key.ts'
+import { endRecovery, openRecovery } from '../../../custodian/backup/recovery.ts'
 import { takeLock } from '../../../host/lock.ts'
-import type { Institution } from '../../../institution/institution.ts'
-import { openInstitution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { openInstitution } from '../../../institution/core/institution.ts'
 import { readGovernanceKey } from '../../../keystore/governance-key.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { createSigner } from '../../../primitives/signature.ts'
@@ -50,7 +50,7 @@ export async function readGovernance(
   options: GovernanceOptions,
   { client, member }: Institution,
 ): Promise<Uint8Array> {
-  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../../custodian-api/config/config.ts')
   const governance = await readGovernanceKey(
     options.governance,
     options.governancePassphraseFile,
@@ -98,14 +98,14 @@ export const custodyCommand = ({ config, rpc }: CustodyOptions, ...words: string
   ])
 
 async function recover(options: GovernanceOptions): Promise<void> {
-  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../../custodian-api/config/config.ts')
   const config = loadCustodianConfig(options.config)
   const passphrase = await operatorPassphrase(config)
   const desk = await openInstitution(config, passphrase, options.rpc)
   const { client, member } = desk
   try {
     const governance = await readGovernance(options, desk)
-    const { masterKeyOf } = await import('../../../custodian/master-key.ts')
+    const { masterKeyOf } = await import('../../../custodian/stores/master-key.ts')
     // A wrong passphrase should show now, not after the delay.
     const masterKey = await masterKeyOf({ ...config, mayBeEmpty: true }, passphrase)
     const { recovery, keys: recoveryKeys, isNew } = await openRecovery(client, member, governance)
@@ -121,7 +121,7 @@ async function recover(options: GovernanceOptions): Promise<void> {
       process.exitCode = EXIT.notReady
       return
     }
-    const { restoreCustodian } = await import('../../../custodian/restore-custodian.ts')
+    const { restoreCustodian } = await import('../../../custodian/backup/restore-custodian.ts')
     const { lacksPatients } = await import('../../../custodian/health/lost-patients.ts')
     const { scanAtNextStart } = await import('../../../custodian/search/index-progress.ts')
     const directory = config.dataDir
@@ -156,7 +156,7 @@ export async function withKeys<T>(
   masterKey: Uint8Array,
   task: (keys: CustodianKeys) => Promise<T>,
 ): Promise<T> {
-  const { CustodianKeys } = await import('../../../custodian/master-key.ts')
+  const { CustodianKeys } = await import('../../../custodian/stores/master-key.ts')
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const unlock = await takeLock(join(dataDir, 'lock')).catch((cause: unknown) => {
     if (errorCode(cause) !== 'LEDGER_LOCKED') throw cause

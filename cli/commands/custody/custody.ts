@@ -1,7 +1,7 @@
 /** `stele custody`: the state of key shares, key recovery, and succession. */
 import type { Command } from 'commander'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
-import { endRecovery, isOpen, newestRecovery } from '../../../custodian/recovery.ts'
+import { endRecovery, isOpen, newestRecovery } from '../../../custodian/backup/recovery.ts'
 import { successionBytes } from '../../../primitives/calls/charts.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { createSigner } from '../../../primitives/signature.ts'

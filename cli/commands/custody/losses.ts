@@ -2,18 +2,18 @@
 import { mkdir } from 'node:fs/promises'
 import type { Command } from 'commander'
 import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
-import type { CustodianConfig } from '../../../custodian/config.ts'
-import { writeMark } from '../../../custodian/health/recovery-mark.ts'
-import { runsProtocol } from '../../../custodian/recovery.ts'
+import type { CustodianConfig } from '../../../custodian-api/config/config.ts'
+import { writeMark } from '../../../custodian/backup/recovery-mark.ts'
+import { runsProtocol } from '../../../custodian/backup/recovery.ts'
 import { mustOwnData } from '../../../host/files.ts'
-import { openInstitution, type Institution } from '../../../institution/institution.ts'
+import { openInstitution, type Institution } from '../../../institution/core/institution.ts'
 import type {
   CustodianFiles,
   DamagedPack,
   Loss,
   LostRecord,
-} from '../../../institution/lost-records.ts'
-import { awaitsRecovery } from '../../../institution/retry.ts'
+} from '../../../institution/charts/lost-records.ts'
+import { awaitsRecovery } from '../../../institution/core/retry.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
@@ -71,7 +71,7 @@ Hold back her messages first; see docs/operators/lost-records.md#patients-withou
 }
 
 async function withSite<T>(options: CustodyOptions, task: (site: Site) => Promise<T>): Promise<T> {
-  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../../custodian-api/config/config.ts')
   const config = loadCustodianConfig(options.config)
   const passphrase = await operatorPassphrase(config)
   const institution = await openInstitution(config, passphrase, options.rpc)
@@ -79,7 +79,7 @@ async function withSite<T>(options: CustodyOptions, task: (site: Site) => Promis
 }
 
 async function scan({ institution }: Site): Promise<DamagedPack[]> {
-  const { findDamagedPacks } = await import('../../../institution/lost-records.ts')
+  const { findDamagedPacks } = await import('../../../institution/charts/lost-records.ts')
   let shownAt = performance.now()
   return findDamagedPacks(institution.client, (ratio) => {
     if (performance.now() - shownAt < PROGRESS_MS) return
@@ -94,7 +94,7 @@ async function withLosses<T>(
   damaged: readonly DamagedPack[],
   task: (losses: readonly Loss[], custodian: CustodianFiles) => Promise<T>,
 ): Promise<T> {
-  const { lossOf } = await import('../../../institution/lost-records.ts')
+  const { lossOf } = await import('../../../institution/charts/lost-records.ts')
   const run = async (custodian: CustodianFiles): Promise<T> => {
     const losses: Loss[] = []
     await forEachBounded(damaged, AT_ONCE, async (each) => {
@@ -108,7 +108,7 @@ async function withLosses<T>(
     if (errorCode(error) !== 'CUSTODIAN_UNREACHABLE' || config.remote !== undefined) throw error
   }
   mustOwnData(config.dataDir)
-  const { masterKeyOf } = await import('../../../custodian/master-key.ts')
+  const { masterKeyOf } = await import('../../../custodian/stores/master-key.ts')
   return withKeys(config, await masterKeyOf(config, passphrase), (keys) =>
     run({
       giveUpAccount: (subject) => keys.tombstones.add(subject),
@@ -148,7 +148,7 @@ function formatPatient(records: readonly LostRecord[]): string {
 
 function list(options: CustodyOptions & { readonly source: string[] }): Promise<void> {
   return withSite(options, async (site) => {
-    const { describeLosses } = await import('../../../institution/lost-records.ts')
+    const { describeLosses } = await import('../../../institution/charts/lost-records.ts')
     const damaged = await scan(site)
     const items = await withLosses(site, damaged, (losses, custodian) =>
       describeLosses(site.institution, custodian, losses, options.source),

@@ -1,5 +1,5 @@
 /** The progress of a repair: the node knows what is left, and the custodian how fast it goes. */
-import { packsToRepair, progressOf } from '../../../custodian/repair/pace.ts'
+import { packsToRepair, progressOf } from '../../../custodian-api/messages/repair-pace.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { openDesk } from '../../support/command-options.ts'
 import { say } from '../../support/output.ts'

@@ -2,7 +2,7 @@
 import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { text } from 'node:stream/consumers'
-import { nodeTransports, tlsFromEnvironment } from '../../../custodian/node-transports.ts'
+import { nodeTransports, tlsFromEnvironment } from '../../../institution/core/node-transports.ts'
 import { readCertificates, readKeyPair } from '../../../host/tls.ts'
 import { readToken } from '../../../host/token.ts'
 import { errorCode } from '../../../primitives/error.ts'

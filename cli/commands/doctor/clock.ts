@@ -1,5 +1,5 @@
 /** Compares this machine's clock with the other members'. */
-import { tlsFromEnvironment } from '../../../custodian/node-transports.ts'
+import { tlsFromEnvironment } from '../../../institution/core/node-transports.ts'
 import { connectionOptions } from '../../../host/node-access.ts'
 import { CLOCK_OFFSET_MS_MAX } from '../../../rpc/readiness.ts'
 import { ASK_MS, attempt } from './ask.ts'

@@ -1,7 +1,7 @@
 /** Finds and loads the configuration files of one institution. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { loadCustodianConfig, type CustodianConfig } from '../../../custodian/config.ts'
+import { loadCustodianConfig, type CustodianConfig } from '../../../custodian-api/config/config.ts'
 import { loadGatewayConfig, type GatewayConfig } from '../../../gateway/config/config.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import { readText } from '../../../host/yaml.ts'

@@ -1,6 +1,6 @@
 /** The options of a command with which a member votes, and the keys that they open. */
 import type { Command } from 'commander'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { mustBeGovernanceKey } from '../../support/membership-checks.ts'

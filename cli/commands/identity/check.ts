@@ -1,7 +1,7 @@
 /** `stele identity check`: looks up at other institutions the identifiers that are still due. */
 import type { Command } from 'commander'
-import { checkElsewhere } from '../../../institution/identity-elsewhere.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import { checkElsewhere } from '../../../institution/enrolment/identity-elsewhere.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { counted } from '../../support/chart-text.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { causeText, collectDisputesOrWarn } from './identity-checks.ts'

@@ -1,8 +1,11 @@
 /** What the commands say about checks of identifiers at other institutions. */
-import type { Review } from '../../../custodian/review-store.ts'
-import { collectDisputes, NO_OTHER_INDEX } from '../../../institution/identity-elsewhere.ts'
-import type { CheckParts, CheckResult } from '../../../institution/identity-elsewhere.ts'
-import { REASON_TEXT } from '../../../institution/identity-review.ts'
+import type { Review } from '../../../custodian/patients/review-store.ts'
+import {
+  collectDisputes,
+  NO_OTHER_INDEX,
+} from '../../../institution/enrolment/identity-elsewhere.ts'
+import type { CheckParts, CheckResult } from '../../../institution/enrolment/identity-elsewhere.ts'
+import { REASON_TEXT } from '../../../institution/enrolment/identity-review.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { say } from '../../support/output.ts'

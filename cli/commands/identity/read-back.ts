@@ -7,7 +7,7 @@ import {
   listReadBack,
   withdrawReadBack,
 } from '../../../client/actions/index.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { READ_BACK_GROUP } from '../../../primitives/calls/directives.ts'
 import { AUTHORITY_PROTOCOL } from '../../../primitives/protocol.ts'

@@ -1,8 +1,8 @@
 /** `stele identity review`: the queue of enrolments and identifiers that were stopped. */
 import type { Command } from 'commander'
-import { REVIEW_ID_BYTES } from '../../../custodian/review-store.ts'
-import type { Review, ReviewDecision } from '../../../custodian/review-store.ts'
-import { REASON_TEXT } from '../../../institution/identity-review.ts'
+import { REVIEW_ID_BYTES } from '../../../custodian/patients/review-store.ts'
+import type { Review, ReviewDecision } from '../../../custodian/patients/review-store.ts'
+import { REASON_TEXT } from '../../../institution/enrolment/identity-review.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { hexBytes, institutionOptions, openDesk } from '../../support/command-options.ts'

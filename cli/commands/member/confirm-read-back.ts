@@ -12,7 +12,7 @@ import {
 import type { Client } from '../../../client/create-client.ts'
 import { resultOf } from '../../../client/failed-call.ts'
 import type { ReadBackClient } from '../../../gateway/auth/read-back-clients.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { READ_BACK_GROUP } from '../../../primitives/calls/directives.ts'
 import { confirmationText, STAGED_UNTIL, stagedId } from '../../../primitives/calls/read-back.ts'

@@ -1,7 +1,7 @@
 /** `stele member upgrade`: this member's vote for the newest protocol. */
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import {
   confirmationText,

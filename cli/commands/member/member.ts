@@ -17,7 +17,7 @@ import { createSigner } from '../../../primitives/signature.ts'
 import { hexBytes, institutionOptions, integer, openDesk, passphraseOf } from '../../support/command-options.ts'
 import { keyPassphraseOptions, keyPassphrases, type KeyPassphraseFiles } from '../../support/key-options.ts'
 import { shareWarnings } from '../../support/custody-text.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { mustMatch, networkFingerprint, shortFingerprint, typedFingerprint } from '../../support/fingerprint.ts'
 import { cardHash, changeOfCard, mustHold, preflight } from '../../support/membership-change.ts'
 import type { Preflight } from '../../support/membership-change.ts'
@@ -167,7 +167,7 @@ async function parametersInForce({ rpc }: { readonly rpc?: string }): Promise<vo
 }
 
 async function connectAs(config: string | undefined, rpc: string | undefined): Promise<ReturnType<typeof connect>> {
-  return connect(rpc, config === undefined ? undefined : (await import('../../../custodian/config.ts')).loadCustodianConfig(config))
+  return connect(rpc, config === undefined ? undefined : (await import('../../../custodian-api/config/config.ts')).loadCustodianConfig(config))
 }
 
 async function peers({ rpc, out, tlsFrom }: { readonly tlsFrom?: string; readonly rpc?: string; readonly out: string }): Promise<void> {
@@ -338,7 +338,7 @@ export async function governanceSigner({ config, dir, offline, governance, gover
     return createSigner(await offlineGovernanceKey({ dir: dirname(config), offline, governancePassphraseFile }))
   }
   if (governance === undefined) throw new SteleError({ code: 'USAGE_MEMBERSHIP', message: 'a vote needs --governance, the governance key file', details: {} })
-  const [{ readGovernanceKey }, { loadCustodianConfig }] = await Promise.all([import('../../../keystore/governance-key.ts'), import('../../../custodian/config.ts')])
+  const [{ readGovernanceKey }, { loadCustodianConfig }] = await Promise.all([import('../../../keystore/governance-key.ts'), import('../../../custodian-api/config/config.ts')])
   return createSigner(await readGovernanceKey(governance, governancePassphraseFile, loadCustodianConfig(config)))
 }
 

@@ -1,6 +1,6 @@
 /** Which nodes are up, also as told by another member's node, whose status token we lack. */
 import type { Client } from '../../../client/create-client.ts'
-import type { Reachability } from '../../../institution/preflight.ts'
+import type { Reachability } from '../../../institution/core/preflight.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { certificateQuorum } from '../../../primitives/member-set.ts'
 

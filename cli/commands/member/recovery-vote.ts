@@ -1,6 +1,6 @@
 /** Lets the vote on a replacement also end the delay of that member's key recovery. */
-import { approvalOf, isOpen, newestRecovery } from '../../../custodian/recovery.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import { approvalOf, isOpen, newestRecovery } from '../../../custodian/backup/recovery.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { MembershipChange } from '../../../primitives/calls/membership.ts'
 import { isRecoveryApproval } from '../../../primitives/calls/recovery-approval.ts'

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { dirname, join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { loadCustodianConfig } from '../../../custodian/config.ts'
+import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
 import { readKeys } from '../../../keystore/keys.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { membershipChange } from '../../../primitives/calls/membership.ts'

@@ -1,7 +1,7 @@
 /** The folder from `stele setup`, as a founder or a newcomer needs it. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { loadCustodianConfig } from '../../../custodian/config.ts'
+import { loadCustodianConfig } from '../../../custodian-api/config/config.ts'
 import { readGenesis } from '../../../host/genesis-file.ts'
 import { cardOf } from '../../../keystore/member-card.ts'
 import { loadConfig } from '../../../node/config/config.ts'

@@ -10,7 +10,7 @@ import {
 } from '../../../client/actions/index.ts'
 import type { PolicyProposal } from '../../../client/actions/index.ts'
 import type { Client } from '../../../client/create-client.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { VOTE_REASONS } from '../../../primitives/calls/membership.ts'
 import type { VoteReason } from '../../../primitives/calls/membership.ts'

@@ -1,8 +1,8 @@
 /** `stele record check`: previews a FHIR import without a node. */
 import { once } from 'node:events'
 import type { Command } from 'commander'
-import { previewRefusals } from '../../../institution/fhir-import.ts'
-import { IMPORTER } from '../../../institution/record-lookup.ts'
+import { previewRefusals } from '../../../institution/ingest/fhir-import.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import type { ImportPlan, ResourceSummary } from '../../../interop/fhir/plan.ts'
 import { isClosed } from '../../../interop/fhir/tally.ts'
 import { hexBytes, openDesk } from '../../support/command-options.ts'
@@ -64,7 +64,8 @@ async function check(paths: readonly string[], options: CheckOptions): Promise<v
   const senders =
     config === undefined
       ? undefined
-      : (await import('../../../custodian/config.ts')).loadCustodianConfig(config).senders
+      : (await import('../../../custodian-api/config/config.ts')).loadCustodianConfig(config)
+          .senders
   const reading = { ...options, isPreview: config === undefined, isCheck: true, senders }
   await withPlan(paths, reading, async (plan) => {
     const refused = config === undefined ? undefined : await countRefused(plan, config, options)

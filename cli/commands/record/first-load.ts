@@ -1,12 +1,16 @@
 /** `stele record put --first-load`: runs the load, and shows its progress and result. */
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { erasedPatients, keeperOf, provenStateOf } from '../../../custodian/proven-erasures.ts'
+import {
+  erasedPatients,
+  keeperOf,
+  provenStateOf,
+} from '../../../custodian/erasure/proven-erasures.ts'
 import { readTombstone } from '../../../custodian/tombstones/ledger.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { firstLoad } from '../../../institution/load/first-load.ts'
 import { progressText, remainingText } from '../../../institution/load/store-parts.ts'
-import { IMPORTER } from '../../../institution/record-lookup.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { groupLines } from '../../../interop/fhir/warnings.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { institutionPassphrase } from '../../support/command-options.ts'

@@ -1,9 +1,12 @@
 /** `stele record put --fhir`: runs the import and reports on it. */
-import type { OpenRecord } from '../../../institution/earlier-labels.ts'
-import { importFhir } from '../../../institution/fhir-import.ts'
-import type { FhirImportOptions, FhirImportResult } from '../../../institution/fhir-import.ts'
-import type { UnroutedPatient } from '../../../institution/import-routing.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { OpenRecord } from '../../../institution/writes/earlier-labels.ts'
+import { importFhir } from '../../../institution/ingest/fhir-import.ts'
+import type {
+  FhirImportOptions,
+  FhirImportResult,
+} from '../../../institution/ingest/fhir-import.ts'
+import type { UnroutedPatient } from '../../../institution/identity/import-routing.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import type { ImportPlan } from '../../../interop/fhir/plan.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'

@@ -1,12 +1,12 @@
 /** `stele record relabel`: shows how the present rules would label stored records, and applies that. */
 import type { Command } from 'commander'
-import { openKeyReader } from '../../../custodian/read-keys.ts'
-import { requireTagKey } from '../../../institution/identity-check.ts'
-import { findRoutes, resourceSelector } from '../../../institution/import-routing.ts'
-import { openInstitution } from '../../../institution/institution.ts'
-import { IMPORTER } from '../../../institution/record-lookup.ts'
-import { relabelChart, type RelabelResult } from '../../../institution/relabel.ts'
-import { canPack } from '../../../institution/stored-chart.ts'
+import { openKeyReader } from '../../../custodian/stores/read-keys.ts'
+import { requireTagKey } from '../../../institution/enrolment/identity-check.ts'
+import { findRoutes, resourceSelector } from '../../../institution/identity/import-routing.ts'
+import { openInstitution } from '../../../institution/core/institution.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { relabelChart, type RelabelResult } from '../../../institution/ingest/relabel.ts'
+import { canPack } from '../../../institution/charts/stored-chart.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -56,7 +56,7 @@ async function relabel(options: Options): Promise<void> {
   const { subject, fhir, all = false, yes = false, withoutTopic = false } = options
   if (all === ((subject ?? fhir) !== undefined))
     throw usage('give --fhir or --subject, or else --all')
-  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../../custodian-api/config/config.ts')
   const config = loadCustodianConfig(options.config)
   const passphrase = await operatorPassphrase(config)
   const desk = await openInstitution(config, passphrase, options.rpc)

@@ -1,13 +1,13 @@
 /** `stele record repack`: moves format 1 records into packs, whose keys the members share. */
 import type { Command } from 'commander'
-import { openKeyReader } from '../../../custodian/read-keys.ts'
-import { requirePatient, requireTagKey } from '../../../institution/identity-check.ts'
-import { openInstitution } from '../../../institution/institution.ts'
-import { LEFT_REASONS, repackChart } from '../../../institution/repack.ts'
-import type { LeftReason, RepackParts } from '../../../institution/repack.ts'
-import { canPack } from '../../../institution/stored-chart.ts'
+import { openKeyReader } from '../../../custodian/stores/read-keys.ts'
+import { requirePatient, requireTagKey } from '../../../institution/enrolment/identity-check.ts'
+import { openInstitution } from '../../../institution/core/institution.ts'
+import { LEFT_REASONS, repackChart } from '../../../institution/ingest/repack.ts'
+import type { LeftReason, RepackParts } from '../../../institution/ingest/repack.ts'
+import { canPack } from '../../../institution/charts/stored-chart.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { retry } from '../../../institution/retry.ts'
+import { retry } from '../../../institution/core/retry.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { institutionOptions, operatorPassphrase } from '../../support/command-options.ts'
 import { countOf } from '../../support/erasure-report.ts'
@@ -71,7 +71,7 @@ async function repack(options: RepackOptions): Promise<void> {
   }
   const labeller = await labellerOf(options)
   // Only here: checking a configuration loads many modules.
-  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../../custodian-api/config/config.ts')
   const config = loadCustodianConfig(options.config)
   const passphrase = await operatorPassphrase(config)
   const institution = await openInstitution(config, passphrase, options.rpc)

@@ -2,10 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import type { IndexStatus } from '../../../custodian/search/status.ts'
-import { openInstitution } from '../../../institution/institution.ts'
-import type { Institution } from '../../../institution/institution.ts'
-import { canPack } from '../../../institution/stored-chart.ts'
+import type { IndexStatus } from '../../../custodian-api/messages/index-status.ts'
+import { openInstitution } from '../../../institution/core/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { canPack } from '../../../institution/charts/stored-chart.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { institutionOptions, operatorPassphrase } from '../../support/command-options.ts'
 import { countOf } from '../../support/erasure-report.ts'
@@ -44,7 +44,7 @@ indexed again yet. Format 1 records need \`stele record repack\` first.`,
 
 async function index(options: IndexOptions): Promise<void> {
   // Only here: checking a configuration loads many modules.
-  const { loadCustodianConfig } = await import('../../../custodian/config.ts')
+  const { loadCustodianConfig } = await import('../../../custodian-api/config/config.ts')
   const config = loadCustodianConfig(options.config)
   const passphrase = await operatorPassphrase(config)
   const institution = await openInstitution(config, passphrase, options.rpc)

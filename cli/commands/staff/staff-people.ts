@@ -5,7 +5,7 @@ import { recordDeparture } from '../../../client/actions/staff-departure.ts'
 import * as links from '../../../client/actions/staff-links.ts'
 import type { Client } from '../../../client/create-client.ts'
 import { provenPeople, sharesConsents } from '../../../client/staff/people.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { createSigner, type Signer } from '../../../primitives/signature.ts'
 import {

@@ -5,7 +5,7 @@ import type { DirectoryChange, StaffDirectory, StaffEntry } from '../../../clien
 import { withTransport } from '../../../client/create-client.ts'
 import { joinParts } from '../../../client/staff/fetch-parts.ts'
 import { readOwnDirectory } from '../../../client/staff/own-directory.ts'
-import type { Institution } from '../../../institution/institution.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { institutionOptions, openDesk } from '../../support/command-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'

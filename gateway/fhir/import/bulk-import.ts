@@ -1,6 +1,6 @@
 /** `POST $import`: stores an NDJSON body patient by patient, and reports the lines refused. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { flushIndex } from '../../../institution/flush-index.ts'
+import { flushIndex } from '../../../institution/ingest/flush-index.ts'
 import { throughOutage } from '../../../institution/load/pace.ts'
 import { SortedExport } from '../../../institution/load/sorted-export.ts'
 import { progressText, storeParts, type Counts } from '../../../institution/load/store-parts.ts'

@@ -1,5 +1,5 @@
 /** What the main thread does for one thread of a bulk import, always for that import's caller. */
-import type { PatientIdentity } from '../../../custodian/patient-identity.ts'
+import type { PatientIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { SteleError, type SteleErrorInit } from '../../../primitives/error.ts'
 import type { Logger } from '../../../primitives/ports.ts'
 import { Slots } from '../../../primitives/slots.ts'

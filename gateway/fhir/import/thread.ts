@@ -1,8 +1,8 @@
 /** A thread of a bulk import. It has its own connections to the nodes and the custodian. */
 import type { Account } from '../../../client/account.ts'
-import { followOperatorKey } from '../../../custodian/operator-rotation.ts'
+import { followOperatorKey } from '../../../institution/core/operator-rotation.ts'
 import { lowerThreadPriority, serveThread } from '../../../host/thread.ts'
-import { openInstitution } from '../../../institution/institution.ts'
+import { openInstitution } from '../../../institution/core/institution.ts'
 import type { LabelLists } from '../../../interop/labels/lists.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'

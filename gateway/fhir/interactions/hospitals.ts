@@ -1,8 +1,8 @@
 /** Finds a patient's charts at other hospitals, for one `$everything` or `$summary`. */
 import { listPatients } from '../../../client/actions/list-patients.ts'
 import { DIFFERS } from '../../../client/summary/patient.ts'
-import { NO_IDENTITY } from '../../../custodian/patient-identity.ts'
-import { isUnnamed } from '../../../custodian/patient-matching.ts'
+import { NO_IDENTITY } from '../../../custodian-api/patients/patient-identity.ts'
+import { isUnnamed } from '../../../custodian-api/patients/patient-matching.ts'
 import { isPlaceholder, isSsn } from '../../../interop/fhir/patient-numbers.ts'
 import { identifierKey, personOf, type Person } from '../../../interop/fhir/person.ts'
 import { identifiersOf, type Identifier } from '../../../interop/fhir/search.ts'

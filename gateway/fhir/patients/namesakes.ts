@@ -2,7 +2,11 @@
  * Opens the Patients that the custodian's index proposes. The index knows withheld patients and former
  * names, so nothing but a permitted Patient that itself fits the query may affect an answer.
  */
-import { fitsQuery, searchable, type NameQuery } from '../../../custodian/names/query.ts'
+import {
+  fitsQuery,
+  searchable,
+  type NameQuery,
+} from '../../../custodian-api/messages/name-query.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'

@@ -1,7 +1,7 @@
 /** A search for Patient by name and birth date, among the institution's own patients. */
-import { wordsOf } from '../../../custodian/names/query.ts'
-import type { DaySpan, NameQuery, NameTerm } from '../../../custodian/names/query.ts'
-import { isCommonWord } from '../../../custodian/patient-identity.ts'
+import { wordsOf } from '../../../custodian-api/messages/name-query.ts'
+import type { DaySpan, NameQuery, NameTerm } from '../../../custodian-api/messages/name-query.ts'
+import { isCommonWord } from '../../../custodian-api/patients/patient-identity.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { tooCostly } from '../read/permits.ts'

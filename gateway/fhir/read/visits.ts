@@ -4,7 +4,7 @@
  */
 import { LRUCache } from 'lru-cache'
 import type { RpcVisitState } from '../../../primitives/rpc-types.ts'
-import { KeyedLock } from '../../../vault/disk/keyed-lock.ts'
+import { KeyedLock } from '../../../storage/keyed-lock.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { toHex } from '../../../primitives/bytes.ts'

@@ -1,6 +1,6 @@
 /** PIXm's `Patient/$ihe-pix` (ITI-83): a patient's other identifiers and Patient resources. */
-import { IDENTITY_LIMITS } from '../../../custodian/patient-identity.ts'
-import { HOLDERS_MAX } from '../../../custodian/patient-keys.ts'
+import { IDENTITY_LIMITS } from '../../../custodian-api/patients/patient-identity.ts'
+import { HOLDERS_MAX } from '../../../custodian-api/patients/patient-keys.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { requireScope } from '../../auth/caller.ts'

@@ -1,8 +1,8 @@
 /** Finds patients by identifier, and records by code, without knowing their charts. */
 import { findPatient } from '../../../client/actions/find-patient.ts'
 import { searchPages, type SearchHit } from '../../../client/actions/search.ts'
-import { toIdentity } from '../../../custodian/patient-identity.ts'
-import { awaitIndex } from '../../../institution/flush-index.ts'
+import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
+import { awaitIndex } from '../../../institution/ingest/flush-index.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'

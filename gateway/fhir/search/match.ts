@@ -1,5 +1,5 @@
 /** `Patient/$match` (IHE ITI-119): finds Patients by identifier, name and birth date, and grades them. */
-import { wordsOf, type NameQuery } from '../../../custodian/names/query.ts'
+import { wordsOf, type NameQuery } from '../../../custodian-api/messages/name-query.ts'
 import { asList, asObject } from '../../../interop/fhir/json.ts'
 import { personOf, type Person } from '../../../interop/fhir/person.ts'
 import { requireScope } from '../../auth/caller.ts'

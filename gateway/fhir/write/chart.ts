@@ -1,16 +1,20 @@
 /** A chart that a request writes to, as it was when the request read it. */
 import { randomBytes } from 'node:crypto'
-import { withAnswers } from '../../../institution/answers.ts'
-import { collectionRule } from '../../../institution/collection.ts'
-import { directoryTagKey } from '../../../institution/directory.ts'
-import { decodeNote } from '../../../institution/entry-note.ts'
-import type { Institution } from '../../../institution/institution.ts'
-import { entryKeyOf, versionsOf } from '../../../institution/record-lookup.ts'
-import type { RecordScope } from '../../../institution/record-lookup.ts'
-import { instanceOf, typeAndCodes } from '../../../institution/resource-entry.ts'
-import { retry } from '../../../institution/retry.ts'
-import { latestVersion, readStoredChart, StoredChart } from '../../../institution/stored-chart.ts'
-import type { ChartRecord } from '../../../institution/stored-chart.ts'
+import { withAnswers } from '../../../institution/core/answers.ts'
+import { collectionRule } from '../../../institution/writes/collection.ts'
+import { directoryTagKey } from '../../../institution/writes/directory.ts'
+import { decodeNote } from '../../../institution/charts/entry-note.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { entryKeyOf, versionsOf } from '../../../institution/charts/record-lookup.ts'
+import type { RecordScope } from '../../../institution/charts/record-lookup.ts'
+import { instanceOf, typeAndCodes } from '../../../institution/charts/resource-entry.ts'
+import { retry } from '../../../institution/core/retry.ts'
+import {
+  latestVersion,
+  readStoredChart,
+  StoredChart,
+} from '../../../institution/charts/stored-chart.ts'
+import type { ChartRecord } from '../../../institution/charts/stored-chart.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { foldChart, tagsOf } from '../../../primitives/calls/chart-log.ts'
 import { idInChart } from '../../../primitives/calls/pack-labels.ts'

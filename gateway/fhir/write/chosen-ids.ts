@@ -4,8 +4,8 @@
  * descriptor, so it costs no further transaction and is erased with the record.
  */
 import { randomBytes } from 'node:crypto'
-import { appendEntries, changeChart } from '../../../institution/chart-writes.ts'
-import { latestVersion } from '../../../institution/stored-chart.ts'
+import { appendEntries, changeChart } from '../../../institution/writes/chart-writes.ts'
+import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { markEntry, markRecord } from '../../rollback/mark-entries.ts'

@@ -1,7 +1,7 @@
 /** PIXm's identity feed (ITI-104): registration revises and merges by `PUT Patient?identifier=`. */
 import { listMergeHistory } from '../../../client/actions/merges.ts'
-import { toIdentity } from '../../../custodian/patient-identity.ts'
-import { mayBeOnePerson } from '../../../institution/patient-index/identify.ts'
+import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
+import { mayBeOnePerson } from '../../../institution/identity/identify.ts'
 import { asList, asObject, valuesAt } from '../../../interop/fhir/json.ts'
 import { identifiersOf, parseSearch, type Identifier } from '../../../interop/fhir/search.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'

@@ -1,5 +1,5 @@
 /** The questions of a write that the gateway logs or counts against the caller. */
-import type { PatientIdentity } from '../../../custodian/patient-identity.ts'
+import type { PatientIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { findResources } from '../interactions/interactions.ts'

@@ -1,7 +1,10 @@
 /** What one request asks about stored data. Every search runs under the caller's account. */
 import { followChartLog } from '../../../client/charts/log-cache.ts'
-import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
-import { retry } from '../../../institution/retry.ts'
+import {
+  toIdentity,
+  type PatientIdentity,
+} from '../../../custodian-api/patients/patient-identity.ts'
+import { retry } from '../../../institution/core/retry.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'

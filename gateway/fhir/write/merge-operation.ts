@@ -1,6 +1,6 @@
 /** `Patient/$merge`, as HL7 defines it. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import { toIdentity } from '../../../custodian/patient-identity.ts'
+import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { asList, asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { toHex } from '../../../primitives/bytes.ts'

@@ -4,16 +4,19 @@
  */
 import { createHmac } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { splitNotes, type PatientIdentity } from '../../../custodian/patient-identity.ts'
-import { claimIdentity } from '../../../institution/identity-check.ts'
-import { doubted, errorOf, type Doubted } from '../../../institution/patient-index/doubt.ts'
+import {
+  splitNotes,
+  type PatientIdentity,
+} from '../../../custodian-api/patients/patient-identity.ts'
+import { claimIdentity } from '../../../institution/enrolment/identity-check.ts'
+import { doubted, errorOf, type Doubted } from '../../../institution/identity/doubt.ts'
 import {
   resolvePatient,
   type Resolved,
   type ResolveOptions,
-} from '../../../institution/patient-index/resolve.ts'
+} from '../../../institution/identity/resolve.ts'
 import type { Conversion } from '../../../interop/conversion.ts'
-import { retry } from '../../../institution/retry.ts'
+import { retry } from '../../../institution/core/retry.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { DAY_MS } from '../../../primitives/time.ts'

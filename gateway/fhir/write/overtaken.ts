@@ -1,9 +1,9 @@
 /** Brings checked resources up to date with a chart that another program has changed since. */
-import { isStored, type WrittenResource } from '../../../institution/pack-import.ts'
-import { latestVersion } from '../../../institution/stored-chart.ts'
+import { isStored, type WrittenResource } from '../../../institution/writes/pack-import.ts'
+import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import { findBarred } from '../../../institution/tombstones/consult.ts'
-import { jsonOf } from '../../../institution/updates/current-chart.ts'
-import { lateAmong } from '../../../institution/updates/store-fhir.ts'
+import { jsonOf } from '../../../institution/charts/current-chart.ts'
+import { lateAmong } from '../../../institution/ingest/store-fhir.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
 import type { OpenChart } from './chart.ts'

@@ -1,10 +1,13 @@
 /** Finds the account of a Patient resource, and of a reference to a patient. */
 import { randomBytes } from 'node:crypto'
-import { toIdentity, type PatientIdentity } from '../../../custodian/patient-identity.ts'
-import { correctedFields } from '../../../institution/patient-index/correction.ts'
-import { retry, waitingDoor } from '../../../institution/retry.ts'
+import {
+  toIdentity,
+  type PatientIdentity,
+} from '../../../custodian-api/patients/patient-identity.ts'
+import { correctedFields } from '../../../institution/identity/correction.ts'
+import { retry, waitingDoor } from '../../../institution/core/retry.ts'
 import { ERASED_PERSON, isErasedPerson } from '../../../institution/tombstones/consult.ts'
-import { findOrEnrolPatient } from '../../../institution/unclaimed.ts'
+import { findOrEnrolPatient } from '../../../institution/enrolment/unclaimed.ts'
 import { valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'

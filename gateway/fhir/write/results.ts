@@ -1,6 +1,6 @@
 /** What the caller is told of each stored write. It holds nothing that was read from a chart. */
-import { recordIdIn } from '../../../institution/record-names.ts'
-import { latestVersion } from '../../../institution/stored-chart.ts'
+import { recordIdIn } from '../../../institution/charts/record-names.ts'
+import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { findConflicts } from '../../../interop/validation/conflicts.ts'
 import { toHex } from '../../../primitives/bytes.ts'

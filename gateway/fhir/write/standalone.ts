@@ -1,6 +1,6 @@
 /** Writes that go to no chart, and the copies that a chart takes of what it cites among them. */
 import { randomUUID } from 'node:crypto'
-import { collectionRule } from '../../../institution/collection.ts'
+import { collectionRule } from '../../../institution/writes/collection.ts'
 import { asObject, asText } from '../../../interop/fhir/json.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { Caller } from '../../auth/caller.ts'

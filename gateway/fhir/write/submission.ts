@@ -1,6 +1,6 @@
 /** Checks MHD's Provide Document Bundle (ITI-65), and turns it into an ordinary transaction. */
 import { createHash } from 'node:crypto'
-import { toIdentity } from '../../../custodian/patient-identity.ts'
+import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { isSubmitted, SUBMITTED } from '../../../interop/fhir/subjects.ts'

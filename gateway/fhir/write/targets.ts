@@ -1,8 +1,8 @@
 /** Decides which record each write becomes a version of, and so its id. */
 import { randomUUID } from 'node:crypto'
-import { everTagged } from '../../../institution/log-index.ts'
-import { taggerOf } from '../../../institution/resource-entry.ts'
-import { latestVersion, type ChartRecord } from '../../../institution/stored-chart.ts'
+import { everTagged } from '../../../institution/charts/log-index.ts'
+import { taggerOf } from '../../../institution/charts/resource-entry.ts'
+import { latestVersion, type ChartRecord } from '../../../institution/charts/stored-chart.ts'
 import { asText } from '../../../interop/fhir/json.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { bytesToText, fromHex, toHex } from '../../../primitives/bytes.ts'

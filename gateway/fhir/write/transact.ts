@@ -1,6 +1,6 @@
 /** Carries out the writes of one request: checks them all, enrols new patients, and stores. */
-import { claimIdentity } from '../../../institution/identity-check.ts'
-import { retry } from '../../../institution/retry.ts'
+import { claimIdentity } from '../../../institution/enrolment/identity-check.ts'
+import { retry } from '../../../institution/core/retry.ts'
 import { forgetTombstones } from '../../../institution/tombstones/consult.ts'
 import { asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'

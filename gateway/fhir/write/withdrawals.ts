@@ -1,6 +1,6 @@
 /** Carries out the DELETEs of a request. The caller holds the lock of each chart. */
 import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
-import { latestVersion } from '../../../institution/stored-chart.ts'
+import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'

@@ -1,5 +1,5 @@
 // Builds the FHIR resource that a case describes, and labels it with the importer's code.
-import { resourceEntry, taggerOf } from '../../../institution/resource-entry.ts'
+import { resourceEntry, taggerOf } from '../../../institution/charts/resource-entry.ts'
 import { readBundle } from '../../../interop/fhir/bundle.ts'
 import { resolverOf } from '../../../interop/fhir/facets.ts'
 import { authorPaths, recordDate } from '../../../interop/fhir/fields.ts'

@@ -16,7 +16,7 @@ import { sha256 } from '../../../primitives/hash.ts'
 import { BLOB_LIMITS } from '../../../privacy/blob.ts'
 import { coverOf } from '../../../privacy/search/dates.ts'
 import { PATIENT_KEY, termInput, tokenOf } from '../../../privacy/search/segment.ts'
-import { withFile } from '../../../vault/disk/disk.ts'
+import { withFile } from '../../../storage/disk.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { SearchWorld, seededBytes } from '../../helpers/search-world.ts'
 

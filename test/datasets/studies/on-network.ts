@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { addVolunteers, volunteerClient, volunteersOf } from '../../../cli/demo/volunteers.ts'
-import { ACCOUNTS_AT_ONCE } from '../../../custodian/studies/messages.ts'
+import { ACCOUNTS_AT_ONCE } from '../../../custodian-api/messages/studies.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { generatedBundle } from './generated-charts.ts'
 import { EXAMPLES, TODAY } from './sources.ts'

@@ -105,7 +105,7 @@ const GROUPS = [
 const WITHOUT_NETWORK = [
   /^test\/(?:attacks|cedar|conformance|contracts|datasets|fuzz|history|host|interop)\//,
   /^test\/(?:keystore|primitives|privacy|rpc|sim|state|wearables)\//,
-  /^test\/(?:authority|client|compat|custodian|gateway|institution|vault)\/(?!announcer).*\.medium\./,
+  /^test\/(?:authority|client|compat|custodian|gateway|institution|storage|vault)\/(?!announcer).*\.medium\./,
   /^test\/(?:cli\/record-check-|client\/large-directory|custodian\/resting|gateway\/database).*\.long\./,
   /^test\/(?:deploy\/helm|outside\/pyx12|package\/program|s3\/store|type-level)\./,
   /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,

@@ -2,7 +2,7 @@ import t from 'tap'
 import { loadConfig, parseConfig } from '../../../node/config/config.ts'
 import { listenerOptions } from '../../../node/node-process.ts'
 import { explain } from '../../../cli/support/output.ts'
-import { parseCustodianConfig } from '../../../custodian/config.ts'
+import { parseCustodianConfig } from '../../../custodian-api/config/config.ts'
 
 const sound = ['version: 1', 'node: 1', 'genesis: genesis.json', 'dataDir: data', 'keystore: node.json']
 /** What the command line would print of a refusal. */

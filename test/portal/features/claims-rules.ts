@@ -17,7 +17,7 @@ import {
   listOwnBills,
   runImport,
 } from '../../../client/portal/index.ts'
-import { enrol } from '../../../institution/enrolment.ts'
+import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'
 

@@ -1,0 +1,128 @@
+/**
+ * What is left of a patient once her keys are gone: hashes of her identifiers, and the key of her
+ * records' fingerprints. Each is one block of the size of a tag, so that the ledger can hold it in
+ * the labels of an internal entry, which outlast an erasure (docs/reference/spec/packs.md#tombstones).
+ */
+import { createCipheriv, createDecipheriv } from 'node:crypto'
+import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { hmacSha256 } from '../../primitives/hmac.ts'
+import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
+import { fold, identifierKey, identifying, notesOf, sourceIdKey } from './patient-identity.ts'
+import type { PatientIdentity } from './patient-identity.ts'
+import { isUnnamed, mainNumber } from './patient-matching.ts'
+
+/** 16 bytes in hex: two that tell the kind, and the payload. */
+export type Block = string
+
+export const PAYLOAD_BYTES = 14
+const KIND = { hash: '0001', key: '0002' } as const
+/** These bound what each backup copy adds to the ledger. The most telling values come first. */
+const LIMITS = { numbers: 16, sourceIds: 4, details: 3 } as const
+
+/** The key of one chart's fingerprints. It gives away nothing about the tag key. */
+export const fingerprintKeyOf = ({ tagOf }: Pick<TagDictionary, 'tagOf'>): Uint8Array =>
+  tagOf({ kind: 'source', system: 'urn:stele:fingerprint', value: 'key' }).slice(0, PAYLOAD_BYTES)
+
+/**
+ * Only for an erased chart. The operator key opens the blocks on the ledger, and with this one its
+ * thief could test guesses at the records of a chart that is still in use.
+ */
+export const keyBlockOf = (tagKey: Uint8Array): Block =>
+  KIND.key + toHex(fingerprintKeyOf(createTagDictionary(tagKey)))
+
+export const isKeyBlock = (block: Block): boolean => block.startsWith(KIND.key)
+
+export function fingerprintKeyIn(blocks: Iterable<Block>): Uint8Array | undefined {
+  const block = [...blocks].find(isKeyBlock)
+  return block === undefined ? undefined : fromHex(block.slice(KIND.key.length))
+}
+
+const hashOf = (...parts: string[]): Block =>
+  KIND.hash + toHex(sha256(utf8Bytes(JSON.stringify(parts))).subarray(0, PAYLOAD_BYTES))
+
+const namesOf = ({ names }: PatientIdentity): string[] =>
+  names.slice(0, LIMITS.details).map((name) =>
+    fold(name)
+      .split(/[^\p{L}\p{N}]+/u)
+      .sort()
+      .join(''),
+  )
+
+const birthDatesOf = (identity: PatientIdentity): string[] =>
+  [...identity.birthDates, ...notesOf(identity).formerBirthDates].slice(0, LIMITS.details)
+
+const isDescribed = (identity: PatientIdentity): boolean =>
+  identity.names.length > 0 && identity.birthDates.length > 0
+
+/** What a sender can call her by. Only a patient without a number is known by name and birth date. */
+function handlesOf(identity: PatientIdentity): string[] {
+  const numbers = identifying(identity).filter(({ system }) => system !== '')
+  const isByDetails = numbers.length === 0 && isDescribed(identity) && !isUnnamed(identity)
+  return [
+    ...numbers.slice(0, LIMITS.numbers).map(identifierKey),
+    ...identity.sourceIds.slice(0, LIMITS.sourceIds).map((id) => `id ${sourceIdKey(id)}`),
+    ...(isByDetails ? [`details ${namesOf(identity)[0]} ${identity.birthDates[0]}`] : []),
+  ]
+}
+
+/** A name or birth date is hashed with each handle, so that it cannot be guessed without one. */
+export function blocksOf(identity: PatientIdentity): Block[] {
+  const details = [
+    ...namesOf(identity).map((name) => `name ${name}`),
+    ...birthDatesOf(identity).map((date) => `born ${date}`),
+    ...(isDescribed(identity) ? [] : ['undescribed']),
+  ]
+  return handlesOf(identity).flatMap((handle) => [
+    hashOf(handle),
+    ...details.map((detail) => hashOf(handle, detail)),
+  ])
+}
+
+/** A tombstone that fits the claim has at least one of these. */
+export const searchBlocks = (claim: PatientIdentity): Block[] =>
+  handlesOf(claim).map((handle) => hashOf(handle))
+
+/**
+ * Whether the blocks are of the person in the claim. Her record number is enough, unless both the
+ * name and the birth date show that it has gone to somebody else. Relatives share other numbers, so
+ * those count only if both agree. A stranger must not get her opt-out from break-glass.
+ */
+export function fitsClaim(blocks: ReadonlySet<Block>, claim: PatientIdentity): boolean {
+  const main = mainNumber(claim)
+  return handlesOf(claim).some((handle) => {
+    if (!blocks.has(hashOf(handle))) return false
+    const has = (detail: string): boolean => blocks.has(hashOf(handle, detail))
+    const hasName = namesOf(claim).some((name) => has(`name ${name}`))
+    const hasBirthDate = birthDatesOf(claim).some((date) => has(`born ${date}`))
+    if (main !== undefined && handle !== identifierKey(main)) return hasName && hasBirthDate
+    return hasName || hasBirthDate || !isDescribed(claim) || has('undescribed')
+  })
+}
+
+/** Each account has its own key, so the ledger does not show that two accounts have one number. */
+const sealingKey = (directoryKey: Uint8Array, account: Uint8Array): Uint8Array =>
+  hmacSha256(directoryKey, concatBytes(utf8Bytes('stele/tombstone/v1\0'), account))
+
+/** The ledger sorts tags, so each block is enciphered by itself. The blocks are distinct hashes. */
+export function sealBlocks(
+  directoryKey: Uint8Array,
+  account: Uint8Array,
+  blocks: readonly Block[],
+): Uint8Array[] {
+  const cipher = createCipheriv('aes-256-ecb', sealingKey(directoryKey, account), null)
+  return blocks.map((block) => new Uint8Array(cipher.update(fromHex(block))))
+}
+
+/** Leaves out the tags that were sealed under another key. */
+export function openBlocks(
+  directoryKey: Uint8Array,
+  account: Uint8Array,
+  tags: readonly Uint8Array[],
+): Block[] {
+  const decipher = createDecipheriv('aes-256-ecb', sealingKey(directoryKey, account), null)
+  decipher.setAutoPadding(false)
+  return tags
+    .map((tag) => toHex(decipher.update(tag)))
+    .filter((block) => block.startsWith(KIND.hash) || block.startsWith(KIND.key))
+}

@@ -1,0 +1,131 @@
+/**
+ * A backup copy: what the custodian knows about one subject, as an internal entry of its chart.
+ * docs/reference/spec/packs.md has the format. A released version never changes; add the next one.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
+import {
+  COPY_KEY_PREFIX,
+  isBackupCopy,
+  isCopyRecord,
+  recordIdOf,
+} from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import {
+  array,
+  bytes,
+  decode,
+  encode,
+  fixedBytes,
+  struct,
+  u32,
+  variant,
+} from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import type { Random } from '../../primitives/ports.ts'
+import { itemsOf, labelsOf, textOf, type Item } from '../../custodian-api/labels/items.ts'
+import {
+  encodeIdentityFile,
+  encodePatientFile,
+  PATIENT_FILE_BYTES_MAX,
+  withoutRecords,
+} from '../../custodian-api/patients/patient-file.ts'
+import type { PatientFile, RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+
+export const COPY_BYTES_MAX = PATIENT_FILE_BYTES_MAX + 1024 * 1024
+/** When a chart has this many replaced copies, one transaction erases them. */
+export const OLD_COPIES_MAX = 32
+
+/** The labels in one copy, measured as JSON. More take several copies. */
+const PART_BYTES = PATIENT_FILE_BYTES_MAX / 2
+
+const fields = {
+  tagKey: fixedBytes(32),
+  /** An encoded patient file. */
+  file: bytes({ max: PATIENT_FILE_BYTES_MAX }),
+  /** The earlier copies whose content the writer had. Others may know more than this one. */
+  replaces: array(fixedBytes(32), { max: 16_384 }),
+}
+const version1 = struct(fields)
+/** After the operator has cleared the labels: memos below that position of the chart do not count. */
+const version2 = struct({ ...fields, memosFrom: u32 })
+export type BackupCopy = Infer<typeof version1> & { readonly memosFrom?: number }
+const stored = variant({ version1, version2 })
+
+export function encodeCopy({ memosFrom = 0, ...value }: BackupCopy): Uint8Array {
+  const plain = encode(
+    stored,
+    memosFrom === 0
+      ? { kind: 'version1', value }
+      : { kind: 'version2', value: { ...value, memosFrom } },
+  )
+  return new Uint8Array(deflateRawSync(plain))
+}
+
+/** One or more encoded files that each fit in a copy, and together hold the whole. */
+export function divideFile(
+  { identity, labels }: PatientFile,
+  partBytes = PART_BYTES,
+): Uint8Array[] {
+  const parts: Item[][] = [[]]
+  let room = partBytes
+  for (const item of itemsOf(labels)) {
+    const size = Buffer.byteLength(textOf(item))
+    if (size > room) {
+      parts.push([])
+      room = partBytes
+    }
+    parts.at(-1)!.push(item)
+    room -= size
+  }
+  return parts.map((items) => encodePatientFile({ identity, labels: labelsOf(items) }))
+}
+
+export function decodeCopy(content: Uint8Array): BackupCopy {
+  const plain = new Uint8Array(inflateRawSync(content, { maxOutputLength: COPY_BYTES_MAX }))
+  return decode(stored, plain, { maxBytes: COPY_BYTES_MAX }).value
+}
+
+/** The note of a copy that is complete by itself. The secret tag key goes in, so it confirms no guess. */
+export const digestOf = ({
+  tagKey,
+  file,
+  memosFrom = 0,
+}: Omit<BackupCopy, 'replaces'>): Uint8Array =>
+  sha256(concatBytes(tagKey, file, ...(memosFrom === 0 ? [] : [u32Bytes(memosFrom)])))
+
+/** What the label log notes of the last backup. */
+export const markDigest = (tagKey: Uint8Array, identity: PatientIdentity): string =>
+  toHex(digestOf({ tagKey, file: encodeIdentityFile(identity) }))
+
+/** Each copy is a record of its own, so that an old one can be erased after the next is stored. */
+export const newCopyId = (subject: Uint8Array, random: Pick<Random, 'bytes'>): Uint8Array =>
+  idInChart(subject, concatBytes(COPY_KEY_PREFIX, random.bytes(16 - COPY_KEY_PREFIX.length)))
+
+/** The copies that are not erased, oldest first. */
+export const copiesOf = (chart: Chart): ChartEntry[] =>
+  chart.entries.filter((entry) => entry.state !== 'erased' && isBackupCopy(entry))
+
+/** The copies that no later one replaces, oldest first. Usually one, with any increments. */
+export function copiesToApply(chart: Chart, opened: ReadonlyMap<string, BackupCopy>): BackupCopy[] {
+  const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
+  return copiesOf(chart).flatMap((entry) => {
+    const record = toHex(recordIdOf(chart, entry))
+    return replaced.has(record) ? [] : (opened.get(record) ?? [])
+  })
+}
+
+/** The records of the subject that were erased one by one. */
+export const erasedRecords = ({ chart, rows }: ChartLog): Uint8Array[] =>
+  rows.flatMap(({ change }) =>
+    change.kind === 'erasure' ? change.value.records.filter((id) => !isCopyRecord(chart, id)) : [],
+  )
+
+/** The labels without what they say of erased records. No copy brings that back. */
+export function withoutErased(labels: RememberedLabels, log: ChartLog): RememberedLabels {
+  return log.chart.lastErasure < 0 ? labels : withoutRecords(labels, erasedRecords(log))
+}

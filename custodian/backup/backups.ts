@@ -1,0 +1,394 @@
+/**
+ * Keeps in each subject's chart what no entry holds: the tag key, the identity, and labels without a
+ * memo. The same key shares protect these copies as the records. Importers ask for one when it is
+ * needed; a background task catches every other change.
+ */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { storeEntries } from '../../client/actions/store-entries.ts'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { Client } from '../../client/create-client.ts'
+import { causeOf, resultOf } from '../../client/failed-call.ts'
+import { withRoom } from '../../client/packs/chart-index.ts'
+import { repeat } from '../../host/repeat.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { historyOf, isBackupCopy, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { retry } from '../../primitives/retry.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import {
+  copiesOf,
+  digestOf,
+  divideFile,
+  encodeCopy,
+  markDigest,
+  newCopyId,
+  OLD_COPIES_MAX,
+  withoutErased,
+} from './backup-copy.ts'
+import type { BackupCopy } from './backup-copy.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { directoryKeyOf } from '../../institution/charts/directory-key.ts'
+import type { AccountLabels, Mark } from '../labels/account-labels.ts'
+import { labelsOf } from '../../custodian-api/labels/items.ts'
+import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import { blocksOf, sealBlocks, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
+
+export const BACKUP_TIMES = {
+  /** The background task waits until importers have been silent this long, in ms. */
+  quietMs: 20_000,
+  /** After this long it no longer waits for them, and a silent import counts as abandoned. */
+  overdueMs: 900_000,
+  pollMs: 2_000,
+  /** How long a new pack gives way to a backup of its chart. */
+  yieldMs: 2_000,
+} as const
+
+/** How often a backup starts again because the chart changed under it. */
+const ATTEMPTS = 5
+/** With more labels than this in the copies, a change is stored as an increment. */
+const SMALL_COPY_ITEMS = 256
+const NO_NOTE = new Uint8Array(0)
+
+/** Causes that concern one account, and that trying again does not cure. */
+const LASTING: ReadonlySet<unknown> = new Set([
+  'RPC_NOT_FOUND',
+  'NOT_CUSTODIAN',
+  'CHART_FULL',
+  'CHART_PREFIX_TAKEN',
+  'KEY_STORE_DAMAGED',
+  'CHART_ERASED',
+])
+
+export interface BackupParts {
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly logger: Logger
+}
+
+type Content = Omit<BackupCopy, 'replaces'>
+
+const isMarked = ({ mark, unsaved }: AccountLabels, digest: string): boolean =>
+  mark?.digest === digest && unsaved.size === 0
+
+/** Whether the copies are still live, and know of no record that was erased since. */
+const stands = ({ copies, revision }: Mark, chart: Chart): boolean =>
+  chart.lastErasure < revision &&
+  copies.every((id) => historyOf(chart, fromHex(id))[0]?.state === 'live')
+
+/** What to store, and the copies that it adds to, if it is an increment. Undefined if nothing. */
+function planBackup(state: AccountLabels, digest: string, { chart, head }: ChartLog) {
+  const { mark, copied, epoch, unsaved, memosFrom } = state
+  const isStanding = mark !== undefined && stands(mark, chart)
+  if (isStanding && isMarked(state, digest)) return undefined
+  const isIncrement =
+    isStanding && copied.size > SMALL_COPY_ITEMS && mark.copies.length < OLD_COPIES_MAX
+  return {
+    base: isIncrement ? mark.copies : undefined,
+    labels: labelsOf(state.itemsToCopy(!isIncrement)),
+    snapshot: { epoch, unsaved: new Map(unsaved), memosFrom: memosFrom ?? head.revision },
+  }
+}
+
+export class Backups {
+  readonly #member: number
+  readonly #times: Readonly<Record<keyof typeof BACKUP_TIMES, number>>
+  readonly #parts: BackupParts
+  readonly #locks = new KeyedLock()
+  readonly #stop = new AbortController()
+  /** Subject → since when its backup may be out of date. */
+  readonly #due = new Map<string, number>()
+  #inBackground: { readonly name: string; readonly done: Promise<unknown> } | undefined
+  #busyAt = performance.now()
+  #isScanned = false
+  #running: Promise<void> | undefined
+
+  constructor(
+    { member, ...times }: { member: number } & Partial<Record<keyof typeof BACKUP_TIMES, number>>,
+    parts: BackupParts,
+  ) {
+    this.#member = member
+    this.#times = { ...BACKUP_TIMES, ...times }
+    this.#parts = parts
+  }
+
+  start(): void {
+    const { pollMs } = this.#times
+    this.#running ??= repeat(
+      { firstMs: pollMs, intervalMs: pollMs, retryMs: 5 * pollMs },
+      {
+        signal: this.#stop.signal,
+        logger: this.#parts.logger,
+        failure: 'patient files could not be backed up',
+      },
+      () => this.pass().catch(unlessBeforeUpgrade),
+    )
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  /** An importer is at work, and will ask for its backups itself. */
+  busy(): void {
+    this.#busyAt = performance.now()
+  }
+
+  /** What the custodian knows about the subject may have changed. */
+  changed(subject: Uint8Array): void {
+    const name = toHex(subject)
+    if (!this.#due.has(name)) this.#due.set(name, performance.now())
+  }
+
+  /**
+   * Stores a copy unless the newest one is current. Before the upgrade vote it does nothing.
+   * Throws what `storeEntries` throws; the background task then tries again.
+   */
+  async backUp(subject: Uint8Array): Promise<void> {
+    await this.#update(subject, true).catch(unlessBeforeUpgrade)
+  }
+
+  /** Whether the last backup and the memos hold all that is known. It asks no node. */
+  async isCurrent(subject: Uint8Array): Promise<boolean> {
+    const { keys } = this.#parts
+    const [tagKey, identity] = await Promise.all([
+      keys.tagKey(subject),
+      keys.patients.settledIdentity(subject),
+    ])
+    if (tagKey === undefined) return true
+    return keys.patients.labels.read(subject, (state) =>
+      isMarked(state, markDigest(tagKey, identity)),
+    )
+  }
+
+  /** For `PatientStore.restoreFile`. */
+  async restoreFile(subject: Uint8Array, isListed: boolean): Promise<void> {
+    // An enrolment is not listed yet, and so needs no node.
+    if (!(await this.#restoreFile(subject, isListed))) throw backupUnread()
+  }
+
+  async #restoreFile(subject: Uint8Array, ifUnknown: boolean): Promise<boolean> {
+    if (!(await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) return true
+    const parts = { ...this.#parts, member: this.#member, signal: this.#stop.signal }
+    return restoreLostFile(parts, subject)
+  }
+
+  #unflagIfCurrent(subject: Uint8Array): Promise<boolean> {
+    return this.#parts.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
+  }
+
+  /** Call it before keeping a pack, so that a steady feed cannot outrun the background task. */
+  async giveWay(subject: Uint8Array): Promise<void> {
+    if (this.#inBackground?.name !== toHex(subject)) return
+    await Promise.race([this.#inBackground.done, sleep(this.#times.yieldMs, null, { ref: false })])
+  }
+
+  /** Has the background task look again at the accounts that it could not back up. */
+  rescan(): void {
+    this.#isScanned = false
+  }
+
+  /** One round of the background task. */
+  async pass(): Promise<void> {
+    if (!this.#isScanned) await this.#scan()
+    this.#isScanned = true
+    await this.#catchUp()
+  }
+
+  /** Finds what changed before a crash, or before the network had charts. */
+  async #scan(): Promise<void> {
+    const { keys, logger } = this.#parts
+    const onDamaged = (error: unknown): void => {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      logger.error({ error }, 'a file of the key store is damaged')
+    }
+    for await (const { id: subject } of keys.unsaved.flagged(onDamaged)) {
+      this.#stop.signal.throwIfAborted()
+      if ((await this.#unflagIfCurrent(subject).catch(onDamaged)) === false) this.changed(subject)
+    }
+  }
+
+  async #catchUp(): Promise<void> {
+    const { quietMs, overdueMs } = this.#times
+    for (const [name, since] of [...this.#due]) {
+      const now = performance.now()
+      const isOverdue = now - since >= overdueMs
+      const isQuiet = now - Math.max(this.#busyAt, since) >= quietMs
+      if (!this.#due.has(name) || !(isQuiet || isOverdue)) continue
+      const update = this.#update(fromHex(name), false).finally(
+        () => (this.#inBackground = undefined),
+      )
+      this.#inBackground = { name, done: Promise.allSettled([update]) }
+      await update.catch((error: unknown) => {
+        // It stays due, and the others need not wait.
+        if (resultOf(error) === 'CHART_CHANGED') return
+        if (!LASTING.has(causeOf(error))) throw error
+        // A full chart or an account that was never enrolled must not hold up the others.
+        this.#due.delete(name)
+        this.#parts.logger.warn({ account: name, error }, 'a patient file was not backed up')
+      })
+    }
+  }
+
+  /** A new pack drops a running import of the chart, so only `mayInterrupt` allows that. */
+  #update(subject: Uint8Array, mayInterrupt: boolean): Promise<void> {
+    const name = toHex(subject)
+    return this.#locks.run(name, async () => {
+      const since = this.#due.get(name) ?? performance.now()
+      // A change from here on marks the subject again.
+      this.#due.delete(name)
+      let isDone = false
+      try {
+        isDone = await retry(() => this.#attempt(subject, mayInterrupt), {
+          when: (error) => resultOf(error) === 'CHART_CHANGED',
+          attempts: ATTEMPTS,
+        })
+        if (isDone) await this.#unflagIfCurrent(subject)
+      } finally {
+        if (!isDone) this.#due.set(name, since)
+      }
+    })
+  }
+
+  async #attempt(subject: Uint8Array, mayInterrupt: boolean): Promise<boolean> {
+    const { client, keys } = this.#parts
+    const { signal } = this.#stop
+    const tagKey = await keys.tagKey(subject)
+    if (tagKey === undefined) return true
+    const log = await followChartLog(client, subject, { signal })
+    if (log.head.erased || log.chart.isClosed) return true
+    if (!mayInterrupt && this.#isImporting(log)) return false
+    // Copies without keys are not replaced, so they need not hold this one up.
+    await this.#restoreFile(subject, true)
+    const identity = await keys.patients.identity(subject)
+    const digest = markDigest(tagKey, identity)
+    const plan = await keys.patients.labels.read(subject, (state) => planBackup(state, digest, log))
+    if (plan === undefined) return true
+    const { base, labels, snapshot } = plan
+    // The copy is stored at the log's revision, so it reflects every erasure below it.
+    const files = divideFile({ identity, labels: withoutErased(labels, log) })
+    const parts = files.map((file) => ({ tagKey, file, memosFrom: snapshot.memosFrom }))
+    const tags = await this.#tombstoneTags(log, blocksOf(identity))
+    const stored =
+      base === undefined
+        ? await this.#replaceAll(log, parts, tags)
+        : await this.#store(log, parts, tags)
+    const copies = [...(base ?? []), ...stored.map(toHex)]
+    await keys.patients.labels.backedUp(subject, snapshot, {
+      digest,
+      revision: log.head.revision,
+      copies,
+    })
+    return true
+  }
+
+  /** The blocks that no earlier copy has. Tags stay on the ledger when their copy is erased. */
+  async #tombstoneTags({ chart }: ChartLog, blocks: readonly Block[]): Promise<Uint8Array[]> {
+    const { client, keys } = this.#parts
+    if (equalBytes(chart.subject, client.signer().id)) return []
+    const known = new Set(chart.entries.filter(isBackupCopy).flatMap(tagsOf).map(toHex))
+    const key = await directoryKeyOf(keys, client.signer())
+    return sealBlocks(key, chart.subject, blocks).filter((tag) => !known.has(toHex(tag)))
+  }
+
+  #isImporting({ head, rows }: ChartLog): boolean {
+    if (head.pending === null) return false
+    return this.#parts.client.nowMs() - Number(rows.at(-1)!.timeMs) < this.#times.overdueMs
+  }
+
+  /** The erasures follow the new copy in the chain, so none is final before it. */
+  async #replaceAll(
+    log: ChartLog,
+    parts: readonly Content[],
+    tags: readonly Uint8Array[],
+  ): Promise<Uint8Array[]> {
+    const known = await this.#knownCopies(log)
+    const newest = known.at(-1)
+    const note = parts.length === 1 ? digestOf(parts[0]!) : undefined
+    const isCurrent =
+      note !== undefined && newest?.entry.state === 'live' && equalBytes(newest.note, note)
+    const old = (isCurrent ? known.slice(0, -1) : known).map(({ entry }) => entry)
+    const replaces = old.map((entry) => recordIdOf(log.chart, entry))
+    const stored = isCurrent
+      ? [recordIdOf(log.chart, newest.entry)]
+      : await this.#store(log, parts, tags, replaces, note)
+    // Copies from before an erasure go at once. A call that also named others would have to wait.
+    const { lastErasure, waiting } = log.chart
+    await this.#erase(
+      log,
+      old.filter(({ position }) => position < lastErasure),
+    )
+    const others = old.filter(
+      (entry) =>
+        entry.position > lastErasure && !waiting.has(bytesToText(recordIdOf(log.chart, entry))),
+    )
+    if (others.length >= OLD_COPIES_MAX) await this.#erase(log, others)
+    return stored
+  }
+
+  async #erase({ chart }: ChartLog, copies: readonly ChartEntry[]): Promise<void> {
+    const ids = copies.map((entry) => recordIdOf(chart, entry))
+    for (let at = 0; at < ids.length; at += CHART_LIMITS.recordsPerCallMax) {
+      const records = ids.slice(at, at + CHART_LIMITS.recordsPerCallMax)
+      const args = { subject: chart.subject, records }
+      const call = { contract: 'charts', call: 'erase', args } as const
+      const { client } = this.#parts
+      await withRoom(client, chart.subject, { signal: this.#stop.signal }, () =>
+        sendAndWait(client, call, { signal: this.#stop.signal }),
+      )
+    }
+  }
+
+  /** The copies that this custodian wrote or recovered. It never erases one that it has not read. */
+  async #knownCopies({ chart }: ChartLog): Promise<{ entry: ChartEntry; note: Uint8Array }[]> {
+    const found = await Promise.all(
+      copiesOf(chart).map(async (entry) => {
+        const held = await this.#parts.keys.packs.getIntact(entry.pack.pack)
+        const note = held?.entries.find(({ slot }) => slot === entry.slot)?.note
+        return note === undefined ? [] : [{ entry, note }]
+      }),
+    )
+    return found.flat()
+  }
+
+  /** The parts become visible together. Returns their record ids. */
+  async #store(
+    { chart: { subject }, head }: ChartLog,
+    parts: readonly Content[],
+    tags: readonly Uint8Array[],
+    replaces: Uint8Array[] = [],
+    note: Uint8Array = NO_NOTE,
+  ): Promise<Uint8Array[]> {
+    const { client, keys } = this.#parts
+    const entries = parts.map(
+      (part) =>
+        ({
+          record: newCopyId(subject, client.random),
+          version: 1,
+          class: 'clinical',
+          confidentiality: 'V',
+          summary: false,
+          internal: true,
+          tags,
+          descriptor: new Uint8Array(0),
+          content: encodeCopy({ ...part, replaces }),
+          note,
+        }) as const,
+    )
+    await withRoom(client, subject, { signal: this.#stop.signal }, () =>
+      storeEntries(
+        client,
+        { subject, custodian: this.#member, revision: head.revision, kinds: [], entries },
+        { keepPack: (pack) => keys.packs.put(pack, client.nowMs()) },
+        { signal: this.#stop.signal },
+      ),
+    )
+    return entries.map(({ record }) => record)
+  }
+}

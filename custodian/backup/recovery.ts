@@ -1,0 +1,102 @@
+/** Announces, inspects and ends a key recovery on the ledger (docs/operators/keys.md#key-shares-recovery-and-succession). */
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { resultOf } from '../../client/failed-call.ts'
+import { fromHex, toHex, u32Bytes } from '../../primitives/bytes.ts'
+import { keyRecoveryBytes } from '../../primitives/calls/charts.ts'
+import { recoveryApproval } from '../../primitives/calls/recovery-approval.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { hash } from '../../primitives/hash.ts'
+import { AUTHORITY_PROTOCOL, PROTOCOL_CONTRACT } from '../../primitives/protocol.ts'
+import type { RpcCustodyStatus, RpcMembership } from '../../primitives/rpc-types.ts'
+import { createSigner } from '../../primitives/signature.ts'
+import { sealPublicKey } from '../../privacy/seal.ts'
+import type { SealKeyPair } from '../../privacy/seal.ts'
+
+export type Recovery = NonNullable<RpcCustodyStatus['members'][number]['recovery']>
+
+/**
+ * The key to which shares are released. It is derived from the governance key and stored nowhere,
+ * so it is as safe as that key, and it survives the loss of the new folder too.
+ */
+export function recoveryKeys(
+  governance: Uint8Array,
+  chain: Uint8Array,
+  number: number,
+): SealKeyPair {
+  const secretKey = hash('recovery-key', chain, u32Bytes(number), governance)
+  return { secretKey, publicKey: sealPublicKey(secretKey) }
+}
+
+export const isOpen = (recovery: Recovery | null, nowMs: number): recovery is Recovery =>
+  recovery !== null && nowMs < recovery.until
+
+/** The member's newest recovery, open or not. */
+export async function newestRecovery(client: Client, member: number): Promise<Recovery | null> {
+  const { members } = await client.callSigned('custody_status', { consistency: 'linearizable' })
+  return members.find((each) => each.member === member)?.recovery ?? null
+}
+
+export const approvalOf = (client: Client, member: number, { number, key }: Recovery): string =>
+  toHex(recoveryApproval(client.chain.id, member, number, fromHex(key)))
+
+/** Ends the delay, if the members have voted for that. */
+async function afterVote(client: Client, member: number, recovery: Recovery): Promise<Recovery> {
+  if (recovery.from <= client.nowMs()) return recovery
+  const membership = await client.call('cluster_membership', {})
+  const approval = approvalOf(client, member, recovery)
+  const voted = membership.proposals.find(
+    ({ state, ballots }) =>
+      state === 'passed' &&
+      ballots.filter(({ text }) => text === approval).length >= membership.needed,
+  )
+  if (voted === undefined || !canEndDelay(membership)) return recovery
+  const args = { proposal: fromHex(voted.proposal) }
+  await sendAndWait(client, { contract: 'charts', call: 'endRecoveryDelay', args }).catch(
+    (error: unknown) => {
+      // An earlier run has ended it, and this clock is behind.
+      if (resultOf(error) !== 'RECOVERY_NOT_WAITING') throw error
+    },
+  )
+  return (await newestRecovery(client, member))!
+}
+
+export const canEndDelay = (membership: RpcMembership): boolean =>
+  runsProtocol(membership, AUTHORITY_PROTOCOL)
+
+export const runsProtocol = ({ activations, asOf }: RpcMembership, protocol: number): boolean =>
+  activations.some(
+    ({ contract, version, height }) =>
+      contract === PROTOCOL_CONTRACT && version >= protocol && height <= asOf.height + 1,
+  )
+
+/** Returns the open recovery, or announces one. Throws `CUSTODY_OTHER_RECOVERY`. */
+export async function openRecovery(
+  client: Client,
+  member: number,
+  governance: Uint8Array,
+): Promise<{ readonly recovery: Recovery; readonly keys: SealKeyPair; readonly isNew: boolean }> {
+  const chain = client.chain.id
+  const newest = await newestRecovery(client, member)
+  const next = (newest?.number ?? 0) + 1
+  if (isOpen(newest, client.nowMs())) {
+    const keys = recoveryKeys(governance, chain, newest.number)
+    if (toHex(keys.publicKey) === newest.key)
+      return { recovery: await afterVote(client, member, newest), keys, isNew: false }
+    throw new SteleError({
+      code: 'CUSTODY_OTHER_RECOVERY',
+      message: 'a recovery is open that this command did not start with this governance key',
+      details: { number: newest.number, from: new Date(newest.from).toISOString() },
+    })
+  }
+  const keys = recoveryKeys(governance, chain, next)
+  const key = keys.publicKey
+  const signature = createSigner(governance).sign(keyRecoveryBytes(chain, member, next, key))
+  const args = { number: next, key, signature }
+  await sendAndWait(client, { contract: 'charts', call: 'startRecovery', args })
+  return { recovery: (await newestRecovery(client, member))!, keys, isNew: true }
+}
+
+export async function endRecovery(client: Client, number: number): Promise<void> {
+  await sendAndWait(client, { contract: 'charts', call: 'endRecovery', args: { number } })
+}

@@ -1,0 +1,282 @@
+/** Restores one chart's keys, tag key and patient file under an open recovery. */
+import { openChartPage, requestChart } from '../../client/actions/request-chart.ts'
+import type { ChartRequestInput } from '../../client/actions/request-chart.ts'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { Client } from '../../client/create-client.ts'
+import { entryContent } from '../../client/packs/open-entries.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { isBackupCopy, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { isPackFault, RECORD_LOST } from '../../primitives/pack-fault.ts'
+import type { SealKeyPair } from '../../privacy/seal.ts'
+import {
+  copiesOf,
+  copiesToApply,
+  COPY_BYTES_MAX,
+  decodeCopy,
+  withoutErased,
+} from './backup-copy.ts'
+import type { BackupCopy } from './backup-copy.ts'
+import { firstDirectoryKey } from '../../institution/charts/directory-key.ts'
+import { readMark } from './recovery-mark.ts'
+import { itemsOf, labelsOf } from '../../custodian-api/labels/items.ts'
+import { readMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import { decodePatientFile } from '../../custodian-api/patients/patient-file.ts'
+
+/** What each patient reads in the audit trail. */
+const DETAILS = {
+  who: 'Key recovery',
+  device: 'stele custody recover',
+  reason:
+    'The institution that keeps your chart restored its keys, after losing them or taking over from another institution.',
+} as const
+
+/** Packs are opened and stored in batches of about this many records. */
+const BATCH_RECORDS = 512
+
+export interface RestoreParts {
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly recoveryKeys: SealKeyPair
+}
+
+export interface RestoredChart {
+  readonly packs: number
+  /** Packs that did not open and whose loss is not accepted here, each with the error code. */
+  readonly failed: readonly { readonly pack: string; readonly code: string }[]
+  /** The chart has no backup copy, and the custodian has no tag key for it. */
+  readonly lacksTagKey: boolean
+}
+
+/** The entries of one logged pack that are not erased. */
+interface Pack {
+  readonly id: Uint8Array
+  readonly entries: readonly ChartEntry[]
+  /** A key is missing, or the file is damaged. */
+  readonly lacksKeys: boolean
+}
+
+type OpenedEntry = Required<MemoEntry> & { readonly key: Uint8Array }
+
+/** What a batch gave: its entries, and the copies among them by record id. */
+interface Opened {
+  readonly entries: Map<ChartEntry, OpenedEntry>
+  readonly copies: Map<string, BackupCopy>
+  /** The entries that did not open, each with the error code. */
+  readonly missing: Map<ChartEntry, string>
+}
+
+/** A chart that lacks nothing costs no request, so a recovery can be run again. */
+export async function restoreChart(
+  parts: RestoreParts,
+  subject: Uint8Array,
+): Promise<RestoredChart> {
+  const { client, keys } = parts
+  const log = await followChartLog(client, subject)
+  const { chart } = log
+  if (log.head.erased) {
+    await keys.tombstones.add(subject)
+    return { packs: 0, failed: [], lacksTagKey: false }
+  }
+  const failed: RestoredChart['failed'][number][] = []
+  let packs = 0
+  const lacksLabels = await beginLabels(parts, log)
+  for (const batch of batchesOf(await packsToOpen(keys, chart, lacksLabels))) {
+    const opened: Opened = { entries: new Map(), copies: new Map(), missing: new Map() }
+    const codes = await openPacks(parts, chart, batch, opened)
+    // The patient file comes first, because the keys of a pack mark it as read.
+    await applyCopies(keys, log, opened)
+    await applyMemos(keys, subject, opened)
+    for (const pack of batch) {
+      const gaps = pack.entries.flatMap((each) => opened.missing.get(each) ?? [])
+      const code = codes.get(pack) ?? gaps.find((each) => each !== RECORD_LOST) ?? gaps[0]
+      const isGivenUp = code === RECORD_LOST && (await isBeforeMark(keys, pack))
+      if (code !== undefined && !isGivenUp) failed.push({ pack: toHex(pack.id), code })
+      const entries = pack.entries.flatMap((entry) => {
+        const found = opened.entries.get(entry)
+        return found ? [{ slot: entry.slot, key: found.key, note: found.note }] : []
+      })
+      if (code !== undefined || entries.length === 0 || !pack.lacksKeys) continue
+      await keys.packs.restore({ subject, pack: pack.id, entries }, client.nowMs())
+      packs++
+    }
+  }
+  if (lacksLabels && failed.length === 0) await keys.patients.labels.setPartial(subject, false)
+  if (equalBytes(subject, client.signer().id) && (await keys.tagKey(subject)) === undefined)
+    await keys.putTagKey(subject, firstDirectoryKey(client.signer()))
+  const lacksTagKey = (await keys.tagKey(subject)) === undefined
+  if (lacksTagKey) await keys.tombstones.add(subject)
+  return { packs, failed, lacksTagKey }
+}
+
+/**
+ * Whether this folder's operator has given up what was missing at the pack's time. A node's word that
+ * a loss was accepted must not end a recovery, because a stolen operator key can declare one.
+ */
+async function isBeforeMark({ directory }: CustodianKeys, { entries }: Pack): Promise<boolean> {
+  const mark = await readMark(directory)
+  return mark !== 'unfinished' && entries.some(({ changedAt }) => changedAt <= mark)
+}
+
+/** Whether the chart has a backup, and the folder's patient file is missing, damaged or partial. */
+async function beginLabels(
+  { client, keys }: RestoreParts,
+  { chart, rows }: ChartLog,
+): Promise<boolean> {
+  if (copiesOf(chart).length === 0) return false
+  await keys.patients.dropDamaged(chart.subject)
+  // The log is the node's word, and a time in the future would void later erasures.
+  const asOfMs = Math.min(Number(rows[chart.lastErasure]?.timeMs ?? 0), client.nowMs())
+  return keys.patients.labels.beginRecovery(chart.subject, asOfMs)
+}
+
+/** Those that lack keys or, for their memos, all. */
+async function packsToOpen(
+  keys: CustodianKeys,
+  chart: Chart,
+  lacksLabels: boolean,
+): Promise<Pack[]> {
+  const kept = chart.entries.filter(({ state }) => state !== 'erased')
+  const packs: Pack[] = []
+  for (const [{ pack: id }, entries] of groupBy(kept, (entry) => entry.pack)) {
+    const held = await keys.packs.getIntact(id)
+    const slots = new Set(held?.entries.map(({ slot }) => slot))
+    const lacksKeys = !entries.every(({ slot }) => slots.has(slot))
+    if (lacksKeys || lacksLabels) packs.push({ id, entries, lacksKeys })
+  }
+  return packs
+}
+
+/** All copies are in the first batch, because memos open with their tag key. */
+function* batchesOf(packs: readonly Pack[]): Generator<Pack[]> {
+  const hasCopy = ({ entries }: Pack): boolean => entries.some(isBackupCopy)
+  const batch = packs.filter(hasCopy)
+  const records = new Set<ChartEntry['history']>()
+  for (const pack of packs.filter((each) => !hasCopy(each))) {
+    batch.push(pack)
+    for (const { history } of pack.entries) records.add(history)
+    if (records.size < BATCH_RECORDS) continue
+    yield batch.splice(0)
+    records.clear()
+  }
+  if (batch.length > 0) yield batch
+}
+
+async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: Opened): Promise<void> {
+  if (opened.copies.size === 0) return
+  const [{ subject }, { patients }] = [log.chart, keys]
+  const copies = copiesToApply(log.chart, opened.copies)
+  const files = copies.map(({ file }) => decodePatientFile(file))
+  for (const { tagKey } of copies) await keys.putTagKey(subject, tagKey)
+  for (const { identity } of files) await patients.restoreIdentity(subject, identity)
+  const labels = labelsOf(files.flatMap((file) => itemsOf(file.labels)))
+  await patients.labels.outdateCopies(
+    subject,
+    Math.max(0, ...copies.map(({ memosFrom = 0 }) => memosFrom)),
+  )
+  await patients.labels.add(subject, withoutErased(labels, log), 'copied')
+}
+
+async function applyMemos(keys: CustodianKeys, subject: Uint8Array, opened: Opened): Promise<void> {
+  const { labels } = keys.patients
+  const tagKey = await keys.tagKey(subject)
+  const from = await labels.read(subject, ({ memosFrom }) => memosFrom)
+  if (tagKey === undefined || from === null) return
+  const items = [...opened.entries]
+    .filter(([{ position }]) => position >= from)
+    .sort(([a], [b]) => a.position - b.position)
+    .flatMap(([, entry]) => readMemo(entry, tagKey))
+  await labels.add(subject, labelsOf(items), 'packed')
+}
+
+/** If the batch fails, it opens pack by pack, so that one loss stays one. Returns the error codes. */
+async function openPacks(
+  parts: RestoreParts,
+  chart: Chart,
+  batch: readonly Pack[],
+  opened: Opened,
+): Promise<Map<Pack, string | undefined>> {
+  const attempt = (packs: readonly Pack[]): Promise<string | undefined> =>
+    openEntries(
+      parts,
+      chart,
+      packs.flatMap(({ entries }) => entries),
+      opened,
+    ).then(
+      () => undefined,
+      (error: unknown) => {
+        if (!isPackFault(error)) throw error
+        return error.code
+      },
+    )
+  const codes = new Map<Pack, string | undefined>()
+  if ((await attempt(batch)) === undefined) return codes
+  for (const pack of batch) codes.set(pack, await attempt([pack]))
+  return codes
+}
+
+async function openEntries(
+  parts: RestoreParts,
+  chart: Chart,
+  entries: readonly ChartEntry[],
+  opened: Opened,
+): Promise<void> {
+  // A decision may name a compacted pack, whose slots are not those in the log.
+  const nameOf = (record: Uint8Array, version: number): string => `${toHex(record)} ${version}`
+  const wanted = new Map(
+    entries.map((each) => [nameOf(recordIdOf(chart, each), each.version), each]),
+  )
+  const records = [...new Set(entries.map(({ history }) => history[0]!))].map((first) =>
+    recordIdOf(chart, first),
+  )
+  for await (const entry of openRecords(parts, chart.subject, records)) {
+    const logged = wanted.get(nameOf(entry.record, entry.version))
+    if (logged === undefined) continue
+    if ('code' in entry) {
+      opened.missing.set(logged, entry.code)
+      continue
+    }
+    const { record, key, descriptor, body } = entry
+    // Copies of the bytes, so that the page's buffers can be freed.
+    opened.entries.set(logged, {
+      record: record.slice(),
+      key: key.slice(),
+      descriptor,
+      note: body!.note.slice(),
+    })
+    if (isBackupCopy(logged))
+      opened.copies.set(
+        toHex(record),
+        decodeCopy(await entryContent(parts.client, entry, COPY_BYTES_MAX)),
+      )
+  }
+}
+
+/** Every version of these records that is not erased. */
+async function* openRecords(
+  { client, recoveryKeys }: RestoreParts,
+  subject: Uint8Array,
+  records: readonly Uint8Array[],
+) {
+  for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
+    let after: ChartRequestInput['after'] = null
+    do {
+      const decision = await requestChart(client, {
+        subject,
+        records: records.slice(at, at + PAGE_LIMITS.entriesMax),
+        purpose: 'RECORDMGT',
+        capacity: 'recovery',
+        details: DETAILS,
+        readerKeys: recoveryKeys,
+        after,
+      })
+      const { entries, missing = [] } = await openChartPage(client, decision, { partial: true })
+      yield* [...entries, ...missing]
+      after = decision.next
+    } while (after !== null)
+  }
+}

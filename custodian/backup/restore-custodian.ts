@@ -1,0 +1,118 @@
+/** Restores every chart that an institution keeps, and finds the format 1 records that are lost. */
+import type { Client } from '../../client/create-client.ts'
+import { bytesOf } from '../../client/hex.ts'
+import { custodianMember } from '../../contracts/charts/read.ts'
+import { heads, marks } from '../../contracts/charts/tables.ts'
+import {
+  recordCounts,
+  recordLists,
+  records,
+  sections,
+  versions,
+} from '../../contracts/records/tables.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
+import { restoreChart } from './restore-chart.ts'
+import type { RestoreParts } from './restore-chart.ts'
+
+const AT_ONCE = 8
+
+export interface RestoreReport {
+  charts: number
+  /** Packs whose keys this run restored. */
+  packs: number
+  /** What a further run may still restore. `pack` is null where the whole chart failed. */
+  readonly failed: {
+    readonly subject: string
+    readonly pack: string | null
+    readonly code: string
+  }[]
+  /** Patients whose tag key had no backup. */
+  readonly withoutTagKey: string[]
+  /** Format 1 records that were not repacked, and whose keys this custodian does not have. */
+  readonly lostRecords: { readonly subject: string; readonly record: string }[]
+}
+
+/** Safe to repeat. Stops at the first error that would hit every chart, such as an outage. */
+export async function restoreCustodian(
+  parts: RestoreParts & { readonly member: number },
+  onProgress: (done: number, total: number) => void = () => {},
+): Promise<RestoreReport> {
+  const { client } = parts
+  const report: RestoreReport = {
+    charts: 0,
+    packs: 0,
+    failed: [],
+    withoutTagKey: [],
+    lostRecords: [],
+  }
+  for await (const { items, total } of subjectPages(client)) {
+    await forEachBounded(items, AT_ONCE, async (subject) => {
+      await restoreSubject(parts, subject, report).catch((error: unknown) => {
+        const code = errorCode(error)
+        const isOfOne = error instanceof SteleError && !error.retryable
+        // A denial means that the recovery has ended, or has not begun.
+        if (!isOfOne || code === 'CLIENT_ACCESS_DENIED') throw error
+        report.failed.push({ subject, pack: null, code: error.code })
+      })
+      onProgress(++report.charts, total)
+    })
+  }
+  return report
+}
+
+async function restoreSubject(
+  parts: RestoreParts & { readonly member: number },
+  subject: string,
+  report: RestoreReport,
+): Promise<void> {
+  const { client, keys, member } = parts
+  const id = bytesOf('items', subject, 32)
+  const { packs, failed, lacksTagKey } = await restoreChart(parts, id)
+  report.packs += packs
+  report.failed.push(...failed.map((each) => ({ subject, ...each })))
+  if (lacksTagKey) report.withoutTagKey.push(subject)
+  const unpacked = await remoteState(client, 'final').read((reader) =>
+    formatOneOnly(reader, id, member),
+  )
+  for (const { record, version, commitment } of unpacked) {
+    if ((await keys.sections.find(record, version, [commitment])) === undefined)
+      report.lostRecords.push({ subject, record: toHex(record) })
+  }
+}
+
+export async function* subjectPages(client: Client): AsyncGenerator<RpcCustodySubjects> {
+  let from: RpcCustodySubjects['next'] = null
+  do {
+    const params = { consistency: 'linearizable', ...(from && { from }) } as const
+    const page: RpcCustodySubjects = await client.callSigned('custody_subjects', params)
+    yield page
+    from = page.next
+  } while (from !== null)
+}
+
+/** The live records in `member`'s custody that exist only in format 1. Absent rows are skipped. */
+export function formatOneOnly(
+  reader: Reader,
+  subject: Uint8Array,
+  member: number,
+): { record: Uint8Array; version: number; commitment: Uint8Array }[] {
+  const count = reader.get(recordCounts, subject) ?? 0
+  if (reader.get(heads, subject)?.erased === true) return []
+  return Array.from({ length: count }, (_, i) => reader.get(recordLists, subject, i)).flatMap(
+    (record) => {
+      if (record === undefined) return []
+      const [mark, version] = [reader.get(marks, record), reader.get(records, record)?.current]
+      if (version === undefined || mark?.continued === true || (mark?.state ?? 'live') !== 'live')
+        return []
+      const commitment = reader.get(sections, record, version, 0)?.commitment
+      const keepers = reader.get(versions, record, version)?.custodians ?? []
+      const isOurs = keepers.some((keeper) => custodianMember(reader, keeper) === member)
+      return isOurs && commitment !== undefined ? [{ record, version, commitment }] : []
+    },
+  )
+}

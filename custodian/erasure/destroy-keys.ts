@@ -1,0 +1,165 @@
+/** Destroys what a custodian holds of erased records, and of packs that were never registered. */
+import { toHex } from '../../primitives/bytes.ts'
+import {
+  erasesUnregistered,
+  erasureKeys,
+  UNREGISTERED_KEPT_MS,
+} from '../../primitives/calls/erasures.ts'
+import type { ErasureScope } from '../../primitives/calls/erasures.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import { latestVersions } from './proven-erasures.ts'
+import type { ProvenErasure, ProvenState } from './proven-erasures.ts'
+import { blocksOf, keyBlockOf, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
+
+export interface DestroyParts {
+  readonly keys: CustodianKeys
+  readonly state: ProvenState
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+const NO_SLOTS: ReadonlySet<number> = new Set()
+const PACKS_PER_PROOF = 512
+/** Each clean-up also checks this many older packs: the ledger can lose one that it had. */
+const RECHECKED = 8_192
+
+const reporter =
+  (logger: Logger) =>
+  (error: unknown): void =>
+    logger.error({ error }, 'a file of the key store is damaged')
+
+/** Carries out proven erasures. It can be repeated after a crash at any step. */
+export async function destroyErased(
+  parts: DestroyParts,
+  scopes: readonly ProvenErasure[],
+): Promise<void> {
+  const { keys, state, logger, signal } = parts
+  for (const { subject, all, packs, records, timeMs } of scopes) {
+    signal.throwIfAborted()
+    // First, so that an import that is still running cannot store anything behind this work.
+    if (all) await keys.markErased(subject)
+    for (const { pack, slots } of packs) await keepOnly(parts, pack, new Set(slots))
+    if (all) continue
+    for (const [i, latest] of (await latestVersions(state.values, records)).entries()) {
+      // One more, because a failed attempt to register the next version leaves its keys.
+      for (let version = 1; version <= latest + 1; version++) {
+        await keys.sections.erase({ subject, record: records[i]!, version })
+      }
+    }
+    if (await keys.patients.forgetRecords(subject, records, timeMs)) {
+      const message = 'an erasure deleted a damaged patient file; see stele custody recover'
+      logger.error({ account: toHex(subject) }, message)
+    }
+  }
+  await destroyLeftOverPacks(parts, scopes)
+  await destroyPatients(
+    parts,
+    scopes.filter(({ all }) => all).map(({ subject }) => subject),
+  )
+  for (const store of keys.stores) await store.purge()
+}
+
+async function keepOnly(
+  { keys, logger }: DestroyParts,
+  pack: Uint8Array,
+  kept: ReadonlySet<number>,
+): Promise<void> {
+  try {
+    await keys.packs.keepOnly(pack, kept)
+  } catch (error) {
+    if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    // It is of no use to the custodian, but most of it could still be decrypted by hand.
+    logger.error({ error }, 'a damaged key file held erased entries and is deleted')
+    await keys.packs.keepOnly(pack, NO_SLOTS)
+  }
+}
+
+async function destroyLeftOverPacks(
+  { keys, state, logger, signal }: DestroyParts,
+  scopes: readonly ErasureScope[],
+): Promise<void> {
+  const bySubject = groupBy(scopes, ({ subject }) => toHex(subject))
+  const candidates: { pack: Uint8Array; afterMs: number }[] = []
+  for (const [subject, own] of bySubject) {
+    for await (const { id, note } of keys.packs.find(subject, reporter(logger))) {
+      signal.throwIfAborted()
+      const ending = own.find((each) => erasesUnregistered(each, BigInt(note.keptAtMs)))
+      if (ending !== undefined) candidates.push({ pack: id, afterMs: ending.timeMs })
+    }
+  }
+  await destroyIfAbsent({ keys, state }, candidates)
+}
+
+/** What the tombstone gets from the files that are about to go. A damaged file stops no erasure. */
+async function lastBlocks(
+  keys: CustodianKeys,
+  subject: Uint8Array,
+  onDamaged: (error: unknown) => void,
+): Promise<Block[]> {
+  try {
+    const tagKey = await keys.tagKey(subject)
+    if (tagKey === undefined) return []
+    return [keyBlockOf(tagKey), ...blocksOf(await keys.patients.identity(subject))]
+  } catch (error) {
+    if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    onDamaged(error)
+    return []
+  }
+}
+
+/** Everything else that is kept under these accounts, also for another institution's patient. */
+async function destroyPatients(
+  { keys, logger, signal }: DestroyParts,
+  subjects: readonly Uint8Array[],
+): Promise<void> {
+  if (subjects.length === 0) return
+  const onDamaged = reporter(logger)
+  for (const subject of subjects) {
+    signal.throwIfAborted()
+    await keys.tombstones.add(subject, await lastBlocks(keys, subject, onDamaged))
+    await keys.eraseSections(subject, onDamaged)
+  }
+  for await (const { id: card } of keys.enrolments.find(subjects.map(toHex), onDamaged))
+    await keys.enrolments.delete(card)
+  await keys.reviews.erase(subjects, onDamaged)
+  await keys.patients.erase(subjects, onDamaged)
+  for (const subject of subjects) await keys.deleteTagKey(subject)
+}
+
+/** Destroys the keys of packs that the ledger still lacks a day after they came. Returns how many. */
+export async function destroyAbandoned(
+  parts: DestroyParts,
+  nowMs: number,
+  rechecked = RECHECKED,
+): Promise<number> {
+  const candidates: { pack: Uint8Array; afterMs: number }[] = []
+  const { unconfirmed } = parts.keys.packs
+  let destroyed = 0
+  unconfirmed.flagNext(rechecked)
+  for await (const { id, note } of unconfirmed.flagged(reporter(parts.logger))) {
+    parts.signal.throwIfAborted()
+    const afterMs = note.keptAtMs + UNREGISTERED_KEPT_MS
+    if (afterMs <= nowMs && candidates.push({ pack: id, afterMs }) === PACKS_PER_PROOF)
+      destroyed += await destroyIfAbsent(parts, candidates.splice(0))
+  }
+  return destroyed + (await destroyIfAbsent(parts, candidates))
+}
+
+/** Absence counts only in a block from `afterMs` on: an older state lacks registered packs too. */
+async function destroyIfAbsent(
+  { keys, state }: Pick<DestroyParts, 'keys' | 'state'>,
+  candidates: readonly { readonly pack: Uint8Array; readonly afterMs: number }[],
+): Promise<number> {
+  const rows = await state.values(candidates.map(({ pack }) => erasureKeys.pack(pack)))
+  let destroyed = 0
+  for (const [i, { pack, afterMs }] of candidates.entries()) {
+    if (await keys.packs.unconfirmed.unflagIf(pack, async () => rows[i] !== undefined)) continue
+    if (((await state.absentAtMs(erasureKeys.pack(pack))) ?? -Infinity) < afterMs) continue
+    await keys.packs.keepOnly(pack, NO_SLOTS)
+    destroyed++
+  }
+  return destroyed
+}

@@ -1,0 +1,273 @@
+/**
+ * Follows the ledger's erasures for a custodian: destroys its keys, and brings its own and the
+ * nodes' confirmations to the ledger. The cursor moves last, so a crash only causes a repeat.
+ *
+ * The custodian confirms an erasure only when the originals and files that go with it are erased
+ * too. So the ledger itself shows which of that work is left, even to a recovered custodian.
+ */
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { collectConfirmations } from '../../client/packs/erasure-receipts.ts'
+import { Changes } from '../../host/changes.ts'
+import { CLEANUP_SCHEDULE, repeat } from '../../host/repeat.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { COPY_KEY_PREFIX } from '../../primitives/calls/chart-log.ts'
+import type { ErasureScope } from '../../primitives/calls/erasures.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { ErasureCursor } from '../../storage/erasure-cursor.ts'
+import { destroyAbandoned, destroyErased } from './destroy-keys.ts'
+import type { DestroyParts } from './destroy-keys.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import { listedAt, proveErasures, provenStateOf } from './proven-erasures.ts'
+import type { ProvenState } from './proven-erasures.ts'
+
+const CALL_MS = 10_000
+/** Erasures that are applied together. */
+const BATCH = 64
+/** The wait between attempts to confirm doubles up to this. */
+const CONFIRM_WAIT_MS_MAX = 60_000
+
+const erasesOnlyCopies = ({ all, records }: ErasureScope): boolean =>
+  !all && records.every((id) => equalBytes(id.subarray(0, COPY_KEY_PREFIX.length), COPY_KEY_PREFIX))
+
+export interface ErasureFollowerOptions {
+  readonly directory: string
+  readonly member: number
+  readonly pollMs: number
+}
+
+export interface ErasureFollowerParts {
+  /** Signs as the institution. */
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly logger: Logger
+  /** Destroys what is kept outside `keys`, before the erasures are confirmed. */
+  readonly alsoErase?: (erasures: readonly ErasureScope[]) => Promise<void>
+  /** Erases what goes with a patient's erased records. */
+  readonly eraseLinked?: (subject: Uint8Array) => Promise<void>
+  /** Called for each erasure once it is applied. */
+  readonly onApplied?: (subject: Uint8Array) => void
+  /** Default: proofs from the client's node. */
+  readonly state?: ProvenState
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
+}
+
+export class ErasureFollower {
+  readonly #options: ErasureFollowerOptions
+  readonly #client: Client
+  readonly #onApplied: ErasureFollowerParts['onApplied']
+  readonly #alsoErase: ErasureFollowerParts['alsoErase']
+  readonly #eraseLinked: ErasureFollowerParts['eraseLinked']
+  readonly #parts: DestroyParts
+  readonly #cursor: ErasureCursor
+  readonly #stop = new AbortController()
+  readonly #call = { timeoutMs: CALL_MS, retries: 0, signal: this.#stop.signal }
+  readonly #nodeChanges: Changes | undefined
+  /** Notified when erasures have been applied, and so await their confirmation. */
+  readonly #batches = new Changes()
+  /** For each erasure that leaves nothing more to erase: the count to apply before confirming it. */
+  readonly #confirmFrom = new Map<string, number>()
+  #isApplied = false
+  #confirming = { atMs: 0, waitMs: 0 }
+  #running: Promise<unknown> | undefined
+
+  constructor(
+    options: ErasureFollowerOptions,
+    {
+      client,
+      keys,
+      logger,
+      alsoErase,
+      eraseLinked,
+      onApplied,
+      state,
+      changes,
+    }: ErasureFollowerParts,
+  ) {
+    this.#options = options
+    this.#client = client
+    this.#nodeChanges = changes
+    this.#onApplied = onApplied
+    this.#alsoErase = alsoErase
+    this.#eraseLinked = eraseLinked
+    this.#parts = {
+      keys,
+      logger,
+      signal: this.#stop.signal,
+      state: state ?? provenStateOf(client, this.#call),
+    }
+    this.#cursor = new ErasureCursor(join(options.directory, 'erasures'), logger)
+  }
+
+  /** Resolves at once; the node need not be up. */
+  async start(): Promise<void> {
+    if (this.#running !== undefined) return
+    await this.#cursor.load()
+    const { pollMs } = this.#options
+    const polling = { firstMs: 0, intervalMs: pollMs, retryMs: pollMs }
+    const as = (failure: string) => ({ ...this.#parts, failure })
+    const applying = { ...as('erasures could not be applied'), changes: this.#nodeChanges }
+    const confirming = {
+      ...as('erasures could not be confirmed'),
+      changes: this.#batches,
+      hasWorkLeft: () => this.#cursor.saved.unconfirmed.length > 0,
+    }
+    this.#running = Promise.all([
+      repeat(polling, applying, () => this.applyNew()),
+      repeat(polling, confirming, () => this.#confirmWhenDue()),
+      repeat(CLEANUP_SCHEDULE, as('old keys could not be deleted'), () => this.#cleanUp()),
+    ])
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  /**
+   * Resolves once every erasure that was on the ledger at the start is applied. Await it before
+   * anything leaves the folder, which may be an old copy. Throws `CUSTODIAN_CATCHING_UP`, which is
+   * retryable, after `waitMs` or when the custodian stops.
+   */
+  async applied(waitMs = Infinity): Promise<void> {
+    const deadline = performance.now() + waitMs
+    while (!this.#isApplied) {
+      if (this.#stop.signal.aborted || performance.now() >= deadline) {
+        throw new SteleError({
+          code: 'CUSTODIAN_CATCHING_UP',
+          message: "the custodian has not applied the ledger's erasures yet; is its node running?",
+          retryable: true,
+        })
+      }
+      await sleep(20)
+    }
+  }
+
+  /** Works through the list up to the end that the node reports. */
+  async applyNew(): Promise<void> {
+    if (this.#isApplied && this.#cursor.endsWith((await this.#listEnd('local')).last)) return
+    // A node that is behind would hide erasures from an old copy of the folder.
+    const end = await this.#listEnd('linearizable')
+    if (!this.#cursor.endsWith(end.last)) {
+      await this.#rewindIfReplaced()
+      while (this.#cursor.saved.count < end.count) await this.#applyBatch(end.count)
+    }
+    this.#isApplied = true
+  }
+
+  /** Sends what the ledger lacks of each open erasure. One stays open while a voter is missing. */
+  async confirm(): Promise<void> {
+    const done = new Set<string>()
+    try {
+      for (const id of this.#cursor.saved.unconfirmed) {
+        if (await this.#confirmOne(id)) done.add(toHex(id))
+      }
+    } finally {
+      for (const id of done) this.#confirmFrom.delete(id)
+      if (done.size > 0) {
+        await this.#cursor.update(({ unconfirmed }) => ({
+          unconfirmed: unconfirmed.filter((id) => !done.has(toHex(id))),
+        }))
+      }
+    }
+  }
+
+  async #listEnd(
+    consistency: 'local' | 'linearizable',
+  ): Promise<{ count: number; last: Uint8Array | null }> {
+    try {
+      const end = await this.#client.callSigned('chart_erasures', { consistency }, this.#call)
+      return { count: end.count, last: end.last === null ? null : fromHex(end.last) }
+    } catch (error) {
+      // A node of release 0.1.0 cannot follow a chain that has erasures.
+      if (errorCode(error) === 'RPC_METHOD_UNKNOWN') return { count: 0, last: null }
+      if (errorCode(error) !== 'RPC_UNAUTHENTICATED') throw error
+      throw new SteleError({
+        code: 'CUSTODIAN_NOT_OPERATOR',
+        message: 'the ledger does not name this operator key for this member',
+        details: { member: this.#options.member },
+        cause: error,
+      })
+    }
+  }
+
+  /** A recovery of the chain may have discarded blocks, and with them the end of the list. */
+  async #rewindIfReplaced(): Promise<void> {
+    const { count } = this.#cursor.saved
+    if (count === 0) return
+    if (this.#cursor.endsWith(await listedAt(this.#parts.state.values, count - 1))) return
+    this.#confirmFrom.clear()
+    await this.#cursor.update(() => ({ count: 0, last: null, unconfirmed: [] }))
+  }
+
+  async #applyBatch(end: number): Promise<void> {
+    const from = this.#cursor.saved.count
+    const count = Math.min(end, from + BATCH)
+    const erasures = await proveErasures(this.#parts.state, from, count)
+    await destroyErased(this.#parts, erasures)
+    await this.#alsoErase?.(erasures)
+    for (const { subject } of erasures) this.#onApplied?.(subject)
+    for (const { id } of erasures.filter(erasesOnlyCopies)) this.#confirmFrom.set(toHex(id), 0)
+    const ids = erasures.map(({ id }) => id)
+    await this.#cursor.update(({ unconfirmed }) => ({
+      count,
+      last: ids.at(-1)!,
+      unconfirmed: [...unconfirmed, ...ids],
+    }))
+    this.#confirming = { atMs: 0, waitMs: 0 }
+    this.#batches.notify()
+    this.#parts.logger.info({ count: ids.length }, 'erasures applied')
+  }
+
+  async #confirmWhenDue(): Promise<void> {
+    const turn = this.#confirming
+    if (this.#cursor.saved.unconfirmed.length === 0 || performance.now() < turn.atMs) return
+    try {
+      await this.confirm()
+    } finally {
+      turn.waitMs = Math.min(CONFIRM_WAIT_MS_MAX, Math.max(this.#options.pollMs, 2 * turn.waitMs))
+      turn.atMs = performance.now() + turn.waitMs
+    }
+  }
+
+  /** True when nothing is left to send. */
+  async #confirmOne(erasure: Uint8Array): Promise<boolean> {
+    const { member } = this.#options
+    const found = await collectConfirmations(this.#client, erasure, this.#call)
+    if (!found.custodians.includes(member)) return true
+    const isConfirmed = found.row.custodians.includes(member)
+    if (!isConfirmed && !(await this.#destroyLinked(erasure, found.row.subject))) return false
+    if (found.receipts.length > 0 || !isConfirmed) {
+      const args = { erasure, own: true, receipts: [...found.receipts] }
+      const call = { contract: 'charts', call: 'confirmErasure', args } as const
+      await sendAndWait(this.#client, call, { signal: this.#stop.signal })
+    }
+    return found.missing.length === 0
+  }
+
+  /** True once this custodian has destroyed the keys of what goes with an erasure at once. */
+  async #destroyLinked(erasure: Uint8Array, subject: Uint8Array): Promise<boolean> {
+    const id = toHex(erasure)
+    if (!this.#confirmFrom.has(id)) {
+      try {
+        await this.#eraseLinked?.(subject)
+      } catch (error) {
+        this.#stop.signal.throwIfAborted()
+        // One chart must not hold up the confirmations of the others.
+        this.#parts.logger.warn({ erasure: id, error }, 'linked records are not erased yet')
+        return false
+      }
+      this.#confirmFrom.set(id, (await this.#listEnd('linearizable')).count)
+    }
+    return this.#cursor.saved.count >= this.#confirmFrom.get(id)!
+  }
+
+  async #cleanUp(): Promise<void> {
+    const count = await destroyAbandoned(this.#parts, this.#client.nowMs())
+    if (count > 0) this.#parts.logger.info({ count }, 'keys of unregistered packs were deleted')
+  }
+}

@@ -1,0 +1,56 @@
+/** Gathers the keys that a dealing of a pack must cover. */
+import type { PackKeys } from '../../client/packs/deal-keys.ts'
+import { origins } from '../../contracts/charts/compaction-tables.ts'
+import { keptFinder, packAt } from '../../contracts/charts/kept-packs.ts'
+import { packs } from '../../contracts/charts/tables.ts'
+import type { RemoteState } from '../../datasets/remote-state.ts'
+import { originsBySlot } from '../../primitives/calls/compactions.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { Reader } from '../../contracts/runtime/table.ts'
+import type { PackKeyStore } from './pack-key-store.ts'
+
+/** `needless`: the pack is unknown, erased or retired. `missing`: the folder lacks one of its keys. */
+export type KeysToDeal = PackKeys | 'needless' | 'missing'
+
+/** The kept slots of a pack, each with the logged pack and slot under which its key is stored. */
+function placesOf(reader: Reader, pack: Uint8Array, slots: readonly number[]) {
+  const [subject, moved] = [reader.get(packs, pack)?.subject, reader.get(origins, pack)]
+  if (subject === undefined) return undefined
+  const bySlot = moved && originsBySlot(moved)
+  const places = slots.map((slot) => {
+    const origin = bySlot?.get(slot)
+    const logged = origin ? packAt(reader, subject, origin.position)!.pack : pack
+    return { slot, logged, from: origin?.slot ?? slot }
+  })
+  return places.length === 0 ? undefined : { subject, places }
+}
+
+/**
+ * One answer for each pack. Keys are stored once, under the logged packs, so erasure and recovery
+ * need not know of compaction. Only a proven erasure leaves a slot out, so a lying node cannot make
+ * a record unreadable.
+ */
+export async function keysToDeal(
+  state: RemoteState,
+  store: Pick<PackKeyStore, 'getIntact'>,
+  ids: readonly Uint8Array[],
+): Promise<KeysToDeal[]> {
+  const proven = await state.read((reader) => {
+    const keptOf = keptFinder(reader)
+    return state.map(ids, (pack) => placesOf(reader, pack, keptOf(pack)))
+  })
+  const keysOf = async (pack: Uint8Array, i: number): Promise<KeysToDeal> => {
+    if (proven[i] === undefined) return 'needless'
+    const { subject, places } = proven[i]
+    const entries: PackKeys['entries'][number][] = []
+    for (const [logged, list] of groupBy(places, (place) => place.logged)) {
+      const held = new Map(
+        (await store.getIntact(logged))?.entries.map((each) => [each.slot, each]),
+      )
+      if (!list.every(({ from }) => held.has(from))) return 'missing'
+      for (const { slot, from } of list) entries.push({ ...held.get(from)!, slot })
+    }
+    return { subject, pack, entries: entries.sort((a, b) => a.slot - b.slot) }
+  }
+  return Promise.all(ids.map(keysOf))
+}

@@ -1,0 +1,137 @@
+/** Decrypts a chart's entries with the custodian's own keys. */
+import { setImmediate } from 'node:timers/promises'
+import { LRUCache } from 'lru-cache'
+import { fetchChunks } from '../../client/blob-fetch.ts'
+import type { Client } from '../../client/create-client.ts'
+import { bytesOf } from '../../client/hex.ts'
+import { parseDescriptor, type Descriptor } from '../../client/packs/descriptor.ts'
+import { entryContent, type OpenedEntry } from '../../client/packs/open-entries.ts'
+import { concatBytes, toHex } from '../../primitives/bytes.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { RpcIndexPacks } from '../../primitives/rpc-types.ts'
+import { chunkCount, type BlobRef } from '../../privacy/blob.ts'
+import { entriesInPack, openEntry, type ServedEntry } from '../../privacy/packs/pack-format.ts'
+import type { PackKeyStore } from './pack-key-store.ts'
+
+/** Of a larger resource, only the descriptor is read. */
+const RESOURCE_BYTES_MAX = 16 * 1024 * 1024
+const ENTRIES_PER_PAUSE = 128
+const PACKS_PER_REQUEST = 512
+const DOWNLOADS_AT_ONCE = 8
+
+export interface ReadParts {
+  readonly client: Client
+  readonly packs: Pick<PackKeyStore, 'getIntact'>
+  readonly signal: AbortSignal
+}
+
+export interface ReadEntry {
+  readonly entry: ChartEntry
+  readonly descriptor: Descriptor
+  /** Undefined for a large file. */
+  readonly bytes: Uint8Array | undefined
+}
+
+/** Rethrows, unless the error says that one pack or blob is damaged or missing. */
+export function unlessDamaged(error: unknown): undefined {
+  if (/^(PACK_|CODEC_|SECTION_|CLIENT_CHUNK_UNAVAILABLE)/.test(errorCode(error) ?? '')) return
+  throw error
+}
+
+/** Leaves out the entries whose key or blob is missing or damaged. */
+export async function* readEntries(
+  parts: ReadParts,
+  entries: readonly ChartEntry[],
+): AsyncGenerator<ReadEntry> {
+  let count = 0
+  for await (const { entry, open } of findEntries(parts, entries)) {
+    const read = await contentOf(parts, open).catch(unlessDamaged)
+    if (read !== undefined) yield { entry, ...read }
+    if (++count % ENTRIES_PER_PAUSE === 0) await setImmediate(undefined, { signal: parts.signal })
+  }
+}
+
+async function contentOf(
+  { client, signal }: ReadParts,
+  open: () => OpenedEntry,
+): Promise<Omit<ReadEntry, 'entry'>> {
+  const opened = open()
+  const descriptor = parseDescriptor(opened.descriptor)
+  const { content } = opened.body!
+  if (content.kind === 'inline') return { descriptor, bytes: content.value }
+  // The descriptor of a scan or another plain file has none of these.
+  const isResource = (descriptor.id ?? descriptor.title ?? descriptor.date) !== undefined
+  if (!isResource || content.value.size > RESOURCE_BYTES_MAX)
+    return { descriptor, bytes: undefined }
+  return { descriptor, bytes: await entryContent(client, opened, RESOURCE_BYTES_MAX, { signal }) }
+}
+
+/** The entries whose key and ciphertext are there, by pack. `open` throws `PACK_DAMAGED`. */
+export async function* findEntries(
+  parts: ReadParts,
+  entries: readonly ChartEntry[],
+): AsyncGenerator<{ readonly entry: ChartEntry; readonly open: () => OpenedEntry }> {
+  const { client, packs, signal } = parts
+  const lists = [...groupBy(entries, (entry) => toHex(entry.pack.pack))]
+  // Packs that follow each other are usually in the same compacted pack.
+  const blobs = new LRUCache<string, Promise<Lookup | undefined>>({ max: DOWNLOADS_AT_ONCE })
+  const load = async (list: readonly ChartEntry[], row: PackBlobs | null | undefined) => {
+    const held = await packs.getIntact(list[0]!.pack.pack)
+    if (!held || !row) return []
+    const { blob } = row.compacted ?? row
+    if (!blobs.has(blob)) blobs.set(blob, lookupIn(parts, row).catch(unlessDamaged))
+    const find = await blobs.get(blob)
+    const { pack } = held
+    const keys = new Map(held.entries.map(({ slot, key }) => [slot, key]))
+    return list.flatMap((entry) => {
+      const { slot, version } = entry
+      const [key, sealed] = [keys.get(slot), find?.(entry)]
+      if (key === undefined || sealed === undefined) return []
+      const place = { record: sealed.record, version, pack, slot, key }
+      return [{ entry, open: () => ({ ...openEntry(pack, sealed, 'body', key), ...place }) }]
+    })
+  }
+  for (let from = 0; from < lists.length; from += PACKS_PER_REQUEST) {
+    const page = lists.slice(from, from + PACKS_PER_REQUEST)
+    const params = { packs: page.map(([pack]) => pack) }
+    const { items } = await client.callSigned('index_packs', params, { signal })
+    for (let at = 0; at < page.length; at += DOWNLOADS_AT_ONCE) {
+      const some = page.slice(at, at + DOWNLOADS_AT_ONCE)
+      yield* (await Promise.all(some.map(([, list], i) => load(list, items[at + i])))).flat()
+    }
+  }
+}
+
+type PackBlobs = NonNullable<RpcIndexPacks['items'][number]>
+type Lookup = (entry: ChartEntry) => ServedEntry | undefined
+
+/** In a compacted pack an entry has another slot, and is found by its record and version. */
+async function lookupIn({ client, signal }: ReadParts, row: PackBlobs): Promise<Lookup> {
+  const { blob, size } = row.compacted ?? row
+  const stored = { blob: bytesOf('blob', blob, 32), size: BigInt(size) }
+  const bySlot = entriesInPack(await download(client, stored, signal))
+  if (row.compacted === undefined) return ({ slot }) => bySlot.get(slot)
+  const byVersion = new Map(
+    [...bySlot.values()].map((each) => [toHex(firstHalf(each.record)) + each.version, each]),
+  )
+  return ({ key, version }) => byVersion.get(toHex(key) + version)
+}
+
+/** The bytes are not checked here: each entry is authenticated by its key. */
+export async function download(
+  client: Client,
+  stored: BlobRef,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
+  const unchecked = {
+    chunkCount: chunkCount(stored.size),
+    decryptChunk: async (_index: number, chunk: Uint8Array) => chunk,
+  }
+  const chunks: Uint8Array[] = []
+  const section = { ...stored, commitment: stored.blob }
+  for await (const chunk of fetchChunks(client, section, unchecked, { signal })) chunks.push(chunk)
+  return concatBytes(...chunks)
+}

@@ -1,0 +1,38 @@
+/**
+ * Infers which erased record cited a file or a drug that nothing cites now. The record's content
+ * is gone, so only its labels and its place in the log can tell.
+ */
+import { newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
+import { typeAndCodes } from '../../institution/charts/resource-entry.ts'
+import type { StoredAccount, StoredResource } from './stored-account.ts'
+
+const LETTER_TYPES = ['DocumentReference', 'Media']
+export const DOSE_TYPES = ['Administration', 'Dispense', 'Request', 'Statement'].map(
+  (kind) => `Medication${kind}`,
+)
+
+export type StoredFile = Pick<StoredResource, 'entry' | 'descriptor'>
+
+/**
+ * The link will destroy the file, so this answers only on strong evidence from its own import.
+ * `uncited` counts that import's uncited resources of the file's type.
+ */
+export function erasedCiterOf(
+  account: StoredAccount,
+  { entry, descriptor: { resourceType, codes } }: StoredFile,
+  uncited: number,
+  citesAny: (entry: ChartEntry) => boolean,
+): ChartEntry | undefined {
+  const types = resourceType === 'Binary' ? LETTER_TYPES : DOSE_TYPES
+  const possible = account.storedWith(entry).filter((each) => account.isOf(types, each))
+  const erased = possible.filter((each) => newestOf(each).state === 'erased')
+  if (resourceType === 'Medication' && codes.length > 0) {
+    // A prescription is tagged with the codes of its drug.
+    const tags = codes.map((code) => account.tagOf(typeAndCodes(resourceType, [code])[1]!))
+    return erased.find((each) => tags.every((tag) => hasTag(each, tag)))
+  }
+  // This sender gives each such record a file, and enough of them are erased to explain all.
+  const isUsual = possible.every((each) => each.state === 'erased' || citesAny(each))
+  return isUsual && uncited <= erased.length ? erased[0] : undefined
+}

@@ -1,0 +1,199 @@
+/**
+ * Plans the relabellings that give stored records the links that an import would give them now
+ * (docs/reference/spec/links.md#records-that-were-stored-without-links).
+ *
+ * A file closes once it is marked, unless an open record cites it. So the calls tag all citers
+ * first, and no file is marked while a record that may cite it does not open. A plan that was sent
+ * only in part is completed by the next.
+ */
+import { divideLabels } from '../../client/packs/plan-packs.ts'
+import type { AccountToLink, LinkCall, LinkPlan } from './link-patient.ts'
+import { CITED_TYPES, ORIGINAL_TYPES } from '../../interop/fhir/originals.ts'
+import { bytesToText } from '../../primitives/bytes.ts'
+import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isLinkTag, linkTag, marksIn, originalMark } from '../../primitives/calls/link-tags.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { distinct, fitsInEntry, type ChartLinks } from '../../institution/links/chart-links.ts'
+import { DOSE_TYPES, erasedCiterOf, type StoredFile } from './erased-citers.ts'
+import { importOf, StoredAccount, type StoredResource } from './stored-account.ts'
+
+/** Records of other types are opened only for a file or a drug that none of these cites. */
+const USUAL_CITERS = [
+  ...ORIGINAL_TYPES,
+  ...CITED_TYPES,
+  ...DOSE_TYPES,
+  ...`AdverseEvent CarePlan Claim Communication CommunicationRequest Consent Contract
+    DiagnosticReport DocumentManifest ExplanationOfBenefit List Media Patient Procedure
+    QuestionnaireResponse RelatedPerson`.split(/\s+/),
+]
+
+type Tags = readonly Uint8Array[]
+type Planned = LinkCall['records'][number] & { readonly account: StoredAccount }
+
+const isCitation = (tag: Uint8Array): boolean => isLinkTag(tag, 'citation')
+const madeCountIn = (tags: Tags): number => marksIn(tags)?.madeCount ?? 0
+const isFile = (tags: Tags): boolean => (marksIn(tags)?.citedBy.length ?? 0) > 0
+const isErased = ({ state }: ChartEntry): boolean => state === 'erased'
+
+export const planLinks = (accounts: readonly AccountToLink[], since: bigint): Promise<LinkPlan> =>
+  new Planning(accounts).run(since)
+
+class Planning {
+  readonly #accounts: readonly StoredAccount[]
+  /** By the newest version of each record, which alone can be relabelled. */
+  readonly #planned = new Map<ChartEntry, Planned>()
+  readonly #read = new Set<ChartEntry>()
+  /** The files and drugs that this plan marks, by their newest versions. */
+  readonly #marked = new Map<ChartEntry, StoredFile & { readonly account: StoredAccount }>()
+
+  constructor(accounts: readonly AccountToLink[]) {
+    this.#accounts = accounts.map((each) => new StoredAccount(each))
+  }
+
+  async run(since: bigint): Promise<LinkPlan> {
+    const newFiles = this.#accounts.flatMap((account) => account.ofTypes(CITED_TYPES, since))
+    const mayCite = this.#accounts.some((each) => each.unlinked(since, USUAL_CITERS).length > 0)
+    const hasFiles = mayCite && this.#accounts.some((each) => each.hasAny(CITED_TYPES))
+    await this.#link((account) => account.unlinked(since, hasFiles ? USUAL_CITERS : ORIGINAL_TYPES))
+    // A record may have cited a file before it came.
+    if (this.#marked.size > 0 || this.#uncited(newFiles).length > 0)
+      await this.#link((account) => account.unlinked(0n, USUAL_CITERS))
+    if (this.#uncited([...this.#marked.keys()]).length > 0) {
+      await this.#link((account) => account.unlinked(0n))
+      if (this.#isComplete) this.#linkUncited()
+    }
+    if (this.#accounts.some((account) => account.hasErasure(since)))
+      await this.#link((account) => this.#partlyListed(account))
+    return { calls: this.#calls(), isComplete: this.#isComplete }
+  }
+
+  get #isComplete(): boolean {
+    return this.#accounts.every(({ unread }) => unread.size === 0)
+  }
+
+  #tagsOf(entry: ChartEntry): Tags {
+    return this.#planned.get(entry)?.tags ?? tagsOf(entry)
+  }
+
+  /** The newest versions of the records whose keys are among the tags. */
+  #recordsIn(tags: Tags): ChartEntry[] {
+    return this.#accounts.flatMap(({ log }) =>
+      tags.flatMap((tag) => log.chart.histories.get(bytesToText(tag))?.at(-1) ?? []),
+    )
+  }
+
+  /** An erased record may be among those that their labels had no room for. */
+  #partlyListed(account: StoredAccount): ChartEntry[] {
+    return account.ofTypes(ORIGINAL_TYPES, 0n).filter((entry) => {
+      const tags = tagsOf(entry)
+      const listed = this.#recordsIn(tags)
+      return listed.length < madeCountIn(tags) && !listed.some(isErased)
+    })
+  }
+
+  async #link(select: (account: StoredAccount) => readonly ChartEntry[]): Promise<void> {
+    for (const account of this.#accounts) {
+      const due = new Set(select(account).filter((entry) => !this.#read.has(entry)))
+      const merged = this.#accounts.filter((other) => other !== account)
+      for await (const resources of account.inputsOf([...due])) {
+        const links = account.linksOf(resources, merged)
+        for (const resource of resources)
+          if (due.has(resource.entry)) this.#linkOne(account, resource, links)
+      }
+      for (const entry of due) this.#read.add(entry)
+    }
+  }
+
+  #linkOne(
+    account: StoredAccount,
+    resource: StoredResource,
+    links: ChartLinks<StoredResource>,
+  ): void {
+    const { entry, descriptor, resourceType } = resource
+    const newest = newestOf(entry)
+    const tags = links.withTags(resource, tagsOf(newest))
+    // An original that has its links is relabelled only to list an erased record.
+    if (madeCountIn(tagsOf(entry)) > 0 && !this.#recordsIn(tags).some(isErased)) return
+    if (CITED_TYPES.has(resourceType) && !isFile(this.#tagsOf(newest)))
+      this.#marked.set(newest, { account, entry, descriptor })
+    // A converter's record is missing if collecting it was forbidden, and a Composition's `fullUrl`
+    // is erased with its record. Counting one more closes the original, and keeps it.
+    const mayListClosed =
+      links.unknownNamesIn(resource).some((name) => name.startsWith('urn:')) &&
+      (resource.madeInto !== undefined || account.storedWith(entry).some(isErased))
+    this.#add(account, newest, tags, madeCountIn(tags) + Number(mayListClosed))
+  }
+
+  /** Joins a record's new tags with the links that it has, also from its other versions. */
+  #add(account: StoredAccount, newest: ChartEntry, given: Tags, madeCount = 0): void {
+    const before = this.#tagsOf(newest)
+    const isKept = (tag: Uint8Array): boolean => !isLinkTag(tag, 'original')
+    const joined = distinct([...before, ...given]).filter(isKept)
+    const count = Math.max(madeCount, madeCountIn(before), this.#recordsIn(joined).length)
+    const tags = fitsInEntry([...joined, originalMark(count)]) ? joined : given.filter(isKept)
+    const listed = this.#recordsIn(tags).map(({ key }) => key)
+    if (count > 0) tags.push(originalMark(count, listed))
+    if (distinct([...before, ...tags]).length === before.length) return
+    const { version, changedAt } = newest
+    const record = recordIdOf(account.log.chart, newest)
+    const labels = { ...decodeFlags(flagsOf(newest)), account, record, version, changedAt }
+    // What was read first stays, so that the sender notices a change in between.
+    this.#planned.set(newest, { ...(this.#planned.get(newest) ?? labels), tags })
+  }
+
+  /** Those that no record cites, or only an erased one. */
+  #uncited(files: readonly ChartEntry[]): ChartEntry[] {
+    if (files.length === 0) return []
+    const planned = [...this.#planned.values()].flatMap(({ tags }) => tags.filter(isCitation))
+    const cited = new Set(planned.map(bytesToText))
+    const isCited = (tag: Uint8Array): boolean =>
+      cited.has(bytesToText(tag)) || this.#accounts.some((account) => account.hasTagged(tag))
+    return files.filter((file) => !marksIn(this.#tagsOf(newestOf(file)))?.citedBy.some(isCited))
+  }
+
+  #linkUncited(): void {
+    const files = this.#uncited([...this.#marked.keys()]).map((each) => this.#marked.get(each)!)
+    const kindOf = ({ entry, descriptor }: StoredFile): string =>
+      importOf(entry) + descriptor.resourceType
+    const alike = groupBy(files, kindOf)
+    const citesAny = (entry: ChartEntry): boolean => this.#tagsOf(newestOf(entry)).some(isCitation)
+    const hasErasedDose = this.#accounts.some((account) =>
+      account.log.chart.entries.some((each) => isErased(each) && account.isOf(DOSE_TYPES, each)),
+    )
+    for (const file of files) {
+      const { account, entry } = file
+      const addTag = (to: ChartEntry, tag: Uint8Array): void => {
+        const tags = [...this.#tagsOf(newestOf(to)), tag]
+        if (fitsInEntry(tags)) this.#add(account, newestOf(to), tags)
+      }
+      const citer = erasedCiterOf(account, file, alike.get(kindOf(file))!.length, citesAny)
+      if (citer !== undefined) addTag(citer, linkTag('citation', entry.key))
+      // With the mark of a file, a drug stays closed until a record cites it, and is not destroyed.
+      if (hasErasedDose) addTag(entry, linkTag('file', entry.key))
+    }
+  }
+
+  #calls(): LinkCall[] {
+    // A drug may cite its ingredients.
+    const stepOf = (tags: Tags): number => (!isFile(tags) ? 0 : tags.some(isCitation) ? 1 : 2)
+    const due = [...this.#planned]
+      .filter(([{ history }, { account }]) => !history.some((each) => account.unread.has(each)))
+      .filter(([, { tags }]) => this.#isComplete || !isFile(tags))
+      .map(([{ labels }, planned]) => ({ ...planned, kinds: labels.kinds }))
+      .sort((a, b) => stepOf(a.tags) - stepOf(b.tags))
+    const groups = groupBy(due, ({ account, kinds, tags }) =>
+      [stepOf(tags), this.#accounts.indexOf(account), kinds].join(),
+    )
+    return [...groups.values()].flatMap((alike) => {
+      const { account, kinds } = alike[0]!
+      const { subject } = account.log.chart
+      return divideLabels(alike).map(({ length }) => ({
+        subject,
+        kinds,
+        records: alike.splice(0, length),
+      }))
+    })
+  }
+}

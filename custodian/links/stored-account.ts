@@ -1,0 +1,229 @@
+/** Finds the stored resources of one account that may lack links, and reads them as inputs again. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import type { AccountToLink, OpenedRecord } from './link-patient.ts'
+import { findCitations } from '../../interop/fhir/citations.ts'
+import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
+import { linksOf } from '../../interop/fhir/links.ts'
+import { CITED_TYPES, listedIn, ORIGINAL_TYPES } from '../../interop/fhir/originals.ts'
+import { bytesToText, utf8Bytes } from '../../primitives/bytes.ts'
+import { flagsOf, historyOf, newestOf, placeNumberOf } from '../../primitives/calls/chart-log.ts'
+import { recordIdOf, tagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isLinkTag } from '../../primitives/calls/link-tags.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { memoize } from '../../primitives/memoize.ts'
+import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
+import { everTagged } from '../../institution/charts/log-index.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
+import {
+  taggerOf,
+  typeAndCodes,
+  writtenBy,
+  type Tagger,
+} from '../../institution/charts/resource-entry.ts'
+import type { ChartRecord } from '../../institution/charts/stored-chart.ts'
+import { ChartLinks } from '../../institution/links/chart-links.ts'
+import { InputLinks, type Linkable } from '../../institution/links/input-links.ts'
+
+/** Small imports are read together, because one compacted pack holds many. */
+const ENTRIES_AT_ONCE = 64
+const UNREAD = utf8Bytes('{}')
+const LINKED_TYPES = [...ORIGINAL_TYPES, ...CITED_TYPES]
+
+export interface StoredResource extends Linkable, Pick<OpenedRecord, 'entry' | 'descriptor'> {
+  readonly isOriginal: boolean
+}
+
+export const importOf = ({ pack }: ChartEntry): string => bytesToText(pack.import)
+
+const hasLinkTag = (tags: readonly Uint8Array[]): boolean => tags.some((tag) => isLinkTag(tag))
+
+export class StoredAccount {
+  readonly log: ChartLog
+  readonly tagOf: Tagger
+  /** The entries of the imports in which a record did not open. */
+  readonly unread = new Set<ChartEntry>()
+  readonly #tags: TagDictionary
+  readonly #open: AccountToLink['open']
+  readonly #typeTags = memoize(
+    (types: Iterable<string>) =>
+      new Set([...types].map((type) => bytesToText(this.tagOf(typeAndCodes(type, [])[0]!)))),
+  )
+  /** One link shows that the pack's writer has given all. */
+  readonly #cameLinked = memoize((pack: ChartEntry['pack']) => hasLinkTag(pack.labels.tags))
+  #imports: Map<string, ChartEntry[]> | undefined
+
+  constructor({ log, tagKey, open }: AccountToLink) {
+    this.log = log
+    this.#tags = createTagDictionary(tagKey)
+    this.tagOf = taggerOf(this.#tags)
+    this.#open = open
+  }
+
+  /** The versions that still have content and changed above a height. No types means all. */
+  ofTypes(types: Iterable<string> | undefined, since: bigint): ChartEntry[] {
+    return this.log.chart.entries.filter(
+      (each) => each.changedAt > since && this.#isKept(each) && (!types || this.isOf(types, each)),
+    )
+  }
+
+  /** The versions of those records that may lack links. One relabelling links all of a record's. */
+  unlinked(since: bigint, types?: Iterable<string>): ChartEntry[] {
+    const mayLackLinks = (entry: ChartEntry): boolean =>
+      this.#isKept(entry) && !this.#cameLinked(entry.pack) && !hasLinkTag(tagsOf(entry))
+    const records = new Set(this.ofTypes(types, since).filter(mayLackLinks).map(newestOf))
+    return [...records]
+      .filter((newest) => newest.labels === newest.pack.labels || !hasLinkTag(tagsOf(newest)))
+      .flatMap(({ history }) => history.filter(mayLackLinks))
+  }
+
+  hasTagged(tag: Uint8Array): boolean {
+    return everTagged(this.log, tag).some(({ state }) => state !== 'erased')
+  }
+
+  hasAny(types: Iterable<string>): boolean {
+    return [...types].some((type) => this.hasTagged(this.tagOf(typeAndCodes(type, [])[0]!)))
+  }
+
+  hasErasure(since: bigint): boolean {
+    return (this.log.rows[this.log.chart.lastErasure]?.height ?? 0n) > since
+  }
+
+  isOf(types: Iterable<string>, entry: ChartEntry): boolean {
+    const wanted = this.#typeTags(types)
+    return tagsOf(entry).some((tag) => wanted.has(bytesToText(tag)))
+  }
+
+  /** The entries of the same import, in any state. */
+  storedWith(entry: ChartEntry): readonly ChartEntry[] {
+    // The followed log grows in place.
+    if (this.#imports?.has(importOf(entry)) !== true)
+      this.#imports = groupBy(this.log.chart.entries, importOf)
+    return this.#imports.get(importOf(entry))!
+  }
+
+  /** For each import: these entries, and those of the import that their links depend on. */
+  async *inputsOf(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
+    let batch: ChartEntry[] = []
+    for (const due of groupBy(entries, importOf).values()) {
+      const linked = this.storedWith(due[0]!).filter((each) => this.isOf(LINKED_TYPES, each))
+      batch = batch.concat([...new Set([...due, ...linked])])
+      if (batch.length >= ENTRIES_AT_ONCE) yield* this.#readImports(batch.splice(0))
+    }
+    if (batch.length > 0) yield* this.#readImports(batch)
+  }
+
+  /** The links of one import's resources. `merged` are the patient's other accounts. */
+  linksOf(
+    resources: readonly StoredResource[],
+    merged: readonly StoredAccount[],
+  ): ChartLinks<StoredResource> {
+    const { log } = this
+    const { entry, descriptor } = resources[0]!
+    const source = { ...IMPORTER, value: descriptor.writer ?? IMPORTER.value }
+    const { writerAccount } = descriptor
+    const writer = this.tagOf(
+      writerAccount ? writtenBy(writerAccount) : { kind: 'source', ...source },
+    )
+    // In doubt a name means no erased record, because that link would destroy the original.
+    const choose = (named: readonly ChartEntry[]): ChartEntry | undefined =>
+      named.find((each) => importOf(each) === importOf(entry)) ??
+      named.findLast((each) => hasTag(each, writer)) ??
+      named.findLast((each) => each.state !== 'erased')
+    const byId = (record: Uint8Array): ChartRecord => ({
+      record,
+      original: undefined,
+      packed: historyOf(log.chart, record),
+    })
+    return new ChartLinks(
+      new InputLinks(resources),
+      { log, byId },
+      { subject: log.chart.subject, tags: this.#tags, source },
+      (resource) => recordIdOf(log.chart, resource.entry),
+      { choose, merged: merged.map((other) => other.linksOf(resources, [])) },
+    )
+  }
+
+  /** A plain file has no label of the kind `instance`, and takes no links. */
+  #isKept(entry: ChartEntry): boolean {
+    const isGone = entry.state === 'erased' || this.log.lost?.has(placeNumberOf(entry)) === true
+    return !isGone && !isInternal(flagsOf(entry)) && entry.labels.kinds.includes('instance')
+  }
+
+  async *#readImports(entries: readonly ChartEntry[]): AsyncGenerator<StoredResource[]> {
+    const read = await this.#read(entries, false)
+    for (const some of groupBy(read, ({ entry }) => importOf(entry)).values()) {
+      const { entry } = some[0]!
+      const all = needsRecords(some) ? await this.#read(this.storedWith(entry), true) : some
+      if (!this.unread.has(entry)) yield all
+    }
+  }
+
+  async #read(entries: readonly ChartEntry[], withFiles: boolean): Promise<StoredResource[]> {
+    const missing = new Set(entries.filter((each) => this.#isKept(each)))
+    const resources: StoredResource[] = []
+    for await (const opened of this.#open([...missing])) {
+      const isSkipped = opened.descriptor.resourceType === 'Binary' && !withFiles
+      const bytes = isSkipped ? UNREAD : await opened.content()
+      if (bytes === undefined) continue
+      missing.delete(opened.entry)
+      const json = objectIn(bytes)
+      if (json !== undefined) resources.push(resourceOf(opened, bytes, json))
+    }
+    for (const entry of missing) {
+      if (this.unread.has(entry)) continue
+      for (const each of this.storedWith(entry)) this.unread.add(each)
+    }
+    return resources
+  }
+}
+
+/**
+ * A converted message lists its records by ids that their tags show. Other originals take in parts
+ * of their records or name them by `fullUrl`, and a letter beside an original may quote them.
+ */
+function needsRecords(resources: readonly StoredResource[]): boolean {
+  const isOtherDocument = ({ resourceType, madeInto, reference, id }: StoredResource): boolean =>
+    (resourceType === 'Binary' || ORIGINAL_TYPES.has(resourceType)) &&
+    (madeInto === undefined || reference !== `urn:uuid:${id}`)
+  return resources.some(({ isOriginal }) => isOriginal) && resources.some(isOtherDocument)
+}
+
+/** A program may store any bytes under the labels of a resource. */
+function objectIn(bytes: Uint8Array): JsonObject | undefined {
+  try {
+    return asObject(JSON.parse(new TextDecoder().decode(bytes)))
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
+
+function resourceOf(
+  { entry, descriptor }: OpenedRecord,
+  bytes: Uint8Array,
+  json: JsonObject,
+): StoredResource {
+  const { resourceType = '', id, fullUrl } = descriptor
+  const key =
+    id === undefined ? (fullUrl ?? `#entry-${placeNumberOf(entry)}`) : `${resourceType}/${id}`
+  const reference = fullUrl ?? key
+  const links = linksOf(json)
+  const item = { resourceType, resource: json, reference, id, key, links }
+  const { citedAs, cites } = findCitations(item, () => undefined)
+  const listed = listedIn(json)
+  const isInline = resourceType === 'DocumentReference' && !links.some(({ isUrl }) => isUrl)
+  return {
+    entry,
+    descriptor,
+    resourceType,
+    ...(id !== undefined && { id }),
+    reference,
+    bytes,
+    citedAs,
+    cites: [...cites.keys()],
+    isOriginal: listed !== undefined,
+    ...(isInline && listed && { madeInto: listed }),
+  }
+}

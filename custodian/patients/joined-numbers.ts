@@ -1,0 +1,40 @@
+/**
+ * Release 0.2.0 stored a C-CDA id under 2.25 as the value `root:extension` without a system, and
+ * did not index it. This finds those patients by the system and value that the id has now.
+ */
+import type { IndexedFiles } from '../lookup/indexed-files.ts'
+import {
+  IDENTITY_LIMITS,
+  identifierKey,
+  type Identifier,
+  type PatientIdentity,
+} from '../../custodian-api/patients/patient-identity.ts'
+import { HOLDERS_MAX, identifierKeys } from '../../custodian-api/patients/patient-keys.ts'
+
+function splitNumbers({ identifiers }: PatientIdentity): Identifier[] {
+  return identifiers.flatMap((each) => {
+    const [, root, value] = (each.system === '' && /^(2\.\d\d+\.\d+):(.+)$/.exec(each.value)) || []
+    if (value === undefined) return []
+    const split = { system: `urn:oid:${root}`, value }
+    return identifiers.map(identifierKey).includes(identifierKey(split)) ? [] : split
+  })
+}
+
+export function withSplitNumbers(identity: PatientIdentity): PatientIdentity {
+  const all = [...identity.identifiers, ...splitNumbers(identity)]
+  return { ...identity, identifiers: all.slice(0, IDENTITY_LIMITS.valuesMax) }
+}
+
+/** The index keys that such a patient lacks. */
+export const joinedKeys = (identity: PatientIdentity): string[] =>
+  identifierKeys({ ...identity, identifiers: splitNumbers(identity) })
+
+/** The accounts that an index key may mean. */
+export async function joinedHolders(
+  files: IndexedFiles<unknown>,
+  key: string,
+): Promise<Uint8Array[]> {
+  if (!/^identifier "2\.\d\d+\.\d+"/.test(key)) return []
+  // A damaged file fails the requests for its own account, and must not stop those for others.
+  return files.first(key, HOLDERS_MAX, () => undefined)
+}

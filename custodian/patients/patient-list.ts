@@ -1,0 +1,118 @@
+/** Finds patients by their names and numbers, in the lookup of the patient files. */
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { joinedKeys } from './joined-numbers.ts'
+import type { IndexedFiles, StoreLayout } from '../lookup/indexed-files.ts'
+import {
+  fitsQuery,
+  searchable,
+  wordsOf,
+  type NameQuery,
+  type Searchable,
+} from '../../custodian-api/messages/name-query.ts'
+import { choicesFor, nameTerms } from './name-terms.ts'
+import {
+  decodePatientFile,
+  PATIENT_FILE_BYTES_MAX,
+} from '../../custodian-api/patients/patient-file.ts'
+import { hasName } from '../../custodian-api/patients/patient-identity.ts'
+import { HOLDERS_MAX } from '../../custodian-api/patients/patient-keys.ts'
+
+const ID_DIGITS_MIN = 4
+/** Of two patients with one number, at least the later one has this term. */
+const SHARES_NUMBER = 'shares a number'
+
+interface Match {
+  readonly account: Uint8Array
+  readonly name: string
+  readonly birthDate: string
+}
+
+export interface PatientNote extends Searchable {
+  readonly names: readonly string[]
+  /** In lower case. */
+  readonly numbers: readonly string[]
+}
+
+const numberTerm = (number: string): string => `number ${number}`
+const idTerm = (hex: string): string => `account ${hex.slice(0, ID_DIGITS_MIN)}`
+
+export const PATIENT_FILES: StoreLayout<PatientNote> = {
+  name: 'patients',
+  valueBytesMax: PATIENT_FILE_BYTES_MAX,
+  cached: true,
+  describe(value, account, isTaken) {
+    const { identity } = decodePatientFile(value)
+    const { names, birthDates, identifiers } = identity
+    const numbers = identifiers.map((each) => each.value.toLowerCase())
+    const note = { ...searchable(names, birthDates), names, numbers }
+    const terms = [
+      idTerm(toHex(account)),
+      ...nameTerms(note),
+      ...numbers.map(numberTerm),
+      ...(numbers.map(numberTerm).some(isTaken) ? [SHARES_NUMBER] : []),
+      ...identifiers.map(({ system }) => `system ${system}`),
+      ...joinedKeys(identity),
+    ]
+    return { terms, note }
+  },
+}
+
+export class PatientList {
+  readonly #files: IndexedFiles<PatientNote>
+
+  constructor(files: IndexedFiles<PatientNote>) {
+    this.#files = files
+  }
+
+  /** The first patients with this identifier value, name or account id prefix, or `NAME born DATE`. */
+  async search(wanted: string): Promise<Match[]> {
+    const lower = wanted.toLowerCase()
+    const [, words = wanted, born] = /^(.+) born (\d{4}-\d\d-\d\d)$/.exec(wanted) ?? []
+    const byName = await this.#files.rarest(
+      choicesFor({
+        names: [[{ words: wordsOf(words), isInside: false }]],
+        born: born === undefined ? [] : [[{ from: born, to: born }]],
+      }),
+    )
+    const terms = [numberTerm(lower), idTerm(lower), ...(byName ?? [])]
+    const matches = new Map<number, Match>()
+    for await (const { row, id, note } of this.#files.find(terms)) {
+      const { names, numbers, birthDates } = note
+      const [birthDate = ''] = birthDates
+      const fitsDate = born === undefined || (birthDate !== '' && born.startsWith(birthDate))
+      const isMatch =
+        (lower.length >= ID_DIGITS_MIN && toHex(id).startsWith(lower)) ||
+        numbers.includes(lower) ||
+        (fitsDate && names.some((name) => hasName(name, words)))
+      if (isMatch) matches.set(row, { account: id, name: names[0] ?? '', birthDate })
+      if (matches.size === HOLDERS_MAX) break
+    }
+    return [...matches].sort(([a], [b]) => a - b).map(([, match]) => match)
+  }
+
+  /** Every account that fits under a present or former name, in ascending order. */
+  async findByName(query: NameQuery): Promise<Uint8Array[]> {
+    const found = new Set<string>()
+    for await (const { id, note } of this.#files.find(await this.#files.rarest(choicesFor(query))))
+      if (fitsQuery(note, query)) found.add(toHex(id))
+    return [...found].sort().map(fromHex)
+  }
+
+  /** The first accounts with an identifier of this system. */
+  findInSystem(system: string): Promise<Uint8Array[]> {
+    return this.#files.first(`system ${system}`, HOLDERS_MAX)
+  }
+
+  /** The groups of accounts that have a number with the same value, in whichever system. */
+  async *sharingNumbers(): AsyncGenerator<Uint8Array[]> {
+    const seen = new Set<string>()
+    for await (const { note } of this.#files.find([SHARES_NUMBER])) {
+      for (const number of note.numbers.filter((each) => !seen.has(each))) {
+        const holders = await this.#files.first(numberTerm(number), HOLDERS_MAX + 1)
+        if (holders.length < 2) continue
+        seen.add(number)
+        if (holders.length <= HOLDERS_MAX) yield holders.sort(Buffer.compare)
+      }
+    }
+  }
+}

@@ -1,0 +1,462 @@
+/**
+ * Stores each account's identity and label log, and an index from identifiers to accounts.
+ *
+ * The index holds nothing that the files do not. It is written first and checked against the file
+ * on every lookup, so a crash between the two writes leaves no wrong answer.
+ */
+import { join } from 'node:path'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import {
+  array,
+  boolean,
+  decode,
+  encode,
+  fixedBytes,
+  oneOf,
+  struct,
+  text,
+} from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { LabelStore } from '../labels/label-store.ts'
+import { foundBy, IndexedFiles, type Flags, type Folder } from '../lookup/indexed-files.ts'
+import {
+  decodePatientFile,
+  EMPTY_PATIENT_FILE,
+  encodeIdentityFile,
+  encodePatientFile,
+  hasLabels,
+} from '../../custodian-api/patients/patient-file.ts'
+import type { PatientFile, RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
+import {
+  compareIdentities,
+  correctIdentity,
+  identifying,
+  IDENTITY_FIELDS,
+  IDENTITY_LIMITS,
+  isEmptyIdentity,
+  mergeIdentities,
+  NO_IDENTITY,
+  notesOf,
+  storedForm,
+  withNotes,
+} from '../../custodian-api/patients/patient-identity.ts'
+import { joinedHolders, withSplitNumbers } from './joined-numbers.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { distinctAccounts, HOLDERS_MAX } from '../../custodian-api/patients/patient-keys.ts'
+import {
+  decisionKeys,
+  identifierKeys,
+  idKeys,
+  indexKeys,
+  termKeys,
+} from '../../custodian-api/patients/patient-keys.ts'
+import { PATIENT_FILES, PatientList, type PatientNote } from './patient-list.ts'
+import {
+  differences,
+  holds,
+  isAmong,
+  mainNumber,
+  narrow,
+  type Candidate,
+} from '../../custodian-api/patients/patient-matching.ts'
+
+const KEYS_AT_ONCE = 32
+
+export const accountList = array(fixedBytes(32), { max: HOLDERS_MAX })
+
+export const searchText = text({ max: IDENTITY_LIMITS.charactersMax })
+export const patientMatches = array(
+  struct({ account: fixedBytes(32), name: searchText, birthDate: searchText }),
+  { max: HOLDERS_MAX },
+)
+export type PatientMatches = Infer<typeof patientMatches>
+
+/**
+ * - `check`: compare only.
+ * - `add`: remember the claim unless it contradicts.
+ * - `confirm`: remember it even if it contradicts.
+ * - `replace`: forget the account's identity and remember the claim, unless it is another account's.
+ * - `alive`: as `add`, and take back that the patient is dead.
+ * - `correct`: as `confirm`, and its name and birth date become the current ones.
+ */
+export const claimMode = oneOf('check', 'add', 'confirm', 'replace', 'alive', 'correct')
+export type ClaimMode = Infer<typeof claimMode>
+
+const fields = array(oneOf(...IDENTITY_FIELDS), { max: IDENTITY_FIELDS.length })
+
+export const claimResult = struct({
+  /** False if the custodian knew nothing about the account's owner. */
+  wasKnown: boolean,
+  /** Fields that contradict what the custodian knew about the account. */
+  differing: fields,
+  /** Fields that agree with it. With none in either list, there was nothing to compare. */
+  agreeing: fields,
+  /** Other accounts that the claim identifies. Each is a contradiction. */
+  owners: accountList,
+  /** One of `owners` is recorded as dead. */
+  isOwnerDead: boolean,
+  /** Other accounts that a source knows by the same resource id, which may be a coincidence. */
+  namesakes: accountList,
+})
+export type ClaimResult = Infer<typeof claimResult>
+
+export function isContradiction({ differing, owners }: ClaimResult): boolean {
+  return differing.length > 0 || owners.length > 0
+}
+
+export class PatientStore {
+  /** It takes an account's lock here, so never call it while holding one. */
+  readonly labels: LabelStore
+  readonly everyone: PatientList
+  readonly stores: readonly IndexedFiles<unknown>[]
+  /** An account is flagged until its identifiers are known to have been looked up elsewhere. */
+  readonly unchecked: Flags
+  /**
+   * Awaited outside all locks before a lookup or claim, for an account that may have lost its file.
+   * `isListed`: the index still has it. Throws if the file is lost and cannot be restored.
+   */
+  restoreFile: ((account: Uint8Array, isListed: boolean) => Promise<void>) | undefined
+  readonly #files: IndexedFiles<PatientNote>
+  readonly #index: IndexedFiles
+  readonly #locks = new KeyedLock()
+  readonly #beforeChange: (account: Uint8Array) => Promise<void>
+
+  /** `beforeChange` is awaited before anything is written that a backup must hold. */
+  constructor(
+    folder: Folder,
+    masterKey: Uint8Array,
+    beforeChange: (account: Uint8Array) => Promise<void> = async () => {},
+  ) {
+    this.#beforeChange = beforeChange
+    this.unchecked = this.#files = new IndexedFiles(folder, PATIENT_FILES, masterKey)
+    this.everyone = new PatientList(this.#files)
+    const describe = (value: Uint8Array) => foundBy(decode(accountList, value))
+    this.#index = new IndexedFiles(
+      folder,
+      { name: 'patient-index', appended: true, describe },
+      masterKey,
+    )
+    this.stores = [this.#files, this.#index]
+    this.labels = new LabelStore(join(folder.directory, 'labels'), masterKey, {
+      beforeChange,
+      labels: async (account) => (await this.#file(account)).labels,
+      dropLabels: (account) =>
+        this.#locks.run(toHex(account), async () => {
+          const file = await this.#file(account)
+          if (hasLabels(file)) await this.#files.put(account, encodeIdentityFile(file.identity))
+        }),
+    })
+  }
+
+  async start(): Promise<void> {
+    await this.#files.start()
+    await this.#index.start()
+    await this.labels.start()
+  }
+
+  /** Empty for an account that the custodian knows nothing about. */
+  async identity(account: Uint8Array): Promise<PatientIdentity> {
+    return withSplitNumbers((await this.#file(account)).identity)
+  }
+
+  /** False if the custodian never knew anything about the owner, or has lost the file. */
+  async hasFile(account: Uint8Array): Promise<boolean> {
+    return (await this.#files.get(account)) !== undefined
+  }
+
+  /** As `identity`, after a change that is under way. */
+  settledIdentity(account: Uint8Array): Promise<PatientIdentity> {
+    return this.#locks.run(toHex(account), () => this.identity(account))
+  }
+
+  /** The identity and every label. */
+  async read(account: Uint8Array): Promise<PatientFile> {
+    return { identity: await this.identity(account), labels: await this.labels.all(account) }
+  }
+
+  async #file(account: Uint8Array): Promise<PatientFile> {
+    const bytes = await this.#files.get(account)
+    return bytes === undefined ? EMPTY_PATIENT_FILE : decodePatientFile(bytes)
+  }
+
+  /**
+   * The accounts that a patient's identifiers lead to or, for a patient without identifiers, the
+   * resource ids. A value that several accounts share counts only if none is unique.
+   */
+  async find(claim: PatientIdentity): Promise<Uint8Array[]> {
+    await this.#restoreListed(claim)
+    const byIdentifier = identifierKeys(claim)
+    const links = idKeys({ ...NO_IDENTITY, linkedIds: claim.linkedIds })
+    const keys = byIdentifier.length > 0 ? byIdentifier : idKeys(claim)
+    let holders = await this.#holders(keys)
+    if (holders.flat().length === 0) holders = await this.#holders(links)
+    const unique = holders.filter((accounts) => accounts.length === 1)
+    return distinctAccounts((unique.length > 0 ? unique : holders).flat())
+  }
+
+  /** The accounts that have a claim's numbers, or to which staff have assigned its details. */
+  async match(claim: PatientIdentity): Promise<Candidate[]> {
+    await this.#restoreListed(claim)
+    return this.#match(claim)
+  }
+
+  /** A patient who has lost her file would be unknown, and be enrolled again. */
+  async #restoreListed(claim: PatientIdentity): Promise<void> {
+    if (this.restoreFile === undefined) return
+    const listed = await Promise.all(indexKeys(claim).map((key) => this.#listed(key)))
+    for (const account of distinctAccounts(listed.flat())) await this.restoreFile(account, true)
+  }
+
+  #match(claim: PatientIdentity): Promise<Candidate[]> {
+    const main = mainNumber(claim)
+    const keys = main
+      ? identifierKeys({ ...claim, identifiers: [main, ...identifying(claim)] })
+      : [...idKeys(claim), ...identifierKeys(claim)]
+    return this.#candidates([...decisionKeys(claim), ...new Set(keys)])
+  }
+
+  async #candidates(keys: readonly string[]): Promise<Candidate[]> {
+    const accounts = distinctAccounts((await this.#holders(keys)).flat())
+    return Promise.all(
+      accounts.map(async (account) => ({ account, identity: await this.identity(account) })),
+    )
+  }
+
+  /** Marks a claim's shared numbers in the accounts that were known by them, and returns those. */
+  async spreadShared(account: Uint8Array): Promise<Uint8Array[]> {
+    const { shared: numbers } = notesOf(await this.identity(account))
+    const changed: Uint8Array[] = []
+    for (const other of await this.#candidates(
+      identifierKeys({ ...NO_IDENTITY, identifiers: numbers }),
+    )) {
+      const isMain = isAmong([mainNumber(other.identity) ?? []].flat())
+      const shared = numbers.filter((each) => holds(other.identity, each) && !isMain(each))
+      if (shared.length === 0) continue
+      await this.#claim(other.account, withNotes(NO_IDENTITY, { shared }), 'add')
+      changed.push(other.account)
+    }
+    return changed
+  }
+
+  /** By identifier value, name or account id prefix, or in the index by `system|value`. */
+  async search(wanted: string): Promise<PatientMatches> {
+    const [, system, value] = /^([^|]+)\|(.+)$/.exec(wanted) ?? []
+    if (system === undefined || value === undefined) return this.everyone.search(wanted)
+    const accounts = await this.find({ ...NO_IDENTITY, identifiers: [{ system, value }] })
+    return Promise.all(
+      accounts.map(async (account) => {
+        const { names, birthDates } = await this.identity(account)
+        return { account, name: names[0] ?? '', birthDate: birthDates[0] ?? '' }
+      }),
+    )
+  }
+
+  /** Compares a claim with what is known and, as `mode` says, remembers it in the same step. */
+  async claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
+    await this.#restoreListed(claim)
+    await this.restoreFile?.(account, false).catch((error: unknown) => {
+      // The operator may say who she is in place of a backup that does not open.
+      if (mode !== 'replace' || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+    })
+    const takesBack = mode === 'replace' || mode === 'alive' || mode === 'correct'
+    // Before, in case of a crash, and after, in case a backup ran in between.
+    if (takesBack) await this.labels.outdateCopies(account)
+    const result = await this.#claim(account, claim, mode)
+    if (takesBack) await this.labels.outdateCopies(account)
+    return result
+  }
+
+  #claim(account: Uint8Array, sent: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
+    // Claims take turns across all accounts, because two accounts may claim one identifier.
+    return this.#locks.run('claims', () =>
+      this.#locks.run(toHex(account), async () => {
+        const file = await this.#file(account)
+        const known = mode === 'replace' ? NO_IDENTITY : file.identity
+        const others =
+          sent.notes &&
+          (await this.#match(sent)).filter((each) => !equalBytes(each.account, account))
+        const claim = others ? narrow(sent, others).claim : sent
+        const compared = await this.#compare(account, known, claim)
+        const owners = await Promise.all(compared.owners.map((owner) => this.#file(owner)))
+        const result = { ...compared, isOwnerDead: owners.some((each) => each.identity.deceased) }
+        if (
+          mode === 'confirm' ||
+          mode === 'correct' ||
+          (mode !== 'check' && !isContradiction(result))
+        ) {
+          const merged = (mode === 'correct' ? correctIdentity : mergeIdentities)(known, claim)
+          const deceased = merged.deceased && mode !== 'alive'
+          await this.#writeIdentity(account, file, storedForm({ ...merged, deceased }))
+        }
+        return result
+      }),
+    )
+  }
+
+  /** Adds to the labels remembered for an account, and returns them all, as earlier importers ask. */
+  async rememberLabels(account: Uint8Array, added: RememberedLabels): Promise<RememberedLabels> {
+    await this.labels.add(account, added, 'unsaved')
+    return this.labels.all(account)
+  }
+
+  /** Adds a recovered identity to what is known, and indexes it. */
+  restoreIdentity(account: Uint8Array, recovered: PatientIdentity): Promise<void> {
+    return this.#locks.run('claims', () =>
+      this.#locks.run(toHex(account), async () => {
+        const file = await this.#file(account)
+        await this.#writeIdentity(account, file, mergeIdentities(recovered, file.identity))
+      }),
+    )
+  }
+
+  /** Returns whether it wrote the file. `check` runs in turn with an erasure of the account. */
+  putIfMissing(
+    account: Uint8Array,
+    identity: PatientIdentity,
+    check: () => Promise<void>,
+  ): Promise<boolean> {
+    return this.#locks.run('claims', () =>
+      this.#locks.run(toHex(account), async () => {
+        if (await this.hasFile(account)) return false
+        await check()
+        await this.#writeIdentity(account, EMPTY_PATIENT_FILE, identity)
+        return this.hasFile(account)
+      }),
+    )
+  }
+
+  /** Forgets the names and labels of erased records. Returns as `dropDamaged` does. */
+  async forgetRecords(
+    account: Uint8Array,
+    records: readonly Uint8Array[],
+    timeMs = Infinity,
+  ): Promise<boolean> {
+    const wasDamaged = await this.dropDamaged(account)
+    await this.labels.forgetRecords(account, records, timeMs)
+    return wasDamaged
+  }
+
+  /** Destroys a file or log that does not open, and leaves it to a recovery. Returns whether it did. */
+  async dropDamaged(account: Uint8Array): Promise<boolean> {
+    let wasDamaged = false
+    const destroyIn = (store: IndexedFiles<unknown> | LabelStore) => async (error: unknown) => {
+      if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+      wasDamaged = true
+      await store.delete(account)
+    }
+    await this.#file(account).catch(destroyIn(this.#files))
+    await this.labels.read(account, () => undefined).catch(destroyIn(this.labels))
+    if (wasDamaged) await this.labels.setPartial(account, true)
+    return wasDamaged
+  }
+
+  /** Destroys the files of accounts, and their entries in the index, also those that a crash left. */
+  async erase(accounts: readonly Uint8Array[], onDamaged: (error: unknown) => void): Promise<void> {
+    const stays = (holder: Uint8Array): boolean => !accounts.some((one) => equalBytes(one, holder))
+    for (const account of accounts) {
+      await this.#locks.run(toHex(account), () => this.#files.delete(account))
+      await this.labels.delete(account)
+    }
+    for await (const { id } of this.#index.find(accounts.map(toHex), onDamaged)) {
+      await this.#locks
+        .run('claims', async () => {
+          const listed = await this.#index.get(id)
+          const rest = listed === undefined ? [] : decode(accountList, listed).filter(stays)
+          if (rest.length === 0) await this.#index.delete(id)
+          else await this.#index.put(id, encode(accountList, rest))
+        })
+        .catch((error: unknown) => {
+          if (errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
+          onDamaged(error)
+        })
+    }
+  }
+
+  async #compare(
+    account: Uint8Array,
+    known: PatientIdentity,
+    claim: PatientIdentity,
+  ): Promise<Omit<ClaimResult, 'isOwnerDead'>> {
+    const comparison = { ...compareIdentities(known, claim), wasKnown: !isEmptyIdentity(known) }
+    if (
+      claim.notes &&
+      !comparison.differing.includes('name') &&
+      differences(known, claim).includes('name')
+    )
+      comparison.differing.push('name')
+    const own = new Set(indexKeys(known))
+    const othersWith = async (keys: readonly string[]): Promise<Uint8Array[]> => {
+      const holders = await this.#holders(keys.filter((key) => !own.has(key)))
+      return distinctAccounts(holders.flat().filter((holder) => !equalBytes(holder, account)))
+    }
+    const owners = await othersWith([
+      ...identifierKeys({ ...claim, identifiers: identifying(claim) }),
+      ...termKeys(claim),
+    ])
+    // Many systems count patients from 1, so a resource id matters only if there is nothing else.
+    const isBareReference = isEmptyIdentity({ ...claim, sourceIds: [], linkedIds: [] })
+    if (!isBareReference) return { ...comparison, owners, namesakes: [] }
+    const namesakes = await othersWith(idKeys(claim))
+    return isEmptyIdentity(known)
+      ? { ...comparison, owners, namesakes }
+      : { ...comparison, owners: namesakes, namesakes: [] }
+  }
+
+  async #writeIdentity(
+    account: Uint8Array,
+    file: PatientFile,
+    identity: PatientIdentity,
+  ): Promise<void> {
+    const before = new Set(indexKeys(file.identity))
+    const after = new Set(indexKeys(identity))
+    const others = async (key: string): Promise<Uint8Array[]> =>
+      (await this.#listed(key)).filter((holder) => !equalBytes(holder, account))
+    // Together, so that they share one sync.
+    const added = [...after].filter((key) => !before.has(key))
+    await forEachBounded(added, KEYS_AT_ONCE, async (key) =>
+      this.#list(key, [...(await others(key)), account]),
+    )
+    await this.#write(account, file, { ...file, identity })
+    for (const key of before) if (!after.has(key)) await this.#list(key, await others(key))
+  }
+
+  async #write(account: Uint8Array, before: PatientFile, after: PatientFile): Promise<void> {
+    const bytes = encodeIdentityFile(after.identity)
+    if (equalBytes(bytes, encodeIdentityFile(before.identity))) return
+    await this.#beforeChange(account)
+    await this.#files.put(account, hasLabels(after) ? encodePatientFile(after) : bytes)
+  }
+
+  /** For each key, the accounts whose files really have it. */
+  async #holders(keys: readonly string[]): Promise<Uint8Array[][]> {
+    const keysByAccount = new Map<string, readonly string[]>()
+    const holders: Uint8Array[][] = []
+    for (const key of keys) {
+      const listed = distinctAccounts([
+        ...(await this.#listed(key)),
+        ...(await joinedHolders(this.#files, key)),
+      ])
+      for (const account of listed) {
+        if (keysByAccount.has(toHex(account))) continue
+        keysByAccount.set(toHex(account), indexKeys(await this.identity(account)))
+      }
+      holders.push(listed.filter((account) => keysByAccount.get(toHex(account))!.includes(key)))
+    }
+    return holders
+  }
+
+  async #listed(key: string): Promise<Uint8Array[]> {
+    const bytes = await this.#index.get(sha256(utf8Bytes(key)))
+    return bytes === undefined ? [] : decode(accountList, bytes)
+  }
+
+  async #list(key: string, accounts: readonly Uint8Array[]): Promise<void> {
+    const id = sha256(utf8Bytes(key))
+    if (accounts.length === 0) await this.#index.delete(id)
+    else await this.#index.put(id, encode(accountList, accounts.slice(0, HOLDERS_MAX)))
+  }
+}

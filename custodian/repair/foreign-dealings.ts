@@ -1,0 +1,125 @@
+/**
+ * Deals again over every dealing of this member that its custodian did not make. Such a dealing
+ * was signed with the operator key, and its shares may open nothing (contracts/charts/redealing.ts).
+ */
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import type { Client } from '../../client/create-client.ts'
+import { areKeysLost } from '../../contracts/charts/losses.ts'
+import { dealings, redealCounts, redeals } from '../../contracts/charts/tables.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import type { Changes } from '../../host/changes.ts'
+import { replaceFile } from '../../host/durable-file.ts'
+import { repeat } from '../../host/repeat.ts'
+import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { dealingHash } from '../../primitives/calls/charts.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import type { PackRepair } from './pack-repair.ts'
+
+const SCHEDULE = { firstMs: 0, intervalMs: 5_000, retryMs: 10_000 } as const
+
+export interface ForeignDealingsParts {
+  readonly client: Client
+  readonly repair: Pick<PackRepair, 'made' | 'dealOver' | 'hasKeysOfAny'>
+  readonly logger: Logger
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
+}
+
+export class ForeignDealings {
+  readonly #member: number
+  /** Holds how many `deal` calls of the member are checked. */
+  readonly #path: string
+  readonly #parts: ForeignDealingsParts
+  readonly #stop = new AbortController()
+  /** Whether the last pass stopped at a call that it must check again. */
+  #isBehind = false
+  #running: Promise<void> | undefined
+
+  constructor(options: { directory: string; member: number }, parts: ForeignDealingsParts) {
+    this.#member = options.member
+    this.#path = join(options.directory, 'dealings')
+    this.#parts = parts
+  }
+
+  start(): void {
+    const failure = "the institution's dealings could not be checked"
+    const { logger, changes } = this.#parts
+    const hasWorkLeft = (): boolean => this.#isBehind
+    const options = { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft }
+    this.#running ??= repeat(SCHEDULE, options, () => this.#pass())
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  async #pass(): Promise<void> {
+    const count = await this.#state().read((reader) => reader.get(redealCounts, this.#member) ?? 0)
+    const checked = await this.#load()
+    // A new folder got its keys from the present dealings, so those are sound.
+    if (checked === undefined) return this.#save(count)
+    for (let position = checked; position < count; position++) {
+      this.#isBehind = !(await this.#check(position))
+      if (this.#isBehind) return
+      await this.#save(position + 1)
+    }
+  }
+
+  /** False if a pack of this call has to be tried again. */
+  async #check(position: number): Promise<boolean> {
+    const { repair, logger } = this.#parts
+    const state = this.#state()
+    const listed = await state.read((reader) => reader.get(redeals, this.#member, position))
+    // Another node, which is behind, may have answered this time.
+    if (listed === undefined) return false
+    const others = listed.filter(({ dealing }) => !repair.made.has(toHex(dealing)))
+    const foreign = await state.read((reader) =>
+      others.flatMap(({ pack, dealing }) => {
+        const current = reader.get(dealings, pack)?.current
+        return current && equalBytes(dealingHash(current), dealing)
+          ? [{ pack, current, isGivenUp: areKeysLost(reader, pack) }]
+          : []
+      }),
+    )
+    // A thief can declare his own dealing lost, so that excuses it only if the keys are gone.
+    const isSuspect =
+      foreign.some(({ isGivenUp }) => !isGivenUp) ||
+      (foreign.length > 0 && (await repair.hasKeysOfAny(foreign.map(({ pack }) => pack))))
+    if (isSuspect) {
+      logger.error(
+        { packs: foreign.length },
+        'key shares were replaced without this custodian, which deals them again; the operator key may be stolen',
+      )
+    } else if (foreign.length > 0) {
+      logger.warn(
+        { packs: foreign.length },
+        'the loss of keys was accepted, and this custodian does not have them',
+      )
+    }
+    if (foreign.length > 0 && !(await repair.dealOver(foreign))) return false
+    for (const { dealing } of listed) repair.made.delete(toHex(dealing))
+    return true
+  }
+
+  #state(): ReturnType<typeof remoteState> {
+    return remoteState(this.#parts.client, 'final', { signal: this.#stop.signal })
+  }
+
+  /** Undefined in a new folder. A damaged file has every call checked again. */
+  async #load(): Promise<number | undefined> {
+    try {
+      const text = await readFile(this.#path, 'utf8')
+      return /^\d{1,10}\n$/.test(text) ? Number(text) : 0
+    } catch (error) {
+      if (errorCode(error) !== 'ENOENT') throw error
+      return undefined
+    }
+  }
+
+  #save(count: number): Promise<void> {
+    return replaceFile(this.#path, `${this.#path}.new`, utf8Bytes(`${count}\n`))
+  }
+}

@@ -1,0 +1,351 @@
+/** Deals fresh shares for the packs that the node lists as needing them (docs/operators/keys.md#key-shares-recovery-and-succession). */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { LRUCache } from 'lru-cache'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { bytesOf } from '../../client/hex.ts'
+import { dealKeys, findHolders } from '../../client/packs/deal-keys.ts'
+import type { Holders } from '../../client/packs/deal-keys.ts'
+import { withoutSignatures } from '../../contracts/charts/dealing.ts'
+import { remoteState } from '../../datasets/remote-state.ts'
+import type { Changes } from '../../host/changes.ts'
+import { repeat } from '../../host/repeat.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { CHART_LIMITS, dealingHash, signersOf } from '../../primitives/calls/charts.ts'
+import type { Dealing, SignedDealing } from '../../primitives/calls/charts.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { isRepairable } from '../../primitives/pack-health.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import type { RpcPackRepairs } from '../../primitives/rpc-types.ts'
+import { HOUR_MS } from '../../primitives/time.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import type { PackKeyStore } from '../keys/pack-key-store.ts'
+import { keysToDeal, type KeysToDeal } from '../keys/proven-keys.ts'
+import { RepairJournal } from './journal.ts'
+import {
+  packsToRepair,
+  progressOf,
+  type RepairProgress,
+} from '../../custodian-api/messages/repair-pace.ts'
+
+const POLL_MS = 2_000
+/** Packs that could not be repaired are tried again after a delay that doubles; ms. */
+const RETRY_MS = { first: 4_000, max: 300_000 } as const
+/** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
+const DEALINGS_PER_HOUR_MAX = 10
+/** Packs whose dealings are counted. Beyond so many, the rate is the tighter limit. */
+const COUNTED_MAX = 65_536
+const AT_ONCE = 4
+/** To pass over a pack counts as this part of a dealing. */
+const PASSING_COST = 0.05
+/** After so many seconds' worth of dealings, a pass starts over with all holders and failed packs. */
+const PASS_SECONDS = 300
+/** How often the node is asked how many packs are left; ms. */
+const COUNT_MS = 30_000
+/** A batch that has failed this often is divided, to find the packs that cannot be dealt. */
+const ATTEMPTS = 3
+/** The arguments of a transaction have 60 KiB. These are encoded sizes, at most. */
+const BYTES = { call: 56_000, dealing: 100, holder: 130 } as const
+
+type Repair = Omit<RpcPackRepairs['items'][number], 'subject'>
+
+/** What a pass knows about the holders. Each dealing corrects it. */
+interface PassHolders {
+  now: Holders
+  hasHandoff: boolean
+}
+
+export interface RepairParts {
+  readonly client: Client
+  readonly packs: Pick<PackKeyStore, 'getIntact'>
+  /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
+  readonly erasuresApplied: () => Promise<void>
+  readonly logger: Logger
+  /** Notified when the node may have something new. Without it, the node is polled. */
+  readonly changes?: Changes
+}
+
+export interface RepairOptions {
+  readonly directory: string
+  readonly member: number
+  readonly packsPerSecond: number
+}
+
+const TIME = {
+  nowMs: (): number => performance.now(),
+  sleep: (ms: number, signal: AbortSignal): Promise<void> => sleep(ms, undefined, { signal }),
+}
+
+/** The node lists the packs of one group together, in a stable order. */
+const groupOf = ({ number, threshold, holders, live }: Repair): string =>
+  JSON.stringify([number, threshold, holders, live])
+
+export class PackRepair {
+  readonly journal: RepairJournal
+  readonly #options: RepairOptions
+  readonly #parts: RepairParts
+  readonly #time: typeof TIME
+  readonly #stop = new AbortController()
+  readonly #dealt = {
+    since: 0,
+    voters: '',
+    counts: new LRUCache<string, number>({ max: COUNTED_MAX }),
+  }
+  /** The node's state after a pass that left packs unrepaired. */
+  #stuck: { readonly state: string; readonly until: number } | undefined
+  #retryMs: number = RETRY_MS.first
+  /** Group → how many of its packs lack keys. They are skipped until the list has been worked off. */
+  readonly #withoutKeys = new Map<string, number>()
+  /** The first pack of a batch → how often that has failed. */
+  readonly #failures = new LRUCache<string, number>({ max: 1_024 })
+  #left = { count: 0, atMs: -Infinity }
+  #restUntilMs = 0
+  /** Whether the node listed packs at the start of the last pass. */
+  #hadPacks = false
+  #running: Promise<void> | undefined
+
+  constructor(options: RepairOptions, parts: RepairParts, time = TIME) {
+    this.journal = new RepairJournal(options.directory)
+    this.#options = options
+    this.#parts = parts
+    this.#time = time
+  }
+
+  get made(): Set<string> {
+    return this.journal.made
+  }
+
+  get progress(): RepairProgress {
+    return progressOf(this.journal.pace(this.#time.nowMs()), this.#left.count)
+  }
+
+  start(): void {
+    const { logger, changes } = this.#parts
+    const failure = 'key shares could not be repaired'
+    const hasWorkLeft = (): boolean => this.#hadPacks || this.#stuck !== undefined
+    this.#running ??= repeat(
+      { firstMs: 0, intervalMs: POLL_MS, retryMs: POLL_MS },
+      { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft },
+      () => this.pass().catch(unlessBeforeUpgrade),
+    )
+  }
+
+  async stop(): Promise<void> {
+    this.#stop.abort()
+    await this.#running
+  }
+
+  /**
+   * Works through the node's list, which has the most endangered packs first, and loses each one
+   * that is repaired. When all is well, this is one small request.
+   */
+  async pass(): Promise<void> {
+    const { client, erasuresApplied, logger } = this.#parts
+    const { signal } = this.#stop
+    const isWaiting = this.#stuck !== undefined && this.#time.nowMs() < this.#stuck.until
+    const unless = isWaiting ? { unless: this.#stuck!.state } : {}
+    let page = await client.callSigned('custody_repairs', unless, { signal, retries: 0 })
+    const { state } = page
+    this.#hadPacks = page.items.length > 0
+    if (page.items.length === 0) return state === unless.unless ? undefined : this.#finish(state, 0)
+    await erasuresApplied()
+    const counts = { dealt: 0, left: 0 }
+    const holders = { now: await findHolders(client, { signal }), hasHandoff: true }
+    const toSkip = new Map(this.#withoutKeys)
+    const dealtMax = PASS_SECONDS * this.#options.packsPerSecond
+    // After a change of state the positions in the list mean nothing, so the next pass starts over.
+    while (page.items.length > 0 && page.state === state && counts.dealt < dealtMax) {
+      await this.#countLeft()
+      const end = page.items.findIndex((item) => toSkip.has(groupOf(item)))
+      if (end === 0) {
+        counts.left += toSkip.get(groupOf(page.items[0]!))!
+        toSkip.delete(groupOf(page.items[0]!))
+      } else await this.#workOn(end < 0 ? page.items : page.items.slice(0, end), holders, counts)
+      const next = { skip: counts.left, consistency: 'linearizable' } as const
+      page = await client.callSigned('custody_repairs', next, { signal })
+    }
+    if (counts.dealt > 0)
+      logger.info({ dealt: counts.dealt, left: this.#left.count }, 'key shares were dealt again')
+    const packs = [...this.#withoutKeys.values()].reduce((sum, count) => sum + count, 0)
+    if (packs > 0)
+      logger.warn(
+        { packs },
+        'packs cannot be repaired without their keys; run stele custody recover',
+      )
+    this.#stuck = undefined
+    if (page.items.length === 0 && page.state === state) await this.#finish(state, counts.left)
+  }
+
+  /** At the end of the list, of which `left` packs could not be repaired. */
+  async #finish(state: string, left: number): Promise<void> {
+    this.#withoutKeys.clear()
+    this.#left = { count: left, atMs: -Infinity }
+    this.#stuck = left > 0 ? { state, until: this.#time.nowMs() + this.#retryMs } : undefined
+    this.#retryMs = left > 0 ? Math.min(2 * this.#retryMs, RETRY_MS.max) : RETRY_MS.first
+    if (left > 0 || this.journal.dealt === 0) return
+    this.#failures.clear()
+    this.journal.dealt = 0
+    await this.#save(0)
+  }
+
+  async #countLeft(): Promise<void> {
+    if (this.#time.nowMs() < this.#left.atMs + COUNT_MS) return
+    const { signal } = this.#stop
+    // First, so that a count that fails does not fail the next pass too.
+    this.#left.atMs = this.#time.nowMs()
+    const status = await this.#parts.client.callSigned('custody_status', {}, { signal })
+    this.#left.count = packsToRepair(status, this.#options.member)
+  }
+
+  /** Stops after `POLL_MS`, because packs in greater danger may have appeared. */
+  async #workOn(
+    items: readonly Repair[],
+    holders: PassHolders,
+    counts: { dealt: number; left: number },
+  ): Promise<void> {
+    const size = Math.min(
+      this.#options.packsPerSecond,
+      CHART_LIMITS.dealingsPerCallMax,
+      Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * holders.now.voters.length)),
+    )
+    const untilMs = this.#time.nowMs() + POLL_MS
+    for (let at = 0; at < items.length && this.#time.nowMs() < untilMs; at += size) {
+      const batch = items.slice(at, at + size)
+      const dealt = await this.#attempt(batch, holders)
+      counts.dealt += dealt
+      counts.left += batch.length - dealt
+      this.#left.count = Math.max(0, this.#left.count - dealt)
+    }
+  }
+
+  /** One pack can fail the whole transaction, so a batch that fails is tried in halves. */
+  async #attempt(batch: readonly Repair[], holders: PassHolders): Promise<number> {
+    try {
+      const { dealt, withoutKeys } = await this.#repair(batch, holders)
+      for (const group of withoutKeys.map(groupOf))
+        this.#withoutKeys.set(group, (this.#withoutKeys.get(group) ?? 0) + 1)
+      return dealt
+    } catch (error) {
+      if (!(error instanceof SteleError) || this.#stop.signal.aborted) throw error
+      // The first failures end the pass: the holders or the list may just be out of date.
+      const { pack } = batch[0]!
+      const failures = (this.#failures.get(pack) ?? 0) + 1
+      this.#failures.set(pack, failures)
+      if (failures < ATTEMPTS) throw error
+      if (batch.length === 1) {
+        this.#parts.logger.warn({ pack, error }, 'a pack could not be dealt again')
+        return 0
+      }
+      const [first, second] = [batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1)]
+      this.#failures.set(second[0]!.pack, failures)
+      return (await this.#attempt(first, holders)) + (await this.#attempt(second, holders))
+    }
+  }
+
+  /** Waits for the turn of so many packs, and returns when that began. Idle time is not saved up. */
+  async #takeTurn(packs: number): Promise<number> {
+    const nowMs = this.#time.nowMs()
+    const fromMs = Math.max(nowMs, this.#restUntilMs)
+    this.#restUntilMs = fromMs + (1_000 * packs) / this.#options.packsPerSecond
+    if (fromMs > nowMs) await this.#time.sleep(fromMs - nowMs, this.#stop.signal)
+    return fromMs
+  }
+
+  /** A full disk must not stop a repair. */
+  #save(sending: number): Promise<void> {
+    return this.journal
+      .save(sending)
+      .catch((error: unknown) =>
+        this.#parts.logger.warn({ error }, 'the progress of the repair was not saved'),
+      )
+  }
+
+  /** Whether the folder has all the keys of at least one of these packs. */
+  async hasKeysOfAny(packs: readonly Uint8Array[]): Promise<boolean> {
+    const found = await this.#keysOf(packs.map((pack) => ({ pack: toHex(pack) })))
+    return found.some((keys) => typeof keys !== 'string')
+  }
+
+  /** Replaces dealings whose shares are not trusted. False if a pack has to be tried again. */
+  async dealOver(packs: readonly { pack: Uint8Array; current: Dealing }[]): Promise<boolean> {
+    const { client, erasuresApplied } = this.#parts
+    await erasuresApplied()
+    const holders = {
+      now: await findHolders(client, { signal: this.#stop.signal }),
+      hasHandoff: true,
+    }
+    let isDone = true
+    for (const { pack, current } of packs) {
+      const { number, threshold } = current
+      const item = { pack: toHex(pack), number, threshold, holders: [], live: [] }
+      // Without its keys, which an erasure may have destroyed, trying again does not help.
+      if (typeof (await this.#keysOf([item]))[0] === 'string') continue
+      if ((await this.#repair([item], holders)).dealt === 0) isDone = false
+    }
+    return isDone
+  }
+
+  /** Deals what it can of the batch in one transaction. */
+  async #repair(batch: readonly Repair[], holders: PassHolders) {
+    const { client } = this.#parts
+    const { signal } = this.#stop
+    const voters = client.chain.members.voters.map(({ node }) => node)
+    const helps = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
+      isRepairable(item, {
+        voters,
+        answering: nodes.map(({ node }) => node),
+        hasHandoff: holders.hasHandoff,
+      })
+    const due = batch.filter(
+      (item) => helps(item, holders.now.nodes) && this.#countOf(item.pack) < DEALINGS_PER_HOUR_MAX,
+    )
+    const found = await this.#keysOf(due)
+    const withoutKeys = due.filter((_, i) => found[i] === 'missing')
+    const ready = found.filter((keys) => typeof keys !== 'string').length
+    const fromMs = await this.#takeTurn(ready + (batch.length - ready) * PASSING_COST)
+    const dealings: { pack: Uint8Array; dealing: SignedDealing }[] = []
+    await forEachBounded([...due.entries()], AT_ONCE, async ([i, item]) => {
+      const keys = found[i]!
+      if (typeof keys === 'string' || !helps(item, holders.now.nodes)) return
+      const dealing = await dealKeys(client, keys, item.number + 1, holders.now, { signal })
+      if (dealing.holders.length < voters.length) holders.hasHandoff = false
+      // A holder that did not store these shares is not waited for in the rest of the pass.
+      const stored = new Set(signersOf(dealing).map(({ node }) => node))
+      holders.now = {
+        ...holders.now,
+        nodes: holders.now.nodes.filter(({ node }) => stored.has(node)),
+      }
+      if (helps(item, signersOf(dealing))) dealings.push({ pack: keys.pack, dealing })
+    })
+    if (dealings.length === 0) return { dealt: 0, withoutKeys }
+    for (const { dealing } of dealings)
+      this.made.add(toHex(dealingHash(withoutSignatures(dealing))))
+    await this.#save(dealings.length)
+    const call = { contract: 'charts', call: 'deal', args: { dealings } } as const
+    await sendAndWait(client, call, { signal, until: 'committed' })
+    for (const { pack } of dealings)
+      this.#dealt.counts.set(toHex(pack), this.#countOf(toHex(pack)) + 1)
+    this.journal.count(dealings.length, fromMs, Math.max(this.#time.nowMs(), this.#restUntilMs))
+    return { dealt: dealings.length, withoutKeys }
+  }
+
+  #keysOf(items: readonly Pick<Repair, 'pack'>[]): Promise<KeysToDeal[]> {
+    const { client, packs } = this.#parts
+    const state = remoteState(client, 'rising', { signal: this.#stop.signal })
+    const ids = items.map(({ pack }) => bytesOf('pack', pack, 32))
+    return keysToDeal(state, packs, ids)
+  }
+
+  /** The counts start again after a change of voters, which no single holder can cause. */
+  #countOf(pack: string): number {
+    const { members } = this.#parts.client.chain
+    const voters = members.voters.map(({ attestationKey }) => toHex(attestationKey)).join()
+    if (this.#time.nowMs() - this.#dealt.since > HOUR_MS || voters !== this.#dealt.voters) {
+      this.#dealt.voters = voters
+      this.#dealt.since = this.#time.nowMs()
+      this.#dealt.counts.clear()
+    }
+    return this.#dealt.counts.get(pack) ?? 0
+  }
+}

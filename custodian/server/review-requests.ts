@@ -1,0 +1,96 @@
+/** The requests on the custodian's socket that concern identity reviews and checks. */
+import { toHex } from '../../primitives/bytes.ts'
+import { fixedBytes, optional, struct, variant } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
+import {
+  accountIds,
+  doubt,
+  identityCheck,
+  review,
+  reviewDecision,
+  reviewId,
+  reviewList,
+} from '../patients/review-store.ts'
+
+const id = fixedBytes(32)
+
+export const reviewRequest = variant({
+  open: doubt,
+  list: struct({}),
+  decide: struct({ id: reviewId, status: reviewDecision }),
+  check: struct({ account: id }),
+  keepCheck: struct({ account: id, check: identityCheck }),
+  claimant: struct({ claim: id }),
+  /** The living patients with an identifier that was not looked up elsewhere. */
+  unchecked: struct({}),
+})
+export type ReviewRequest = Infer<typeof reviewRequest>
+
+/** Each request has the answer of the same name. */
+export const reviewAnswer = variant({
+  open: review,
+  list: reviewList,
+  decide: optional(review),
+  check: identityCheck,
+  keepCheck: struct({}),
+  claimant: optional(id),
+  unchecked: accountIds,
+})
+export type ReviewAnswer = Infer<typeof reviewAnswer>
+
+export type RequestOf<Kind> = Extract<ReviewRequest, { kind: Kind }>['value']
+export type AnswerOf<Kind> = Extract<ReviewAnswer, { kind: Kind }>['value']
+
+export async function answerReviewRequest(
+  keys: CustodianKeys,
+  logger: Logger,
+  { kind, value }: ReviewRequest,
+): Promise<ReviewAnswer> {
+  const { reviews } = keys
+  switch (kind) {
+    case 'open': {
+      if (value.account !== null) await keys.requireNotErased(value.account)
+      return { kind, value: await reviews.open(value, Date.now()) }
+    }
+    case 'list':
+      return { kind, value: await reviews.list() }
+    case 'decide': {
+      const decided = await reviews.decide(value.id, value.status, Date.now())
+      if (decided !== undefined) {
+        const fields = { review: toHex(value.id), reason: decided.reason, status: value.status }
+        logger.warn(fields, 'the operator decided an identity review')
+      }
+      return { kind, value: decided ?? null }
+    }
+    case 'check':
+      return { kind, value: await reviews.check(value.account) }
+    case 'keepCheck':
+      await keys.requireNotErased(value.account)
+      await reviews.keepCheck(value.account, value.check)
+      await keys.patients.unchecked.flag(value.account)
+      await isChecked(keys, value.account)
+      return { kind, value: {} }
+    case 'claimant':
+      return { kind, value: (await reviews.claimant(value.claim)) ?? null }
+    case 'unchecked':
+      return { kind, value: await uncheckedAccounts(keys) }
+  }
+}
+
+function isChecked({ patients, reviews }: CustodianKeys, account: Uint8Array): Promise<boolean> {
+  return patients.unchecked.unflagIf(account, async () => {
+    const identity = await patients.identity(account)
+    const { terms } = await reviews.check(account)
+    return identity.deceased || identityTerms(identity).every((term) => terms.includes(term))
+  })
+}
+
+async function uncheckedAccounts(keys: CustodianKeys): Promise<Uint8Array[]> {
+  const accounts: Uint8Array[] = []
+  for await (const { id } of keys.patients.unchecked.flagged())
+    if (!(await isChecked(keys, id)) && (await keys.tagKey(id)) !== undefined) accounts.push(id)
+  return accounts
+}

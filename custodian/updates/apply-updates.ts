@@ -1,0 +1,134 @@
+/** Applies one patient's conversions in order, and starts again if another writer comes between. */
+import { setImmediate } from 'node:timers/promises'
+import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
+import type { Labeller } from '../../interop/labels/labeller.ts'
+import { registeredMs } from '../../interop/updates/patient.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { withAnswers } from '../../institution/core/answers.ts'
+import { collectable, collectionRule } from '../../institution/writes/collection.ts'
+import { requireTagKey } from '../../institution/enrolment/identity-check.ts'
+import type { ImportRun } from '../../institution/writes/import-run.ts'
+import { otherAccounts } from '../../institution/charts/merged-charts.ts'
+import { Overtaken } from '../../institution/writes/pack-import.ts'
+import { IMPORT_DEFAULTS, retry } from '../../institution/core/retry.ts'
+import { readStoredChart } from '../../institution/charts/stored-chart.ts'
+import { draftOrCount } from './resends.ts'
+import { keepBody, pending } from './bodies.ts'
+import { CurrentChart } from '../../institution/charts/current-chart.ts'
+import type { Drafted } from './drafts.ts'
+import type { SentConversion } from '../../institution/updates/messages.ts'
+import { WorkingView, type Draft } from './working-view.ts'
+
+export interface Update {
+  readonly run: ImportRun
+  readonly subject: Uint8Array
+  readonly labeller: Labeller
+}
+
+/** Returns the names of the new versions, and the rules' warnings, which name only types. */
+export async function applyConversions(update: Update, conversions: readonly SentConversion[]) {
+  const drafted = await applyUpdates(update, conversions, draftOrCount(update.run))
+  return {
+    names: drafted.flatMap(({ changed }) => changed.map(({ draft }) => draft.name)),
+    warnings: drafted.flatMap(({ warnings }) => warnings),
+  }
+}
+
+/** Whether registration has stated this field of the Patient since then. */
+export async function isOutdated(
+  { run, subject }: Update,
+  { field, atMs }: { readonly field: string; readonly atMs: number },
+): Promise<boolean> {
+  const { chart } = await openChart(run, subject)
+  const [patient] = await chart.read(chart.ofType('Patient'))
+  return atMs < registeredMs(patient?.resource, field)
+}
+
+/** Returns what became of the inputs that were no resends. */
+export function applyUpdates<Input>(
+  { run, subject, labeller }: Update,
+  inputs: readonly Input[],
+  draftOf: (input: Input, view: WorkingView, labeller: Labeller) => Promise<Drafted | undefined>,
+): Promise<Drafted[]> {
+  return untilStored(run, async () => {
+    const parts = withAnswers(run.parts)
+    // Storing will need the rule.
+    const [first] = await Promise.all([
+      openChart(run, subject, parts),
+      collectionRule(parts, subject),
+    ])
+    const homes = [first]
+    const others = await otherAccounts(parts, subject)
+    for (const other of others) homes.push(await openChart(run, other, parts))
+    const view = new WorkingView(homes.map(({ chart }) => chart))
+    const drafted: Drafted[] = []
+    for (const input of inputs) {
+      // The custodian's other work must not wait for a whole batch.
+      await setImmediate()
+      const each = await draftOf(input, view, labeller)
+      if (each !== undefined) drafted.push(each)
+    }
+    const resolve = resolverOf(drafted.flatMap(({ planned }) => planned))
+    // An original also holds what changes no record, which storing would never look at.
+    const forbidden = new Set<Draft>()
+    for (const { planned, changed } of drafted) {
+      const options = { format: 2, resolve } as const
+      const allowed = new Set(await collectable(parts, view.home.scope, planned, options))
+      for (const [at, { draft }] of changed.entries())
+        if (draft.resourceType === 'DocumentReference' && !allowed.has(planned[at]!))
+          forbidden.add(draft)
+    }
+    const changed = drafted
+      .flatMap((each) => each.changed)
+      .filter(({ draft }) => !forbidden.has(draft))
+    // The originals go last, because they make a second delivery a resend.
+    homes.sort((a, b) => Number(a.chart === view.home) - Number(b.chart === view.home))
+    for (const { chart, route } of homes) {
+      const own = changed.filter((each) => each.chart === chart).map(({ draft }) => draft)
+      const newestFirst = [...groupBy(own, ({ name }) => name).values()].flatMap((versions) =>
+        versions.reverse(),
+      )
+      // Even with nothing to store, it finishes a relabelling that a crash cut short.
+      await run.storePacks(route, newestFirst, {
+        parts,
+        sharesLater: true,
+        atRevision: chart.stored.log.head.revision,
+        resolve: (reference) => resolve(reference) ?? chart.authorOf(reference),
+        onStored(resource, stored) {
+          if (resource.resourceType === 'DocumentReference') return
+          const text = Buffer.from(resource.bytes).toString()
+          keepBody(route.subject, stored, { text, fullUrl: fullUrlOf(resource) })
+        },
+      })
+    }
+    run.refused += forbidden.size
+    await run.shareLabels([subject, ...others])
+    return drafted
+  })
+}
+
+/** Repeats an attempt that another writer has overtaken. */
+export async function untilStored<T extends object | boolean>(
+  { parts: { client } }: ImportRun,
+  attempt: () => Promise<T>,
+): Promise<T> {
+  for (let deadline = Infinity; client.nowMs() < deadline;) {
+    const result = await attempt().catch(Overtaken.only)
+    if (result !== undefined) return result
+    deadline = Math.min(deadline, client.nowMs() + IMPORT_DEFAULTS.patienceMs)
+  }
+  throw pending('other writers keep changing the chart')
+}
+
+export async function openChart(
+  run: ImportRun,
+  subject: Uint8Array,
+  parts = withAnswers(run.parts),
+) {
+  const stored = await readStoredChart(parts, subject)
+  const route = {
+    subject,
+    tagKey: await retry(parts.client, () => requireTagKey(parts.door, subject)),
+  }
+  return { parts, route, chart: new CurrentChart(parts, stored, run.scopeOf(route)) }
+}

@@ -1,0 +1,105 @@
+/** Opens stored resources with the custodian's keys, and keeps those last read or written in memory. */
+import { LRUCache } from 'lru-cache'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { readEntries, type ReadParts } from '../keys/read-entries.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import {
+  flagsOf,
+  placeNumberOf,
+  recordIdOf,
+  type ChartEntry,
+} from '../../primitives/calls/chart-log.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { StoredRecord } from '../../institution/writes/record-import.ts'
+import { retry } from '../../institution/core/retry.ts'
+
+export interface Body {
+  readonly text: string
+  readonly fullUrl: string | undefined
+}
+
+/** Only the custodian has `packs`. */
+export type BodyParts = Pick<ReadParts, 'client'> & Partial<Pick<ReadParts, 'packs'>>
+
+type Version = Omit<StoredRecord, 'height'>
+
+/** The time limit is how long an erased resource can stay in memory, unused. */
+const cache = new LRUCache<string, Body>({
+  maxSize: 32 * 1024 * 1024,
+  sizeCalculation: ({ text }) => text.length + 512,
+  ttl: 5 * 60_000,
+  ttlAutopurge: true,
+})
+
+/** A ledger that was recovered may give a version's number to other content. */
+const keyOf = (subject: Uint8Array, { record, version, transaction }: Version): string =>
+  `${toHex(subject)} ${toHex(transaction)} ${toHex(record)} ${version}`
+
+export const keepBody = (subject: Uint8Array, version: Version, body: Body): void =>
+  void cache.set(keyOf(subject, version), body)
+
+/**
+ * Leaves out what is closed, what is no resource, what is lost, and what has no key here.
+ * Throws `IMPORT_UPDATE_PENDING` if a pack is out of reach: a merge without it would lose data.
+ */
+export async function readBodies(
+  { client, packs }: BodyParts,
+  { chart, rows, lost }: ChartLog,
+  entries: readonly ChartEntry[],
+): Promise<Map<ChartEntry, Body>> {
+  const versionOf = (entry: ChartEntry): Version => ({
+    record: recordIdOf(chart, entry),
+    version: entry.version,
+    transaction: rows[entry.position]!.transaction,
+  })
+  const isLost = (entry: ChartEntry): boolean => lost?.has(placeNumberOf(entry)) === true
+  const bodies = new Map<ChartEntry, Body>()
+  const missing = new Set<ChartEntry>()
+  for (const entry of entries) {
+    if (entry.state !== 'live' || isInternal(flagsOf(entry))) continue
+    // A copy in memory would make a lost record look stored.
+    if (isLost(entry)) cache.delete(keyOf(chart.subject, versionOf(entry)))
+    const body = cache.get(keyOf(chart.subject, versionOf(entry)), { updateAgeOnGet: true })
+    if (body === undefined) missing.add(entry)
+    else bodies.set(entry, body)
+  }
+  if (packs === undefined || missing.size === 0) return bodies
+  // The log is the node's word, and could pass another patient's pack off as this one's.
+  const getIntact = async (pack: Uint8Array) => {
+    const keys = await packs.getIntact(pack)
+    return keys && equalBytes(keys.subject, chart.subject) ? keys : undefined
+  }
+  await retry(client, async () => {
+    const parts = { client, packs: { getIntact }, signal: new AbortController().signal }
+    for await (const { entry, descriptor, bytes } of readEntries(parts, [...missing])) {
+      missing.delete(entry)
+      const text = bytes?.[0] === 0x7b ? Buffer.from(bytes).toString() : ''
+      if (!text.includes('"resourceType"')) continue
+      bodies.set(entry, { text, fullUrl: descriptor.fullUrl })
+      keepBody(chart.subject, versionOf(entry), bodies.get(entry)!)
+    }
+  })
+  const unread = [...missing].filter((entry) => !isLost(entry))
+  for (const [{ pack }, list] of groupBy(unread, (entry) => entry.pack)) {
+    const held = new Set((await packs.getIntact(pack))?.entries.map(({ slot }) => slot))
+    if (list.some(({ slot }) => held.has(slot)) || (await awaitsNodes(client, pack)))
+      throw pending('a record is out of reach')
+  }
+  return bodies
+}
+
+/** Whether a pack opens only with nodes that are away. A node of an earlier release cannot tell. */
+async function awaitsNodes(client: BodyParts['client'], pack: Uint8Array): Promise<boolean> {
+  const found = await client
+    .callSigned('custody_damage', { pack: toHex(pack) })
+    .catch(unlessBeforeUpgrade)
+  return found?.items.some(({ awaited }) => awaited.length > 0) === true
+}
+
+export function pending(reason: string): SteleError {
+  const message = `the update was not applied, because ${reason}; try again`
+  return new SteleError({ code: 'IMPORT_UPDATE_PENDING', message, retryable: true })
+}

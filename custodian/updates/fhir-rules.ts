@@ -1,0 +1,120 @@
+/** The update rules for input in FHIR, which otherwise replaces a resource as a whole. */
+import { isDeepStrictEqual } from 'node:util'
+import { asObject } from '../../interop/fhir/json.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { identifiersOf, searchName } from '../../interop/fhir/search.ts'
+import { packLevel } from '../../interop/fhir/spread.ts'
+import { mergePatient } from '../../interop/updates/patient.ts'
+import { isStale } from '../../interop/updates/versions.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { Overtaken } from '../../institution/writes/pack-import.ts'
+import { instanceOf } from '../../institution/charts/resource-entry.ts'
+import { findBar } from '../../institution/charts/version-rules.ts'
+import { openChart, untilStored, type Update } from './apply-updates.ts'
+import {
+  atLeast,
+  jsonOf,
+  keyTagsOf,
+  type CurrentChart,
+} from '../../institution/charts/current-chart.ts'
+import type { Draft } from './working-view.ts'
+
+/** For each result, whether it would replace a newer one. */
+export async function findLate(
+  { run, subject }: Update,
+  results: readonly Readonly<Record<'record' | 'bytes', Uint8Array>>[],
+): Promise<boolean[]> {
+  const { chart } = await openChart(run, subject)
+  const found = await chart.read(
+    results.flatMap(({ record }) => chart.stored.byId(record).packed.slice(-1)),
+  )
+  const current = new Map(found.map(({ record, resource }) => [toHex(record), resource]))
+  return results.map((each) => {
+    const stored = current.get(toHex(each.record))
+    return stored !== undefined && isStale(jsonOf(each), stored)
+  })
+}
+
+/** Stores the resources of a FHIR request, with its Patient merged into the stored one. False if overtaken. */
+export async function storeJoined(
+  { run, subject }: Update,
+  sent: readonly Draft[],
+): Promise<boolean> {
+  const { parts, route, chart } = await openChart(run, subject)
+  const resources = await Promise.all(sent.map((each) => written(chart, each)))
+  return (
+    (await run.storePacks(route, resources, { parts }).then(() => true, Overtaken.only)) ?? false
+  )
+}
+
+/** It keeps the digest of what was sent: whether it makes a version must not tell what is stored. */
+async function written(chart: CurrentChart, sent: Draft): Promise<Draft> {
+  if (sent.joins === undefined) return sent
+  const [current] = await chart.read(chart.stored.find(chart.scope, sent).packed.slice(-1))
+  if (current?.resource['resourceType'] !== 'Patient') return sent
+  const incoming = jsonOf(sent)
+  const merged = mergePatient(current.resource, incoming, { fhir: sent.joins })
+  const { versionId: _version, ...meta } = asObject(merged['meta']) ?? {}
+  const { lastUpdated } = asObject(incoming['meta']) ?? {}
+  const patient = { ...merged, id: incoming['id'], meta: { ...meta, lastUpdated } }
+  if (isDeepStrictEqual(patient, incoming)) return sent
+  return {
+    ...atLeast(sent, chart.levelOf(current.entry)),
+    bytes: Buffer.from(JSON.stringify(patient)),
+  }
+}
+
+/** Merges a file's Patient into the stored one. False if the importer is to store it as it is. */
+export function joinPatient({ run, subject }: Update, sent: PlannedResource): Promise<boolean> {
+  return untilStored(run, async () => {
+    const { parts, route, chart } = await openChart(run, subject)
+    const patient = await joined(chart, sent, parts.client.nowMs())
+    if (patient === sent) return false
+    const atRevision = chart.stored.log.head.revision
+    if (patient === undefined) run.options.onAccount?.(subject, [sent])
+    else await run.storePacks(route, [patient], { parts, atRevision })
+    return true
+  })
+}
+
+/** The Patient as it was sent, unless the chart would lose something. Undefined if it is no news. */
+async function joined(
+  chart: CurrentChart,
+  sent: PlannedResource,
+  nowMs: number,
+): Promise<Draft | undefined> {
+  const { stored, scope } = chart
+  const [place, incoming] = [stored.find(scope, sent), jsonOf(sent)]
+  const [current] = await chart.read(chart.ofType('Patient'))
+  if (current === undefined) return sent
+  const numbersOf = (patient: Resource): string[] =>
+    identifiersOf(patient['identifier']).map((each) => searchName('Patient', each))
+  const isOwn = equalBytes(place.record, current.record)
+  const loses =
+    chart.isMerged(current.entry) ||
+    numbersOf(current.resource).some((each) => !numbersOf(incoming).includes(each)) ||
+    (!isOwn && Object.keys(current.resource).some((key) => !(key in incoming || key === 'meta')))
+  const { live, closed } = stored.compare(scope, place, sent)
+  if (!loses || (await findBar(sent, closed, nowMs))) return sent
+  const floor = chart.levelOf(current.entry)
+  const isStricter = (packLevel(sent) | floor) !== floor
+  let isOld = (sent.changedMs ?? Infinity) < ((await live.at(-1)?.findKeys())?.changedMs ?? 0)
+  for (const each of [...live, ...stored.compare(scope, stored.byId(current.record), sent).live])
+    isOld ||= await each.isSame()
+  const merged = isOld
+    ? current.resource
+    : mergePatient(current.resource, incoming, { fhir: isOwn ? 'update' : 'create' })
+  if (merged === current.resource && !isStricter) return undefined
+  const { former: _former, ...raised } = atLeast(sent, floor)
+  const id = String(current.resource['id'] ?? toHex(scope.subject))
+  return {
+    ...raised,
+    id,
+    reference: current.fullUrl ?? `Patient/${id}`,
+    name: `Patient/${toHex(current.record)}`,
+    bytes: Buffer.from(JSON.stringify({ ...merged, id })),
+    moreTags: [...keyTagsOf(merged), instanceOf(`Patient/${sent.id ?? id}`)],
+    isChange: true,
+  }
+}

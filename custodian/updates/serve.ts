@@ -1,0 +1,86 @@
+/** The custodian's side of an update: all that reads stored resources, and all that it tells. */
+import { LRUCache } from 'lru-cache'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { packLevel } from '../../interop/fhir/spread.ts'
+import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
+import { invariant } from '../../primitives/assert.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import { verify } from '../../primitives/signature.ts'
+import { ImportRun } from '../../institution/writes/import-run.ts'
+import { applyMessage } from './apply-message.ts'
+import { applyConversions, isOutdated, type Update } from './apply-updates.ts'
+import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
+import {
+  decodeMessage,
+  encodeMessage,
+  passBytes,
+  UNKNOWN_LABELLER,
+} from '../../institution/updates/messages.ts'
+import type { Outline, UpdateRequest, UpdateResponse } from '../../institution/updates/messages.ts'
+import { settle } from './settle.ts'
+
+/** What they return goes to the writer. */
+export type Operations = typeof OPERATIONS
+const OPERATIONS = {
+  applyMessage,
+  applyConversions,
+  findLate,
+  joinPatient,
+  storeJoined,
+  settle,
+  isOutdated,
+}
+
+const labellers = new LRUCache<string, Labeller>({ max: 8 })
+
+export async function serveUpdate(
+  parts: ImportRun['parts'],
+  subject: Uint8Array,
+  request: Uint8Array,
+): Promise<Uint8Array> {
+  const asked = decodeMessage(request) as UpdateRequest
+  const { pass, operation, input, source, by, indexSoon } = asked
+  const { publicKey } = parts.client.signer().signer
+  if (!(pass instanceof Uint8Array) || !verify(publicKey, passBytes(subject), pass)) {
+    const message = 'the writer and the custodian have different operator keys'
+    throw new SteleError({ code: 'CUSTODIAN_NOT_OPERATOR', message })
+  }
+  invariant(Object.hasOwn(OPERATIONS, operation), 'the custodian knows the operation')
+  const labeller = labellerOf(asked)
+  if (labeller === undefined) return encodeMessage(UNKNOWN_LABELLER)
+  const offered: Outline[] = []
+  const stored: UpdateResponse['stored'][number][] = []
+  const run = new ImportRun(parts, {
+    source,
+    by,
+    indexSoon,
+    onAccount: (account, all) => all.forEach((each) => offered.push(outline(account, each))),
+    onStored: (account, resource, version) => stored.push([outline(account, resource), version]),
+  })
+  const update: Update = { run, subject, labeller }
+  const outcome = await OPERATIONS[operation as keyof Operations](update, input as never).then(
+    (result) => ({ result }),
+    (error: unknown) => {
+      // Only our own errors are known to quote nothing.
+      if (!(error instanceof SteleError)) throw error
+      const { code, message, details, retryable } = error
+      return { error: { code, message, details, retryable } }
+    },
+  )
+  const { stillOpen, skipped, placed, relabelled, refused } = run
+  const counts = { stillOpen, skipped, placed, relabelled, refused }
+  return encodeMessage({ ...counts, offered, stored, ...outcome } satisfies UpdateResponse)
+}
+
+function outline(subject: Uint8Array, resource: PlannedResource): Outline {
+  const { name, resourceType } = resource
+  return { subject, name, resourceType, level: packLevel(resource) }
+}
+
+function labellerOf({ labeller: given }: UpdateRequest): Labeller | undefined {
+  if (typeof given === 'string') return labellers.get(given)
+  const labeller = createLabeller(given)
+  labellers.set(sha256Hex(encodeMessage(given)), labeller)
+  return labeller
+}

@@ -1,0 +1,67 @@
+/** Carries what was written in FHIR over to the other records of the chart, such as a cancellation. */
+import type { Naming } from '../../interop/fhir/names.ts'
+import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { settleWritten } from '../../interop/updates/written.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { applyUpdates, type Update } from './apply-updates.ts'
+import { atLeast, keyTagsOf } from '../../institution/charts/current-chart.ts'
+import { plan, type Drafted } from './drafts.ts'
+import { linkDrafts } from './link-drafts.ts'
+import { nameOf, type WorkingView } from './working-view.ts'
+
+export interface Written {
+  /** The stored resources that may affect others. */
+  readonly causes: readonly Naming[]
+  /** These came with them. They keep their digests, so that the same input again makes no version. */
+  readonly together: readonly Naming[]
+  /** The types that the writer may change. Default: all. */
+  readonly mayChange: readonly string[] | undefined
+}
+
+export async function settle(update: Update, written: Written): Promise<void> {
+  await applyUpdates(update, [written], draftEffects)
+}
+
+async function draftEffects(
+  { causes, together, mayChange }: Written,
+  view: WorkingView,
+  labeller: Labeller,
+): Promise<Drafted | undefined> {
+  const { stored, scope } = view.charts[0]!
+  const current = await view.open(
+    causes.flatMap((each) => stored.find(scope, each).packed.slice(-1)),
+  )
+  const { resources: all, warnings } = await settleWritten(current, view)
+  const resources = all.filter((each) => mayChange?.includes(String(each['resourceType'])) ?? true)
+  if (resources.length === 0) return undefined
+
+  const [patient = { resourceType: 'Patient', id: toHex(scope.subject) }] =
+    await view.all('Patient')
+  const referenceOf = (each: Resource): string =>
+    view.known.get(nameOf(each))?.fullUrl ?? nameOf(each)
+  const planned = plan(
+    [...resources, patient],
+    referenceOf,
+    referenceOf(patient),
+    forSentText(labeller, []),
+  )
+  const digests = new Map(
+    together.map((each) => [toHex(stored.find(scope, each).record), each.digest]),
+  )
+  const changed = resources.map((resource, at) => {
+    const known = view.known.get(nameOf(resource))!
+    const [{ former: _former, ...own }, record] = [planned[at]!, toHex(known.record!)]
+    const draft = {
+      ...atLeast(own, known.chart.levelOf(known.entry!)),
+      name: `${own.resourceType}/${record}`,
+      digest: digests.get(record) ?? own.digest,
+      ...(known.chart.isMerged(known.entry!) && { moreTags: keyTagsOf(resource) }),
+      isCurrent: true,
+      isChange: true,
+    }
+    return { ...known, resource, draft }
+  })
+  linkDrafts(changed, planned, view)
+  return { changed, planned, fresh: [], warnings }
+}

@@ -1,0 +1,63 @@
+/** Runs updates in the custodian's process, because they read stored records. */
+import type { Client } from '../../client/create-client.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import type { ReadParts } from '../keys/read-entries.ts'
+import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+
+export interface UpdateParts extends Pick<ReadParts, 'packs'> {
+  readonly client: Client
+  readonly door: CustodianDoorClient
+  readonly member: number
+}
+
+/** The importer's code, which lies above this folder. Its response holds no stored content. */
+export type ServeUpdate = (
+  parts: UpdateParts,
+  subject: Uint8Array,
+  request: Uint8Array,
+) => Promise<Uint8Array>
+
+/** Callers take this code for a custodian that is not running, and try again. */
+const stopping = (): SteleError =>
+  new SteleError({ code: 'CUSTODIAN_CATCHING_UP', message: 'the custodian is stopping' })
+
+export class Updates {
+  readonly #parts: UpdateParts
+  readonly #serve: ServeUpdate
+  readonly #locks = new KeyedLock()
+  readonly #running = new Set<(error: unknown) => void>()
+  #isStopped = false
+
+  constructor(parts: UpdateParts, serve: ServeUpdate) {
+    this.#parts = parts
+    this.#serve = serve
+  }
+
+  /** The updates of one account take turns, so a repeated request waits for the first. */
+  run(subject: Uint8Array, request: Uint8Array): Promise<Uint8Array> {
+    return new Promise((resolve, reject) => {
+      this.requireRunning()
+      this.#running.add(reject)
+      void this.#locks
+        .run(toHex(subject), () => this.#serve(this.#parts, subject, request))
+        .then(resolve, reject)
+        .finally(() => this.#running.delete(reject))
+    })
+  }
+
+  requireRunning(): void {
+    if (this.#isStopped) throw stopping()
+  }
+
+  start(): void {
+    this.#isStopped = false
+  }
+
+  /** It does not wait: an update may be waiting for a node, and is safe to repeat. */
+  stop(): void {
+    this.#isStopped = true
+    for (const reject of this.#running) reject(stopping())
+  }
+}

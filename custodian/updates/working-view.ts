@@ -1,0 +1,118 @@
+/** One patient's accounts as the update rules see them, with the changes that are not stored yet. */
+import { keysOf, stillHasKey } from '../../interop/updates/keys.ts'
+import type { ChartView, Resource } from '../../interop/updates/view.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { WrittenResource } from '../../institution/writes/pack-import.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { Current, CurrentChart } from '../../institution/charts/current-chart.ts'
+
+export type Draft = PlannedResource & WrittenResource
+
+/** A record as it is stored, as it is about to be, or both. */
+export interface Known extends Partial<Current> {
+  readonly chart: CurrentChart
+  readonly resource: Resource
+  readonly draft?: Draft
+}
+
+export const nameOf = ({ resourceType, id }: Resource): string => `${resourceType}/${id}`
+
+export class WorkingView implements ChartView {
+  /** The first has the Patient. */
+  readonly charts: readonly CurrentChart[]
+  /** Takes all other new records. */
+  readonly home: CurrentChart
+  /** All that the rules have seen or made, by `Type/id`. */
+  readonly known = new Map<string, Known>()
+  readonly #names = new Map<ChartEntry, string>()
+  /** The names of the changed resources, by type and by key, in the order of their last change. */
+  readonly #changed = new Map<string, Set<string>>()
+
+  constructor(charts: readonly CurrentChart[]) {
+    this.charts = charts
+    const { home } = charts[0]!.stored.log
+    this.home = charts.find(({ scope }) => toHex(scope.subject) === home) ?? charts[0]!
+  }
+
+  /** One request for what the rules would ask for one by one. */
+  async prefetch(references: readonly string[]): Promise<void> {
+    await this.#read(this.charts, (chart) => [
+      ...chart.ofType('Patient'),
+      ...references.flatMap((each) => chart.named(each)),
+    ])
+  }
+
+  /** For entries of the first chart. */
+  async open(entries: ChartEntry[]): Promise<Resource[]> {
+    const names = await this.#read(this.charts.slice(0, 1), () => entries)
+    return names.map((name) => this.known.get(name)!.resource)
+  }
+
+  async get(reference: string): Promise<Resource | undefined> {
+    const name = this.known.has(reference)
+      ? reference
+      : (await this.#read(this.charts, (chart) => chart.named(reference))).at(-1)
+    return this.known.get(name ?? '')?.resource
+  }
+
+  async find(type: string, key: string, limit = Infinity): Promise<Resource[]> {
+    const stored = await this.#read(this.charts, (chart) => chart.withKey(type, key, limit))
+    const found = this.#withChanged(stored, `${type} ${key}`)
+    return found.filter((each) => stillHasKey(each, key)).slice(-limit)
+  }
+
+  async all(type: string): Promise<Resource[]> {
+    const charts = type === 'Patient' ? this.charts.slice(0, 1) : this.charts
+    return this.#withChanged(await this.#read(charts, (chart) => chart.ofType(type)), type)
+  }
+
+  isRetired(reference: string, keys: readonly string[]): boolean {
+    return [...new Set([this.charts[0]!, this.home])].some((each) =>
+      each.isRetired(reference, keys),
+    )
+  }
+
+  async previous(reference: string): Promise<Resource | undefined> {
+    const { chart, record } = this.known.get(reference) ?? {}
+    if (chart === undefined || record === undefined) return undefined
+    return (await chart.read(chart.stored.byId(record).packed.slice(-2, -1)))[0]?.resource
+  }
+
+  put(known: Known): void {
+    const [name, type] = [nameOf(known.resource), String(known.resource['resourceType'])]
+    this.known.set(name, known)
+    for (const term of [type, ...keysOf(known.resource).map((key) => `${type} ${key}`)]) {
+      this.#changed.get(term)?.delete(name)
+      this.#changed.set(term, (this.#changed.get(term) ?? new Set<string>()).add(name))
+    }
+  }
+
+  #withChanged(stored: readonly string[], term: string): Resource[] {
+    const changed = this.#changed.get(term) ?? new Set()
+    const names = [...stored.filter((name) => !changed.has(name)), ...changed]
+    return names.map((name) => this.known.get(name)!.resource)
+  }
+
+  /** Returns their names, those of the first chart last. */
+  async #read(
+    charts: readonly CurrentChart[],
+    select: (chart: CurrentChart) => ChartEntry[] | Promise<ChartEntry[]>,
+  ): Promise<string[]> {
+    let names: string[] = []
+    for (const chart of charts) {
+      const entries = await select(chart)
+      for (const found of await chart.read(entries.filter((each) => !this.#names.has(each)))) {
+        const isOthers = chart !== this.charts[0] && found.resource['resourceType'] === 'Patient'
+        if (isOthers || this.#names.has(found.entry)) continue
+        // Two sources may use one id.
+        const hasName = 'id' in found.resource && !this.known.has(nameOf(found.resource))
+        const resource = hasName ? found.resource : { ...found.resource, id: toHex(found.record) }
+        this.#names.set(found.entry, nameOf(resource))
+        this.known.set(nameOf(resource), { ...found, resource, chart })
+      }
+      names = [...entries.flatMap((entry) => this.#names.get(entry) ?? []), ...names]
+    }
+    return names
+  }
+}

@@ -1,0 +1,162 @@
+/** Stores and withdraws the portal's documents. The chart itself says what is stored, and by whom. */
+import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
+import type {
+  AddedDocument,
+  NewDocument,
+  RecordAddress,
+} from '../../../client/portal/writing-terms.ts'
+import { importChart } from '../../../institution/ingest/fhir-import.ts'
+import { everTagged } from '../../../institution/charts/log-index.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { instanceOf } from '../../../institution/charts/resource-entry.ts'
+import { NO_PACKS, readStoredChart } from '../../../institution/charts/stored-chart.ts'
+import type { PlannedResource } from '../../../interop/fhir/plan.ts'
+import { judgeInThread } from '../../../interop/labels/document-thread.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
+import { recordIdOf, tagsOf } from '../../../primitives/calls/chart-log.ts'
+import type { WithdrawalReason } from '../../../primitives/calls/charts.ts'
+import { isWithinConfidentiality } from '../../../primitives/calls/labels.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { createTagDictionary, type TagMeaning } from '../../../privacy/tags.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { labellerOf } from '../../core/labeller.ts'
+import { chartLock } from '../../core/locks.ts'
+import { forbidden, Refusal } from '../../core/refusal.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { documentReference } from './document-content.ts'
+import { withUploadPlan } from '../imports/import-plan.ts'
+
+const SOURCE = { ...IMPORTER, value: 'portal' } as const
+
+/** No resource can give itself this tag. */
+const addedBy = ({ account }: Signer): TagMeaning => ({
+  kind: 'source',
+  system: 'urn:stele:added-by',
+  value: toHex(account),
+})
+
+const noChart = (): Refusal =>
+  new Refusal(404, 'DOCUMENT_NO_CHART', 'this institution keeps no chart for the patient')
+
+function refuse(error: unknown): never {
+  const code = errorCode(error) ?? ''
+  if (code === 'IMPORT_CHART_FULL') throw new Refusal(409, code, 'the chart is full')
+  throw code === 'IMPORT_CHART_ERASED' || NO_PACKS.includes(code) ? noChart() : error
+}
+
+/** Undefined unless it is the chart of an own patient, and not erased. */
+async function openChart({ institution }: GatewayContext, account: string) {
+  const subject = fromHex(account)
+  const tagKey = await institution.door.tagKey(subject)
+  // The institution's own chart is its directory, which every reader gets.
+  if (tagKey === undefined || equalBytes(subject, institution.client.signer().id)) return undefined
+  const stored = await readStoredChart(institution, subject).catch(refuse)
+  if (stored.log.head.erased || stored.log.chart.isClosed) return undefined
+  return { subject, tagKey, stored, tags: createTagDictionary(tagKey) }
+}
+
+/** From the institution's directory, never from the request. */
+export async function nameOf(
+  { institution: { client, member } }: GatewayContext,
+  { account, kind, role }: Signer,
+): Promise<string> {
+  if (kind === 'patient') return 'The patient'
+  const [directory] = await getDirectories(client, { members: [member], accounts: [account] })
+  return directory?.staff[0]?.name ?? `Staff (${role ?? kind})`
+}
+
+/** A slow file of a patient must not hold up the gateway, or pause its reading of PDFs. */
+export async function planDocument(
+  context: GatewayContext,
+  resource: object,
+  isPatients = false,
+): Promise<PlannedResource> {
+  const labeller = isPatients ? await judgeInThread(labellerOf(context), resource) : undefined
+  const file = { name: 'document.json', bytes: Buffer.from(JSON.stringify(resource)) }
+  return withUploadPlan(context, file, async (planned) => planned.allResources()[0]!, labeller)
+}
+
+/** Whether the labeller would close a note with these words. */
+export async function isSensitiveText(context: GatewayContext, text: string): Promise<boolean> {
+  const note = { id: 'note', patient: 'patient', kind: 'note', title: 'Note', text } as const
+  const resource = documentReference(note, { writer: 'Writer', writerAccount: '0' }, 0)
+  return !isWithinConfidentiality((await planDocument(context, resource)).confidentiality, 'N')
+}
+
+async function findStored(
+  context: GatewayContext,
+  accounts: readonly string[],
+  id: string,
+): Promise<RecordAddress | undefined> {
+  for (const subject of accounts) {
+    const chart = await openChart(context, subject)
+    if (chart === undefined) continue
+    const { log } = chart.stored
+    const entry = everTagged(log, chart.tags.tagOf(instanceOf(`DocumentReference/${id}`))).at(-1)
+    if (entry === undefined) continue
+    if (entry.state !== 'live')
+      throw new Refusal(410, 'DOCUMENT_REMOVED', 'this document was withdrawn or erased')
+    // The attempt that stored it may have ended before this step.
+    await context.institution.door.backUp(chart.subject)
+    return { subject, record: toHex(recordIdOf(log.chart, entry)) }
+  }
+  return undefined
+}
+
+/** A document whose id the patient's accounts already have is not stored again. */
+export async function storeDocument(
+  context: GatewayContext,
+  signer: Signer,
+  document: NewDocument,
+): Promise<AddedDocument> {
+  const named = await openChart(context, document.patient)
+  if (named === undefined) throw noChart()
+  const { merged = [document.patient], home = merged[0]! } = named.stored.log
+  // What a patient adds stays hers if a merge is undone.
+  const patient = document.kind === 'own' ? document.patient : home
+  const by = { writer: await nameOf(context, signer), writerAccount: toHex(signer.account) }
+  const json = documentReference({ ...document, patient }, by, Date.now())
+  const planned = await planDocument(context, json, document.kind === 'own')
+  // The stored level may be higher, but would tell the writer about the rest of the chart.
+  const isSensitive = !isWithinConfidentiality(planned.confidentiality, 'N')
+  return context.locks.run(chartLock(patient), async () => {
+    let address = await findStored(context, merged, document.id)
+    if (address !== undefined) return { ...address, isSensitive }
+    const chart = await openChart(context, patient)
+    if (chart === undefined) throw noChart()
+    // Lists and consents go by the date on an old paper, not by the day of its upload.
+    const { date } = document
+    const resource = { ...planned, ...(date && { date }), moreTags: [addedBy(signer)] }
+    await importChart(context.institution, chart, [resource], {
+      source: SOURCE,
+      by,
+      onStored: (_subject, _resource, { record }) =>
+        (address = { subject: patient, record: toHex(record) }),
+    }).catch(refuse)
+    // The importer does not report a pack whose receipt it lost.
+    address ??= await findStored(context, [patient], document.id)
+    if (address !== undefined) return { ...address, isSensitive }
+    const message = 'the patient has forbidden the collection of such a record; nothing was stored'
+    throw new Refusal(403, 'COLLECTION_REFUSED', message)
+  })
+}
+
+export function withdrawOwn(
+  context: GatewayContext,
+  signer: Signer,
+  { subject, record, reason }: RecordAddress & { readonly reason: WithdrawalReason },
+): Promise<void> {
+  return context.locks.run(chartLock(subject), async () => {
+    const chart = await openChart(context, subject)
+    const entry = chart?.stored.byId(fromHex(record)).packed.at(-1)
+    if (
+      !chart ||
+      !entry ||
+      !tagsOf(entry).some((tag) => equalBytes(tag, chart.tags.tagOf(addedBy(signer))))
+    )
+      throw forbidden('only the person who added a document may withdraw it here')
+    const withdrawal = { subject: chart.subject, records: [fromHex(record)], reason }
+    await withdrawRecords(context.institution.client, withdrawal, { signal: context.signal })
+  })
+}

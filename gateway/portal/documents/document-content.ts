@@ -1,0 +1,140 @@
+/** Reads an uploaded document, and builds its DocumentReference. The sender gives no FHIR. */
+import { isUtf8 } from 'node:buffer'
+import { Type } from 'typebox'
+import { DOCUMENT_KINDS, DOCUMENT_LIMITS as LIMITS } from '../../../client/portal/writing-terms.ts'
+import type { NewDocument } from '../../../client/portal/writing-terms.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import { checked } from '../../core/api.ts'
+import { badRequest, Refusal, tooLarge } from '../../core/refusal.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+
+/** JSON takes up to six bytes for a character of the text. */
+export const LINE_BYTES_MAX = 7 * LIMITS.textMax
+
+const details = Type.Object(
+  {
+    id: Type.String({ minLength: 1, maxLength: 64 }),
+    patient: hex32,
+    kind: Type.Enum([...DOCUMENT_KINDS]),
+    title: Type.String({ maxLength: LIMITS.titleMax }),
+    date: Type.Optional(Type.String({ format: 'date', pattern: '^(?:19|2)' })),
+    text: Type.Optional(Type.String({ maxLength: LIMITS.textMax })),
+    sizes: Type.Array(Type.Integer({ minimum: 0 }), { maxItems: LIMITS.filesMax }),
+  },
+  CLOSED,
+)
+
+/** By the first bytes in hex, because a file's name and declared type are often wrong. */
+const SIGNATURES = [
+  [/^ffd8ff/, 'image/jpeg'],
+  [/^89504e470d0a1a0a/, 'image/png'],
+  [/^474946383[79]61/, 'image/gif'],
+  [/^52494646.{8}57454250/, 'image/webp'],
+  [/^(?:49492a00|4d4d002a)/, 'image/tiff'],
+  [/^424d.{8}00000000/, 'image/bmp'],
+  [/^.{8}66747970(?:686569|6d696631)/, 'image/heic'],
+  [/^.{8}6674797061766966/, 'image/avif'],
+  [/^(?:efbbbf)?(?:0a|0d|20)*255044462d/, 'application/pdf'],
+  [/^7b5c727466/, 'application/rtf'],
+] as const
+const BYTE_ORDERS: Readonly<Record<string, string>> = { fffe: 'utf-16le', feff: 'utf-16be' }
+
+const loinc = (code: string, display: string): object => ({
+  coding: [{ system: 'http://loinc.org', code, display }],
+})
+const TYPES = {
+  note: loinc('34109-9', 'Note'),
+  letter: loinc('51852-2', 'Letter'),
+  scan: { text: 'Scanned document' },
+  own: { text: 'Document from the patient' },
+}
+const FROM_PATIENT = {
+  system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
+  code: 'PATRPT',
+  display: 'patient reported',
+}
+
+export function contentTypeOf(file: Uint8Array): string {
+  const start = Buffer.from(file.subarray(0, 8192))
+  const hex = start.toString('hex', 0, 64)
+  const known = SIGNATURES.find(([pattern]) => pattern.test(hex))
+  if (known !== undefined) return known[1]
+  const charset = BYTE_ORDERS[hex.slice(0, 4)] ?? (isUtf8(file) ? 'utf-8' : 'windows-1252')
+  // Old Windows programs end a text file with Ctrl-Z.
+  const text = new TextDecoder(charset).decode(start).replace('\x1a', '').trim()
+  if (text === '' || /[^\P{Cc}\s]/u.test(text))
+    throw new Refusal(415, 'DOCUMENT_TYPE_REFUSED', 'a file must be a PDF, a picture or text')
+  if (/^<[^]*\bClinicalDocument\b|^<\?xml/.test(text)) return `application/xml; charset=${charset}`
+  const isHtml = text.startsWith('<') && /<(?:!doctype html|html|body|div|p)\b/i.test(text)
+  return `text/${isHtml ? 'html' : 'plain'}; charset=${charset}`
+}
+
+/** The body is one line of JSON, and then the files, whose sizes that line gives. */
+export function readDocument(body: Buffer, nowMs: number): NewDocument {
+  let at = body.subarray(0, LINE_BYTES_MAX).indexOf('\n') + 1
+  let json: unknown
+  try {
+    json = JSON.parse(body.toString('utf8', 0, at))
+  } catch {
+    throw badRequest('the body must start with one line of JSON')
+  }
+  const { sizes, text = '', ...rest } = checked(details, json)
+  if (body.length - at > LIMITS.bytesMax)
+    throw tooLarge(`the files may have at most ${LIMITS.bytesMax} bytes`)
+  const files = sizes.map((size) => body.subarray(at, (at += size)))
+  if (at !== body.length) throw badRequest('sizes must add up to the rest of the body')
+  // A title stands beside the marks of its record, and must not move or reverse them.
+  const title = rest.title
+    .toWellFormed()
+    .replaceAll(/[\s\p{Cc}\p{Bidi_Control}]+/gu, ' ')
+    .trim()
+  const hasText = text.trim() !== ''
+  if (title === '') throw badRequest('title must not be empty')
+  if (!hasText && files.length === 0) throw badRequest('a document needs text or a file')
+  const isTyped = rest.kind === 'note' || rest.kind === 'letter'
+  if (hasText && !isTyped) throw badRequest('only a note or a letter has text')
+  if (rest.date && isTyped) throw badRequest('a note or a letter is dated by the gateway')
+  // It may be tomorrow already where the sender is.
+  if (rest.date !== undefined && Date.parse(rest.date) > nowMs + DAY_MS)
+    throw badRequest('date must not be in the future')
+  return { ...rest, title, files, ...(hasText && { text }) }
+}
+
+export function documentReference(
+  { id, patient, kind, title, date, text, files = [] }: NewDocument,
+  { writer, writerAccount }: Readonly<Record<'writer' | 'writerAccount', string>>,
+  nowMs: number,
+): object {
+  const subject = { reference: `Patient/${patient}` }
+  const identifier = { system: 'urn:stele:account', value: writerAccount }
+  const parts = files.map((bytes) => ({ bytes, contentType: contentTypeOf(bytes) }))
+  if (text) parts.unshift({ bytes: Buffer.from(text), contentType: 'text/plain; charset=utf-8' })
+  return {
+    resourceType: 'DocumentReference',
+    id,
+    ...(kind === 'own' && { meta: { tag: [FROM_PATIENT] } }),
+    status: 'current',
+    // Lists show the text of the type as the record's name.
+    type: { ...TYPES[kind], text: title },
+    category: [TYPES[kind]],
+    subject,
+    date: new Date(nowMs).toISOString(),
+    // Whoever scans a paper did not write it. The descriptor names them.
+    ...(kind !== 'scan' && {
+      author: [
+        { ...(kind === 'own' ? subject : { type: 'Practitioner', identifier }), display: writer },
+      ],
+    }),
+    description: title,
+    content: parts.map(({ bytes, contentType }, at) => ({
+      attachment: {
+        contentType,
+        title: parts.length === 1 ? title : `${title} (${at + 1}/${parts.length})`,
+        size: bytes.length,
+        ...(date && { creation: date }),
+        data: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString('base64'),
+      },
+    })),
+    ...(date && { context: { period: { start: date } } }),
+  }
+}

@@ -1,0 +1,78 @@
+/** Bounds the uploads in memory, and what one patient adds in a year. */
+import { LRUCache } from 'lru-cache'
+import { DOCUMENT_LIMITS as LIMITS } from '../../../client/portal/writing-terms.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { BY_ACCOUNT } from '../../core/lifetime.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { Signer } from '../../core/signatures.ts'
+import type { Store } from '../../core/store.ts'
+
+/** Patients, staff's files and typed notes each have this much, so none can keep the others out. */
+const POOL_BYTES_MAX = 4 * LIMITS.bytesMax
+export const SMALL_BYTES = 1_000_000
+/** A retry can arrive before the gateway knows that the first connection is dead. */
+const PER_ACCOUNT_MAX = 2
+/** Retries and refusals use none of a patient's yearly limit, but the labeller reads each. */
+const TRIES_PER_HOUR = 30
+
+interface Counted {
+  readonly id: string
+  readonly size: number
+  readonly untilMs: number
+}
+
+const total = (list: readonly { readonly size: number }[]): number =>
+  list.reduce((sum, { size }) => sum + size, 0)
+
+export class DocumentLimits {
+  readonly #context: GatewayContext
+  readonly #running = new Set<{ account: string; pool: string; size: number }>()
+  readonly #tries = new LRUCache<string, number>({ max: 10_000, ttl: 3_600_000, noUpdateTTL: true })
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  async inMemory<T>(signer: Signer, size: number, task: () => Promise<T>): Promise<T> {
+    const pool = signer.kind === 'patient' ? 'patients' : size > SMALL_BYTES ? 'files' : 'notes'
+    const upload = { account: toHex(signer.account), pool, size: Math.max(size, SMALL_BYTES) }
+    const all = [...this.#running, upload]
+    if (
+      all.filter(({ account }) => account === upload.account).length > PER_ACCOUNT_MAX ||
+      total(all.filter((each) => each.pool === pool)) > POOL_BYTES_MAX
+    )
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other uploads are running; try again later')
+    this.#running.add(upload)
+    return task().finally(() => this.#running.delete(upload))
+  }
+
+  /** Counts first, so that a crash cannot store for free. A retry counts once, and a refusal not at all. */
+  async counted<T>(patient: string, id: string, size: number, task: () => Promise<T>): Promise<T> {
+    const tries = (this.#tries.get(patient) ?? 0) + 1
+    if (tries > TRIES_PER_HOUR)
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many uploads; try again in an hour')
+    this.#tries.set(patient, tries)
+    const store = await this.store()
+    return store.exclusive(patient, async () => {
+      const nowMs = this.#context.institution.client.nowMs()
+      const before = ((await store.get(patient)) ?? []).filter(({ untilMs }) => untilMs > nowMs)
+      if (before.some((each) => each.id === id)) return task()
+      const after = [...before, { id, size, untilMs: nowMs + 365 * DAY_MS }]
+      if (after.length > LIMITS.patientDocumentsMax || total(after) > LIMITS.patientBytesMax) {
+        const message = `a patient may add ${LIMITS.patientDocumentsMax} documents and ${LIMITS.patientBytesMax} bytes in 365 days`
+        throw new Refusal(409, 'DOCUMENT_LIMIT_REACHED', message)
+      }
+      await store.put(patient, after)
+      return task().catch(async (error: unknown) => {
+        if (error instanceof Refusal) await store.put(patient, before)
+        throw error
+      })
+    })
+  }
+
+  store(): Promise<Store<Counted[]>> {
+    return this.#context.store('patient-uploads', { bytesMax: 64 * 1024, patientsOf: BY_ACCOUNT })
+  }
+}

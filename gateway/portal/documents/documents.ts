@@ -1,0 +1,143 @@
+/** The API through which staff and patients add a document to a chart of this institution. */
+import { createHmac } from 'node:crypto'
+import type { FastifyRequest } from 'fastify'
+import { Type } from 'typebox'
+import { mayAskForAccess as treatsPatients } from '../../../client/portal/access-request-terms.ts'
+import { provenStanding } from '../../../client/portal/standing.ts'
+import { DOCUMENT_LIMITS, MISTAKES } from '../../../client/portal/writing-terms.ts'
+import type { DocumentKind, NamedPatient } from '../../../client/portal/writing-terms.ts'
+import { catchUp } from '../../../client/proven-rows.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import { LICENCES } from '../../../primitives/calls/attributes.ts'
+import { readStanding } from '../../auth/standing.ts'
+import type { PortalApi } from '../../core/api.ts'
+import { Availability } from '../../core/availability.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { closedAmong } from '../../core/ledger.ts'
+import { barred, forbidden, tooLarge } from '../../core/refusal.ts'
+import { addToLog } from '../../core/request-log.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { hasRole, type Signer } from '../../core/signatures.ts'
+import { readSignedBody, signedParamsOf } from '../../core/signed-body.ts'
+import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
+import { LINE_BYTES_MAX, readDocument } from './document-content.ts'
+import { DocumentLimits, SMALL_BYTES } from './document-limits.ts'
+
+const addParams = Type.Object({ size: Type.Integer({ minimum: 0 }), sha256: hex32 }, CLOSED)
+const withdrawParams = Type.Object(
+  { subject: hex32, record: hex32, reason: Type.Enum([...MISTAKES]) },
+  CLOSED,
+)
+const findParams = Type.Object(
+  {
+    text: Type.String({ maxLength: 200, pattern: '\\S' }),
+    birthDate: Type.String({ maxLength: 10 }),
+  },
+  CLOSED,
+)
+
+/** What a member of staff may add. Throws for anyone else. */
+async function staffKinds(context: GatewayContext, signer: Signer): Promise<DocumentKind[]> {
+  if (hasRole(signer, RECORDS_OFFICE)) return ['scan']
+  if (!signer.isOwn || !treatsPatients(signer))
+    throw forbidden("only this institution's clinicians and records office may do that")
+  const { licence } = (await readStanding(context, signer.account)).held
+  if (licence?.value !== LICENCES.active || licence.untilMs <= Date.now())
+    throw barred('licence', 'the clinician has no active licence')
+  return ['note', 'letter', 'scan']
+}
+
+const kindsOf = async (context: GatewayContext, signer: Signer): Promise<DocumentKind[]> =>
+  signer.isOwn && signer.kind === 'patient' ? ['own'] : staffKinds(context, signer)
+
+/** An upload can take minutes, in which its sender may be shut out. */
+async function kindsNow(context: GatewayContext, signer: Signer): Promise<DocumentKind[]> {
+  const { client } = context.institution
+  await catchUp(client, {})
+  const now = await provenStanding(client, signer.account)
+  if (!now || now.suspended || !now.signKeys.some(({ key }) => equalBytes(key, signer.key)))
+    throw barred('suspended', 'the account or its key was shut out')
+  return kindsOf(context, { ...signer, role: now.role })
+}
+
+async function add(
+  api: PortalApi,
+  context: GatewayContext,
+  request: FastifyRequest,
+): Promise<object> {
+  const params = signedParamsOf(request, addParams)
+  const signer = await api.signerOf(request, 'document_add', params)
+  await context.service(Availability).require('writes')
+  await kindsOf(context, signer)
+  const { size, sha256 } = params
+  if (size > DOCUMENT_LIMITS.bytesMax + LINE_BYTES_MAX)
+    throw tooLarge(`the files may have at most ${DOCUMENT_LIMITS.bytesMax} bytes`)
+  const limits = context.service(DocumentLimits)
+  return limits.inMemory(signer, size, async () => {
+    const document = readDocument(await readSignedBody(request, params), Date.now())
+    const { kind, patient } = document
+    if (!(await kindsNow(context, signer)).includes(kind))
+      throw forbidden(`this account may not add a document of the kind "${kind}"`)
+    if (kind === 'own' && patient !== toHex(signer.account))
+      throw forbidden('a patient may add only to her own chart')
+    addToLog(signer, { document: kind })
+    // Only the same bytes from the same account get the same id, so nothing can be overwritten.
+    const mac = createHmac('sha256', context.secret('document ids'))
+    const id = mac.update(signer.account).update(sha256).digest('hex').slice(0, 32)
+    const { storeDocument } = await import('./document-chart.ts')
+    // The importer holds several copies of a resource, so large ones take turns.
+    // So do patients' documents, each of which needs a thread.
+    const turn =
+      kind === 'own' ? 'own document' : size > SMALL_BYTES ? 'large document' : `document ${id}`
+    const store = () =>
+      context.locks.run(turn, () => storeDocument(context, signer, { ...document, id }))
+    return kind === 'own' ? limits.counted(patient, id, size, store) : store()
+  })
+}
+
+/** Two details must agree, so that a slip in one finds nobody. A clinician cannot browse by name. */
+async function findPatients(
+  context: GatewayContext,
+  { text, birthDate }: Readonly<Record<'text' | 'birthDate', string>>,
+  isOffice: boolean,
+): Promise<NamedPatient[]> {
+  const { door: custodian } = context.institution
+  const wanted = text.trim().toWellFormed()
+  const found: NamedPatient[] = []
+  // A search gives only its first few matches, so a common name needs the date with it.
+  const byName =
+    isOffice && birthDate ? await custodian.searchPatients(`${wanted} born ${birthDate}`) : []
+  const matches = byName.length > 0 ? byName : await custodian.searchPatients(wanted)
+  for (const { account, ...person } of matches) {
+    // The chart may know only the year, or nothing.
+    if (person.birthDate ? !birthDate.startsWith(person.birthDate) : birthDate !== '') continue
+    const numbers = (await custodian.identity(account)).identifiers
+      .map(({ value }) => value)
+      .filter((value) => isOffice || value.toLowerCase() === wanted.toLowerCase())
+    if (isOffice || numbers.length > 0) found.push({ ...person, account: toHex(account), numbers })
+  }
+  const closed = await closedAmong(
+    context,
+    found.map(({ account }) => account),
+  )
+  return found.filter(({ account }) => !closed.has(account))
+}
+
+export async function serveDocuments(api: PortalApi, context: GatewayContext): Promise<void> {
+  context.keepSwept(context.service(DocumentLimits).store())
+  await api.app.register(async (app) => {
+    app.removeAllContentTypeParsers()
+    app.addContentTypeParser('application/octet-stream', (_request, _body, done) => done(null))
+    app.post('/api/document_add', (request) => add(api, context, request))
+  })
+  api.signed('document_patients', findParams, async (params, signer) => {
+    await staffKinds(context, signer)
+    return { items: await findPatients(context, params, hasRole(signer, RECORDS_OFFICE)) }
+  })
+  api.signed('document_withdraw', withdrawParams, async (params, signer) => {
+    await staffKinds(context, signer)
+    const { withdrawOwn } = await import('./document-chart.ts')
+    await withdrawOwn(context, signer, params)
+    return {}
+  })
+}

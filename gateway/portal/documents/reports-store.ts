@@ -1,0 +1,138 @@
+/** Keeps patients' reports of wrong records. They are in no chart, so no reader of one sees them. */
+import { REPORT_LIMITS as LIMITS } from '../../../client/portal/writing-terms.ts'
+import type { NewReport, RecordReport, ReportAnswer } from '../../../client/portal/writing-terms.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { unlessEmpty, type Ended } from '../../core/lifetime.ts'
+import { notFound, Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+
+const FILE_BYTES_MAX = 4 * 1024 * 1024
+
+/** What the ledger says now of a reported record. `hidden`: its erasure can still be undone. */
+export type RecordState = 'normal' | 'sensitive' | 'hidden' | 'erased'
+type StateOf = (patient: string, report: NewReport) => Promise<RecordState>
+type Received = RecordReport & { readonly patient: string }
+
+const expiryOf = ({ answer }: RecordReport): number =>
+  (answer?.timeMs ?? Infinity) + LIMITS.keptDays * DAY_MS
+
+export class ReportStore {
+  readonly #context: GatewayContext
+  readonly #stateOf: StateOf
+
+  constructor(context: GatewayContext, stateOf: StateOf) {
+    this.#context = context
+    this.#stateOf = stateOf
+  }
+
+  async add(patient: string, given: NewReport): Promise<void> {
+    const report = await this.#shown(patient, { ...given, timeMs: this.#nowMs() }, true)
+    if (report === undefined) throw notFound('the patient has no such record here')
+    await this.#change(patient, (all) => {
+      if (all.some(({ id, answer }) => id === report.id && answer)) return all
+      // She may have changed her words, or who may read them, before she tried again.
+      const others = all.filter(({ id }) => id !== report.id)
+      const open = others.filter(({ answer }) => !answer)
+      if (open.length >= LIMITS.openMax || others.length >= LIMITS.keptMax)
+        throw new Refusal(409, 'REPORT_LIMIT_REACHED', 'the patient has too many reports here')
+      return [report, ...others]
+    })
+  }
+
+  async own(patient: string): Promise<RecordReport[]> {
+    const shown = []
+    for (const each of await this.#read(patient)) shown.push(await this.#shown(patient, each, true))
+    return shown.filter((each) => each !== undefined)
+  }
+
+  /** Not even `hasMore` tells of a report that the caller may not see. */
+  async received(seesPrivate: boolean): Promise<{ items: Received[]; hasMore: boolean }> {
+    const all = await this.#all()
+    const open = all.filter(({ answer }) => !answer).sort((a, b) => a.timeMs - b.timeMs)
+    const answered = all
+      .filter(({ answer }) => answer)
+      .sort((a, b) => b.answer!.timeMs - a.answer!.timeMs)
+    const items: Received[] = []
+    for (const each of [...open, ...answered]) {
+      const report = await this.#shown(each.patient, each, seesPrivate)
+      if (report === undefined) continue
+      if (items.length === LIMITS.listedMax) return { items, hasMore: !report.answer }
+      items.push(report)
+    }
+    return { items, hasMore: false }
+  }
+
+  answer(
+    { patient, id, ...given }: ReportAnswer & Readonly<Record<'patient' | 'id' | 'by', string>>,
+    seesPrivate: boolean,
+  ): Promise<void> {
+    return this.#change(patient, async (all) => {
+      const report = all.find((each) => each.id === id)
+      if (!report || !(await this.#shown(patient, report, seesPrivate))) throw notFound()
+      const { answer = { ...given, timeMs: this.#nowMs() } } = report
+      if (answer.outcome !== given.outcome || answer.message !== given.message)
+        throw new Refusal(409, 'REPORT_ANSWERED', 'the report has another answer already')
+      return all.map((each) => (each === report ? { ...each, answer } : each))
+    })
+  }
+
+  async #withoutEnded(all: RecordReport[], ended: Ended, patient: string): Promise<RecordReport[]> {
+    const left = []
+    for (const report of all) {
+      if ([patient, report.subject].some(ended.hasPatient) || ended.hasTime(expiryOf(report)))
+        continue
+      // The report may be about a version that came after the erasure.
+      const wasErased = ended.erasedAtMs(report.subject, report.record) > 0
+      if (!wasErased || (await this.#stateOf(patient, report)) !== 'erased') left.push(report)
+    }
+    return left
+  }
+
+  /** The record may have been closed or erased since the report was sent. */
+  async #shown<T extends RecordReport>(
+    patient: string,
+    report: T,
+    seesPrivate: boolean,
+  ): Promise<T | undefined> {
+    if (report.isPrivate && !seesPrivate) return undefined
+    const state = await this.#stateOf(patient, report)
+    if (state === 'normal') return report
+    return state === 'sensitive' && seesPrivate ? { ...report, isPrivate: true } : undefined
+  }
+
+  #nowMs(): number {
+    return this.#context.institution.client.nowMs()
+  }
+
+  store(): Promise<Store<RecordReport[]>> {
+    return this.#context.store('record-reports', {
+      bytesMax: FILE_BYTES_MAX,
+      patientsOf: (all, patient) => [patient, ...all.map(({ subject }) => subject)],
+      expiresAt: (all) => Math.min(...all.map(expiryOf)),
+      without: async (...args) => unlessEmpty(await this.#withoutEnded(...args)),
+    })
+  }
+
+  async #all(): Promise<Received[]> {
+    const all: Received[] = []
+    for await (const [patient, reports] of (await this.store()).entries())
+      all.push(...reports.map((each) => ({ ...each, patient })))
+    return all
+  }
+
+  async #read(patient: string): Promise<RecordReport[]> {
+    return (await (await this.store()).get(patient)) ?? []
+  }
+
+  async #change(
+    patient: string,
+    change: (all: RecordReport[]) => RecordReport[] | Promise<RecordReport[]>,
+  ): Promise<void> {
+    const store = await this.store()
+    await store.exclusive(patient, async () => {
+      const all = await change(await this.#read(patient))
+      await (all.length === 0 ? store.delete(patient) : store.put(patient, all))
+    })
+  }
+}

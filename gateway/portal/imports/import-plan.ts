@@ -1,0 +1,100 @@
+/** Plans the import of an uploaded file, and matches its patients to accounts. */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { PatientMatch, Upload } from '../../../client/portal/imports.ts'
+import type { PatientIdentity } from '../../../custodian-api/patients/patient-identity.ts'
+import { isContradiction } from '../../../custodian/patients/patient-store.ts'
+import { ScratchStore } from '../../../host/scratch-store.ts'
+import { identityOf } from '../../../institution/identity/import-routing.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { planImport, type ImportPlan, type PlannedPatient } from '../../../interop/fhir/plan.ts'
+import { loadValidator } from '../../../interop/validation/validate.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { labellerOf } from '../../core/labeller.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { Refusal } from '../../core/refusal.ts'
+
+const CHUNK_BYTES = 64 * 1024
+const PATIENTS_AT_ONCE = 8
+/** The details that help to find a fault in a file. */
+const PLACES = ['line', 'entry', 'segment', 'path', 'rule']
+
+/** Passes on an error that is about the caller's own file. */
+export function asRefusal({ code, message, details }: SteleError): Refusal {
+  const places = PLACES.filter((key) => ['string', 'number'].includes(typeof details[key]))
+  const place = places.map((key) => `${key}: ${String(details[key])}`).join(', ')
+  return new Refusal(422, code, place === '' ? message : `${message} (${place})`)
+}
+
+/** What does not fit in memory goes to a temporary file, under a key that is not stored. */
+export async function withUploadPlan<T>(
+  context: GatewayContext,
+  { name, bytes }: Upload,
+  use: (plan: ImportPlan) => Promise<T>,
+  labeller = labellerOf(context),
+): Promise<T> {
+  async function* open(): AsyncGenerator<Uint8Array> {
+    for (let at = 0; at < bytes.length; at += CHUNK_BYTES) {
+      yield bytes.subarray(at, at + CHUNK_BYTES)
+      // Other requests are served in between.
+      await nextTurn()
+    }
+  }
+  const spool = new ScratchStore()
+  try {
+    const { senders } = context.institution
+    const options = {
+      labeller,
+      validator: await loadValidator(),
+      spool,
+      senders,
+    }
+    const plan = await planImport([{ name, inFolder: false, open }], options).catch(
+      (error: unknown) => {
+        const isOfFile = error instanceof SteleError && error.code !== 'OUTPUT_UNWRITABLE'
+        throw isOfFile ? asRefusal(error) : error
+      },
+    )
+    return await use(plan)
+  } finally {
+    spool.close()
+  }
+}
+
+export interface Matched {
+  readonly patient: PlannedPatient
+  readonly identity: PatientIdentity
+  readonly match: Exclude<PatientMatch, 'joined' | 'unclaimed'> | 'found'
+  readonly account?: Uint8Array
+}
+
+/** It changes nothing. */
+export async function matchPatients({ door }: Institution, plan: ImportPlan): Promise<Matched[]> {
+  const matchOf = async (
+    identity: PatientIdentity,
+    mayCorrect: boolean,
+  ): Promise<Pick<Matched, 'match' | 'account'>> => {
+    const [account, ...others] = await door.findAccounts(identity)
+    if (others.length > 0) return { match: 'several' }
+    if (account === undefined) {
+      const isNamed = identity.identifiers.length + identity.sourceIds.length > 0
+      return { match: isNamed ? 'none' : 'unidentified' }
+    }
+    const differs = isContradiction(await door.claimIdentity(account, identity, 'check'))
+    return { match: differs && !mayCorrect ? 'mismatch' : 'found', account }
+  }
+  // Registration may correct a patient, which the import itself judges.
+  const admissions = plan.conversions.filter((each) => each.read().type === 'ADT')
+  const registered = new Set(admissions.map((each) => plan.patientOf(each)))
+  const matched: Matched[] = []
+  await forEachBounded(plan.patients, PATIENTS_AT_ONCE, async (patient) => {
+    const identity = identityOf(patient, IMPORTER.value)
+    matched[patient.index] = {
+      patient,
+      identity,
+      ...(await matchOf(identity, registered.has(patient))),
+    }
+  })
+  return matched
+}

@@ -1,0 +1,108 @@
+/** The preview of `stele record check` for an uploaded file, with each patient's account. */
+import type { ImportPreview, OwnPatient, Upload } from '../../../client/portal/imports.ts'
+import { previewRefusals } from '../../../institution/ingest/fhir-import.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
+import type { ImportPlan, ResourceSummary } from '../../../interop/fhir/plan.ts'
+import { ImportTally, isClosed, reasonText, UNJUDGED } from '../../../interop/fhir/tally.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { matchPatients, withUploadPlan, type Matched } from './import-plan.ts'
+import { findOwnPatients } from '../../core/own-patients.ts'
+
+const LISTED = 20
+const CAUSES_MAX = 1_000
+const MOST_URGENT_FIRST = ['mismatch', 'several', 'unidentified', 'none', 'found']
+
+type Cause = ImportPreview['causes'][number]
+
+export function previewFile(context: GatewayContext, file: Upload): Promise<ImportPreview> {
+  const { institution } = context
+  return withUploadPlan(context, file, async (plan) => {
+    const matched = await matchPatients(institution, plan)
+    const countOf = (match: Matched['match']): number =>
+      matched.filter((each) => each.match === match).length
+    const rank = ({ match }: Matched): number => MOST_URGENT_FIRST.indexOf(match)
+    const listed = matched.toSorted((a, b) => rank(a) - rank(b)).slice(0, LISTED)
+    const patients = listed.map(async ({ patient, identity, match, account }) => ({
+      name: identity.names[0] ?? '',
+      birthDate: identity.birthDates[0] ?? '',
+      records: plan.countOf(patient),
+      match: match === 'found' ? await joinedState(institution, account!) : match,
+    }))
+    const isRoutable = countOf('found') > 0 && countOf('mismatch') === 0
+    return {
+      patients: await Promise.all(patients),
+      patientCount: matched.length,
+      withoutAccount: countOf('none'),
+      candidates: await candidatesFor(institution, matched),
+      refused: isRoutable
+        ? (await previewRefusals(institution, plan, { source: IMPORTER })).refused
+        : 0,
+      ...summaryOf(plan),
+    }
+  })
+}
+
+const joinedState = async (
+  { client }: Institution,
+  account: Uint8Array,
+): Promise<'joined' | 'unclaimed'> =>
+  (await isUnclaimed(client, account)) ? 'unclaimed' : 'joined'
+
+/** A patient who was invited without an identifier would otherwise get a second account. */
+async function candidatesFor(
+  institution: Institution,
+  [only, ...others]: readonly Matched[],
+): Promise<OwnPatient[]> {
+  const [name] = only?.identity.names ?? []
+  if (name === undefined || others.length > 0 || only!.account !== undefined) return []
+  const namesakes = await findOwnPatients(institution, name)
+  return namesakes.filter(({ birthDate }) => only!.identity.birthDates.includes(birthDate))
+}
+
+function summaryOf(
+  plan: ImportPlan,
+): Pick<ImportPreview, 'records' | 'counts' | 'closed' | 'causes' | 'warnings'> {
+  const tally = new ImportTally(plan)
+  const causes = new Map<string, Cause>()
+  const unjudged = new Map<string, number>()
+  let closed = 0
+  for (const resource of plan.summaries()) {
+    tally.add(resource)
+    for (const kind of new Set(resource.unjudged.map((each) => UNJUDGED[each.kind])))
+      unjudged.set(kind, (unjudged.get(kind) ?? 0) + 1)
+    if (!isClosed(resource)) continue
+    closed++
+    const cause = causeOf(resource)
+    const key = JSON.stringify(cause)
+    const count = (causes.get(key)?.count ?? 0) + 1
+    if (count > 1 || causes.size < CAUSES_MAX) causes.set(key, { ...cause, count })
+  }
+  const counts = [...tally.counts].map(([type, levels]) => [type, Object.fromEntries(levels)])
+  return {
+    records: plan.count,
+    counts: Object.fromEntries(counts),
+    closed,
+    causes: [...causes.values()].sort((a, b) => b.count - a.count).slice(0, LISTED),
+    warnings: [
+      ...tally.warnings({ isGrouped: true }),
+      ...[...unjudged].map(([kind, count]) => `records with an ${kind}: ${count}`),
+    ],
+  }
+}
+
+function causeOf({
+  resourceType,
+  topics,
+  reasons,
+  follows,
+}: ResourceSummary): Omit<Cause, 'count'> {
+  const [first] = reasons
+  return {
+    type: resourceType,
+    topics,
+    reason: first === undefined ? '' : reasonText(first).slice(0, 300),
+    ...(follows !== undefined && { follows: /^[A-Z][A-Za-z]+/.exec(follows)?.[0] ?? resourceType }),
+  }
+}

@@ -1,0 +1,135 @@
+/** Imports an uploaded file as `stele record put` does, and can first enrol its patients. */
+import { getDirectories } from '../../../client/actions/get-directories.ts'
+import type { Authorship } from '../../../client/packs/descriptor.ts'
+import type {
+  ImportChoices,
+  ImportResult,
+  ImportStatus,
+  Upload,
+} from '../../../client/portal/imports.ts'
+import { importFhir } from '../../../institution/ingest/fhir-import.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { recordNumbersOf } from '../../../institution/identity/claim.ts'
+import { resolvePatient } from '../../../institution/identity/resolve.ts'
+import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
+import { waitingDoor } from '../../../institution/core/retry.ts'
+import { canPack } from '../../../institution/charts/stored-chart.ts'
+import { ERASED_PERSON, isErasedPerson } from '../../../institution/tombstones/consult.ts'
+import { parseResource } from '../../../institution/tombstones/fingerprints.ts'
+import { findOrEnrolPatient } from '../../../institution/enrolment/unclaimed.ts'
+import type { ImportPlan } from '../../../interop/fhir/plan.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Refusal } from '../../core/refusal.ts'
+import { enrolmentLocks, withLocks } from '../../core/locks.ts'
+import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
+
+/** The errors that the file or the chosen account causes. */
+const OF_THE_INPUT = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
+
+/** `writer` is a name, or the account of the member of staff who uploaded the file. */
+type Choices = ImportChoices & { readonly writer: string | Uint8Array }
+
+interface Control {
+  readonly report: (progress: Partial<ImportStatus>) => void
+  /** Stops the import before its next patient. */
+  readonly signal: AbortSignal
+}
+
+export function importFile(
+  context: GatewayContext,
+  file: Upload,
+  choices: Choices,
+  control: Control,
+): Promise<ImportResult> {
+  return withUploadPlan(context, file, (plan) =>
+    store(context, plan, choices, control).catch((error: unknown) => {
+      const isOfInput = error instanceof SteleError && OF_THE_INPUT.test(error.code)
+      throw isOfInput && !error.retryable ? asRefusal(error) : error
+    }),
+  )
+}
+
+async function authorshipOf({ client, member }: Institution, account: string): Promise<Authorship> {
+  const [directory] = await getDirectories(client, {
+    members: [member],
+    accounts: [fromHex(account)],
+  })
+  return { writer: directory?.staff[0]?.name ?? 'Records office', writerAccount: account }
+}
+
+async function store(
+  { institution: own, locks }: GatewayContext,
+  plan: ImportPlan,
+  { enrol = false, account, writer }: Choices,
+  { report, signal }: Control,
+): Promise<ImportResult> {
+  const institution = { ...own, door: waitingDoor(own.door) }
+  report({ records: plan.count })
+  const matched = account === undefined ? await matchPatients(institution, plan) : []
+  // The patient index enrols the patients of messages, one message at a time.
+  const hasUpdates = plan.conversions.length > 0 && (await canPack(institution.client))
+  // Before any account is made for a file that would then be refused.
+  if (matched.some(({ match }) => match === 'mismatch'))
+    throw new Refusal(422, 'PATIENT_MISMATCH', 'a patient differs from the owner of the account')
+  const names = new Map<string, string | undefined>()
+  let [enrolled, stored, sent, offered] = [0, 0, 0, 0]
+  for (const { match, identity, patient, account: found } of matched) {
+    signal.throwIfAborted()
+    if (found !== undefined) names.set(toHex(found), identity.names[0])
+    if (match !== 'none' || !enrol || hasUpdates) continue
+    const read = () => plan.resourcesOf(patient).map(parseResource)
+    if (await isErasedPerson(institution, identity, read)) continue
+    const made = await withLocks(locks, enrolmentLocks(identity), () =>
+      findOrEnrolPatient(institution, identity),
+    )
+    if (made.isNew) enrolled++
+  }
+
+  const sentTo = new Map<string, number>()
+  const { unrouted, skipped, refused, stillOpen, warnings } = await importFhir(institution, plan, {
+    source: IMPORTER,
+    by: typeof writer === 'string' ? { writer } : await authorshipOf(institution, toHex(writer)),
+    subject: account === undefined ? undefined : fromHex(account),
+    ...(enrol && {
+      enrol(conversion) {
+        enrolled++
+        const keys = enrolmentLocks(recordNumbersOf(conversion))
+        return withLocks(locks, keys, () => resolvePatient(institution, conversion))
+      },
+    }),
+    onAccount(_subject, resources) {
+      signal.throwIfAborted()
+      offered += resources.length
+    },
+    onProgress(subject, count) {
+      sent += count - (sentTo.get(toHex(subject)) ?? 0)
+      sentTo.set(toHex(subject), count)
+      report({ stored: Math.max(sent, stored) })
+    },
+    onStored: () => report({ stored: Math.max(sent, ++stored) }),
+  })
+  report({ stored })
+  if (unrouted.length > 0 && unrouted.length === plan.patients.length)
+    throw new Refusal(
+      422,
+      'PATIENT_NO_ACCOUNT',
+      warnings.find((each) => each.endsWith(ERASED_PERSON)) ??
+        'no patient of the file has exactly one account',
+    )
+
+  const notStored = skipped.withdrawn + skipped.erased + skipped.directory
+  const withNames = (warning: string): string =>
+    warning.replaceAll(/account ([0-9a-f]{64})/g, (_all, id: string) => {
+      return `account of ${names.get(id) ?? 'a patient'}`
+    })
+  const open = `${stillOpen.length} earlier records belong with sensitive data, but are not closed; run \`stele record repack\``
+  return {
+    enrolled,
+    alreadyStored: offered - stored - notStored,
+    leftOut: notStored + refused,
+    skippedPatients: unrouted.length,
+    warnings: [...warnings.map(withNames), ...(stillOpen.length > 0 ? [open] : [])],
+  }
+}

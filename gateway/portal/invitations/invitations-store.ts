@@ -1,0 +1,338 @@
+/** The life of an invitation: issued, tried, redeemed once, and deleted. */
+import { getLinkedAccounts } from '../../../client/actions/staff-links.ts'
+import type {
+  Invitation,
+  InvitationPreview,
+  InvitationSecret,
+  Invitee,
+} from '../../../client/portal/invitations.ts'
+import { newLinkToken } from '../../../client/portal/links.ts'
+import { isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { sha256 } from '../../../primitives/hash.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import { COMPARED } from '../../clients/mark.ts'
+import { mayStillAct, type Actor } from '../../core/acting.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { closedAmong } from '../../core/ledger.ts'
+import { NO_PATIENTS } from '../../core/lifetime.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+import { NetworkMarks } from '../../rollback/network-marks.ts'
+import { once } from '../../rollback/once.ts'
+import { Position } from '../../rollback/position.ts'
+import { alreadyClaimed, claimPatient, enrolStaff, patientAccount } from './invitations-accounts.ts'
+import type { PublicKeys } from './invitations-accounts.ts'
+
+const VALID_MS = 7 * DAY_MS
+/** After the expiry, a person whose joining was interrupted can finish it for this long. */
+const REPEAT_MS = 30 * DAY_MS
+const TRIES_MAX = 5
+const AUTHORS_AT_ONCE = 4
+
+export const INVITERS = { patient: ['administrator', 'clerk'], staff: ['administrator'] } as const
+
+/** Stored under the hash of its token. */
+interface Stored {
+  readonly invitee: Invitee
+  /** Release 0.2.0 stored none. Such an invitation lasts until it expires or is cancelled. */
+  readonly author?: Actor
+  readonly account?: string
+  readonly createdMs: number
+  readonly wrongTries: number
+  /** Written before anything goes to the ledger. From then on, no other keys can redeem it. */
+  readonly keys?: string
+  readonly hasJoined?: true
+}
+
+const idOf = (token: string): string => toHex(sha256(utf8Bytes(token)))
+/** The mark that ends an invitation for everyone, or for the person who has begun with `keys`. */
+const markOf = (id: string, keys = ''): string => `invitation ${id} ${keys}`
+const expiryOf = ({ createdMs }: Stored): number => createdMs + VALID_MS
+const endOf = (stored: Stored): number =>
+  expiryOf(stored) + (stored.keys === undefined ? 0 : REPEAT_MS)
+const isOver = (stored: Stored): boolean => Date.now() >= endOf(stored)
+const patientsOf = ({ invitee, account }: Stored): string[] =>
+  invitee.kind === 'patient' ? [account!] : []
+/** Staff have no account yet, so their name and role must do. */
+const personOf = ({ invitee, account }: Stored): string =>
+  invitee.kind === 'patient' ? account! : `${invitee.role} ${invitee.name}`
+
+const unknown = (): Refusal =>
+  new Refusal(404, 'INVITATION_UNKNOWN', 'the invitation has ended, or never existed')
+const used = (): Refusal => new Refusal(409, 'INVITATION_USED', 'the invitation has been used')
+const locked = (): Refusal =>
+  new Refusal(403, 'INVITATION_LOCKED', 'the birth date was wrong too often')
+
+export class Invitations {
+  readonly #context: GatewayContext
+  readonly #store: Store<Stored>
+  /** The invitations from before a rollback that were compared with the ledger, by id. */
+  readonly #compared = new Set<string>()
+  /** The invitations that can end with their author's role, by id. */
+  readonly #watched = new Map<string, Stored>()
+  readonly #watchStored = once(async (): Promise<void> => {
+    for (const [id, stored] of await this.#all())
+      if (stored.author !== undefined && !stored.hasJoined) this.#watched.set(id, stored)
+  })
+
+  private constructor(context: GatewayContext, store: Store<Stored>) {
+    this.#context = context
+    this.#store = store
+  }
+
+  static async open(context: GatewayContext): Promise<Invitations> {
+    const store: Store<Stored> = await context.store('invitations', {
+      patientsOf,
+      // After an undo, staff invite the patient again.
+      endsWhenClosed: true,
+      expiresAt: endOf,
+      remove: (id, stored) => store.exclusive(personOf(stored), () => invitations.#close(id)),
+    })
+    const invitations = new Invitations(context, store)
+    return invitations
+  }
+
+  /** Ends the person's earlier invitation. */
+  async create(
+    invitee: Invitee,
+    author: Actor,
+  ): Promise<{ token: string; invitation: Invitation }> {
+    const { client } = this.#context.institution
+    const account = invitee.kind === 'patient' && (await patientAccount(this.#context, invitee))
+    const stored: Stored = {
+      invitee,
+      author,
+      ...(account && { account: toHex(account) }),
+      createdMs: Date.now(),
+      wrongTries: 0,
+    }
+    return this.#store.exclusive(personOf(stored), async () => {
+      if (account && !(await isUnclaimed(client, account))) throw alreadyClaimed()
+      for (const [id, earlier] of await this.#all())
+        if (personOf(earlier) === personOf(stored) && !earlier.hasJoined) await this.#close(id)
+      await this.#context.service(NetworkMarks).confirm()
+      const token = newLinkToken()
+      await this.#store.put(idOf(token), stored)
+      this.#watched.set(idOf(token), stored)
+      return { token, invitation: describe(idOf(token), stored) }
+    })
+  }
+
+  async list(): Promise<Invitation[]> {
+    await this.#deleteErased(await this.#all())
+    await this.endOrphaned()
+    const standing = []
+    for (const [id, stored] of await this.#all()) {
+      const now = (await this.#hasEnded(id, stored))
+        ? await this.#change(id, async (it) => it)
+        : stored
+      if (now !== undefined) standing.push(describe(id, now))
+    }
+    return standing
+      .filter(({ expiresMs }) => Date.now() < expiresMs)
+      .sort((a, b) => b.createdMs - a.createdMs)
+  }
+
+  /** `authorise` throws if the caller may not cancel that kind. */
+  async cancel(id: string, authorise: (kind: Invitee['kind']) => void): Promise<void> {
+    await this.#change(id, async (stored) => {
+      if (stored === undefined) return
+      authorise(stored.invitee.kind)
+      if (stored.hasJoined) throw used()
+      await this.#close(id)
+    })
+    await this.#context.service(NetworkMarks).confirm()
+  }
+
+  preview({ token, birthDate }: InvitationSecret): Promise<InvitationPreview> {
+    const id = idOf(token)
+    return this.#change(id, async (found) => {
+      const stored = usable(found, undefined)
+      if (await this.#endIfOrphaned(id, stored)) throw unknown()
+      const { kind, name, role, expiresMs } = describe(id, stored)
+      if (kind === 'patient' && birthDate === undefined) return { kind, expiresMs }
+      await this.#checkBirthDate(id, stored, birthDate)
+      return { kind, expiresMs, name, ...(role && { role }) }
+    })
+  }
+
+  /** Returns the account, in hex. */
+  redeem({ token, birthDate }: InvitationSecret, publicKeys: PublicKeys): Promise<string> {
+    const { institution } = this.#context
+    const id = idOf(token)
+    const keys = toHex(publicKeys.signKey) + toHex(publicKeys.sealKey)
+    return this.#change(id, async (found) => {
+      const stored = usable(found, keys)
+      if (stored.hasJoined) return stored.account!
+      if (await this.#endIfOrphaned(id, stored)) throw unknown()
+      if (stored.keys === undefined) {
+        await this.#checkBirthDate(id, stored, birthDate)
+        await this.#store.put(id, { ...stored, keys })
+      }
+      // The ledger shows that a patient has joined, but staff could join a second time.
+      if (stored.invitee.kind === 'staff') await this.#mark(id)
+      const account = toHex(
+        stored.invitee.kind === 'patient'
+          ? await claimPatient(institution, fromHex(stored.account!), publicKeys)
+          : await enrolStaff(institution, stored.invitee, publicKeys),
+      )
+      await this.#store.put(id, { ...stored, keys, account, hasJoined: true })
+      this.#watched.delete(id)
+      return account
+    })
+  }
+
+  /**
+   * Ends the open staff invitations of restored data, because one may have been used or cancelled
+   * since the backup. Those of release 0.2.0 stay, because its folder looks like a restored one.
+   */
+  async endRestored(): Promise<void> {
+    const sinceRestore = await this.#context.store(COMPARED, NO_PATIENTS)
+    if ((await sinceRestore.get('invitations')) !== undefined) return
+    for (const [id, { invitee, author, keys }] of await this.#all())
+      if (invitee.kind === 'staff' && author !== undefined && keys === undefined)
+        await this.#delete(id)
+    await sinceRestore.put('invitations', true)
+  }
+
+  /** A request must not wait for the next sweep. */
+  async #deleteErased(entries: readonly (readonly [string, Stored | undefined])[]): Promise<void> {
+    const patients = entries.flatMap(([id, stored]) =>
+      stored?.invitee.kind === 'patient' ? [{ id, account: stored.account! }] : [],
+    )
+    const closed = await closedAmong(
+      this.#context,
+      patients.map(({ account }) => account),
+    )
+    for (const { id, account } of patients) {
+      if (closed.has(account)) await this.#store.exclusive(account, () => this.#close(id))
+    }
+  }
+
+  /** Deletes the invitations of authors who may no longer invite, so that no later act revives them. */
+  async endOrphaned(): Promise<void> {
+    await this.#watchStored()
+    const byAuthor = Map.groupBy(this.#watched, ([, { author, invitee }]) =>
+      JSON.stringify([author, invitee.kind, invitee.kind === 'staff' && invitee.sameAs]),
+    )
+    await forEachBounded([...byAuthor.values()], AUTHORS_AT_ONCE, async (group) => {
+      if (!(await this.#isOrphaned(group[0]![1]))) return
+      for (const [id] of group) {
+        await this.#change(
+          id,
+          async (stored) => stored && !stored.hasJoined && this.#end(id, stored),
+        )
+        this.#watched.delete(id)
+      }
+    })
+  }
+
+  async #endIfOrphaned(id: string, stored: Stored): Promise<boolean> {
+    const isOrphaned = await this.#isOrphaned(stored)
+    if (isOrphaned) await this.#end(id, stored)
+    return isOrphaned
+  }
+
+  async #isOrphaned({ author, invitee }: Stored): Promise<boolean> {
+    if (author === undefined) return false
+    if (!(await mayStillAct(this.#context, author, INVITERS[invitee.kind]))) return true
+    if (invitee.kind !== 'staff' || invitee.sameAs === undefined) return false
+    // The invited person may have left since.
+    const { client } = this.#context.institution
+    const accounts = await getLinkedAccounts(client, fromHex(invitee.sameAs))
+    return accounts.every(({ suspended }) => suspended)
+  }
+
+  async #end(id: string, { author, account, invitee }: Stored): Promise<void> {
+    await this.#close(id)
+    const fields = { author: author?.account, invited: account ?? invitee.kind }
+    this.#context.logger.info(fields, "an invitation has ended with its author's role")
+  }
+
+  /** Deletes an invitation so that no older copy of the store brings it back. */
+  async #close(id: string): Promise<void> {
+    const stored = await this.#store.get(id)
+    if (stored !== undefined && !stored.hasJoined && !isOver(stored)) {
+      await this.#mark(id)
+      if (stored.keys !== undefined) await this.#mark(id, stored.keys)
+    }
+    await this.#delete(id)
+  }
+
+  #mark(id: string, keys?: string): Promise<void> {
+    return this.#context.service(NetworkMarks).add(markOf(id, keys))
+  }
+
+  /** Whether an invitation that looks open was ended or used after this copy of it was stored. */
+  async #hasEnded(id: string, stored: Stored): Promise<boolean> {
+    const context = this.#context
+    const { account, keys, createdMs, wrongTries, hasJoined } = stored
+    if (hasJoined || wrongTries >= TRIES_MAX) return false
+    if (await context.service(NetworkMarks).has(markOf(id, keys))) return true
+    const isOlder = createdMs < (context.service(Position).wentBackMs ?? 0)
+    if (!isOlder || !account || keys !== undefined || this.#compared.has(id)) return false
+    if (!(await isUnclaimed(context.institution.client, fromHex(account)))) return true
+    this.#compared.add(id)
+    return false
+  }
+
+  async #delete(id: string): Promise<void> {
+    await this.#store.delete(id)
+    this.#watched.delete(id)
+  }
+
+  async #checkBirthDate(id: string, stored: Stored, birthDate: string | undefined): Promise<void> {
+    if (stored.invitee.kind !== 'patient' || stored.invitee.birthDate === birthDate) return
+    const wrongTries = stored.wrongTries + 1
+    await this.#store.put(id, { ...stored, wrongTries })
+    if (wrongTries >= TRIES_MAX) {
+      await this.#mark(id)
+      throw locked()
+    }
+    const details = { triesLeft: TRIES_MAX - wrongTries }
+    throw new Refusal(403, 'INVITATION_BIRTH_DATE', 'the birth date does not match', details)
+  }
+
+  /** One task at a time for each person, so that a new invitation never overlaps a redemption. */
+  async #change<R>(id: string, task: (stored: Stored | undefined) => Promise<R>): Promise<R> {
+    await this.#deleteErased([[id, await this.#store.get(id)]])
+    const before = await this.#store.get(id)
+    if (before === undefined) return task(undefined)
+    return this.#store.exclusive(personOf(before), async () => {
+      const stored = await this.#store.get(id)
+      if (stored === undefined || !(await this.#hasEnded(id, stored))) return task(stored)
+      await this.#delete(id)
+      return task(undefined)
+    })
+  }
+
+  async #all(): Promise<(readonly [string, Stored])[]> {
+    const all = []
+    for await (const entry of this.#store.entries()) all.push(entry)
+    return all
+  }
+}
+
+function usable(stored: Stored | undefined, keys: string | undefined): Stored {
+  if (stored === undefined || isOver(stored)) throw unknown()
+  if (stored.keys !== undefined && stored.keys !== keys) throw used()
+  if (stored.wrongTries >= TRIES_MAX) throw locked()
+  return stored
+}
+
+function describe(id: string, stored: Stored): Invitation {
+  const { invitee, author, account, createdMs, wrongTries, hasJoined } = stored
+  return {
+    id,
+    kind: invitee.kind,
+    name: invitee.name,
+    ...(invitee.kind === 'staff' && { role: invitee.role }),
+    ...(account !== undefined && { account }),
+    ...(author !== undefined && { author: { account: author.account } }),
+    createdMs,
+    expiresMs: expiryOf(stored),
+    state: hasJoined ? 'joined' : wrongTries >= TRIES_MAX ? 'locked' : 'waiting',
+  }
+}

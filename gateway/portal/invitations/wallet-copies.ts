@@ -1,0 +1,168 @@
+/** Keeps each account's recovery copy: an encrypted wallet that this institution cannot read. */
+import { Type } from 'typebox'
+import { listErasures } from '../../../client/actions/erase.ts'
+import { provenStanding } from '../../../client/portal/standing.ts'
+import { COPY_LIMITS } from '../../../client/portal/wallet-copies.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { Account } from '../../../primitives/calls/identity.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { forbidden, Refusal } from '../../core/refusal.ts'
+import type { PortalApi } from '../../core/api.ts'
+import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { WalletCopyStore } from './wallet-copy-store.ts'
+
+const OFFER_MS = 600_000
+const OFFERS_MAX = 1_000
+/** A box adds a nonce and a tag. */
+const COPY_BYTES_MAX = COPY_LIMITS.bytesMax + 28
+const WRITE = { bodyBytesMax: 2 * COPY_BYTES_MAX + 1024 }
+const READ = { bodyBytesMax: 1024, perMinute: 30 }
+
+const hex = (bytesMax: number) => Type.String({ pattern: '^[0-9a-f]+$', maxLength: 2 * bytesMax })
+const byId = Type.Object({ id: hex32 }, CLOSED)
+const offer = Type.Object({ ...byId.properties, copy: hex(COPY_BYTES_MAX) }, CLOSED)
+const put = Type.Object(
+  { ...offer.properties, codeBox: hex(128), version: Type.Integer({ minimum: 0 }) },
+  CLOSED,
+)
+
+const unknown = (): Refusal => new Refusal(404, 'WALLET_COPY_UNKNOWN', 'there is no such copy')
+
+function ownerOf({ account, isOwn }: Signer): string {
+  if (!isOwn) throw forbidden('this institution keeps copies only for its own accounts')
+  return toHex(account)
+}
+
+/** A copy ends with the key that left it, which may have been a thief's. */
+async function isOfLostKey(
+  context: GatewayContext,
+  account: string,
+  key: string | undefined,
+): Promise<boolean> {
+  const found = await provenStanding(context.institution.client, fromHex(account))
+  return found === undefined || !keepsKey(found, key)
+}
+
+/** Whether the account has the key of a copy. One that names none counts until a rotation. */
+export function keepsKey({ signKeys, sealKeys }: Account, key: string | undefined): boolean {
+  if (key !== undefined) return signKeys.some((each) => toHex(each.key) === key)
+  // An account gets its first two keys in one block, and a rotation adds them in different ones.
+  return signKeys.some(({ from }) => sealKeys.some((each) => each.from === from))
+}
+
+/** During a rotation, a device with the old key must not overwrite the only copy of the new one. */
+async function isOfNewerKey(
+  context: GatewayContext,
+  signer: Signer,
+  key: string | undefined,
+): Promise<boolean> {
+  if (key === undefined || key === toHex(signer.key)) return false
+  const found = await provenStanding(context.institution.client, signer.account)
+  const oldestFirst = found?.signKeys.map((each) => toHex(each.key)) ?? []
+  return oldestFirst.indexOf(key) > oldestFirst.indexOf(toHex(signer.key))
+}
+
+export async function serveWalletCopies(api: PortalApi, context: GatewayContext): Promise<void> {
+  const { client } = context.institution
+  const copies = context.service(WalletCopyStore)
+
+  /** Returns whether the patient is erased. */
+  async function dropIfErased(account: string): Promise<boolean> {
+    const erasures = await listErasures(client, { subject: fromHex(account) })
+    if (!erasures.some(({ all, waiting }) => all && !waiting)) return false
+    await copies.delete(account)
+    return true
+  }
+
+  async function livingOwnerOf(signer: Signer): Promise<string> {
+    const account = ownerOf(signer)
+    if (signer.kind !== 'patient' || !(await dropIfErased(account))) return account
+    throw new Refusal(410, 'WALLET_COPY_ERASED', 'the account was erased')
+  }
+
+  context.keepSwept(copies.store())
+
+  api.signed(
+    'putWalletCopy',
+    put,
+    async ({ version, ...copy }, signer) => {
+      const account = await livingOwnerOf(signer)
+      await copies.replace(account, async (held) => {
+        if (version !== (held?.version ?? 0) || (await isOfNewerKey(context, signer, held?.key)))
+          throw new Refusal(409, 'WALLET_COPY_CHANGED', 'another device has changed the copy')
+        return {
+          ...copy,
+          version: version + 1,
+          key: toHex(signer.key),
+          isPatient: signer.kind === 'patient',
+        }
+      })
+      return {}
+    },
+    WRITE,
+  )
+
+  api.signed('ownWalletCopy', nothing, async (_, signer) => {
+    const account = await livingOwnerOf(signer)
+    await copies.confirm(account, toHex(signer.key))
+    const { version = 0, copy, codeBox, key } = (await copies.get(account)) ?? {}
+    return (await isOfLostKey(context, account, key)) ? { version } : { version, copy, codeBox }
+  })
+
+  api.open(
+    'getWalletCopy',
+    byId,
+    async ({ id }) => {
+      for (const account of await copies.ownersOf(id)) {
+        const held = await copies.get(account)
+        if (held?.id !== id || (held.isPatient && (await dropIfErased(account)))) continue
+        if (!(await isOfLostKey(context, account, held.key))) return { copy: held.copy }
+      }
+      throw unknown()
+    },
+    READ,
+  )
+
+  serveOffers(api, context)
+}
+
+/** Copies for another device. They are only in memory, and each account has one at a time. */
+function serveOffers(api: PortalApi, context: GatewayContext): void {
+  const offers = new Map<string, { id: string; copy: string; key: string; untilMs: number }>()
+  const dropExpired = (): void => {
+    for (const [account, { untilMs }] of offers) if (untilMs <= Date.now()) offers.delete(account)
+  }
+
+  api.signed(
+    'offerWallet',
+    offer,
+    async (copy, signer) => {
+      dropExpired()
+      offers.delete(ownerOf(signer))
+      if (offers.size >= OFFERS_MAX)
+        throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many devices are being added')
+      offers.set(ownerOf(signer), {
+        ...copy,
+        key: toHex(signer.key),
+        untilMs: Date.now() + OFFER_MS,
+      })
+      return { validMs: OFFER_MS }
+    },
+    WRITE,
+  )
+
+  api.open(
+    'takeWallet',
+    byId,
+    async ({ id }) => {
+      dropExpired()
+      const found = [...offers].find(([, each]) => each.id === id)
+      if (found === undefined) throw unknown()
+      offers.delete(found[0])
+      if (await isOfLostKey(context, found[0], found[1].key)) throw unknown()
+      return { copy: found[1].copy }
+    },
+    READ,
+  )
+}

@@ -1,0 +1,193 @@
+/**
+ * Stores wallet copies by account, and finds them by the id that a recovery code gives.
+ *
+ * Replacing a code leaves a mark on the network, which is named after the old copy and holds the
+ * new one. If a rollback brings the old copy back, it so leads to the newest code's copy.
+ * Marks are never removed, so a patient's copy is also sealed with her tag key, which her erasure
+ * destroys.
+ */
+import { fromHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { hmacSha256 } from '../../../primitives/hmac.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { BY_ACCOUNT } from '../../core/lifetime.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+import { NetworkMarks } from '../../rollback/network-marks.ts'
+import { finishesWithin, once } from '../../rollback/once.ts'
+import { Position } from '../../rollback/position.ts'
+import { seal, unseal } from '../../rollback/sealed.ts'
+
+/** Each new code leaves a copy on the nodes for good. */
+const CODES_PER_DAY_MAX = 20
+const CUSTODIAN_WAIT_MS = 2_000
+
+export interface Copy {
+  readonly id: string
+  readonly copy: string
+  readonly codeBox: string
+  readonly version: number
+  readonly isPatient: boolean
+  /** The key that signed it in. Copies of release 0.2.0 have none. */
+  readonly key?: string
+  /** The version at which its code replaced another. The owner may return to an earlier code. */
+  readonly since?: number | undefined
+  /** When the account's latest codes were made. */
+  readonly codeTimesMs?: readonly number[] | undefined
+  /** The mark that ends the code before it may not be on the network yet. */
+  readonly isUnconfirmed?: boolean
+}
+
+const markOf = (account: string, { id, since = 0 }: Copy): string =>
+  `recovery code ${account} ${id} ${since}`
+
+export class WalletCopyStore {
+  readonly #context: GatewayContext
+  readonly #marks: NetworkMarks
+
+  /** Follows the marks of all copies, so that codes which were made since a rollback are found. */
+  readonly rebuild = once(async (): Promise<void> => {
+    for await (const [account, copy] of (await this.store()).entries()) {
+      this.#context.signal.throwIfAborted()
+      if (await this.#marks.has(markOf(account, copy))) await this.get(account)
+    }
+  })
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+    this.#marks = context.service(NetworkMarks)
+  }
+
+  async get(account: string): Promise<Copy | undefined> {
+    return (await this.store()).exclusive(account, () => this.#current(account))
+  }
+
+  /** One wallet can have two accounts here, such as a nurse who is also a patient. */
+  async ownersOf(id: string): Promise<readonly string[]> {
+    const owners = await this.#owners()
+    if ((await owners.get(id)) === undefined) {
+      const position = this.#context.service(Position)
+      await position.require()
+      if (position.isRebuilding) await this.rebuild()
+    }
+    return (await owners.get(id)) ?? []
+  }
+
+  /** `next` gets the present copy, and throws to keep it. */
+  async replace(account: string, next: (held: Copy | undefined) => Promise<Copy>): Promise<void> {
+    const copies = await this.store()
+    const key = await copies.exclusive(account, async () => {
+      const held = await this.#current(account)
+      const given = await next(held)
+      const hasNewCode = held !== undefined && held.id !== given.id
+      const copy = hasNewCode ? await this.#endCode(account, held, given) : { ...held, ...given }
+      await this.#write(account, held, copy)
+      return copy.key
+    })
+    await this.confirm(account, key)
+  }
+
+  /** Throws a 503 while a rollback could revive a code that `key` has replaced. */
+  async confirm(account: string, key: string | undefined): Promise<void> {
+    const copies = await this.store()
+    await copies.exclusive(account, async () => {
+      const copy = await copies.get(account)
+      if (!copy?.isUnconfirmed || copy.key !== key) return
+      await this.#marks.confirm()
+      await copies.put(account, { ...copy, isUnconfirmed: false })
+    })
+  }
+
+  async delete(account: string): Promise<void> {
+    const copies = await this.store()
+    await copies.exclusive(account, async () => this.#write(account, await copies.get(account)))
+  }
+
+  /**
+   * Returns the copy to store. A new code under a new key shuts out a lost device, which neither an
+   * outage nor the limit may stop. Its mark may then hold no copy, and need not be confirmed,
+   * because the old copy ends with the old key.
+   */
+  async #endCode(account: string, held: Copy, given: Copy): Promise<Copy> {
+    const hasNewKey = held.key !== given.key
+    const recent = (held.codeTimesMs ?? []).filter((ms) => Math.abs(Date.now() - ms) < DAY_MS)
+    const codeTimesMs = [...recent, Date.now()].slice(-CODES_PER_DAY_MAX)
+    const copy = { ...given, since: given.version, codeTimesMs }
+    let key: Uint8Array | undefined
+    if (recent.length < CODES_PER_DAY_MAX) {
+      const asking = this.#sealingKey(account, held)
+      key = await (hasNewKey ? this.#unlessAway(asking) : asking)
+    } else if (!hasNewKey)
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many new recovery codes; try tomorrow')
+    await this.#marks.add(markOf(account, held), key && seal(key, fromHex(account), copy))
+    return { ...copy, isUnconfirmed: !hasNewKey }
+  }
+
+  /** Undefined if the mark of `replaced` holds no copy that still opens. */
+  async #successorOf(account: string, replaced: Copy): Promise<Copy | undefined> {
+    const sealed = await this.#marks.read<string | null>(markOf(account, replaced))
+    if (!sealed) return undefined
+    const key = await this.#sealingKey(account, replaced)
+    return key && unseal<Copy>(key, fromHex(account), sealed)
+  }
+
+  /** Undefined for an erased patient. It asks for staff too, to fail before their old code ends. */
+  async #sealingKey(account: string, { isPatient }: Copy): Promise<Uint8Array | undefined> {
+    const secret = this.#context.secret('wallet copies in marks')
+    const tagKey = await this.#context.institution.door.tagKey(fromHex(account))
+    return isPatient ? tagKey && hmacSha256(secret, tagKey) : secret
+  }
+
+  async #unlessAway<T>(asking: Promise<T>): Promise<T | undefined> {
+    let code: string | undefined
+    try {
+      if (await finishesWithin(CUSTODIAN_WAIT_MS, asking)) return await asking
+    } catch (error) {
+      code = errorCode(error)
+    }
+    this.#context.logger.warn({ code }, 'a new wallet copy is stored only at the gateway')
+    return undefined
+  }
+
+  async #current(account: string): Promise<Copy | undefined> {
+    const stored = await (await this.store()).get(account)
+    let copy = stored
+    while (copy !== undefined && (await this.#marks.has(markOf(account, copy))))
+      copy = await this.#successorOf(account, copy)
+    // If the newer copy cannot be read now, the old one stays, unserved, as the way to it.
+    if (copy !== undefined && copy !== stored) await this.#write(account, stored, copy)
+    return copy
+  }
+
+  async #write(account: string, before: Copy | undefined, copy?: Copy): Promise<void> {
+    const copies = await this.store()
+    if (copy !== undefined) {
+      await this.#setOwner(copy.id, account, true)
+      await copies.put(account, copy)
+    }
+    if (before !== undefined && before.id !== copy?.id)
+      await this.#setOwner(before.id, account, false)
+    if (copy === undefined) await copies.delete(account)
+  }
+
+  async #setOwner(id: string, account: string, isOwner: boolean): Promise<void> {
+    const owners = await this.#owners()
+    await owners.exclusive(id, async () => {
+      const others = ((await owners.get(id)) ?? []).filter((each) => each !== account)
+      const all = isOwner ? [account, ...others] : others
+      await (all.length > 0 ? owners.put(id, all) : owners.delete(id))
+    })
+  }
+
+  store(): Promise<Store<Copy>> {
+    return this.#context.store('wallet-copies', {
+      patientsOf: BY_ACCOUNT,
+      remove: (account) => this.delete(account),
+    })
+  }
+
+  #owners(): Promise<Store<readonly string[]>> {
+    return this.#context.store('wallet-copy-ids', { patientsOf: 'dependent' })
+  }
+}

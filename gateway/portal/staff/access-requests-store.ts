@@ -1,0 +1,141 @@
+/** Keeps clinicians' requests for access: first in the sender's queue, then with the patient. */
+import { ACCESS_REQUEST_LIMITS as LIMITS } from '../../../client/portal/access-request-terms.ts'
+import type {
+  AccessRequestTerms,
+  SignedAccessRequest,
+} from '../../../client/portal/access-request-terms.ts'
+import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { unlessEmpty } from '../../core/lifetime.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { Store } from '../../core/store.ts'
+
+const FILE_BYTES_MAX = 1024 * 1024
+
+/** Each file is a list of these. `request` is gone once it is delivered, or declined. */
+interface Item {
+  readonly asker: string
+  readonly timeMs: number
+  readonly untilMs: number
+  readonly request?: SignedAccessRequest
+}
+
+const dayOf = (ms: number): number => Math.floor(ms / DAY_MS)
+
+export class AccessRequestStore {
+  readonly #context: GatewayContext
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** Counts and queues a request without looking at whom it is for. */
+  accept(asker: string, request: SignedAccessRequest): Promise<void> {
+    return this.#change('sent', asker, (items, nowMs) => {
+      const counted = items.filter((each) => each.request || dayOf(each.timeMs) === dayOf(nowMs))
+      if (counted.length >= LIMITS.perClinicianMax) {
+        const message = `a clinician may send a hospital ${LIMITS.perClinicianMax} requests a day`
+        throw new Refusal(429, 'GATEWAY_RATE_LIMITED', message)
+      }
+      const untilMs = nowMs + LIMITS.keptDays * DAY_MS
+      return [...counted, { asker, timeMs: nowMs, untilMs, request }]
+    })
+  }
+
+  /** Empties a clinician's queue. While the custodian is down it throws, and the queue stays. */
+  deliver(asker: string): Promise<void> {
+    return this.#context.locks.run(`access requests of ${asker}`, async () => {
+      for (const item of await this.#read('sent', asker)) {
+        const { request, timeMs } = item
+        if (request === undefined) continue
+        const patient = await this.#find(request.terms.identifier)
+        if (patient !== undefined) await this.#change('open', patient, (own) => added(own, item))
+        const counted = { asker, timeMs, untilMs: (dayOf(timeMs) + 1) * DAY_MS }
+        await this.#change('sent', asker, (items) =>
+          items.map((each) => (each.request?.id === request.id ? counted : each)),
+        )
+      }
+    })
+  }
+
+  async list(patient: string): Promise<SignedAccessRequest[]> {
+    return (await this.#read('open', patient)).flatMap(({ request }) => request ?? [])
+  }
+
+  close(patient: string, { id, declined }: { id: string; declined: boolean }): Promise<void> {
+    return this.#change('open', patient, (items, nowMs) =>
+      items.flatMap((item) => {
+        if (item.request?.id !== id) return [item]
+        const untilMs = nowMs + LIMITS.quietDays * DAY_MS
+        return declined ? [{ asker: item.asker, timeMs: nowMs, untilMs }] : []
+      }),
+    )
+  }
+
+  /** Delivers what a crash or a stopped custodian left queued. */
+  async deliverAll(): Promise<void> {
+    for await (const [asker, items] of (await this.store('sent')).entries())
+      if (items.some(({ request }) => request)) await this.deliver(asker)
+  }
+
+  /** Undefined unless exactly one account has the identifier. */
+  async #find({ system, value }: AccessRequestTerms['identifier']): Promise<string | undefined> {
+    const { door: custodian } = this.#context.institution
+    const wanted = toIdentity({ identifiers: [{ system: system ?? '', value }] })
+    const accounts = system === undefined ? [] : await custodian.findAccounts(wanted)
+    if (system === undefined) {
+      const text = wanted.identifiers[0]!.value.toLowerCase()
+      // This search also matches names and account ids, which must not reach anybody.
+      for (const { account } of await custodian.searchPatients(text)) {
+        const { identifiers } = await custodian.identity(account)
+        if (identifiers.some((each) => each.value.toLowerCase() === text)) accounts.push(account)
+      }
+    }
+    return accounts.length === 1 ? toHex(accounts[0]!) : undefined
+  }
+
+  #nowMs(): number {
+    return this.#context.institution.client.nowMs()
+  }
+
+  store(name: 'sent' | 'open'): Promise<Store<Item[]>> {
+    return this.#context.store(`access-requests-${name}`, {
+      bytesMax: FILE_BYTES_MAX,
+      // A request holds the patient's identifier. The clinician can ask again after an undo.
+      patientsOf: name === 'open' ? (_items, patient) => [patient] : 'kept',
+      endsWhenClosed: true,
+      expiresAt: (items) => Math.min(...items.map(({ untilMs }) => untilMs)),
+      without: (items, ended, key) =>
+        unlessEmpty(
+          items.filter(({ untilMs }) => !ended.hasPatient(key) && !ended.hasTime(untilMs)),
+        ),
+    })
+  }
+
+  async #read(name: 'sent' | 'open', key: string): Promise<Item[]> {
+    const items = (await (await this.store(name)).get(key)) ?? []
+    return items.filter(({ untilMs }) => untilMs > this.#nowMs())
+  }
+
+  async #change(
+    name: 'sent' | 'open',
+    key: string,
+    change: (items: Item[], nowMs: number) => Item[],
+  ): Promise<void> {
+    const store = await this.store(name)
+    await store.exclusive(key, async () => {
+      const items = change(await this.#read(name, key), this.#nowMs())
+      await (items.length === 0 ? store.delete(key) : store.put(key, items))
+    })
+  }
+}
+
+/** A request replaces the same clinician's open one. After a refusal, or over the limit, it is dropped. */
+function added(items: Item[], item: Item): Item[] {
+  const others = items.filter(({ asker }) => asker !== item.asker)
+  const wasDeclined = items.some(({ asker, request }) => asker === item.asker && !request)
+  const isFull = others.filter(({ request }) => request).length >= LIMITS.openPerPatientMax
+  return wasDeclined || isFull ? items : [...others, item]
+}

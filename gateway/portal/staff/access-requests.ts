@@ -1,0 +1,63 @@
+/** The API through which a clinician asks a patient for access, and the patient answers. */
+import { randomUUID } from 'node:crypto'
+import { Type } from 'typebox'
+import {
+  ACCESS_REQUEST_LIMITS as LIMITS,
+  mayAskForAccess,
+} from '../../../client/portal/access-request-terms.ts'
+import { SHARING_PURPOSES } from '../../../client/portal/sharing/choices.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { forbidden } from '../../core/refusal.ts'
+import { CLOSED } from '../../core/schemas.ts'
+import { AccessRequestStore } from './access-requests-store.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { Signer } from '../../core/signatures.ts'
+
+const SWEEP_PAUSE_MS = 5 * 60_000
+
+const identifierPart = Type.String({ maxLength: LIMITS.identifierMax, pattern: '\\S' })
+const sendParams = Type.Object(
+  {
+    identifier: Type.Object(
+      { value: identifierPart, system: Type.Optional(identifierPart) },
+      CLOSED,
+    ),
+    purpose: Type.Enum([...SHARING_PURPOSES]),
+    days: Type.Integer({ minimum: 1, maximum: LIMITS.daysMax }),
+    message: Type.String({ maxLength: LIMITS.messageMax }),
+  },
+  CLOSED,
+)
+const closeParams = Type.Object({ id: Type.String({ maxLength: 64 }), declined: Type.Boolean() })
+
+export function serveAccessRequests(api: PortalApi, context: GatewayContext): void {
+  const requests = context.service(AccessRequestStore)
+  context.every('delivering access requests', SWEEP_PAUSE_MS, () => requests.deliverAll())
+  context.keepSwept(requests.store('open'))
+
+  api.open('accessRequest_send', sendParams, async (terms, request) => {
+    const signer = await api.signerOf(request, 'accessRequest_send', terms)
+    if (!mayAskForAccess(signer))
+      throw forbidden('only staff in a clinical role may ask for access')
+    const asker = toHex(signer.account)
+    const auth = String(request.headers['stele-auth'])
+    await requests.accept(asker, { id: randomUUID(), terms, auth })
+    // The lookup comes after the answer, so that not even its duration shows whether the patient exists.
+    context.spawn('delivering an access request', () => requests.deliver(asker))
+    return {}
+  })
+  api.signed('accessRequest_list', Type.Object({}), async (_params, signer) => ({
+    items: await requests.list(patientOf(signer)),
+  }))
+  api.signed('accessRequest_close', closeParams, async (answer, signer) => {
+    await requests.close(patientOf(signer), answer)
+    return {}
+  })
+}
+
+function patientOf({ kind, isOwn, account }: Signer): string {
+  if (kind !== 'patient' || !isOwn)
+    throw forbidden("only this institution's patients have requests")
+  return toHex(account)
+}

@@ -1,0 +1,208 @@
+/** Lets an administrator add, list, change and remove the clients of the FHIR API. */
+import { isDeepStrictEqual } from 'node:util'
+import { Type, type Static } from 'typebox'
+import { withdrawReadBack } from '../../../client/actions/read-back.ts'
+import { fhirClientApproval } from '../../../client/portal/clients.ts'
+import type {
+  FhirClient,
+  FhirClientChange,
+  FhirClientSettings,
+} from '../../../client/portal/clients.ts'
+import { provenMembers } from '../../../client/proven-rows.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { verify } from '../../../primitives/signature.ts'
+import { callersOf, findOrEnrol, wasEnrolled } from '../../auth/enrolled.ts'
+import { NewKeys } from '../../auth/new-keys.ts'
+import { readStanding, writeFact } from '../../auth/standing.ts'
+import { profileOf } from '../../auth/tokens.ts'
+import { Clients, profileIdOf } from '../../clients/clients.ts'
+import { GatewayMark } from '../../clients/mark.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest, forbidden, notFound, Refusal, tooLarge } from '../../core/refusal.ts'
+import { addToLog } from '../../core/request-log.ts'
+import { CLOSED, hex, nothing } from '../../core/schemas.ts'
+import type { Signer } from '../../core/signatures.ts'
+import { methodsFor } from '../../core/staff-methods.ts'
+import { NetworkMarks } from '../../rollback/network-marks.ts'
+import { checkSettings, settingsSchema } from './client-settings.ts'
+
+const LIMITS = { present: 512, ever: 4096, history: 50, bytes: 32 * 1024 } as const
+
+const saving = Type.Object(
+  {
+    settings: settingsSchema,
+    revision: Type.Integer({ minimum: 0 }),
+    approval: Type.Optional(hex(64)),
+  },
+  CLOSED,
+)
+type Saving = Static<typeof saving>
+const removal = Type.Object({ id: settingsSchema.properties.id }, CLOSED)
+
+const conflict = (message: string): Refusal => new Refusal(409, 'GATEWAY_CLIENT_CONFLICT', message)
+
+export function serveClients(api: PortalApi, context: GatewayContext): void {
+  const define = methodsFor(['administrator'], api)
+  const withAccount = async (entry: FhirClient): Promise<FhirClient> => ({
+    ...entry,
+    account: await accountOf(context, entry.settings.id),
+  })
+  async function change(
+    id: string,
+    signer: Signer,
+    task: () => Promise<FhirClient>,
+  ): Promise<FhirClient> {
+    addToLog(signer, { client: id })
+    if (context.config.clients.some((each) => each.id === id))
+      throw conflict(`the client ${id} is in the configuration file, and can be changed only there`)
+    const entry = await context.locks.run('registering clients', task)
+    // Other changes must not fail once they are in force, or a new secret would never be shown.
+    if (entry.state === 'removed') await context.service(NetworkMarks).confirm()
+    return withAccount(entry)
+  }
+
+  define('client_list', nothing, async () => {
+    const configured = context.config.clients.map((client): FhirClient => {
+      const shown = Object.entries(client).filter(([field]) => field in settingsSchema.properties)
+      const settings = Object.fromEntries(shown) as typeof client
+      if (settings.secretDigest !== undefined) settings.secretDigest = ''
+      return { settings, state: 'configured', revision: 0, history: [] }
+    })
+    const clients: FhirClient[] = []
+    for (const entry of [...configured, ...context.service(Clients).registrations.values()])
+      clients.push(await withAccount(entry))
+    return { clients: clients.sort((a, b) => a.settings.id.localeCompare(b.settings.id)) }
+  })
+  define('client_save', saving, (params, signer) =>
+    change(params.settings.id, signer, () => save(context, params, signer)),
+  )
+  define('client_remove', removal, ({ id }, signer) =>
+    change(id, signer, () => remove(context, id, signer)),
+  )
+}
+
+async function save(context: GatewayContext, params: Saving, signer: Signer): Promise<FhirClient> {
+  const clients = context.service(Clients)
+  await context.service(GatewayMark).require(true)
+  const settings = withoutDefaults(params.settings)
+  const { id, name, readBack, endpoints = [] } = settings
+  if (Buffer.byteLength(JSON.stringify(settings)) > LIMITS.bytes)
+    throw tooLarge(`a client's settings may have ${LIMITS.bytes} bytes`)
+  checkSettings(settings)
+  if (context.config.clients.some((each) => each.name.toLowerCase() === name.toLowerCase()))
+    throw conflict('a client of the configuration file has this name')
+  const before = clients.registrations.get(id)
+  if (before?.state !== 'registered') await requireUnused(context, id)
+  // Otherwise tokens and subscriptions from before the signature would get read-back.
+  else if (readBack !== before.settings.readBack)
+    throw badRequest('readBack cannot be changed; add a client with another id')
+  if (readBack) await requireApproval(context, params)
+  // Notifications go into the institution's own network, so their addresses are the operator's.
+  if (
+    signer.kind !== 'institution' &&
+    endpoints.some((url) => !before?.settings.endpoints?.includes(url))
+  )
+    throw forbidden('only the operator may add endpoints, with `stele client change`')
+
+  const fields = (Object.keys(settingsSchema.properties) as (keyof FhirClientSettings)[]).filter(
+    (field) => !isDeepStrictEqual(settings[field], before?.settings[field]),
+  )
+  if (fields.length > 0) {
+    if (params.revision !== (before?.revision ?? 0))
+      throw conflict(
+        `the client ${id} ${params.revision === 0 ? 'exists already' : 'has changed meanwhile'}`,
+      )
+    addToLog(signer, { client: id, fields: fields.join() })
+    const step = nextRevision(before, signer, { action: before ? 'changed' : 'added', fields })
+    const newKeys = context.service(NewKeys)
+    // Also before the change: just after an upgrade, the former keys may not be known yet.
+    await newKeys.tryToReport(id)
+    await clients.put({ settings, state: 'registered', ...step })
+    await context.service(GatewayMark).clientsChanged()
+    await newKeys.tryToReport(id)
+  }
+  if (readBack) {
+    // The ledger's approval names the account, so it must exist before the first request.
+    const profile = profileOf(clients.get(id)!)
+    await (await callersOf(context)).exclusive(profile.id, () => findOrEnrol(context, profile))
+  }
+  return clients.registrations.get(id)!
+}
+
+async function remove(context: GatewayContext, id: string, signer: Signer): Promise<FhirClient> {
+  const clients = context.service(Clients)
+  let entry = clients.registrations.get(id)
+  if (entry === undefined) throw notFound(`there is no client ${id}`)
+  const { name, readBack } = entry.settings
+  if (entry.state !== 'removed') {
+    const step = nextRevision(entry, signer, { action: 'removed', fields: [] })
+    entry = { settings: { id, name, scopes: '', readBack }, state: 'removed', ...step }
+  }
+  await clients.put(entry)
+  await context.service(GatewayMark).clientsChanged()
+  const account = await accountOf(context, id)
+  if (readBack && account !== undefined) await endReadBack(context, fromHex(account))
+  return entry
+}
+
+/** Whoever has the gateway's key file could still act as the account. */
+async function endReadBack(context: GatewayContext, account: Uint8Array): Promise<void> {
+  await withdrawReadBack(context.institution.client, { account }).catch((error: unknown) => {
+    // Protocol 2 has only the group.
+    if (errorCode(error) !== 'UPGRADE_VOTE_MISSING') throw error
+  })
+  const { held } = await readStanding(context, account)
+  if (held.readBack) await writeFact(context, account, 'readBack', undefined)
+}
+
+/** The custodian also knows the ids of older releases, and those that a restored backup lacks. */
+async function requireUnused(context: GatewayContext, id: string): Promise<void> {
+  const clients = context.service(Clients)
+  if (
+    clients.registrations.has(id) ||
+    (await clients.wasConfigured(id)) ||
+    (await accountOf(context, id)) !== undefined ||
+    (await wasEnrolled(context, profileIdOf(id))) ||
+    // The account that patients' consents to an application name.
+    (await wasEnrolled(context, `application ${id}`))
+  )
+    throw conflict(`the id ${id} was another client's, and is never used again; choose another`)
+  if (context.institution.senders.some(({ client, registration }) => registration && client === id))
+    throw conflict(`\`senders\` lets the id ${id} merge patients; name it there after adding it`)
+  if (clients.all().length >= LIMITS.present || clients.registrations.size >= LIMITS.ever)
+    throw conflict(
+      `a gateway may have ${LIMITS.present} clients, and ${LIMITS.ever} with the removed ones`,
+    )
+}
+
+async function requireApproval({ institution }: GatewayContext, params: Saving): Promise<void> {
+  const { client, member } = institution
+  if (params.approval !== undefined) {
+    const key = (await provenMembers(client, [member], {})).get(member)?.governanceKey
+    const signed = fhirClientApproval(client.chain.id, member, params)
+    if (key !== undefined && verify(key, signed, fromHex(params.approval))) return
+  }
+  throw forbidden("a client with readBack needs the signature of this institution's governance key")
+}
+
+/** So that two spellings of the same settings are equal. */
+function withoutDefaults(settings: Saving['settings']): FhirClientSettings {
+  const isDefault = (value: unknown): boolean => value === false || isDeepStrictEqual(value, [])
+  const kept = Object.entries(settings).filter(([, value]) => !isDefault(value))
+  return Object.fromEntries(kept) as typeof settings
+}
+
+function nextRevision(
+  before: FhirClient | undefined,
+  { account }: Signer,
+  change: Pick<FhirClientChange, 'action' | 'fields'>,
+): Pick<FhirClient, 'revision' | 'history'> {
+  const history = [...(before?.history ?? []), { atMs: Date.now(), by: toHex(account), ...change }]
+  if (history.length > LIMITS.history) history.splice(1, 1)
+  return { revision: (before?.revision ?? 0) + 1, history }
+}
+
+const accountOf = async (context: GatewayContext, id: string): Promise<string | undefined> =>
+  (await (await callersOf(context)).get(profileIdOf(id)))?.account || undefined

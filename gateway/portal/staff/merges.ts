@@ -1,0 +1,45 @@
+/** The methods with which the records office merges two patients, and undoes that. */
+import { Type } from 'typebox'
+import { getDirectories } from '../../../client/actions/get-directories.ts'
+import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import type { PortalApi } from '../../core/api.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { changeMerge, comparePair, listMerges } from '../../core/merges.ts'
+import { findPatientAccount } from '../../core/own-patients.ts'
+import { badRequest, notFound } from '../../core/refusal.ts'
+import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
+import { methodsFor, RECORDS_OFFICE } from '../../core/staff-methods.ts'
+import { listDuplicates } from './duplicates.ts'
+
+const patient = Type.String({ minLength: 1, maxLength: 200 })
+const named = Type.Object({ from: patient, into: patient }, CLOSED)
+const page = Type.Object({ skip: Type.Integer({ minimum: 0 }) }, CLOSED)
+const accounts = Type.Object({ from: hex32, into: hex32 }, CLOSED)
+
+export function serveMerges(api: PortalApi, context: GatewayContext): void {
+  const define = methodsFor(RECORDS_OFFICE, api)
+  const { institution } = context
+
+  async function accountOf(text: string): Promise<string> {
+    const found = await findPatientAccount(institution, text.toWellFormed())
+    if (found === undefined) throw notFound(`${text} does not name exactly one patient here`)
+    return found.patient
+  }
+  define('comparePatients', named, async (asked) => {
+    const [from, into] = await Promise.all([accountOf(asked.from), accountOf(asked.into)])
+    if (from === into) throw badRequest('both name the same account')
+    return comparePair(context, { from, into })
+  })
+
+  for (const action of ['merge', 'unmerge'] as const) {
+    define(`${action}Patients`, accounts, async (pair, { account }) => {
+      const wanted = { members: [institution.member], accounts: [account] }
+      const [directory] = await getDirectories(institution.client, wanted)
+      const name = directory?.staff.find((each) => equalBytes(each.account, account))?.name
+      const by = { account: toHex(account), name: name ?? `account ${toHex(account).slice(0, 8)}` }
+      return changeMerge(context, { ...pair, action, by })
+    })
+  }
+  define('listDuplicatePatients', page, ({ skip }) => listDuplicates(context, skip))
+  define('listPatientMerges', nothing, async () => ({ items: await listMerges(context) }))
+}

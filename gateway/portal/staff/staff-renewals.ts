@@ -1,0 +1,92 @@
+/** Reads what the institution has certified for its staff, and warns before a certification ends. */
+import { STAFF_ATTRIBUTES } from '../../../client/portal/staff.ts'
+import type { StaffAttribute, StaffMember } from '../../../client/portal/staff.ts'
+import { provenAccounts, provenMembers, provenValues } from '../../../client/proven-rows.ts'
+import { fetchDirectory } from '../../../client/staff/fetch-directory.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { attributeKey, roleRow } from '../../../primitives/audit-rows.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { attributeValues } from '../../../primitives/calls/attributes.ts'
+import { decode } from '../../../primitives/codec.ts'
+import type { MetricsRegister } from '../../../primitives/ports.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import { isMarked } from '../../auth/certifications.ts'
+import type { GatewayContext } from '../../core/context.ts'
+
+const WARNING_MS = 30 * DAY_MS
+const SCAN_PAUSE_MS = DAY_MS / 24
+const RETRY_MS = 60_000
+
+type Certifications = Pick<StaffMember, StaffAttribute>
+
+export class StaffRenewals {
+  readonly #context: GatewayContext
+  /** The accounts, in hex, that the last scan found. */
+  due: ReadonlySet<string> = new Set()
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  /** The first end in the next 30 days. The gateway renews its own certifications, so they do not count. */
+  renewByMs(account: string, certified: Certifications): number | undefined {
+    const nowMs = this.#context.institution.client.nowMs()
+    const ends = STAFF_ATTRIBUTES.flatMap((name) => {
+      const { value: word = '', untilMs = 0 } = certified[name] ?? {}
+      if (untilMs <= nowMs || untilMs > nowMs + WARNING_MS) return []
+      if (name === 'specialty') return [untilMs]
+      const key = this.#context.secret(`certifications ${account}`)
+      return isMarked(key, name, { value: attributeValues(name)![word]!, untilMs }) ? [] : [untilMs]
+    })
+    return ends.length === 0 ? undefined : Math.min(...ends)
+  }
+
+  watch(metrics: MetricsRegister): void {
+    const gauge = metrics.gauge(
+      'stele_gateway_staff_renewals_due',
+      'Staff accounts whose role, specialty or licence ends within 30 days',
+    )
+    let nextMs = 0
+    this.#context.every('checking staff certifications', RETRY_MS, async () => {
+      if (performance.now() < nextMs) return
+      this.due = await this.#scan()
+      nextMs = performance.now() + SCAN_PAUSE_MS
+      gauge.set(this.due.size)
+      if (this.due.size === 0) return
+      const fields = { event: 'staff-expiry', accounts: this.due.size }
+      this.#context.logger.warn(fields, "certifications end soon; see the portal's Staff page")
+    })
+  }
+
+  async #scan(): Promise<Set<string>> {
+    const { institution, signal } = this.#context
+    const { client, member } = institution
+    const { operatorKey } = (await provenMembers(client, [member], { signal })).get(member)!
+    const { directory } = await fetchDirectory(client, { member, operatorKey }, { signal })
+    const ids = (directory?.staff ?? []).flatMap(({ account, left }) => (left ? [] : [account]))
+    const certifiedOf = await readCertified(institution, ids, { signal })
+    const ending = ids.filter((id) => this.renewByMs(toHex(id), certifiedOf(id)) !== undefined)
+    const accounts = await provenAccounts(client, ending, { signal })
+    return new Set([...accounts].flatMap(([id, { suspended }]) => (suspended ? [] : [id])))
+  }
+}
+
+/** Only what this institution has certified, whether or not it has expired. */
+export async function readCertified(
+  { client, member }: Institution,
+  ids: readonly Uint8Array[],
+  options: { readonly signal?: AbortSignal } = {},
+): Promise<(account: Uint8Array) => Certifications> {
+  const keys = ids.flatMap((id) => STAFF_ATTRIBUTES.map((name) => attributeKey(id, name, member)))
+  const valueAt = await provenValues(client, keys, options)
+  return (account) =>
+    Object.fromEntries(
+      STAFF_ATTRIBUTES.flatMap((name) => {
+        const bytes = valueAt(attributeKey(account, name, member))
+        if (bytes === undefined) return []
+        const { value: number, until } = decode(roleRow, bytes)
+        const word = Object.entries(attributeValues(name)!).find(([, each]) => each === number)?.[0]
+        return [[name, { value: word ?? String(number), untilMs: Number(until) }]]
+      }),
+    )
+}

@@ -1,0 +1,105 @@
+/** Lets an administrator list the institution's staff, and certify or withdraw their attributes. */
+import { Type } from 'typebox'
+import { certifyAttribute, decertifyAttribute } from '../../../client/actions/identity.ts'
+import { STAFF_ATTRIBUTES, type StaffMember } from '../../../client/portal/staff.ts'
+import { provenMembers } from '../../../client/proven-rows.ts'
+import { fetchDirectory } from '../../../client/staff/fetch-directory.ts'
+import { provenPeople, sharesConsents, withLinked } from '../../../client/staff/people.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
+import { attributeValues } from '../../../primitives/calls/attributes.ts'
+import { isStaffOf } from '../../../primitives/staff-directory.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest } from '../../core/refusal.ts'
+import type { PortalApi } from '../../core/api.ts'
+import { addToLog } from '../../core/request-log.ts'
+import { CLOSED, hex32 } from '../../core/schemas.ts'
+import { methodsFor } from '../../core/staff-methods.ts'
+import { colleagueOf } from './staff-people.ts'
+import { readCertified, StaffRenewals } from './staff-renewals.ts'
+
+const CERTIFIED_MS_MAX = 3650 * DAY_MS
+const MATCHES_MAX = 100
+
+const listing = Type.Object(
+  { search: Type.Optional(Type.String({ maxLength: 200 })), account: Type.Optional(hex32) },
+  CLOSED,
+)
+
+const change = Type.Object(
+  {
+    account: hex32,
+    attribute: Type.Enum([...STAFF_ATTRIBUTES]),
+    certified: Type.Union([
+      Type.Null(),
+      Type.Object({ value: Type.String({ maxLength: 64 }), untilMs: Type.Integer() }, CLOSED),
+    ]),
+  },
+  CLOSED,
+)
+
+export function serveStaff(api: PortalApi, context: GatewayContext): void {
+  const { client, member } = context.institution
+  const define = methodsFor(['administrator'], api)
+  const renewals = context.service(StaffRenewals)
+
+  define('listStaff', listing, async ({ search, account: only }) => {
+    const { operatorKey } = (await provenMembers(client, [member], {})).get(member)!
+    const { directory } = await fetchDirectory(client, { member, operatorKey }, {})
+    const wanted = search?.trim().toLowerCase() ?? ''
+    const matches = (directory?.staff ?? [])
+      .filter(({ name }) => name.toLowerCase().includes(wanted))
+      .filter(({ account }) => only === undefined || toHex(account) === only)
+      .sort((a, b) => a.name.localeCompare(b.name))
+    const isDue = (account: Uint8Array): number => Number(renewals.due.has(toHex(account)))
+    if (search === '') matches.sort((a, b) => isDue(b.account) - isDue(a.account))
+    // Each entry costs five proofs.
+    const entries = search === undefined ? matches : matches.slice(0, MATCHES_MAX)
+    const shown = entries.map(({ account }) => account)
+    const accountsOf = await provenPeople(client, shown)
+    const listed = new Map(directory?.staff.map((entry) => [toHex(entry.account), entry]))
+    const ids = [...new Set([...shown, ...withLinked(accountsOf, shown)].map(toHex))].filter((id) =>
+      listed.has(id),
+    )
+    const certifiedOf = await readCertified(context.institution, ids.map(fromHex))
+    const staff = ids.flatMap((id): StaffMember[] => {
+      const { account, name, left } = listed.get(id)!
+      const person = accountsOf(account)
+      const own = person.find((each) => equalBytes(each.account, account))
+      if (own === undefined || !isStaffOf(member, own)) return []
+      const linked = person.map((each) => each.account)
+      const { kind, suspended, signIn } = own
+      const accounts = linked.map(toHex)
+      const usesConsentsOf = linked.filter((lender) => sharesConsents(lender, own)).map(toHex)
+      const links = { signIn, accounts, usesConsentsOf }
+      const certified = certifiedOf(account)
+      const renewByMs = renewals.renewByMs(id, certified)
+      const ending = renewByMs !== undefined && { renewByMs }
+      return [{ account: id, name, kind, left, suspended, ...links, ...certified, ...ending }]
+    })
+    return { staff, total: matches.length + ids.length - shown.length }
+  })
+
+  define('certifyStaff', change, async ({ account: id, attribute, certified }, signer) => {
+    addToLog(signer, { staff: id, attribute, isWithdrawn: certified === null })
+    const person = await colleagueOf(context, signer, id)
+    // A licence is the person's, whereas each account has a role of its own.
+    const ids = attribute === 'licence' ? person.map(({ account }) => account) : [fromHex(id)]
+    if (certified === null) {
+      const certifiedOf = await readCertified(context.institution, ids)
+      const held = ids.filter((account) => attribute in certifiedOf(account))
+      await Promise.all(held.map((account) => decertifyAttribute(client, { account, attribute })))
+      return {}
+    }
+    const words = Object.keys(attributeValues(attribute)!)
+    if (!words.includes(certified.value))
+      throw badRequest(`the ${attribute} must be one of ${words.join(', ')}`)
+    const leftMs = certified.untilMs - client.nowMs()
+    if (leftMs <= 0 || leftMs > CERTIFIED_MS_MAX)
+      throw badRequest('the end date must be in the next ten years')
+    await Promise.all(
+      ids.map((account) => certifyAttribute(client, { account, attribute, ...certified })),
+    )
+    return {}
+  })
+}

@@ -1,0 +1,115 @@
+/** How much the ledger takes: in one chart before protocol 3, and in one import. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import type { Client } from '../../client/create-client.ts'
+import { packLabelsOf, type EntryInput } from '../../client/packs/plan-packs.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { packLabels, type LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
+import { encode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { TRANSACTION_LIMITS } from '../../primitives/transaction.ts'
+import { retry } from '../core/retry.ts'
+
+type Pack = readonly EntryInput[]
+
+/** Ledger bytes besides the labels, at most: of a row, of an entry, and of a format 1 record's id. */
+const SPARE_BYTES = { pack: 1024, entry: 8, original: 54 } as const
+/** Of each import, when an input needs several. */
+const PART_BYTES = 1_000_000
+
+const protocols = new WeakMap<Client, number>()
+
+/** Whether the network runs this protocol or a later one. The node is asked until it says so. */
+export async function hasProtocol(client: Client, wanted: number): Promise<boolean> {
+  if ((protocols.get(client) ?? 0) >= wanted) return true
+  const { protocol = 1 } = await retry(client, () => client.call('node_info', {}))
+  protocols.set(client, protocol)
+  return protocol >= wanted
+}
+
+/** Whether the network's protocol still limits the size of a chart. */
+export const hasChartLimit = async (client: Client): Promise<boolean> =>
+  !(await hasProtocol(client, AUTHORITY_PROTOCOL))
+
+const sum = (sizes: readonly number[]): number => sizes.reduce((total, size) => total + size, 0)
+
+const labelBytesOf = ({ random }: Client, pack: Pack, kinds: readonly LabelKind[]): number =>
+  encode(packLabels, packLabelsOf(pack, kinds, random)).length
+
+export const spareBytesOf = (entries: Pack): number =>
+  SPARE_BYTES.pack +
+  sum(
+    entries.map(
+      ({ continues }) => SPARE_BYTES.entry + (continues === true ? SPARE_BYTES.original : 0),
+    ),
+  )
+
+/** Whether so many packs fit, whatever they hold; by default, in one import. */
+export const surelyFit = (packs: number, room: number = CHART_LIMITS.bytesMax): boolean =>
+  packs * TRANSACTION_LIMITS.transactionBytesMax <= room
+
+/** Refuses before any upload if the labels, and `spareBytes` besides, would not fit. */
+export async function requireRoom(
+  client: Client,
+  log: ChartLog,
+  packs: readonly Pack[],
+  kinds: readonly LabelKind[],
+  spareBytes = 0,
+): Promise<void> {
+  const room = CHART_LIMITS.bytesMax - log.head.bytes - spareBytes
+  if (packs.length === 0 || surelyFit(packs.length, room) || !(await hasChartLimit(client))) return
+  if (sum(packs.map((pack) => labelBytesOf(client, pack, kinds))) > room) throw chartFull(log)
+}
+
+/** The packs of each import. What fits in one import stays together, and so appears at once. */
+export async function divideImports<P extends Pack>(
+  client: Client,
+  packs: readonly P[],
+  kinds: readonly LabelKind[],
+): Promise<P[][]> {
+  const isMeasured = !surelyFit(packs.length) && !(await hasChartLimit(client))
+  const sizes = packs.map((pack) =>
+    isMeasured ? labelBytesOf(client, pack, kinds) + spareBytesOf(pack) : 0,
+  )
+  const bytesMax = sum(sizes) <= CHART_LIMITS.bytesMax ? Infinity : PART_BYTES
+  const imports: P[][] = []
+  let bytes = 0
+  packs.forEach((pack, at) => {
+    const last = imports.at(-1)
+    bytes += sizes[at]!
+    if (last !== undefined && last.length < CHART_LIMITS.importPacksMax && bytes <= bytesMax) {
+      last.push(pack)
+    } else {
+      imports.push([pack])
+      bytes = sizes[at]!
+    }
+  })
+  return imports
+}
+
+/** Whether the chart will have an index, to which the last transaction adds only some of the packs. */
+export async function leavesBacklog(
+  client: Client,
+  { head }: ChartLog,
+  packs: readonly Pack[],
+  kinds: readonly LabelKind[],
+): Promise<boolean> {
+  if (packs.length <= 2) return false
+  let { bytes } = head
+  for (const pack of packs) {
+    bytes += labelBytesOf(client, pack, kinds) + spareBytesOf(pack)
+    if (bytes > VOLUME_LIMITS.undividedBytes) return !(await hasChartLimit(client))
+  }
+  return false
+}
+
+export const UPGRADE_ADVICE = 'the limit ends when the members vote with `stele member upgrade`'
+
+export const chartFull = ({ chart, head }: ChartLog): SteleError =>
+  new SteleError({
+    code: 'IMPORT_CHART_FULL',
+    message: `the chart has no room for this on the ledger; ${UPGRADE_ADVICE}`,
+    details: { subject: toHex(chart.subject), bytes: head.bytes, bytesMax: CHART_LIMITS.bytesMax },
+  })

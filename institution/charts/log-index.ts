@@ -1,0 +1,89 @@
+/** Look-ups in a followed log. Each index is built on first use, and then reads only new rows. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
+import { tagsOf, type Chart, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
+
+const includes = (tags: readonly Uint8Array[], tag: Uint8Array): boolean =>
+  tags.some((each) => equalBytes(each, tag))
+
+const isRelabelled = ({ labels, pack }: ChartEntry): boolean => labels !== pack.labels
+
+/** The tags with which the entry was stored. */
+function firstTagsOf(entry: ChartEntry): Uint8Array[] {
+  const { tags, indexes } = entry.pack.labels
+  const at = isRelabelled(entry) ? entry.pack.slots.indexOf(entry.slot) : entry.at
+  return indexes[at]!.map((index) => tags[index]!)
+}
+
+class LogIndex {
+  /** The entries that have or had a tag. Most tags have only one. */
+  readonly #byTag = new Map<string, ChartEntry | ChartEntry[]>()
+  readonly #closedMs = new Map<string, number>()
+  readonly #done = { entries: 0, relabellings: 0, closings: 0 }
+
+  everTagged({ chart, rows, head }: ChartLog, tag: Uint8Array): readonly ChartEntry[] {
+    const done = this.#done
+    while (done.entries < chart.entries.length) {
+      const entry = chart.entries[done.entries++]!
+      for (const each of firstTagsOf(entry)) this.#add(each, entry)
+    }
+    while (done.relabellings < head.revision) {
+      const { change } = rows[done.relabellings++]!
+      if (change.kind === 'relabel') this.#addRelabelled(chart, change.value)
+    }
+    const found = this.#byTag.get(bytesToText(tag)) ?? []
+    return Array.isArray(found) ? found : [found]
+  }
+
+  /** Record → when a withdrawal or an erasure last named it. */
+  closings({ rows, head }: ChartLog): ReadonlyMap<string, number> {
+    while (this.#done.closings < head.revision) {
+      const { change, timeMs } = rows[this.#done.closings++]!
+      if (change.kind !== 'withdrawal' && change.kind !== 'erasure') continue
+      for (const each of change.value.records) this.#closedMs.set(bytesToText(each), Number(timeMs))
+    }
+    return this.#closedMs
+  }
+
+  #addRelabelled({ histories }: Chart, labels: PackLabels): void {
+    for (const key of labels.keys) {
+      const entry = histories.get(bytesToText(key))?.findLast((each) => each.labels === labels)
+      if (entry === undefined) continue
+      const before = firstTagsOf(entry)
+      for (const tag of tagsOf(entry)) if (!includes(before, tag)) this.#add(tag, entry)
+    }
+  }
+
+  #add(tag: Uint8Array, entry: ChartEntry): void {
+    const name = bytesToText(tag)
+    const known = this.#byTag.get(name)
+    if (Array.isArray(known)) known.push(entry)
+    else this.#byTag.set(name, known === undefined ? entry : [known, entry])
+  }
+}
+
+const indexes = new WeakMap<Chart, LogIndex>()
+
+function indexOf({ chart }: ChartLog): LogIndex {
+  if (!indexes.has(chart)) indexes.set(chart, new LogIndex())
+  return indexes.get(chart)!
+}
+
+/** The entries, in any state, that have or had a tag. The list only grows at its end. */
+export const everTagged = (log: ChartLog, tag: Uint8Array): readonly ChartEntry[] =>
+  indexOf(log).everTagged(log, tag)
+
+/** Of the live entries with a tag, the one that got it last. */
+export const newestTagged = (log: ChartLog, tag: Uint8Array): ChartEntry | undefined =>
+  everTagged(log, tag).findLast(
+    (entry) => entry.state === 'live' && (!isRelabelled(entry) || includes(tagsOf(entry), tag)),
+  )
+
+/** When a withdrawal or an erasure last named a record. */
+export const closedMsOf = (log: ChartLog, record: Uint8Array): number | undefined =>
+  indexOf(log).closings(log).get(bytesToText(record))
+
+/** False only if no entry is closed. It spares most charts the index of tags. */
+export const hasClosedRecords = (log: ChartLog): boolean =>
+  log.head.erased || log.chart.isClosed || indexOf(log).closings(log).size > 0

@@ -1,0 +1,169 @@
+/**
+ * Works out which of an institution's records cannot be opened, and describes them without opening
+ * them: the ledger has the time of each, and the patient's tag key reveals its type and source.
+ */
+import { getDirectories } from '../../client/actions/get-directories.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { Client } from '../../client/create-client.ts'
+import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import {
+  flagsOf,
+  historyOf,
+  isInternalOf,
+  newestOf,
+  recordIdOf,
+  tagsOf,
+} from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
+import type { RpcDamagedPacks } from '../../primitives/rpc-types.ts'
+import { createTagDictionary, type TagMeaning } from '../../privacy/tags.ts'
+import type { Institution } from '../core/institution.ts'
+import { IMPORTER } from './record-lookup.ts'
+import { typeAndCodes, writtenBy } from './resource-entry.ts'
+import { retry } from '../core/retry.ts'
+import { HAS_KEYS } from './current-chart.ts'
+
+export type DamagedPack = RpcDamagedPacks['items'][number]
+
+/** A running custodian, or the folder of one that is stopped. */
+export type CustodianFiles = Pick<
+  CustodianDoorClient,
+  'giveUpAccount' | 'identity' | 'packNotes' | 'tagKey'
+>
+
+export interface Loss {
+  readonly damaged: DamagedPack
+  /** Too few holders have shares, and the custodian cannot deal again. */
+  readonly lacksKeys: boolean
+  /** The entries that do not open. None, if the pack is sound or will be repaired. */
+  readonly entries: readonly { readonly entry: ChartEntry; readonly accepted: boolean }[]
+}
+
+export interface LostRecord {
+  readonly subject: string
+  /** Empty if the patient file is lost too, and for the institution's own directory. */
+  readonly identifiers: readonly string[]
+  readonly record: string
+  readonly version: number
+  readonly pack: string
+  readonly type: string | null
+  /** The way by which it came, and the client or person that sent it. */
+  readonly source: string | null
+  readonly writer: string | null
+  readonly storedAt: string
+  readonly state: 'unreachable' | 'lost' | 'accepted'
+}
+
+/** Has every pack of the institution checked. `onProgress` gets a ratio from 0 to 1. */
+export async function findDamagedPacks(
+  client: Client,
+  onProgress: (ratio: number) => void,
+): Promise<DamagedPack[]> {
+  const found: DamagedPack[] = []
+  for (let position = {}; ;) {
+    const params = { ...position, consistency: 'linearizable' } as const
+    const ask = () => client.callSigned('custody_damage', params, { timeoutMs: 30_000 })
+    // A long scan outlasts an election, but a wrong URL should show at once.
+    const { items, next } = await ('after' in position ? retry(client, ask) : ask())
+    found.push(...items)
+    if (next === null) return found
+    position = { after: next }
+    // Pack ids are random, so they are spread evenly.
+    onProgress(Number.parseInt(next.slice(0, 8), 16) / 2 ** 32)
+  }
+}
+
+/** Adds what the nodes cannot know: whether the custodian still has the keys. */
+export async function lossOf(
+  client: Client,
+  custodian: CustodianFiles,
+  damaged: DamagedPack,
+): Promise<Loss> {
+  const { chart } = await followChartLog(client, fromHex(damaged.subject))
+  const all = damaged.entries.map((each) => ({
+    ...each,
+    entry: historyOf(chart, fromHex(each.record)).find(({ version }) => version === each.version)!,
+  }))
+  let lacksKeys = false
+  for (const [{ pack }, list] of groupBy(
+    damaged.lacksShares ? all : [],
+    ({ entry }) => entry.pack,
+  )) {
+    const held = new Set((await custodian.packNotes(pack)).map(({ slot }) => slot))
+    lacksKeys ||= list.some(({ entry }) => !held.has(entry.slot))
+  }
+  const entries = all.filter(({ slot }) => lacksKeys || damaged.withoutCiphertext.includes(slot))
+  return { damaged, lacksKeys, entries }
+}
+
+/** A version that was sent again, corrected or withdrawn is no longer missed. Nor is a backup copy. */
+const isMissed = (entry: ChartEntry): boolean =>
+  entry.state === 'live' &&
+  newestOf(entry) === entry &&
+  (!isInternal(flagsOf(entry)) || isInternalOf('held', entry))
+
+/** Returns a function that gives the first of these names whose tag an entry has. */
+function namer(
+  tagKey: Uint8Array | undefined,
+  names: readonly (readonly [string, TagMeaning])[],
+): (entry: ChartEntry) => string | null {
+  if (tagKey === undefined) return () => null
+  const { tagOf } = createTagDictionary(tagKey)
+  const ranks = new Map(names.map(([, meaning], at) => [toHex(tagOf(meaning)), at]))
+  return (entry) =>
+    names[Math.min(...tagsOf(entry).flatMap((tag) => ranks.get(toHex(tag)) ?? []))]?.[0] ?? null
+}
+
+/** By patient, and then by time. A tag can only be recognised, so `importers` must name further sources. */
+export async function describeLosses(
+  { client, member }: Institution,
+  custodian: CustodianFiles,
+  losses: readonly Loss[],
+  importers: readonly string[],
+): Promise<LostRecord[]> {
+  const [directory] = await getDirectories(client, { members: [member] })
+  const writers = (directory?.staff ?? []).map(
+    ({ name, account }) => [name, writtenBy(toHex(account))] as const,
+  )
+  const types = RESOURCE_TYPES.map((type) => [type, typeAndCodes(type, [])[0]!] as const)
+  const imported = (value: string) => [value, { kind: 'source', ...IMPORTER, value }] as const
+  const sources = [
+    ...[...importers, 'FHIR gateway', 'portal'].map(imported),
+    ['HL7 v2 or C-CDA', HAS_KEYS] as const,
+    imported(IMPORTER.value),
+  ]
+  const records: LostRecord[] = []
+  const served = losses.filter(({ damaged, entries }) => !damaged.moved && entries.length > 0)
+  for (const [subject, own] of groupBy(served, ({ damaged }) => damaged.subject)) {
+    const { chart, rows } = await followChartLog(client, fromHex(subject))
+    const tagKey = await custodian.tagKey(chart.subject)
+    const identity = tagKey && (await custodian.identity(chart.subject))
+    const typeOf = namer(tagKey, types)
+    const sourceOf = namer(tagKey, sources)
+    const writerOf = namer(tagKey, writers)
+    for (const { damaged, entries } of own) {
+      const isAwaited = damaged.awaited.length > 0 || damaged.undoable
+      for (const { entry, accepted } of entries.filter((each) => isMissed(each.entry))) {
+        records.push({
+          subject,
+          identifiers: identity?.identifiers.map(({ system, value }) => `${system}|${value}`) ?? [],
+          record: toHex(recordIdOf(chart, entry)),
+          version: entry.version,
+          pack: damaged.pack,
+          type: isInternalOf('held', entry) ? 'held message' : typeOf(entry),
+          source: sourceOf(entry),
+          writer: writerOf(entry),
+          storedAt: new Date(Number(rows[entry.position]!.timeMs)).toISOString(),
+          state: accepted ? 'accepted' : isAwaited ? 'unreachable' : 'lost',
+        })
+      }
+    }
+  }
+  return records.sort(
+    (a, b) => a.subject.localeCompare(b.subject) || a.storedAt.localeCompare(b.storedAt),
+  )
+}

@@ -1,0 +1,95 @@
+/** Derives the record id of an imported resource from its name, and finds the record. */
+import type { Client } from '../../client/create-client.ts'
+import { collectPages } from '../../client/pages.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { firstHalf } from '../../primitives/calls/pack-labels.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
+import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
+import { retry } from '../core/retry.ts'
+
+/** The source of `stele record put`. `--source` replaces its value. */
+export const IMPORTER = { system: 'urn:stele:importer', value: 'stele record put' } as const
+
+/** The records that one source system has in one account. */
+export interface RecordScope {
+  readonly subject: Uint8Array
+  readonly tags: TagDictionary
+  readonly source: { readonly system: string; readonly value: string }
+}
+
+/** A resource takes the first of its ids, counted by `attempt`, that nobody else has registered. */
+export function recordIdOf(
+  { tags, source }: RecordScope,
+  name: string,
+  attempt: number,
+): Uint8Array {
+  return sha256(tags.tagOf(secretOf('resource', [attempt, source.system, source.value, name])))
+}
+
+/** The key of a resource in a chart: the first half of the id that format 1 gives it. */
+export function entryKeyOf(scope: RecordScope, name: string): Uint8Array {
+  return firstHalf(recordIdOf(scope, name, 0))
+}
+
+/** What the source tag of a version says about its content. */
+export function contentOf(record: string, version: number, digest: string): TagMeaning {
+  return secretOf('content', [record, version, digest])
+}
+
+export function hasContent(tags: TagDictionary, known: RpcRecordVersion, digest: string): boolean {
+  return (
+    known.provenance.source === toHex(tags.tagOf(contentOf(known.record, known.version, digest)))
+  )
+}
+
+export function isOwn(client: Client, subject: Uint8Array, known: RpcRecordVersion): boolean {
+  return known.subject === toHex(subject) && known.registrar === toHex(client.signer().id)
+}
+
+/** The newest version that this institution stored under a name, if there is one. */
+export async function findRecord(
+  client: Client,
+  scope: RecordScope,
+  name: string,
+): Promise<RpcRecordVersion | undefined> {
+  for (let attempt = 0; ; attempt++) {
+    const versions = await versionsOf(client, recordIdOf(scope, name, attempt))
+    if (versions.length === 0) return undefined
+    if (isOwn(client, scope.subject, versions[0]!)) {
+      return versions.findLast((known) => isOwn(client, scope.subject, known))
+    }
+  }
+}
+
+/**
+ * Oldest first, and none of a patient whom another institution enrolled. The institution's own node
+ * needs no proof: proofs need a certificate, and writes go on without one.
+ */
+export async function versionsOf(client: Client, record: Uint8Array): Promise<RpcRecordVersion[]> {
+  const asked = { record: toHex(record), order: 'oldest', consistency: 'linearizable' } as const
+  try {
+    return await retry(client, () =>
+      collectPages((page) => client.callSigned('record_history', { ...asked, ...page })),
+    )
+  } catch (error) {
+    if (errorCode(error) === 'RPC_NOT_FOUND') return []
+    throw error
+  }
+}
+
+export async function hasRecords(client: Client, subject: Uint8Array): Promise<boolean> {
+  const asked = { subject: toHex(subject), limit: 1, consistency: 'linearizable' } as const
+  const { items } = await retry(client, () => client.callSigned('record_list', asked))
+  return items.length > 0
+}
+
+/** Its tag is the same each time, and reveals nothing to a party without the tag key. */
+export function secretOf(
+  kind: 'resource' | 'content' | 'import' | 'link',
+  parts: readonly (string | number)[],
+): TagMeaning {
+  const value = toHex(sha256(utf8Bytes(JSON.stringify(parts))))
+  return { kind: 'source', system: `urn:stele:${kind}`, value }
+}

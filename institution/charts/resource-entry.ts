@@ -1,0 +1,140 @@
+/** Turns a FHIR resource into the labels, descriptor and content of an entry in a pack. */
+import { withCanonicalCodes } from '../../client/canonical-codes.ts'
+import { encodeDescriptor, type Authorship } from '../../client/packs/descriptor.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import { SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
+import { facetsOf, fullUrlOf, type Resolver } from '../../interop/fhir/facets.ts'
+import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
+import { ALLERGY_MARK } from '../../primitives/calls/allergy-mark.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
+import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
+import type { RecordScope } from './record-lookup.ts'
+
+/** So many tags fit in a pack that holds nothing else. */
+const ENTRY_TAGS_MAX = 2000
+
+export type EntryContent = Omit<EntryInput, 'record' | 'version' | 'continues' | 'note'>
+export type Tagger = (meaning: TagMeaning) => Uint8Array
+
+/**
+ * Derives each tag once. The dictionary, which may be a wallet's, remembers only types and codes:
+ * the other kinds grow with every resource.
+ */
+export function taggerOf(tags: TagDictionary): Tagger {
+  const known = new Map<string, Uint8Array>()
+  const clean = (text: string): string => text.toWellFormed().replaceAll('\0', '\uFFFD')
+  return ({ kind, system, value }) => {
+    const name = `${kind}\0${system.length}\0${system}${value}`
+    if (!known.has(name)) {
+      const meaning = { kind, system: clean(system), value: clean(value) }
+      known.set(name, kind === 'type' || kind === 'code' ? tags.add(meaning) : tags.tagOf(meaning))
+    }
+    return known.get(name)!
+  }
+}
+
+/** What the tag says by which a rule names one resource, such as `Condition/7`. */
+export const instanceOf = (value: string): TagMeaning => ({
+  kind: 'instance',
+  system: REFERENCE_SYSTEM,
+  value,
+})
+
+/** Names the account that wrote a version, so that a lost record can be traced to its sender. */
+export const writtenBy = (account: string): TagMeaning => ({
+  kind: 'source',
+  system: 'urn:stele:writer',
+  value: account,
+})
+
+/** The type, and every code in its written and its canonical spelling. */
+export function typeAndCodes(resourceType: string, codes: readonly Coding[]): TagMeaning[] {
+  const written = codes.map(({ system, code }) => ({ kind: 'code', system, value: code }) as const)
+  return [
+    { kind: 'type', system: SYSTEM.resourceType, value: resourceType },
+    ...withCanonicalCodes(written, Infinity),
+  ]
+}
+
+/** The labels of a stored record, with the mark if and only if it is an allergy at level R. */
+export function withAllergyMark<T extends Pick<EntryInput, 'tags' | 'confidentiality'>>(
+  labels: T,
+  { tagOf }: TagDictionary,
+): T {
+  const type = tagOf(typeAndCodes('AllergyIntolerance', [])[0]!)
+  const tags = labels.tags.filter((tag) => !equalBytes(tag, ALLERGY_MARK))
+  const isDue = labels.confidentiality === 'R' && tags.some((tag) => equalBytes(tag, type))
+  return { ...labels, tags: isDue ? [...tags, ALLERGY_MARK] : tags }
+}
+
+/** With a `source`, it looks for every kind of label. Throws `IMPORT_RESOURCE_TOO_LARGE`. */
+export function resourceEntry(
+  resource: FhirResource & {
+    readonly moreTags?: readonly TagMeaning[]
+    readonly aliasMemo?: string
+  },
+  {
+    source,
+    by = source && { writer: source.value },
+    tagOf,
+    resolve,
+  }: {
+    readonly source?: RecordScope['source']
+    readonly by?: Authorship | undefined
+    readonly tagOf: Tagger
+    readonly resolve: Resolver
+  },
+): EntryContent {
+  const { resourceType, codes, date, id, confidentiality, entry } = resource
+  const tooLarge = (rule: string): SteleError =>
+    new SteleError({
+      code: 'IMPORT_RESOURCE_TOO_LARGE',
+      message: 'a resource does not fit in one entry of a pack',
+      details: { resourceType, entry, rule },
+    })
+  const tooManyTags = (): SteleError => tooLarge(`at most ${ENTRY_TAGS_MAX} codes and other labels`)
+  if (codes.length > ENTRY_TAGS_MAX) throw tooManyTags()
+  const { facets, title, summary, elements } = facetsOf(resource, resolve)
+  const meanings = [
+    ...typeAndCodes(resourceType, codes),
+    ...facets,
+    ...(resource.moreTags ?? []),
+    ...facets.flatMap((facet) => {
+      const names = facet.system === REFERENCE_SYSTEM && resource.otherNames?.[facet.value]
+      return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
+    }),
+    ...(source === undefined ? [] : [{ kind: 'source', ...source } as const]),
+    ...(by?.writerAccount === undefined ? [] : [writtenBy(by.writerAccount)]),
+  ]
+  const tags = [...new Set(meanings.map(tagOf))]
+  if (resourceType === 'AllergyIntolerance' && confidentiality === 'R') tags.push(ALLERGY_MARK)
+  if (tags.length > ENTRY_TAGS_MAX) throw tooManyTags()
+  const fullUrl = fullUrlOf(resource)
+  const descriptor = encodeDescriptor({
+    resourceType,
+    codes,
+    ...(date !== undefined && { date }),
+    ...(elements.length > 0 && { elements }),
+    ...(id !== undefined && { id }),
+    ...(title !== undefined && { title }),
+    confidentiality,
+    ...(fullUrl !== undefined && { fullUrl }),
+    ...by,
+    ...(resource.aliasMemo !== undefined && { aliasMemo: resource.aliasMemo }),
+  })
+  if (descriptor.length > PACK_BYTES.descriptorMax) {
+    throw tooLarge(`at most ${PACK_BYTES.descriptorMax} bytes of codes and ids`)
+  }
+  return {
+    class: resource.class,
+    confidentiality,
+    summary,
+    internal: false,
+    tags,
+    descriptor,
+    content: resource.bytes,
+  }
+}

@@ -1,0 +1,300 @@
+/** What one account holds in both formats, as the importer needs to know it. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { Client } from '../../client/create-client.ts'
+import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import type { Naming } from '../../interop/fhir/names.ts'
+import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { flagsOf, historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { placeNumberOf, recordIdOf as recordIdInChart } from '../../primitives/calls/chart-log.ts'
+import type { Confidentiality } from '../../primitives/calls/labels.ts'
+import {
+  decodeFlags,
+  firstHalf,
+  idInChart,
+  isIdInChart,
+  isInternal,
+} from '../../primitives/calls/pack-labels.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { RpcChartOriginals } from '../../primitives/rpc-types.ts'
+import { askOnce, type SharedAnswers } from '../core/answers.ts'
+import { decodeNote, type EntryNote } from './entry-note.ts'
+import { closedMsOf, newestTagged } from './log-index.ts'
+import { contentOf, entryKeyOf, recordIdOf, type RecordScope } from './record-lookup.ts'
+import { recordIdIn } from './record-names.ts'
+import { typeAndCodes } from './resource-entry.ts'
+import { retry } from '../core/retry.ts'
+import type { ClosedVersion, StoredVersion } from './version-rules.ts'
+
+/** Format 1 moves on to the next id of a name when someone else has taken one. */
+const FORMAT_ONE_IDS = 8
+
+/** Why a chart's log cannot be read. A node of release 0.1.0 does not know the method. */
+export const NO_PACKS = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
+
+export interface PackParts extends SharedAnswers {
+  readonly client: Client
+  /** A program's own key store may lack the last two. Only the chart's own tombstones hold then. */
+  readonly door: Pick<CustodianDoorClient, 'findKeys' | 'keepPack' | 'packNotes'> &
+    Partial<Pick<CustodianDoorClient, 'tagKey' | 'tombstones'>>
+  readonly member: number
+}
+
+export type Original = RpcChartOriginals['items'][number]
+
+/** A record of the account. With no version in either format, it is the place for a new one. */
+export interface ChartRecord {
+  readonly record: Uint8Array
+  readonly original: Original | undefined
+  readonly packed: readonly ChartEntry[]
+}
+
+export const latestVersion = ({ original, packed }: ChartRecord): number =>
+  packed.at(-1)?.version ?? original?.versions.length ?? 0
+
+export const levelOf = (entry: ChartEntry): Confidentiality =>
+  decodeFlags(flagsOf(entry)).confidentiality
+
+/**
+ * Whether this institution can store packs for a subject; by default, for its own directory. It
+ * cannot before the upgrade vote, or if another institution keeps the chart. With `isRequired` it
+ * then throws `UPGRADE_VOTE_MISSING` or `USAGE_SUBJECT`.
+ */
+export async function canPack(
+  client: Client,
+  {
+    subject = client.signer().id,
+    isRequired = false,
+  }: { readonly subject?: Uint8Array; readonly isRequired?: boolean } = {},
+): Promise<boolean> {
+  // No row is needed.
+  const asked = { subject: toHex(subject), from: 0xffff_ffff, consistency: 'linearizable' } as const
+  try {
+    await retry(client, () => client.callSigned('chart_changes', asked))
+    return true
+  } catch (cause) {
+    const code = errorCode(cause) ?? ''
+    if (!isRequired && NO_PACKS.includes(code)) return false
+    if (code !== 'RPC_NOT_FOUND') throw cause
+    const message =
+      'this institution keeps no chart for this account, so it can store only format 1'
+    throw new SteleError({
+      code: 'USAGE_SUBJECT',
+      message,
+      details: { subject: asked.subject },
+      cause,
+    })
+  }
+}
+
+/** One request, and one more for each thousand format 1 records. */
+export const readStoredChart = (parts: PackParts, subject: Uint8Array): Promise<StoredChart> =>
+  askOnce(parts, `chart ${toHex(subject)}`, () => fetchChart(parts, subject))
+
+/** Makes the next `readStoredChart` ask the node. */
+export function forgetStoredChart({ answers }: PackParts, subject: Uint8Array): void {
+  answers?.delete(`chart ${toHex(subject)}`)
+}
+
+async function fetchChart(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
+  const { client } = parts
+  const log = await retry(client, () => followChartLog(client, subject))
+  const originals: Original[] = []
+  while (originals.length < log.originals) {
+    const asked = {
+      subject: toHex(subject),
+      from: originals.length,
+      consistency: 'linearizable',
+    } as const
+    const { items } = await retry(client, () => client.callSigned('chart_originals', asked))
+    if (items.length === 0) break
+    originals.push(...items)
+  }
+  return new StoredChart(parts, log, originals)
+}
+
+export class StoredChart {
+  readonly log: ChartLog
+  readonly originals: ReadonlyMap<string, Original>
+  readonly parts: PackParts
+  readonly #self: string
+  readonly #ownByKey = new Map<string, string>()
+  readonly #notes = new Map<string, Promise<Map<number, Uint8Array>>>()
+
+  constructor(parts: PackParts, log: ChartLog, originals: readonly Original[]) {
+    this.parts = parts
+    this.#self = toHex(parts.client.signer().id)
+    this.log = log
+    this.originals = new Map(originals.map((each) => [each.record, each]))
+    for (const { record, versions } of originals) {
+      if (versions[0]!.registrar === this.#self) this.#ownByKey.set(record.slice(0, 32), record)
+    }
+  }
+
+  byId(record: Uint8Array): ChartRecord {
+    return {
+      record,
+      original: this.originals.get(toHex(record)),
+      // A copy, because the followed log grows in place.
+      packed: historyOf(this.log.chart, record).slice(),
+    }
+  }
+
+  /** The live record that got a tag last. */
+  byTag(tag: Uint8Array): ChartRecord | undefined {
+    const entry = newestTagged(this.log, tag)
+    return entry && this.byId(recordIdInChart(this.log.chart, entry))
+  }
+
+  byName(scope: RecordScope, name: string): ChartRecord {
+    const named = this.#namedById(scope, name)
+    if (named !== undefined) return named
+    const key = entryKeyOf(scope, name)
+    const first = this.log.chart.histories.get(bytesToText(key))?.[0]
+    const own = first === undefined ? this.#formatOneId(scope, name) : first.original
+    return this.byId(own ?? idInChart(scope.subject, key))
+  }
+
+  /** The record that has this entry key, or this institution's format 1 record whose id begins so. */
+  byKey(key: Uint8Array): ChartRecord | undefined {
+    const first = this.log.chart.histories.get(bytesToText(key))?.[0]
+    if (first !== undefined)
+      return this.byId(first.original ?? idInChart(this.log.chart.subject, key))
+    const id = this.#ownByKey.get(toHex(key))
+    return id === undefined ? undefined : this.byId(fromHex(id))
+  }
+
+  /** As `byName`, but a resource that release 0.1.0 stored under another name keeps that record. */
+  find(scope: RecordScope, { name, former }: Naming): ChartRecord {
+    const id =
+      former === undefined || former.name === name
+        ? undefined
+        : this.#formatOneId(scope, former.name)
+    if (id !== undefined) {
+      const found = this.byId(id)
+      const newest = found.original!.versions.findLastIndex(
+        ({ registrar }) => registrar === this.#self,
+      )
+      if (former!.isUnique || hasDigest(scope, found.original!, newest + 1, [former!.digest]))
+        return found
+    }
+    return this.byName(scope, name)
+  }
+
+  /**
+   * This institution's versions of a record, oldest first, to compare with a resource. With
+   * `isCurrent`, the live ones in packs are left out but for the newest.
+   */
+  compare(
+    scope: RecordScope,
+    { record, original, packed }: ChartRecord,
+    { digest, former }: Naming,
+    isCurrent = false,
+  ): { readonly live: StoredVersion[]; readonly closed: ClosedVersion[] } {
+    const { client, door } = this.parts
+    const digests = former === undefined ? [digest] : [digest, former.digest]
+    const [live, closed]: [StoredVersion[], ClosedVersion[]] = [[], []]
+    const add = (state: ChartEntry['state'], version: StoredVersion): void => {
+      if (state === 'live') live.push(version)
+      // No version may be added while the erasure waits, however new it is.
+      else if (this.log.chart.waiting.has(bytesToText(record)))
+        closed.push({ ...version, state: 'erased', closedMs: Infinity })
+      else closed.push({ ...version, state, closedMs: closedMsOf(this.log, record) ?? Infinity })
+    }
+    original?.versions.forEach(({ registrar, confidentiality, commitments }, i) => {
+      if (registrar !== this.#self) return
+      const sections = commitments.map((commitment) => ({ commitment }))
+      const asked = { record: original.record, version: i + 1, sections }
+      add(original.state, {
+        level: confidentiality,
+        isSame: async () => hasDigest(scope, original, i + 1, digests),
+        findKeys: () => retry(client, () => door.findKeys(asked)),
+      })
+    })
+    const isSame = ({ content }: EntryNote): boolean =>
+      content.kind === 'digest'
+        ? equalBytes(content.value, fromHex(digest))
+        : original !== undefined && hasDigest(scope, original, content.value, digests)
+    // Closed versions are the oldest of their record.
+    const firstLive = isCurrent ? packed.findIndex(({ state }) => state === 'live') : -1
+    for (const entry of firstLive < 0 ? packed : [...packed.slice(0, firstLive), packed.at(-1)!]) {
+      const noteBytes = () => this.noteOf(entry)
+      add(entry.state, {
+        level: levelOf(entry),
+        async isSame() {
+          const bytes = await noteBytes()
+          const note = bytes && decodeNote(bytes)
+          return note !== undefined && isSame(note)
+        },
+        async findKeys() {
+          const bytes = await noteBytes()
+          const changedMs = (bytes && decodeNote(bytes)?.changedMs) ?? undefined
+          return bytes && (changedMs === undefined ? {} : { changedMs: Number(changedMs) })
+        },
+      })
+    }
+    return { live, closed }
+  }
+
+  /** Whether the loss of this version was accepted. */
+  isLost(entry: ChartEntry | undefined): boolean {
+    return entry !== undefined && this.log.lost?.has(placeNumberOf(entry)) === true
+  }
+
+  /**
+   * What an importer recognises a version by. Undefined if the custodian lacks its key, or if it is
+   * live but lost. The same content is then stored again.
+   */
+  async noteOf(entry: ChartEntry): Promise<Uint8Array | undefined> {
+    if (entry.state === 'live' && this.isLost(entry)) return undefined
+    return (await this.notesOf(entry.pack.pack)).get(entry.slot)
+  }
+
+  /** By slot, for the entries whose keys the custodian has. */
+  notesOf(pack: Uint8Array): Promise<Map<number, Uint8Array>> {
+    const { client, door } = this.parts
+    const name = bytesToText(pack)
+    if (!this.#notes.has(name)) {
+      const notes = retry(client, () => door.packNotes(pack))
+      this.#notes.set(
+        name,
+        notes.then((list) => new Map(list.map(({ slot, note }) => [slot, note]))),
+      )
+    }
+    return this.#notes.get(name)!
+  }
+
+  /** Whether a format 1 record can go on in packs: no other record has its entry key. */
+  canContinue({ record, packed }: ChartRecord): boolean {
+    return packed.length > 0 || !this.log.chart.histories.has(bytesToText(firstHalf(record)))
+  }
+
+  /** A resource whose id is a record id of this chart is that record. A Patient's is the account. */
+  #namedById({ subject, tags }: RecordScope, name: string): ChartRecord | undefined {
+    const id = recordIdIn(name)
+    if (id === undefined) return undefined
+    if (name.endsWith(`Patient/${toHex(subject)}`))
+      return this.byTag(tags.tagOf(typeAndCodes('Patient', [])[0]!))
+    const found = this.byId(fromHex(id))
+    if (found.packed.some((entry) => isInternal(flagsOf(entry)))) return undefined
+    return latestVersion(found) > 0 || isIdInChart(subject, found.record) ? found : undefined
+  }
+
+  #formatOneId(scope: RecordScope, name: string): Uint8Array | undefined {
+    for (let attempt = 0; this.originals.size > 0 && attempt < FORMAT_ONE_IDS; attempt++) {
+      const id = recordIdOf(scope, name, attempt)
+      if (this.originals.get(toHex(id))?.versions[0]!.registrar === this.#self) return id
+    }
+    return undefined
+  }
+}
+
+function hasDigest(
+  { tags }: RecordScope,
+  { record, versions }: Original,
+  version: number,
+  digests: readonly string[],
+): boolean {
+  const source = versions[version - 1]?.source
+  return digests.some((digest) => source === toHex(tags.tagOf(contentOf(record, version, digest))))
+}

@@ -1,0 +1,113 @@
+/** Checks whether the network could go on after a membership change, with the nodes that are up. */
+import type { MembershipChange } from '../../primitives/calls/membership.ts'
+import { certificateQuorum, commitQuorum } from '../../primitives/member-set.ts'
+import type { RpcClusterStatus, RpcMembership } from '../../primitives/rpc-types.ts'
+
+export interface Reachability {
+  readonly finalHeight: number
+  readonly quorum: Pick<RpcClusterStatus['quorum'], 'voters' | 'reachable' | 'finality'>
+  readonly nodes: readonly Pick<
+    RpcClusterStatus['nodes'][number],
+    'node' | 'reachable' | 'height'
+  >[]
+}
+
+export interface Preflight {
+  readonly safe: boolean
+  /** Why not, one sentence each. */
+  readonly reasons: readonly string[]
+  readonly before: Quorums
+  readonly after: Quorums
+  /** Voters that do not answer, or whose votes the others refuse. */
+  readonly down: readonly number[]
+  readonly learners: readonly {
+    readonly node: number
+    readonly lag: number | null
+    readonly connected: boolean
+  }[]
+}
+export interface Quorums {
+  readonly voters: readonly number[]
+  readonly reachable: number
+  readonly commit: number
+  readonly finality: number
+}
+
+function quorums(voters: readonly number[], up: ReadonlySet<number>): Quorums {
+  return {
+    voters,
+    reachable: voters.filter((node) => up.has(node)).length,
+    commit: commitQuorum(voters.length),
+    finality: certificateQuorum(voters.length),
+  }
+}
+
+/**
+ * What a change of voters does to the quorums, with the nodes that answer now and have a vote. Unsafe: when the present voters cannot make the change final, or the voters after
+ * it could not go on; a node that is to join counts as up once it is (it becomes a voter only when it has caught up). An answer is no attestation: `status` is to be of a time when the
+ * block that `membership` is of should be final.
+ */
+export function preflight(
+  change: MembershipChange,
+  membership: RpcMembership,
+  status: Reachability,
+): Preflight {
+  const refused = new Set(
+    membership.nodes.filter((node) => node.refused !== null).map(({ node }) => node),
+  )
+  const up = new Set(
+    status.nodes
+      .filter(({ node, reachable }) => reachable && !refused.has(node))
+      .map(({ node }) => node),
+  )
+  const before = quorums(membership.voters, up)
+  const joining =
+    change.kind === 'add' || change.kind === 'replace' ? change.value.node.node : undefined
+  const leaving =
+    change.kind === 'remove'
+      ? (membership.members.find(({ member }) => member === change.value.member)?.node ?? undefined)
+      : change.kind === 'replace'
+        ? change.value.old
+        : undefined
+  const voters = [
+    ...membership.voters.filter((node) => node !== leaving),
+    ...(joining === undefined ? [] : [joining]),
+  ]
+  const after = quorums(voters, joining === undefined ? up : new Set([...up, joining]))
+  const others = before.voters.filter((node) => node !== leaving && up.has(node)).length
+  const reasons: string[] = []
+  if (before.reachable < before.finality)
+    reasons.push(
+      `the change cannot become final: ${before.reachable} of ${before.voters.length} voters answer, finality needs ${before.finality}`,
+    )
+  else if (status.finalHeight < membership.asOf.height)
+    reasons.push(
+      `the change cannot become final: block ${membership.asOf.height} is not either, so of the voters that answer too few attest`,
+    )
+  // The voters before a removal certify it, and nothing above it is final earlier: whom it sends away may keep silent for good. Of two voters it takes both all the same.
+  else if (change.kind === 'remove' && others < Math.min(before.finality, before.voters.length - 1))
+    reasons.push(
+      `the change becomes final only if node ${leaving} itself attests to it: ${others} of the others answer, finality needs ${before.finality}; first start, replace or remove those that are down`,
+    )
+  if (voters.length === 0) reasons.push('no voter would be left')
+  else if (after.reachable < Math.max(after.commit, after.finality))
+    reasons.push(
+      `afterwards ${after.reachable} of ${voters.length} voters would answer; commitment needs ${after.commit}, finality ${after.finality}`,
+    )
+  if (membership.underWay !== null)
+    reasons.push(
+      `an earlier change is not complete: ${membership.underWay.stage} of node ${membership.underWay.node}`,
+    )
+  if (membership.open !== null) reasons.push(`another proposal is open: ${membership.open}`)
+  const learners = membership.nodes
+    .filter(({ role }) => role === 'learner')
+    .map(({ node, lag, connected }) => ({ node, lag, connected }))
+  return {
+    safe: reasons.length === 0,
+    reasons,
+    before,
+    after,
+    down: membership.voters.filter((node) => !up.has(node)),
+    learners,
+  }
+}

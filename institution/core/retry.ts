@@ -1,0 +1,51 @@
+/** Repeats the steps of an import through a node's restart or an election. */
+import { COMMIT_WAIT_MS } from '../../client/actions/commit-transaction.ts'
+import type { Client } from '../../client/create-client.ts'
+import { isRetryable } from '../../client/errors.ts'
+import { isDiskFull } from '../../host/disk-full.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { retry as retryStep } from '../../primitives/retry.ts'
+import type { Institution } from './institution.ts'
+
+/** Times in ms. */
+export const IMPORT_DEFAULTS = {
+  atOnce: 16,
+  commitMs: COMMIT_WAIT_MS,
+  patienceMs: 60_000,
+  pauseMs: 250,
+} as const
+
+/** A recovery needs people, so no request waits for one. */
+export const awaitsRecovery = (error: unknown): boolean =>
+  error instanceof SteleError && error.details['reason'] === 'CUSTODIAN_KEYS_MISSING'
+
+/** Repeats `attempt` while it fails with a retryable error, until the deadline. */
+export function retry<T>(
+  client: Client,
+  attempt: () => Promise<T>,
+  deadline: number = client.nowMs() + IMPORT_DEFAULTS.patienceMs,
+): Promise<T> {
+  const when = (error: unknown): boolean =>
+    isRetryable(error) && !isDiskFull(error) && !awaitsRecovery(error) && client.nowMs() < deadline
+  return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
+}
+
+/** For an import, which outlasts a busy custodian. Every request to the custodian may be repeated. */
+export function waitingDoor(door: Institution['door']): Institution['door'] {
+  return new Proxy(door, {
+    get(target, name) {
+      const member: unknown = Reflect.get(target, name)
+      if (typeof member !== 'function') return member
+      return (...args: unknown[]) => {
+        const untilMs = performance.now() + IMPORT_DEFAULTS.patienceMs
+        return retryStep(async (): Promise<unknown> => Reflect.apply(member, target, args), {
+          when: (error) => isSilent(error) && performance.now() < untilMs,
+          pauseMs: IMPORT_DEFAULTS.pauseMs,
+        })
+      }
+    },
+  })
+}
+
+const isSilent = (error: unknown): boolean =>
+  error instanceof SteleError && ['SILENT', 'ETIMEDOUT'].includes(String(error.details['reason']))

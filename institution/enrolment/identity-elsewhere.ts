@@ -1,0 +1,176 @@
+/**
+ * Looks a patient's identifiers up at the other institutions, tells the patients who have them, and
+ * brings their disputes to the review queue (docs/staff/patient-identity.md).
+ */
+import { listNotices } from '../../client/actions/notices.ts'
+import { sendRawTransaction } from '../../client/actions/send-transaction.ts'
+import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { causeOf, resultOf } from '../../client/failed-call.ts'
+import { allHandles } from '../../client/search/all-handles.ts'
+import { provenHospitals } from '../../client/search/indexes.ts'
+import { openSearch } from '../../client/search/open-search.ts'
+import type { SearchHandle } from '../../client/search/types.ts'
+import { buildTransaction } from '../../client/transaction.ts'
+import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import type { Doubt, Review } from '../../custodian/patients/review-store.ts'
+import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { SteleError } from '../../primitives/error.ts'
+
+export interface CheckParts {
+  readonly member: number
+  readonly client: Client
+  readonly door: Pick<CustodianDoorClient, 'reviews' | 'identity'>
+}
+
+/** Somebody is waiting at the desk, and the check can be done later. */
+const LOOKUP_MS = 30_000
+
+/** In place of an error code: no other institution has an index yet. */
+export const NO_OTHER_INDEX = 'no-other-index'
+
+export interface Lookup {
+  readonly terms: readonly string[]
+  readonly living: readonly SearchHandle[]
+  readonly isDead: boolean
+  /** Why some institution was not searched, as an error code. */
+  readonly deferred: string | undefined
+}
+
+export interface CheckResult {
+  /** Patients who were told. */
+  readonly claims: number
+  /** If set, the check stays due. */
+  readonly deferred: string | undefined
+}
+
+/** Searches for the identifiers that were not checked for this account. A failure only defers. */
+export async function lookElsewhere(
+  { member: own, client, door }: CheckParts,
+  account: Uint8Array,
+  identity: PatientIdentity,
+): Promise<Lookup> {
+  const { terms: checked } = await door.reviews('check', { account })
+  const terms = identity.deceased ? [] : identityTerms(identity).filter((t) => !checked.includes(t))
+  const handles: SearchHandle[] = []
+  const signal = AbortSignal.timeout(LOOKUP_MS)
+
+  async function look(): Promise<string | undefined> {
+    const hospitals = (await provenHospitals(client, undefined, { signal }))
+      .filter(
+        ({ source, index, gap }) =>
+          source.member !== own && (index?.segments.length || gap === 'backlog'),
+      )
+      .map(({ source }) => source.member)
+    if (hospitals.length === 0) return NO_OTHER_INDEX
+    let failure: string | undefined
+    for (let at = 0; at < terms.length; at += SEARCH_LIMITS.termsMax) {
+      const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
+      const asked = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
+      const found = await allHandles(await openSearch(client, asked, { signal }))
+      handles.push(...found.handles)
+      failure ??= found.failed[0]?.code
+    }
+    return failure
+  }
+  const onFailure = (error: unknown): string => {
+    if (signal.aborted) return 'CLIENT_TIMED_OUT'
+    if (error instanceof SteleError) return causeOf(error)
+    throw error
+  }
+  const deferred = terms.length === 0 ? undefined : await look().catch(onFailure)
+  const living = handles.filter(({ flagged }) => !flagged)
+  return { terms, living, isDead: living.length < handles.length, deferred }
+}
+
+/** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */
+export async function tellPatients(
+  { client, door }: CheckParts,
+  account: Uint8Array,
+  { terms, living, deferred: unsearched }: Lookup,
+): Promise<CheckResult> {
+  let check = await door.reviews('check', { account })
+  const keep = async (changed: typeof check): Promise<void> => {
+    await door.reviews('keepCheck', { account, check: (check = changed) })
+  }
+  let [claims, deferred] = [0, unsearched]
+  for (const { search, member, handle } of living) {
+    const call = { contract: 'search', call: 'claim', args: { search, member, handle } } as const
+    const sender = { chain: client.chain.id, account: client.signer() }
+    const transaction = buildTransaction({ ...sender, ...call }, client)
+    const before = check
+    // First, so that a dispute finds the account even if this process dies.
+    await keep({ ...check, claims: [...check.claims, { claim: transaction.id, member }] })
+    try {
+      await sendRawTransaction(client, transaction)
+      await waitForReceipt(client, transaction.id, { resend: transaction })
+      claims++
+    } catch (error) {
+      if (!(error instanceof SteleError)) throw error
+      if (resultOf(error) !== undefined) await keep(before)
+      const wasTold =
+        causeOf(error) === 'CLAIM_PENDING' && before.claims.some((each) => each.member === member)
+      if (!wasTold) deferred ??= causeOf(error)
+    }
+  }
+  if (deferred === undefined && terms.length > 0)
+    await keep({ ...check, terms: [...check.terms, ...terms] })
+  return { claims, deferred }
+}
+
+export const deathElsewhere = (
+  about: Uint8Array,
+  account: Uint8Array | null,
+  identity: PatientIdentity,
+): Doubt => ({ reason: 'deceased-elsewhere', about, account, identity, others: [] })
+
+/** Checks an account that exists already. A dead match cannot stop it, and opens a review. */
+export async function checkElsewhere(
+  parts: CheckParts & { readonly door: Pick<CustodianDoorClient, 'patient'> },
+  account: Uint8Array,
+): Promise<CheckResult & { readonly review: Review | undefined }> {
+  const { identity } = await parts.door.patient(account)
+  const lookup = await lookElsewhere(parts, account, identity)
+  const covers = (review: Review): boolean =>
+    review.reason === 'deceased-elsewhere' &&
+    review.account !== null &&
+    equalBytes(review.account, account) &&
+    lookup.terms.every((term) => identityTerms(review.identity).includes(term))
+  const review = lookup.isDead
+    ? ((await parts.door.reviews('list', {})).find(covers) ??
+      (await parts.door.reviews('open', deathElsewhere(account, account, identity))))
+    : undefined
+  return { ...(await tellPatients(parts, account, lookup)), review }
+}
+
+/**
+ * Opens a review for each claim of this institution that a patient has disputed in the last 180
+ * days. Returns the claims that it cannot map to an account, as after an erasure or a recovery.
+ */
+export async function collectDisputes({ member, client, door }: CheckParts): Promise<Uint8Array[]> {
+  const answers = (await listNotices(client)).notices.flatMap(({ kind, event }) =>
+    kind === 'search.answered' && event.claimant === member ? [event] : [],
+  )
+  const newest = new Map(answers.map((event) => [toHex(event.claim), event]))
+  for (const { about } of await door.reviews('list', {})) newest.delete(toHex(about))
+  const unknown: Uint8Array[] = []
+  for (const { claim, answer } of newest.values()) {
+    if (answer !== 'disputed') continue
+    const account = await door.reviews('claimant', { claim })
+    if (account === null) unknown.push(claim)
+    else {
+      const identity = await door.identity(account)
+      await door.reviews('open', {
+        reason: 'disputed',
+        about: claim,
+        account,
+        identity,
+        others: [],
+      })
+    }
+  }
+  return unknown
+}

@@ -1,0 +1,72 @@
+/** Stops a doubtful identity until somebody has approved it in the custodian's review queue. */
+import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
+import type { ClaimResult } from '../../custodian/patients/patient-store.ts'
+import type { Doubt, ReviewReason } from '../../custodian/patients/review-store.ts'
+import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+
+export const REASON_TEXT: Readonly<Record<ReviewReason, string>> = {
+  duplicate: 'the patient already has another account',
+  deceased: 'an identifier belongs to a patient who is recorded as dead',
+  'deceased-elsewhere':
+    'an identifier belongs to a patient whom another institution records as dead',
+  disputed: 'a patient of another institution has the same identifier, and disputes this enrolment',
+}
+
+/** `samePerson` answers for a duplicate, but not for a death. */
+export function reasonToStop(
+  { owners, isOwnerDead }: ClaimResult,
+  samePerson: boolean,
+): ReviewReason | undefined {
+  if (isOwnerDead) return 'deceased'
+  return owners.length > 0 && !samePerson ? 'duplicate' : undefined
+}
+
+/** Throws `PATIENT_MISMATCH`, with the review's id, unless the review of this doubt is approved. */
+export async function requireApproval(
+  custodian: Pick<CustodianDoorClient, 'reviews'>,
+  doubt: Doubt,
+): Promise<void> {
+  const { id, status, reason } = await custodian.reviews('open', doubt)
+  if (status === 'approved') return
+  const outcome =
+    status === 'rejected'
+      ? 'a review has rejected this'
+      : 'stopped for review, see `stele identity review list`'
+  throw new SteleError({
+    code: 'PATIENT_MISMATCH',
+    message: `${REASON_TEXT[reason]}; ${outcome}`,
+    details: {
+      review: toHex(id),
+      reason,
+      status,
+      ...(doubt.account !== null && { account: toHex(doubt.account) }),
+      ...(doubt.others.length > 0 && { otherAccounts: doubt.others.map(toHex) }),
+    },
+  })
+}
+
+/** After `samePerson` let a duplicate through: gives its review the account, and approves it if pending. */
+export async function closeDuplicateReview(
+  custodian: Pick<CustodianDoorClient, 'reviews'>,
+  { about, account, identity }: Pick<Doubt, 'about' | 'account' | 'identity'>,
+): Promise<void> {
+  const terms = identityTerms({ identifiers: identity.identifiers }).join('\n')
+  const found = (await custodian.reviews('list', {})).find(
+    (review) =>
+      review.reason === 'duplicate' &&
+      equalBytes(review.about, about) &&
+      identityTerms(review.identity).join('\n') === terms,
+  )
+  if (found === undefined) return
+  const { reason, others } = found
+  const { id, status } = await custodian.reviews('open', {
+    reason,
+    about,
+    account,
+    identity,
+    others,
+  })
+  if (status === 'pending') await custodian.reviews('decide', { id, status: 'approved' })
+}

@@ -1,0 +1,94 @@
+/** Enrols a patient who has no wallet yet, and later gives that account the patient's keys. */
+import { randomBytes } from 'node:crypto'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
+import type { Client } from '../../client/create-client.ts'
+import { explainMissingVote } from '../../client/failed-call.ts'
+import {
+  identitySchema,
+  splitNotes,
+  type PatientIdentity,
+} from '../../custodian-api/patients/patient-identity.ts'
+import { concatBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { encode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { sha256 } from '../../primitives/hash.ts'
+import { sealPublicKey } from '../../privacy/seal.ts'
+import { enrolPatient } from './enrolment.ts'
+import { claimIdentity } from './identity-check.ts'
+import type { Institution } from '../core/institution.ts'
+import { retry } from '../core/retry.ts'
+
+type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+
+/**
+ * The account that the patient's identifiers lead to, or a new unclaimed one. Safe to repeat if the
+ * patient has an identifier or a source id; run one call at a time for each patient. Throws
+ * `PATIENT_MISMATCH` if the details contradict that account, lead to several, or need a review.
+ */
+export async function findOrEnrolPatient(
+  institution: Parts,
+  identity: PatientIdentity,
+): Promise<{ readonly account: Uint8Array; readonly isNew: boolean }> {
+  const [found, ...others] = await institution.door.findAccounts(identity)
+  if (found !== undefined && others.length > 0) {
+    const details = { account: toHex(found), otherAccounts: others.map(toHex) }
+    const message = "the patient's identifiers lead to several accounts"
+    throw new SteleError({ code: 'PATIENT_MISMATCH', message, details })
+  }
+  if (found !== undefined) {
+    await claimIdentity(institution.door, found, identity, 'check')
+    // An earlier attempt may have ended just after the enrolment.
+    await carryOptOut(institution, found)
+    return { account: found, isNew: false }
+  }
+  return { account: await enrolUnclaimed(institution, identity, false), isNew: true }
+}
+
+/** The same details give the same account. `isConfirmed` allows numbers that another account has. */
+export async function enrolUnclaimed(
+  institution: Parts,
+  identity: PatientIdentity,
+  isConfirmed: boolean,
+): Promise<Uint8Array> {
+  const decided = utf8Bytes(identity.notes?.decided.join() ?? '')
+  const isNamed = identity.identifiers.length + identity.sourceIds.length > 0
+  const about = isNamed ? encode(identitySchema, splitNotes(identity).identity) : randomBytes(32)
+  const card = {
+    id: sha256(concatBytes(utf8Bytes('stele/unclaimed/v1\0'), about, decided)),
+    // Readers must seal their details to a key of the patient. Nobody keeps this one's secret.
+    sealKey: sealPublicKey(new Uint8Array(randomBytes(32))),
+    tagKey: new Uint8Array(randomBytes(32)),
+  }
+  const { account } = await enrolPatient(institution, card, identity, isConfirmed).catch(
+    explainMissingVote,
+  )
+  await carryOptOut(institution, account)
+  // Records that came before the patient file would be nobody's after the loss of the custodian.
+  await retry(institution.client, () => institution.door.backUp(account))
+  return account
+}
+
+/** The custodian gives an account the opt-out of her former ones before it names those. */
+async function carryOptOut({ client, door: custodian }: Parts, account: Uint8Array): Promise<void> {
+  await retry(client, () => custodian.tombstones({ kind: 'accounts', value: [account] }))
+}
+
+export const isUnclaimed = async (client: Client, account: Uint8Array): Promise<boolean> =>
+  (await signKeysOf(client, account)).length === 0
+
+/**
+ * Safe to repeat with the same keys. The wallet then calls `finishRecovery` and `fetchTagKey`.
+ * Throws `CLIENT_TX_FAILED` with the result `ACCOUNT_CLAIMED` if the account has other keys.
+ */
+export async function claimAccount(
+  client: Client,
+  args: Readonly<Record<'account' | 'signKey' | 'sealKey', Uint8Array>>,
+): Promise<void> {
+  if ((await signKeysOf(client, args.account)).includes(toHex(args.signKey))) return
+  await sendAndWait(client, { contract: 'identity', call: 'claim', args })
+}
+
+async function signKeysOf(client: Client, account: Uint8Array): Promise<string[]> {
+  const params = { account: toHex(account), consistency: 'linearizable' } as const
+  return (await client.callSigned('identity_account', params)).signKeys.map(({ key }) => key)
+}

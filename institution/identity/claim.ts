@@ -1,0 +1,88 @@
+/** Reads who a converted message or document says that its patient is. */
+import {
+  fold,
+  identifierKey,
+  identifying,
+  toIdentity,
+  withNotes,
+} from '../../custodian-api/patients/patient-identity.ts'
+import type { Identifier, PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import {
+  isAmong,
+  mainNumber,
+  recordNumbers,
+} from '../../custodian-api/patients/patient-matching.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import { asList, valuesAt } from '../../interop/fhir/json.ts'
+import { fhirRoles } from '../../interop/fhir/patient-numbers.ts'
+import { personOf } from '../../interop/fhir/person.ts'
+import { identifiersOf } from '../../interop/fhir/search.ts'
+import { sha256Hex } from '../../primitives/hash.ts'
+import { IMPORTER } from '../charts/record-lookup.ts'
+
+type Resource = Record<string, unknown>
+
+const patientIn = (bundle: unknown): Resource =>
+  (valuesAt(bundle, 'entry.resource') as Resource[]).find(
+    (each) => each['resourceType'] === 'Patient',
+  ) ?? {}
+
+export const resourcesOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource[] =>
+  valuesAt(JSON.parse(new TextDecoder().decode(bundle)), 'entry.resource') as Resource[]
+
+/** Its only `decided` is the digest under which a decision about these details is remembered. */
+export function claimOf({ bundle, patient: facts, sender }: Conversion): PatientIdentity {
+  const patient = patientIn(JSON.parse(new TextDecoder().decode(bundle)))
+  const person = personOf(patient)
+  const { identifiers, roles } = facts?.numbers ?? {
+    identifiers: person.identifiers,
+    roles: fhirRoles(patient['identifier'], sender.recordNumbers),
+  }
+  const isNumbered = identifiers.some(({ system }) => system !== '')
+  const claim = toIdentity({
+    ...person,
+    identifiers,
+    names: person.names.map(({ text }) => text),
+    sourceIds: isNumbered ? [] : [{ source: IMPORTER.value, id: String(patient['id'] ?? '') }],
+    notes: roles,
+  })
+  const numbers = mainNumber(claim)
+    ? identifying(claim).map(identifierKey).sort()
+    : [claim.identifiers, claim.sourceIds, facts?.visit]
+  const details = JSON.stringify([numbers, fold(claim.names[0] ?? ''), claim.birthDates])
+  return withNotes(claim, { decided: [sha256Hex(Buffer.from(details))] })
+}
+
+/** The other side of each merge, unmerge or change of number. */
+export const othersOf = ({ patient }: Conversion): PatientIdentity[] =>
+  (patient?.others ?? [])
+    .map(({ identifiers, roles }) => toIdentity({ identifiers, notes: roles }))
+    .filter(mainNumber)
+
+/** Messages that have one of these numbers in common must be applied in order. */
+export function recordNumbersOf(conversion: Conversion): PatientIdentity {
+  const claim = claimOf(conversion)
+  const identifiers = [claim, ...othersOf(conversion)].flatMap((each) =>
+    [mainNumber(each) ?? [], recordNumbers(each)].flat(),
+  )
+  const byDetails = [...claim.sourceIds, { source: 'details', id: claim.notes!.decided[0]! }]
+  return toIdentity({ identifiers, sourceIds: identifiers.length > 0 ? [] : byDetails })
+}
+
+const { rawJSON } = JSON as JSON & { rawJSON(text: string): object }
+const keepDigits = (_key: string, value: unknown, context?: { source: string }): unknown =>
+  typeof value === 'number' ? rawJSON(context!.source) : value
+
+/** Takes numbers out of the conversion's Patient. The original message still has them. */
+export function withoutNumbers(conversion: Conversion, numbers: readonly Identifier[]): Conversion {
+  if (numbers.length === 0) return conversion
+  const bundle: unknown = JSON.parse(new TextDecoder().decode(conversion.bundle), keepDigits)
+  const [patient, isTaken] = [patientIn(bundle), isAmong(numbers)]
+  for (const field of ['identifier', 'link']) {
+    const rest = asList(patient[field]).filter(
+      (each) => !identifiersOf([each, ...valuesAt(each, 'other.identifier')]).some(isTaken),
+    )
+    patient[field] = rest.length > 0 ? rest : undefined
+  }
+  return { ...conversion, bundle: Buffer.from(JSON.stringify(bundle)) }
+}

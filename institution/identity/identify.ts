@@ -1,0 +1,114 @@
+/** Decides whom a message is about, from the accounts that hold its numbers. It changes nothing. */
+import {
+  compareIdentities,
+  mergeIdentities,
+  NO_IDENTITY,
+  notesOf,
+  type PatientIdentity,
+} from '../../custodian-api/patients/patient-identity.ts'
+import {
+  differences,
+  hasOtherNumber,
+  hasSameName,
+  holds,
+  isOtherTwin,
+  isUnnamed,
+  mainNumber,
+  realDetails,
+  type Candidate,
+} from '../../custodian-api/patients/patient-matching.ts'
+import { doubted, type Doubted } from './doubt.ts'
+
+export interface Statement {
+  readonly claim: PatientIdentity
+  /** Whether the sender is the registration system, and may correct. */
+  readonly leads: boolean
+  readonly event: string
+  /** 0 if the message does not say. */
+  readonly atMs: number
+}
+
+/** These introduce a person, so other details under a used number are no correction. */
+const ADMISSION = /^(?:A0[145]|A14|A28)$/
+
+export const isLate = ({ atMs }: Statement, known: PatientIdentity): boolean =>
+  atMs > 0 && atMs < notesOf(known).asOfMs
+
+/** Of two messages with one time, the one whose details are history is the resend. */
+export const isResend = ({ claim, atMs }: Statement, known: PatientIdentity): boolean =>
+  atMs > 0 &&
+  BigInt(atMs) === notesOf(known).asOfMs &&
+  differences(known, claim).length === 0 &&
+  known.names.includes(claim.names[0] ?? '')
+
+export const hasOtherBirthDate = (known: PatientIdentity, claim: PatientIdentity): boolean =>
+  compareIdentities(known, claim).differing.includes('birthDate')
+
+export function identify(
+  statement: Statement,
+  likely: readonly Candidate[],
+): Candidate | 'new' | Doubted {
+  const { claim, leads, event } = statement
+  const main = mainNumber(claim)
+  const isDescribed = !isUnnamed(claim) && claim.birthDates.length > 0
+  if (!main && claim.sourceIds.length === 0 && !isDescribed) return doubted('unidentified', likely)
+  // Registration has given this person another record number, and will send the merge.
+  const isDuplicate = ({ identity }: Candidate): boolean =>
+    leads &&
+    !holds(identity, main) &&
+    hasOtherNumber(identity, claim) &&
+    differences(identity, claim).length === 0
+  if (likely.every(isDuplicate)) return 'new'
+  if (likely.length > 1) return doubted('several', likely)
+
+  const found = likely[0]!
+  const known = found.identity
+  const fields = differences(known, claim)
+  const isSameName =
+    known.names.length === 0 || claim.names.length === 0 || hasSameName(known, claim)
+  const isHolder = holds(known, main)
+  if (hasOtherNumber(known, claim) && !(isHolder && isSameName && fields.length === 0))
+    return doubted('mismatch', likely, ['identifier', ...fields])
+  if (!isHolder && !isSameName && fields.length === 0) return doubted('mismatch', likely, ['name'])
+  if (leads && isHolder && /^A\d\d$/.test(event)) {
+    if (!ADMISSION.test(event) || (isUnnamed(known) && !isUnnamed(claim))) return found
+    if (isLate(statement, known)) {
+      if (isUnnamed(claim) || fields.length < 2) return found
+    } else if (
+      statement.atMs > notesOf(known).asOfMs &&
+      isUnnamed(claim) &&
+      hasOtherBirthDate(known, claim)
+    ) {
+      // The stand-in of a patient who has been named since is in use again.
+      return doubted('mismatch', likely, ['birthDate'])
+    }
+  }
+  return fields.length === 0 ? found : doubted('mismatch', likely, fields)
+}
+
+/** Whether it gives a name or birth date that a FHIR create would be refused for. */
+export function isCorrection(statement: Statement, known: PatientIdentity): boolean {
+  const { claim, leads } = statement
+  const { differing } = compareIdentities(known, claim)
+  const isHistory =
+    isResend(statement, known) ||
+    (isLate(statement, known) && differences(known, claim).length === 0)
+  return leads && !isHistory && (differing.includes('name') || differing.includes('birthDate'))
+}
+
+/**
+ * Duplicates come from typing errors and stand-ins, so a merge allows for those. Each side is all
+ * the accounts of a patient, and a stand-in hides no name that one of them has had.
+ */
+export function mayBeOnePerson(...sides: [PatientIdentity[], PatientIdentity[]]): boolean {
+  if (sides[0].some((a) => sides[1].some((b) => isOtherTwin(a, b) || isOtherTwin(b, a))))
+    return false
+  const [a, b] = sides.map((side) =>
+    side.flatMap((each) => realDetails(each) ?? []).reduce(mergeIdentities, NO_IDENTITY),
+  ) as [PatientIdentity, PatientIdentity]
+  if (a.names.length === 0 || b.names.length === 0 || hasSameName(a, b)) return true
+  const { differing } = compareIdentities(a, b)
+  const fields = differences(a, b)
+  if (fields.includes('birthDate') || differing.includes('name')) return false
+  return fields.length === 0 || a.names[0]![0]!.toLowerCase() === b.names[0]![0]!.toLowerCase()
+}

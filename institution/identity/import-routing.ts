@@ -1,0 +1,164 @@
+/** Decides which account each patient of an import goes to, and checks that it is theirs. */
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import type { PatientIdentity, SourceId } from '../../custodian-api/patients/patient-identity.ts'
+import type { ClaimResult } from '../../custodian/patients/patient-store.ts'
+import { namesOf, referenceNames } from '../../interop/fhir/citations.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
+import type { ImportPlan, PlannedPatient, PlannedResource } from '../../interop/fhir/plan.ts'
+import { DIRECTORY_TYPES } from '../../interop/fhir/sensitivity.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { isForDirectory } from '../writes/directory.ts'
+import { claimIdentity, requirePatient, requireTagKey } from '../enrolment/identity-check.ts'
+import type { Institution } from '../core/institution.ts'
+import { hasRecords } from '../charts/record-lookup.ts'
+import { retry } from '../core/retry.ts'
+
+export interface RoutingOptions {
+  /** The account for everything. Without it, each patient's account is found by identifier. */
+  readonly subject?: Uint8Array | undefined
+  /** Accept a patient who contradicts the account. It counts only together with `subject`. */
+  readonly samePerson?: boolean | undefined
+  /** Names the system that the files come from. Each system has its own resource ids. */
+  readonly source: { readonly system: string; readonly value: string }
+}
+
+export interface Route {
+  readonly subject: Uint8Array
+  readonly tagKey: Uint8Array
+  /** Undefined if the input names nobody. */
+  readonly patient: PlannedPatient | undefined
+}
+
+export interface UnroutedPatient {
+  readonly patient: PlannedPatient
+  /** The accounts that the identifiers lead to: none, or several. */
+  readonly accounts: readonly Uint8Array[]
+}
+
+export interface Routing {
+  readonly routes: readonly Route[]
+  readonly unrouted: readonly UnroutedPatient[]
+  readonly warnings: readonly string[]
+}
+
+/** Finds each patient's account. The custodian remembers nothing. */
+export async function findRoutes(
+  { client, door }: Pick<Institution, 'client' | 'door'>,
+  plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
+  { subject: given, source }: RoutingOptions,
+): Promise<Omit<Routing, 'warnings'>> {
+  const routes: Route[] = []
+  const unrouted: UnroutedPatient[] = []
+  const addRoute = async (subject: Uint8Array, patient?: PlannedPatient): Promise<void> => {
+    routes.push({ subject, patient, tagKey: await requireTagKey(door, subject) })
+  }
+  if (given !== undefined) requirePatient(client, given)
+  if (given !== undefined) await addRoute(given, plan.requireOnePatient())
+  else if (plan.patients.length === 0) {
+    const message = 'the input names no patient; give the account with --subject'
+    throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message })
+  } else {
+    for (const patient of plan.patients) {
+      const identity = identityOf(patient, source.value)
+      const accounts = await door.findAccounts(identity)
+      if (accounts.length !== 1) unrouted.push({ patient, accounts })
+      else {
+        // A refused export teaches no account anything, so all are checked before any is added.
+        await claimIdentity(door, accounts[0]!, withoutAccountId(identity, accounts[0]!), 'check')
+        await addRoute(accounts[0]!, patient)
+      }
+    }
+  }
+  return { routes, unrouted }
+}
+
+/**
+ * When this returns, the custodian has accepted and remembered every routed patient.
+ * Throws `FHIR_SEVERAL_PATIENTS`, `PATIENT_MISMATCH` or `USAGE_SUBJECT`.
+ */
+export async function routePatients(
+  { client, door }: Pick<Institution, 'client' | 'door'>,
+  plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
+  options: RoutingOptions,
+): Promise<Routing> {
+  const { subject: given, samePerson, source } = options
+  const { routes, unrouted } = await findRoutes({ client, door }, plan, options)
+  const warnings: string[] = []
+  const mode = given !== undefined && samePerson === true ? 'confirm' : 'add'
+  for (const { subject, patient } of routes) {
+    if (patient === undefined) continue
+    const identity = withoutAccountId(identityOf(patient, source.value), subject)
+    const result = await retry(client, () => claimIdentity(door, subject, identity, mode))
+    const isFirst = !result.wasKnown && !(await hasRecords(client, subject))
+    const doubt = doubtOf(result, isFirst)
+    if (doubt !== undefined) warnings.push(`account ${toHex(subject)}: ${doubt}`)
+  }
+  return { routes, unrouted, warnings }
+}
+
+/**
+ * Returns a function that lists what a route stores. With one patient, that is everything. With
+ * several, it is the patient's resources and the shared ones that they cite, such as a Medication.
+ * With `hasDirectory`, these include a practitioner or the like whose level keeps it out of it.
+ */
+export function resourceSelector(
+  plan: ImportPlan,
+  hasDirectory: boolean,
+): (route: Route) => PlannedResource[] {
+  if (!plan.isOfSeveral) return () => plan.allResources()
+  const namesFor = (resource: PlannedResource): readonly string[] => {
+    const { resourceType, reference, id, bytes, citedAs } = resource
+    if (!hasDirectory || !DIRECTORY_TYPES.has(resourceType) || isForDirectory(resource))
+      return citedAs
+    const json = JSON.parse(new TextDecoder().decode(bytes)) as JsonObject
+    const key = id === undefined ? reference : `${resourceType}/${id}`
+    return [
+      ...citedAs,
+      ...namesOf({ resourceType, resource: json, reference, id, key }),
+      ...referenceNames(reference),
+    ]
+  }
+  const names = plan
+    .directory()
+    .flatMap((resource) => namesFor(resource).map((name) => ({ name, resource })))
+  const shared = groupBy(names, ({ name }) => name)
+  return ({ patient }) => {
+    const selected = new Set(plan.resourcesOf(patient!))
+    // The iteration also visits what it adds, so it follows chains of citations.
+    for (const { cites } of selected) {
+      for (const name of cites) shared.get(name)?.forEach(({ resource }) => selected.add(resource))
+    }
+    return [...selected]
+  }
+}
+
+export function identityOf(patient: PlannedPatient, source: string): PatientIdentity {
+  const { identifiers, names, birthDates, deceased } = patient
+  const inSource = (ids: readonly string[]): SourceId[] => ids.map((id) => ({ source, id }))
+  const [sourceIds, linkedIds] = [inSource(patient.sourceIds), inSource(patient.linkedIds)]
+  const notes = patient.hasResource ? (patient.roles ?? {}) : undefined
+  return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased, notes })
+}
+
+/** An export of the FHIR API calls the patient by the account id, which contradicts no source. */
+function withoutAccountId(identity: PatientIdentity, account: Uint8Array): PatientIdentity {
+  return { ...identity, sourceIds: identity.sourceIds.filter(({ id }) => id !== toHex(account)) }
+}
+
+/** What the operator should know about a claim that was accepted. */
+function doubtOf(result: ClaimResult, isFirstImport: boolean): string | undefined {
+  const { differing, agreeing, owners, namesakes, wasKnown } = result
+  if (differing.length > 0)
+    return `accepted as the same person despite another ${differing.join(', ')}`
+  if (owners.length > 0)
+    return `accepted, although the patient also has account ${toHex(owners[0]!)}`
+  if (namesakes.length > 0) {
+    return `the input gives only a Patient id, which this source also uses for account ${toHex(namesakes[0]!)}`
+  }
+  if (isFirstImport || agreeing.length > 0) return undefined
+  return wasKnown
+    ? 'the input has nothing that could be compared with the details of this patient'
+    : 'it has records but no patient details, so it now takes those of this import unchecked'
+}

@@ -1,0 +1,158 @@
+/** Carries out an import plan: routes its patients, applies earlier labels, and stores. */
+import { resolverOf } from '../../interop/fhir/facets.ts'
+import type { ImportPlan, PlannedResource } from '../../interop/fhir/plan.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { collectable } from '../writes/collection.ts'
+import { isForDirectory } from '../writes/directory.ts'
+import type { OpenRecord } from '../writes/earlier-labels.ts'
+import { flushIndex } from './flush-index.ts'
+import {
+  findRoutes,
+  identityOf,
+  resourceSelector,
+  routePatients,
+} from '../identity/import-routing.ts'
+import type { Route, RoutingOptions, UnroutedPatient } from '../identity/import-routing.ts'
+import { ImportRun, PATIENTS_AT_ONCE, type RunCallbacks } from '../writes/import-run.ts'
+import type { Institution } from '../core/institution.ts'
+import { canPack } from '../charts/stored-chart.ts'
+import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
+import { parseResource } from '../tombstones/fingerprints.ts'
+import { importConversions, type ConversionOptions } from './import-conversions.ts'
+import { storeExport, storeWrites } from './store-fhir.ts'
+
+export interface FhirImportOptions extends ConversionOptions, RunCallbacks {
+  /** Default: 2 (packs) where the network takes them and this institution keeps the chart, else 1. */
+  readonly format?: 1 | 2 | undefined
+  /** Default: true, which returns once the records can be searched. With false, end with `flushIndex`. */
+  readonly flush?: boolean
+}
+
+export interface FhirImportResult {
+  /** The patients who were skipped, because they have no account or several. */
+  readonly unrouted: readonly UnroutedPatient[]
+  /** Format 1 records of earlier imports that should be closed. Importing their files again does that. */
+  readonly stillOpen: readonly OpenRecord[]
+  /** How many packed records of earlier imports this one closed. */
+  readonly relabelled: number
+  /** How many resources were not stored: because their record was closed, or the directory took none. */
+  readonly skipped: {
+    readonly withdrawn: number
+    readonly erased: number
+    readonly directory: number
+  }
+  /** How many resources were left out, because the patient has forbidden their collection. */
+  readonly refused: number
+  readonly warnings: readonly string[]
+}
+
+type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Partial<Pick<Institution, 'senders'>>
+
+/**
+ * Safe to repeat: what an earlier run stored is skipped. Throws what `routePatients` throws before
+ * anything is stored, and then what `importResources` throws.
+ */
+export async function importFhir(
+  institution: Parts,
+  plan: ImportPlan,
+  options: FhirImportOptions,
+): Promise<FhirImportResult> {
+  const { format, subject } = options
+  const [{ client }, isRequired] = [institution, format === 2]
+  const isPacked = format !== 1 && (await canPack(client, { isRequired }))
+  const shared = plan.directory()
+  const hasOnlyShared =
+    subject === undefined && plan.patients.length === 0 && shared.length === plan.count
+  // The update rules need packs. Without them, each message replaces what it names.
+  const hasUpdates = isPacked && plan.conversions.length > 0
+  const isExported = ({ isConverted }: PlannedResource): boolean => !(hasUpdates && isConverted)
+  const patients = plan.patients.filter((each) => !hasUpdates || plan.hasFhir(each))
+  const { routes, ...routing } =
+    (hasUpdates && patients.length === 0) ||
+    (isPacked && hasOnlyShared && shared.some(isForDirectory))
+      ? { routes: [], unrouted: [], warnings: [] }
+      : await routePatients(
+          institution,
+          { patients, requireOnePatient: () => plan.requireOnePatient() },
+          options,
+        )
+
+  // A gateway, which names its callers, never flushes. A program does so at its end.
+  const indexSoon = options.flush === false && options.by !== undefined
+  const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
+  const select = resourceSelector(plan, isPacked)
+  const byAccount = [...groupBy(routes, (route) => toHex(route.subject)).values()]
+  await forEachBounded(byAccount, isPacked ? PATIENTS_AT_ONCE : 1, async (ofAccount) => {
+    for (const route of ofAccount) {
+      const resources = select(route).filter(isExported)
+      if (isPacked && (await canPack(client, { subject: route.subject, isRequired }))) {
+        await storeExport(run, route, resources).catch(run.defer)
+      } else await run.storeFormatOne(route, resources)
+    }
+  })
+  const updates = hasUpdates ? await importConversions(run, plan, options) : undefined
+
+  const all = [...routing.warnings, ...(updates?.warnings ?? [])]
+  const skippedPatients = [...routing.unrouted, ...(updates?.unrouted ?? [])]
+  const unrouted = [...new Map(skippedPatients.map((each) => [each.patient, each])).values()]
+  for (const { patient } of unrouted.filter(({ accounts }) => accounts.length === 0)) {
+    const read = () => plan.resourcesOf(patient).map(parseResource)
+    if (await isErasedPerson(institution, identityOf(patient, options.source.value), read))
+      all.push(`patient ${patient.index + 1} of the input was skipped: ${ERASED_PERSON}`)
+  }
+  // An input whose patients all lack an account is refused, and changes nothing.
+  if (unrouted.length < plan.patients.length || unrouted.length === 0) {
+    const rest = shared.filter(({ name }) => !run.placed.has(name))
+    const listed = isPacked ? rest.filter(isForDirectory) : []
+    const refusal = listed.length === 0 ? undefined : await run.storeDirectory(listed)
+    if (refusal !== undefined)
+      all.push(`${listed.length} resources such as practitioners were not stored: ${refusal}`)
+    const leftOut = rest.length - listed.length
+    if (leftOut > 0) {
+      const kind = isPacked ? 'medications that nobody cites' : 'practitioners and organizations'
+      all.push(
+        `not stored, because they belong to no patient: ${leftOut} resources such as ${kind}`,
+      )
+    }
+  }
+  if (isPacked && options.flush !== false) all.push(...(await flushIndex(institution.door)))
+  if (run.deferred.length > 0) throw run.deferred[0]
+  const { stillOpen, relabelled, skipped, refused } = run
+  return { unrouted, stillOpen: stillOpen.flat(), relabelled, skipped, refused, warnings: all }
+}
+
+/** Stores resources in a chart that the caller has chosen and checked, as packs. It does not flush. */
+export async function importChart(
+  institution: Parts,
+  route: Omit<Route, 'patient'>,
+  resources: readonly PlannedResource[],
+  options: Pick<FhirImportOptions, 'source' | 'by' | 'onStored'>,
+): Promise<Pick<FhirImportResult, 'stillOpen'>> {
+  const run = new ImportRun(institution, { ...options, indexSoon: true })
+  await storeWrites(run, route, resources)
+  return { stillOpen: run.stillOpen.flat() }
+}
+
+/** How many resources `importFhir` would leave out. It changes nothing. */
+export async function previewRefusals(
+  institution: Parts,
+  plan: ImportPlan,
+  options: RoutingOptions,
+): Promise<{ readonly refused: number; readonly unrouted: number }> {
+  const { client } = institution
+  const { routes, unrouted } = await findRoutes(institution, plan, options)
+  const isPacked = await canPack(client)
+  const [select, resolve] = [resourceSelector(plan, isPacked), resolverOf(plan.directory())]
+  let refused = 0
+  for (const route of routes) {
+    const { subject, tagKey } = route
+    const format = isPacked && (await canPack(client, { subject })) ? 2 : 1
+    const own = select(route).filter((each) => format === 1 || !isForDirectory(each))
+    const scope = { subject, tags: createTagDictionary(tagKey), source: options.source }
+    refused += own.length - (await collectable(institution, scope, own, { format, resolve })).length
+  }
+  return { refused, unrouted: unrouted.length }
+}

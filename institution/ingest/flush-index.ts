@@ -1,0 +1,39 @@
+/** Makes what an importer has stored searchable, before it returns or before a search. */
+import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import { SteleError } from '../../primitives/error.ts'
+
+const BEFORE_UPGRADE: ReadonlySet<string> = new Set(['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN'])
+
+/**
+ * Call it once after the last record or identity. The data is safe even if it fails, and the
+ * custodian then indexes it later, so a failure is returned as a warning.
+ */
+export async function flushIndex(door: Pick<CustodianDoorClient, 'index'>): Promise<string[]> {
+  let failure: string | null
+  try {
+    const status = await door.index('flush')
+    failure = status.failure
+    if (failure === null && status.unreadable > 0)
+      return [`${status.unreadable} records cannot be searched; see stele search index --status`]
+  } catch (error) {
+    if (!(error instanceof SteleError)) throw error
+    failure = error.code
+  }
+  return failure === null || BEFORE_UPGRADE.has(failure)
+    ? []
+    : [`stored, but not searchable yet (${failure}); the custodian will index it by itself`]
+}
+
+/**
+ * Call it before a search. It waits up to two seconds for the writes that this institution has
+ * acknowledged, and returns false if the index may lack some of them.
+ */
+export async function awaitIndex(door: Pick<CustodianDoorClient, 'index'>): Promise<boolean> {
+  try {
+    const { failure } = await door.index('catchUp')
+    return failure === null || BEFORE_UPGRADE.has(failure)
+  } catch (error) {
+    if (!(error instanceof SteleError)) throw error
+    return false
+  }
+}

@@ -1,0 +1,66 @@
+/** Works out what storing resources in one chart would do, and changes nothing. */
+import { divideEntries } from '../../client/packs/plan-packs.ts'
+import { resolverOf } from '../../interop/fhir/facets.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { recognise } from '../../interop/fhir/record.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
+import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import type { SharedAnswers } from '../core/answers.ts'
+import { requireRoom, spareBytesOf, surelyFit } from '../charts/chart-room.ts'
+import { collectable } from '../writes/collection.ts'
+import { EarlierLabels } from '../writes/earlier-labels.ts'
+import type { Institution } from '../core/institution.ts'
+import { otherAccounts } from '../charts/merged-charts.ts'
+import { entryMakerOf, planVersions, type VersionPlan } from '../writes/pack-import.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { latestVersion, type StoredChart } from '../charts/stored-chart.ts'
+
+/** Ledger bytes of the custodian's backup. */
+const BACKUP_BYTES = 2048
+const NOTE = new Uint8Array(128)
+
+export interface ChartPreview extends VersionPlan {
+  /** What the patient has forbidden to collect. */
+  readonly refused: readonly PlannedResource[]
+  /** It may take several imports, which become visible one by one. */
+  readonly mayBeSplit: boolean
+}
+
+/** For resources that refer to others by `Type/id`. Throws `IMPORT_CHART_FULL` and `…_TOO_LARGE`. */
+export async function previewChart(
+  parts: Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers,
+  chart: StoredChart,
+  scope: RecordScope,
+  given: readonly PlannedResource[],
+): Promise<ChartPreview> {
+  const { client } = parts
+  const resolve = resolverOf(given)
+  // Inherited labels can make a new version of an unchanged record. A new record is new anyway.
+  const areNew = given.every((each) => latestVersion(chart.find(scope, each)) === 0)
+  const [allowed, resources] = equalBytes(scope.subject, client.signer().id)
+    ? [given, given]
+    : await Promise.all([
+        collectable(parts, scope, given, { format: 2, resolve }),
+        areNew
+          ? given
+          : otherAccounts(parts, scope.subject).then((others) =>
+              new EarlierLabels(scope, parts, others).preview(given),
+            ),
+      ])
+  const plan = await planVersions(chart, scope, recognise(resources), client.nowMs())
+  const { entryOf } = entryMakerOf(parts, scope)
+  const entries = plan.versions.map((place) => ({
+    ...entryOf(place.known.resource, resolve),
+    ...place,
+    note: NOTE,
+  }))
+  const packs = divideEntries(entries)
+  const spare = packs.reduce((sum, pack) => sum + spareBytesOf(pack), BACKUP_BYTES)
+  await requireRoom(client, chart.log, packs, LABEL_KINDS, spare)
+  const kept = new Set(allowed)
+  return {
+    ...plan,
+    mayBeSplit: !surelyFit(packs.length),
+    refused: given.filter((resource) => !kept.has(resource)),
+  }
+}

@@ -1,0 +1,120 @@
+/**
+ * Gives packed records the labels that an import would give them now. It works from the source's
+ * files, because a stored resource lacks the labels that its sender put on the bundle.
+ */
+import { topicFacets } from '../../interop/fhir/facets.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
+import { compareConfidentiality, type Confidentiality } from '../../interop/labels/verdict.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { changeChart } from '../writes/chart-writes.ts'
+import { closeEntries, sendLabels, type Relabelling } from '../writes/close-entries.ts'
+import { EarlierLabels } from '../writes/earlier-labels.ts'
+import type { Institution } from '../core/institution.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { withAllergyMark } from '../charts/resource-entry.ts'
+import { retry } from '../core/retry.ts'
+import { levelOf, type StoredChart } from '../charts/stored-chart.ts'
+
+export interface RelabelOptions {
+  readonly isPreview: boolean
+  /** Also lowers a level that no topic explains, which the sender or the operator may have set. */
+  readonly withoutTopic: boolean
+}
+
+export interface RelabelResult {
+  /** With equal levels, only the tags change. */
+  readonly changed: {
+    record: string
+    resource: string
+    from: Confidentiality
+    to: Confidentiality
+  }[]
+  /** Records that have other versions or other content, or are in format 1. */
+  different: number
+  /** Records that only `withoutTopic` may lower. */
+  unexplained: number
+}
+
+const SENSITIVITIES = Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]
+
+const topicTags = ({ tags }: RecordScope, of: readonly Sensitivity[]): Uint8Array[] =>
+  topicFacets(of).map(tags.tagOf)
+
+const listed = (tags: readonly Uint8Array[]): string => [...new Set(tags.map(toHex))].sort().join()
+
+/** A record with several versions may owe its level to one that the files do not hold. */
+async function matchRecords(
+  chart: StoredChart,
+  scope: RecordScope,
+  resources: readonly PlannedResource[],
+  withoutTopic: boolean,
+  result: RelabelResult,
+): Promise<Map<ChartEntry, PlannedResource>> {
+  const levels = new Map(
+    SENSITIVITIES.map((each) => [toHex(topicTags(scope, [each])[0]!), LEVEL_BY_SENSITIVITY[each]]),
+  )
+  const matched = new Map<ChartEntry, PlannedResource>()
+  for (const resource of resources) {
+    const found = chart.find(scope, resource)
+    const [{ live }, [entry, later]] = [chart.compare(scope, found, resource), found.packed]
+    if (live.length === 0) continue
+    const isOnly = entry && !later && (found.original?.versions.length ?? 0) <= 1
+    if (!isOnly || !(await live.at(-1)!.isSame())) {
+      result.different++
+      continue
+    }
+    const falls = compareConfidentiality(resource.confidentiality, levelOf(entry)) < 0
+    const isExplained = tagsOf(entry).some((tag) => levels.get(toHex(tag)) === levelOf(entry))
+    if (falls && !isExplained && !withoutTopic) result.unexplained++
+    else matched.set(entry, resource)
+  }
+  return matched
+}
+
+/** Safe to repeat. Records that are not among `resources` keep their levels and topics. */
+export async function relabelChart(
+  parts: Pick<Institution, 'client' | 'door' | 'member'>,
+  scope: RecordScope,
+  resources: readonly PlannedResource[],
+  { isPreview, withoutTopic }: RelabelOptions,
+): Promise<RelabelResult> {
+  const memory = new EarlierLabels(scope, parts)
+  const topics = new Set(topicTags(scope, SENSITIVITIES).map(toHex))
+  const outcome = await changeChart(parts, scope.subject, async (chart) => {
+    const result: RelabelResult = { changed: [], different: 0, unexplained: 0 }
+    const matched = await matchRecords(chart, scope, resources, withoutTopic, result)
+    const judged = matched.size > 0 ? await memory.replace([...matched.values()], isPreview) : []
+    const byEntry = new Map([...matched.keys()].map((entry, at) => [entry, judged[at]!]))
+    const due = chart.log.chart.entries.flatMap((entry): Relabelling[] => {
+      const [flags, now, { kinds }] = [
+        decodeFlags(flagsOf(entry)),
+        byEntry.get(entry),
+        entry.labels,
+      ]
+      if (entry.state !== 'live' || flags.internal || newestOf(entry) !== entry) return []
+      const record = recordIdOf(chart.log.chart, entry)
+      const [from, to] = [flags.confidentiality, (now ?? flags).confidentiality]
+      const tags = tagsOf(entry).filter((tag) => !now || !topics.has(toHex(tag)))
+      tags.push(...topicTags(scope, now?.sensitivities ?? []))
+      if (!kinds.includes('instance') && /[RV]/.test(to)) tags.push(scope.tags.padding(record)[0]!)
+      const next = withAllergyMark(
+        { ...flags, confidentiality: to, record, tags, kinds },
+        scope.tags,
+      )
+      if (from === to && listed(next.tags) === listed(tagsOf(entry))) return []
+      result.changed.push({ record: toHex(record), resource: now?.resourceType ?? '', from, to })
+      return [next]
+    })
+    if (!isPreview) await sendLabels(parts, chart, due)
+    return result
+  })
+  if (isPreview || resources.length === 0) return outcome
+  // What cites a record whose level has risen follows it.
+  await closeEntries(parts, scope, await memory.needs(), () => {})
+  await retry(parts.client, () => parts.door.backUp(scope.subject))
+  return outcome
+}

@@ -1,0 +1,139 @@
+/** Labels and describes the decrypted format 1 records of one patient as entries of packs. */
+import { parseDescriptor } from '../../client/packs/descriptor.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { BUNDLE_LIMITS, readBundle, type FhirResource } from '../../interop/fhir/bundle.ts'
+import { resolverOf } from '../../interop/fhir/facets.ts'
+import { asObject } from '../../interop/fhir/json.ts'
+import { joinCodings } from '../../interop/fhir/medication.ts'
+import type { Labeller } from '../../interop/labels/labeller.ts'
+import { highest } from '../../interop/labels/verdict.ts'
+import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { LABEL_KINDS, type LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { errorCode } from '../../primitives/error.ts'
+import type { TagDictionary } from '../../privacy/tags.ts'
+import {
+  resourceEntry,
+  taggerOf,
+  typeAndCodes,
+  type EntryContent,
+} from '../charts/resource-entry.ts'
+
+/** Format 1 does not keep the name of the source system. */
+const FHIR_KINDS = LABEL_KINDS.filter((kind) => kind !== 'source')
+/** A resource that was labelled on its own may lack the topic of something that it cites. */
+const LONE_KINDS = FHIR_KINDS.filter((kind) => kind !== 'topic')
+const FILE_KINDS: readonly LabelKind[] = ['type', 'code']
+
+/** A record with one content section. Its labels are those on the ledger, padding included. */
+export type OpenedRecord = Pick<
+  EntryInput,
+  'record' | 'class' | 'confidentiality' | 'tags' | 'descriptor' | 'content'
+>
+
+export interface Relabelled extends EntryContent {
+  readonly kinds: readonly LabelKind[]
+}
+
+/**
+ * One result for each record. It keeps its class and tags, and its level never falls. FHIR resources
+ * are labelled together, as in an import. Any other content keeps its descriptor.
+ */
+export function labelRecords(
+  records: readonly OpenedRecord[],
+  tags: TagDictionary,
+  labeller: Labeller,
+): Relabelled[] {
+  const texts = new Map(
+    records.flatMap((each) => {
+      const text = resourceText(each)
+      return text === undefined ? [] : [[each, text] as const]
+    }),
+  )
+  const read = readResources(texts, labeller)
+  const cited = new Set([...texts.values()].flatMap((text) => text.match(/urn:uuid:[\w-]+/g) ?? []))
+  const labelling = {
+    tagOf: taggerOf(tags),
+    resolve: resolverOf([...read.values()].map(({ resource }) => resource)),
+  }
+
+  return records.map((old) => {
+    const padding = new Set(tags.padding(old.record).map(toHex))
+    const kept = old.tags.filter((tag) => !padding.has(toHex(tag)))
+    const { resourceType, codes } = parseDescriptor(old.descriptor)
+    const found = read.get(old)
+    if (found === undefined) {
+      const { record: _record, ...rest } = old
+      const named = resourceType === undefined ? [] : typeAndCodes(resourceType, codes)
+      return {
+        ...rest,
+        summary: false,
+        internal: false,
+        tags: [...kept, ...named.map(labelling.tagOf)],
+        kinds: FILE_KINDS,
+      }
+    }
+    const { resource, kinds } = found
+    // Format 1 lost the `fullUrl`. Where others cite the resource by its id as a UUID, that was it.
+    const uuid = `urn:uuid:${resource.id}`
+    const entry = resourceEntry(
+      {
+        ...resource,
+        reference: cited.has(uuid) ? uuid : resource.reference,
+        codes: joinCodings(codes, resource.codes),
+        class: old.class,
+        confidentiality: highest(old.confidentiality, resource.confidentiality),
+        bytes: old.content as Uint8Array,
+      },
+      labelling,
+    )
+    return { ...entry, tags: [...kept, ...entry.tags], kinds }
+  })
+}
+
+/** The content, if it is one FHIR resource of the type that its descriptor names. */
+function resourceText({ content, descriptor }: OpenedRecord): string | undefined {
+  const { resourceType } = parseDescriptor(descriptor)
+  if (!(content instanceof Uint8Array) || resourceType === undefined) return undefined
+  if (resourceType === 'Bundle' || resourceType === 'OperationOutcome') return undefined
+  const text = new TextDecoder().decode(content)
+  try {
+    return asObject(JSON.parse(text))?.['resourceType'] === resourceType ? text : undefined
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+}
+
+interface Read {
+  readonly resource: FhirResource
+  readonly kinds: readonly LabelKind[]
+}
+
+/** Leaves out what an import would refuse, such as a resource of FHIR R5. */
+function readResources(
+  texts: ReadonlyMap<OpenedRecord, string>,
+  labeller: Labeller,
+): Map<OpenedRecord, Read> {
+  const read = (
+    records: readonly OpenedRecord[],
+    kinds: readonly LabelKind[],
+  ): [OpenedRecord, Read][] | undefined => {
+    const entries = records.map((each) => `{"resource":${texts.get(each)}}`)
+    const bundle = utf8Bytes(
+      `{"resourceType":"Bundle","type":"collection","entry":[${entries.join()}]}`,
+    )
+    try {
+      // Its warnings are about files, and the operator saw them at the import.
+      const resources = readBundle(bundle, BUNDLE_LIMITS, () => {}, labeller)
+      return resources.map((resource) => [records[resource.entry]!, { resource, kinds }])
+    } catch (error) {
+      if (errorCode(error)?.startsWith('FHIR_') === true) return undefined
+      throw error
+    }
+  }
+  const all = [...texts.keys()]
+  const together = read(all, FHIR_KINDS)
+  if (together !== undefined) return new Map(together)
+  const alone = new Map(all.flatMap((each) => read([each], LONE_KINDS) ?? []))
+  return new Map(read([...alone.keys()], FHIR_KINDS) ?? alone)
+}

@@ -1,0 +1,243 @@
+/** Stores the current version of a patient's format 1 records as packed versions under their ids. */
+import { fetchChunkHashes, fetchChunks } from '../../client/blob-fetch.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { collectPages } from '../../client/pages.ts'
+import type { KeyReader } from '../../custodian/stores/read-keys.ts'
+import type { Labeller } from '../../interop/labels/labeller.ts'
+import { highest } from '../../interop/labels/verdict.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
+import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
+import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { appendEntries, changeChart } from '../writes/chart-writes.ts'
+import { closeEntries } from '../writes/close-entries.ts'
+import { EarlierLabels } from '../writes/earlier-labels.ts'
+import { encodeNote } from '../charts/entry-note.ts'
+import { requireTagKey } from '../enrolment/identity-check.ts'
+import type { Institution } from '../core/institution.ts'
+import type { StoredRecord } from '../writes/record-import.ts'
+import { IMPORTER } from '../charts/record-lookup.ts'
+import { labelRecords, type OpenedRecord } from './repack-labels.ts'
+import { IMPORT_DEFAULTS, retry } from '../core/retry.ts'
+import { withScratchSpools } from '../writes/scratch-spool.ts'
+import {
+  latestVersion,
+  readStoredChart,
+  type Original,
+  type StoredChart,
+} from '../charts/stored-chart.ts'
+
+/** Larger content is streamed, and so is not read as a FHIR resource. */
+const READ_BYTES_MAX = 16n * 1024n * 1024n
+
+/** Why a record stays in format 1. */
+export const LEFT_REASONS = {
+  'several-sections': 'it has several content sections, and an entry of a pack has one',
+  'other-institution': 'another institution stored its current version and has the keys',
+  'no-keys': 'the custodian has no keys for it',
+  'large-descriptor': `its descriptor has more than ${PACK_BYTES.descriptorMax} bytes`,
+  'id-taken': 'another record of the chart begins with the same 16 bytes',
+  changed: 'it changed during this run; run the command again',
+} as const
+export type LeftReason = keyof typeof LEFT_REASONS
+
+export interface RepackParts extends Pick<Institution, 'client' | 'door' | 'member'> {
+  readonly keys: KeyReader
+  readonly labeller: Labeller
+}
+
+export interface RepackOptions {
+  /** Called for each packed version, once it is visible. */
+  readonly onStored?: (stored: StoredRecord, confidentiality: EntryInput['confidentiality']) => void
+  /** Called after each record that was read. */
+  readonly onProgress?: (read: number, total: number) => void
+}
+
+export interface RepackResult {
+  readonly repacked: number
+  /** How many of them got a higher level. */
+  readonly raised: number
+  readonly left: readonly { readonly record: string; readonly reason: LeftReason }[]
+}
+
+interface Copy extends OpenedRecord {
+  /** The record's highest version when it was read. */
+  readonly latest: number
+  readonly note: Uint8Array
+}
+
+/** Safe to repeat. Withdrawn and erased records are passed over, as are those that are in a pack. */
+export async function repackChart(
+  parts: RepackParts,
+  subject: Uint8Array,
+  options: RepackOptions = {},
+): Promise<RepackResult> {
+  const before = await readStoredChart(parts, subject)
+  const due = [...before.originals.values()].filter(({ record }) => isDue(before, fromHex(record)))
+  if (due.length === 0) return { repacked: 0, raised: 0, left: [] }
+  const tags = createTagDictionary(
+    await retry(parts.client, () => requireTagKey(parts.door, subject)),
+  )
+  const { copies, left } = await readCopies(parts, before, due, options)
+  const entries = labelRecords(copies, tags, parts.labeller).map((entry, i) => {
+    const { record, latest, note, confidentiality: oldLevel } = copies[i]!
+    return { ...entry, record, version: latest + 1, continues: true, note, oldLevel }
+  })
+
+  let [repacked, raised] = [0, 0]
+  for (const group of groupBy(entries, ({ kinds }) => kinds.join()).values()) {
+    const stored = new Set<(typeof entries)[number]>()
+    await changeChart(parts, subject, (chart) =>
+      withScratchSpools((spool) =>
+        appendEntries(parts, chart, {
+          kinds: group[0]!.kinds,
+          entries: group.filter(
+            ({ record, version }) =>
+              isDue(chart, record) && latestVersion(chart.byId(record)) === version - 1,
+          ),
+          spool,
+          onStored(entry, result) {
+            stored.add(entry)
+            if (entry.confidentiality !== entry.oldLevel) raised++
+            options.onStored?.(result, entry.confidentiality)
+          },
+        }),
+      ),
+    )
+    repacked += stored.size
+    const missed = group.filter((entry) => !stored.has(entry))
+    if (missed.length === 0) continue
+    const after = await readStoredChart(parts, subject)
+    for (const { record } of missed)
+      if (isDue(after, record)) left.push({ record: toHex(record), reason: 'changed' })
+  }
+
+  // In format 1, a record that cites what a later import closed could only be listed.
+  const scope = { subject, tags, source: IMPORTER }
+  await closeEntries(
+    parts,
+    scope,
+    await new EarlierLabels(scope, parts).needs(),
+    (count) => (raised += count),
+  )
+  await retry(parts.client, () => parts.door.backUp(subject))
+  return { repacked, raised, left }
+}
+
+function isDue(chart: StoredChart, record: Uint8Array): boolean {
+  const { original, packed } = chart.byId(record)
+  return (
+    !chart.log.head.erased &&
+    !chart.log.chart.isClosed &&
+    original?.state === 'live' &&
+    packed.length === 0
+  )
+}
+
+async function readCopies(
+  parts: RepackParts,
+  chart: StoredChart,
+  due: readonly Original[],
+  { onProgress }: RepackOptions,
+): Promise<{ copies: Copy[]; left: RepackResult['left'][number][] }> {
+  const { client } = parts
+  const asked = {
+    subject: toHex(chart.log.chart.subject),
+    order: 'oldest',
+    consistency: 'linearizable',
+  } as const
+  const listed = await collectPages((page) =>
+    retry(client, () => client.callSigned('record_list', { ...asked, ...page })),
+  )
+  const current = new Map(listed.map((each) => [each.record, each]))
+  const keyUses = groupBy(due, ({ record }) => record.slice(0, 32))
+  const results = new Map<Original, Copy | LeftReason>()
+  await forEachBounded(due, IMPORT_DEFAULTS.atOnce, async (original) => {
+    const isFree =
+      keyUses.get(original.record.slice(0, 32))![0] === original &&
+      chart.canContinue(chart.byId(fromHex(original.record)))
+    results.set(
+      original,
+      isFree ? await readCopy(parts, original, current.get(original.record)) : 'id-taken',
+    )
+    onProgress?.(results.size, due.length)
+  })
+  const [copies, left]: [Copy[], RepackResult['left'][number][]] = [[], []]
+  for (const original of due) {
+    const result = results.get(original)!
+    if (typeof result === 'string') left.push({ record: original.record, reason: result })
+    else copies.push(result)
+  }
+  return { copies, left }
+}
+
+async function readCopy(
+  { client, keys }: RepackParts,
+  original: Original,
+  current: RpcRecordVersion | undefined,
+): Promise<Copy | LeftReason> {
+  if (current?.version !== original.current) return 'changed'
+  if (current.registrar !== toHex(client.signer().id)) return 'other-institution'
+  const [head, body, ...more] = current.sections
+  if (head === undefined || body === undefined || more.length > 0) return 'several-sections'
+  const place = {
+    subject: fromHex(current.subject),
+    record: fromHex(current.record),
+    version: current.version,
+  }
+
+  const keyOf = async (section: number) => {
+    const kept = await keys.sections.get(place, section).catch((error: unknown) => {
+      if (['KEY_STORE_NOT_FOUND', 'KEY_STORE_OTHER_SUBJECT'].includes(errorCode(error) ?? ''))
+        return []
+      throw error
+    })
+    return kept.find(
+      ({ commitment }) => toHex(commitment) === current.sections[section]!.commitment,
+    )
+  }
+  const sectionKeys = [await keyOf(0), await keyOf(1)]
+  if (sectionKeys.includes(undefined)) return 'no-keys'
+
+  /** Checked against the commitment that the custodian kept with the key. */
+  const stream = (section: number): AsyncIterable<Uint8Array> => ({
+    async *[Symbol.asyncIterator]() {
+      const { commitment, key } = sectionKeys[section]!
+      const { blob, size } = current.sections[section]!
+      const stored = { commitment, blob: fromHex(blob), size: BigInt(size) }
+      const opened = await openSection(
+        { ...place, section },
+        stored,
+        key,
+        await fetchChunkHashes(client, stored, {}),
+      )
+      yield* opened.decrypt(fetchChunks(client, stored, opened, {}))
+    },
+  })
+  const read = (section: number): Promise<Uint8Array> =>
+    retry(client, () => collectBytes(stream(section), Number(READ_BYTES_MAX)))
+  const descriptor = BigInt(head.size) > READ_BYTES_MAX ? undefined : await read(0)
+  if (descriptor === undefined || descriptor.length > PACK_BYTES.descriptorMax)
+    return 'large-descriptor'
+  const bytes = BigInt(body.size) > READ_BYTES_MAX ? undefined : await read(1)
+  // A scan is read a second time instead of being held with all the others.
+  const isKept =
+    bytes !== undefined && (bytes.length <= PACK_BYTES.inlineMax || bytes[0] === '{'.charCodeAt(0))
+  return {
+    record: place.record,
+    class: body.class,
+    confidentiality: highest(head.confidentiality, body.confidentiality),
+    tags: body.tags.map(fromHex),
+    descriptor,
+    content: isKept ? bytes : stream(1),
+    latest: original.versions.length,
+    note: encodeNote({
+      content: { kind: 'copyOf', value: current.version },
+      changedMs: sectionKeys[1]!.changedMs,
+    }),
+  }
+}

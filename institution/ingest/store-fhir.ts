@@ -1,0 +1,129 @@
+/** Stores input in FHIR. The writer does that itself, but for what depends on stored content. */
+import type { Naming } from '../../interop/fhir/names.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { stateOf } from '../../interop/updates/state.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { withAnswers } from '../core/answers.ts'
+import type { Route } from '../identity/import-routing.ts'
+import { ImportRun } from '../writes/import-run.ts'
+import { Overtaken } from '../writes/pack-import.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { forgetStoredChart, readStoredChart, type ChartRecord } from '../charts/stored-chart.ts'
+import { CurrentChart, jsonOf } from '../charts/current-chart.ts'
+import { inCustodian } from '../updates/in-custodian.ts'
+import type { Draft } from '../../custodian/updates/working-view.ts'
+
+const RESULTS: readonly unknown[] = ['Observation', 'DiagnosticReport']
+const UNFINISHED: readonly unknown[] = ['registered', 'partial', 'preliminary']
+/** The types of the records that a write of another can change. */
+export const AFFECTED_TYPES = [
+  'AllergyIntolerance',
+  'DiagnosticReport',
+  'DocumentReference',
+  'Observation',
+]
+const RESULTS_PER_REQUEST = 512
+
+function mayBeLate(resource: Resource): boolean {
+  const { resourceType, status, issued } = resource
+  if (stateOf(resource)?.documentMs !== undefined) return true
+  return RESULTS.includes(resourceType) && (UNFINISHED.includes(status) || issued !== undefined)
+}
+
+/** The results that would replace a newer version. */
+export async function lateAmong<T extends { place: ChartRecord; resource: Resource }>(
+  parts: ImportRun['parts'],
+  { subject, source }: RecordScope,
+  given: readonly T[],
+): Promise<T[]> {
+  const run = new ImportRun(parts, { source, indexSoon: false })
+  const due = given.filter(({ place, resource }) => place.packed.length > 0 && mayBeLate(resource))
+  const late: T[] = []
+  while (due.length > 0) {
+    const page = due.splice(0, RESULTS_PER_REQUEST)
+    const asked = page.map(({ place: { record }, resource }) => {
+      return { record, bytes: Buffer.from(JSON.stringify(resource)) }
+    })
+    const verdicts = await inCustodian({ run, subject }, 'findLate', asked)
+    late.push(...page.filter((_, at) => verdicts[at]))
+  }
+  return late
+}
+
+/** Stores one account's part of a FHIR request, all at once. */
+export async function storeWrites(
+  run: ImportRun,
+  route: Omit<Route, 'patient'>,
+  resources: readonly Draft[],
+): Promise<void> {
+  if (resources.every(({ joins }) => joins === undefined)) await run.storePacks(route, resources)
+  else if (!(await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)))
+    throw new Overtaken()
+  await settleOthers(run, route.subject, resources)
+}
+
+/** Stores one account's resources from FHIR files. */
+export async function storeExport(
+  run: ImportRun,
+  route: Route,
+  given: readonly PlannedResource[],
+): Promise<void> {
+  const [parts, scope, { subject }] = [withAnswers(run.parts), run.scopeOf(route), route]
+  const stored = await readStoredChart(parts, subject)
+  const changed = []
+  for (const planned of given.filter(({ resourceType }) => RESULTS.includes(resourceType))) {
+    const place = stored.find(scope, planned)
+    const isSame = await stored.compare(scope, place, planned, true).live.at(-1)?.isSame()
+    if (isSame === false) changed.push({ planned, place, resource: jsonOf(planned) })
+  }
+  const late = (await lateAmong(parts, scope, changed)).map(({ planned }) => planned)
+  if (late.length > 0) run.options.onAccount?.(subject, late)
+  const done = new Set(late)
+
+  const [patient, ...others] = given.filter(({ resourceType }) => resourceType === 'Patient')
+  const hasPatient = new CurrentChart(parts, stored, scope).ofType('Patient').length > 0
+  // A history of the Patient, or patients that the file links, stay as the file has them.
+  if (patient !== undefined && others.length === 0 && hasPatient) {
+    if (await inCustodian({ run, subject, sentAs: () => patient }, 'joinPatient', patient)) {
+      done.add(patient)
+      forgetStoredChart(parts, subject)
+    }
+  }
+  const rest = given.filter((each) => !done.has(each))
+  await run.storePacks(route, rest, { parts })
+  await settleOthers(run, subject, rest)
+}
+
+const namingOf = ({ name, digest, former }: Naming): Naming => ({
+  name,
+  digest,
+  ...(former && { former }),
+})
+
+/** Also after a resend, which so finishes what a crash cut short. The writer gets no report of it. */
+async function settleOthers(
+  { parts, options }: ImportRun,
+  subject: Uint8Array,
+  written: readonly Draft[],
+): Promise<void> {
+  const all = written.filter(
+    (each) => AFFECTING_TYPES.has(each.resourceType) && mayAffectOthers(jsonOf(each)),
+  )
+  // The writes of several callers may share a pack.
+  for (const causes of groupBy(all, ({ by, mayChange }) =>
+    JSON.stringify([by, mayChange]),
+  ).values()) {
+    const [{ source, indexSoon }, { by = options.by, mayChange }] = [options, causes[0]!]
+    const cancels = causes.some(({ resourceType }) => resourceType !== 'AllergyIntolerance')
+    // A file lists the newest version of a record first, and that one counts.
+    const together = (cancels ? written : causes).map(namingOf).reverse()
+    const run = new ImportRun(parts, { source, by, indexSoon })
+    await inCustodian({ run, subject }, 'settle', {
+      causes: causes.map(namingOf),
+      together,
+      mayChange,
+    })
+  }
+}

@@ -1,0 +1,52 @@
+/** Stores one converted message or document in its patient's chart. */
+import type { Authorship } from '../../client/packs/descriptor.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import { optionsOf, type Labeller } from '../../interop/labels/labeller.ts'
+import { invariant } from '../../primitives/assert.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { ImportRun } from '../writes/import-run.ts'
+import { IMPORTER } from '../charts/record-lookup.ts'
+import { inCustodian } from '../updates/in-custodian.ts'
+import { withoutTables } from '../updates/messages.ts'
+
+export interface UpdateOptions {
+  readonly labeller: Labeller
+  readonly by: Authorship
+  /** Keeps this process's other writers off the charts of these accounts, given in hex. */
+  readonly lock?: <T>(accounts: string[], run: () => Promise<T>) => Promise<T>
+}
+
+export interface StoredUpdate {
+  /** New record versions. */
+  readonly stored: number
+  /** Resources that were left out, because the patient has forbidden their collection. */
+  readonly refused: number
+  /** Resources that were left out, because they repeat what was withdrawn or erased. */
+  readonly closed: number
+  /** They may quote the input, so they are for its sender and never for a log. */
+  readonly warnings: readonly string[]
+}
+
+/** The caller has checked that the account is the patient's. Safe to repeat. */
+export async function storeUpdate(
+  parts: ImportRun['parts'],
+  subject: Uint8Array,
+  conversion: Conversion,
+  options: UpdateOptions,
+): Promise<StoredUpdate> {
+  const { labeller, by, lock = (_accounts, task) => task() } = options
+  let stored = 0
+  const onStored = (): number => stored++
+  const run = new ImportRun(parts, { source: IMPORTER, by, indexSoon: true, onStored })
+  const labelling = optionsOf(labeller)
+  invariant(labelling !== undefined, 'the labeller comes from createLabeller')
+  const warnings = await lock([toHex(subject)], () =>
+    inCustodian({ run, subject, labelling }, 'applyMessage', withoutTables(conversion)),
+  )
+  return {
+    stored,
+    refused: run.refused,
+    closed: run.skipped.withdrawn + run.skipped.erased,
+    warnings,
+  }
+}

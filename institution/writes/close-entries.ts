@@ -1,0 +1,97 @@
+/** Raises the labels of packed records to what later imports have shown to be needed. */
+import { divideLabels, packLabelsOf, type EntryLabels } from '../../client/packs/plan-packs.ts'
+import { topicFacets } from '../../interop/fhir/facets.ts'
+import { highest } from '../../interop/labels/verdict.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { flagsOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { decodeFlags, type LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { changeChart, sendChartCall } from './chart-writes.ts'
+import type { Need, OpenRecord } from './earlier-labels.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { withAllergyMark } from '../charts/resource-entry.ts'
+import { latestVersion, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
+
+export type Relabelling = EntryLabels & { readonly kinds: readonly LabelKind[] }
+
+/** The new labels of packed records, and the records that no relabelling can close. */
+export function planClosing(
+  chart: StoredChart,
+  scope: RecordScope,
+  needs: readonly Need[],
+): { readonly raised: Relabelling[]; readonly open: OpenRecord[] } {
+  const raised = new Map<string, Relabelling>()
+  const open = new Map<string, OpenRecord>()
+  for (const { source, name, keys, confidentiality: needed, sensitivities } of needs) {
+    const inSource = { ...scope, source: { ...scope.source, value: source } }
+    const named = chart.byName(inSource, name)
+    const others = latestVersion(named) > 0 ? [] : keys.flatMap((key) => chart.byKey(key) ?? [])
+    const { record, original, packed } = others[0] ?? named
+    const entry = packed.at(-1)
+    if ((entry?.state ?? original?.state ?? 'live') !== 'live') continue
+    if (entry === undefined) {
+      const confidentiality = original?.versions[original.current - 1]!.confidentiality ?? null
+      if (confidentiality !== null && isWithinConfidentiality(needed, confidentiality)) continue
+      const place = { subject: scope.subject, resource: name, source }
+      open.set(toHex(record), {
+        ...place,
+        record: original?.record ?? null,
+        confidentiality,
+        needed,
+      })
+      continue
+    }
+    const now = raised.get(toHex(record)) ?? {
+      ...decodeFlags(flagsOf(entry)),
+      record,
+      tags: tagsOf(entry),
+      kinds: entry.labels.kinds,
+    }
+    const missing = topicFacets(sensitivities)
+      .map((meaning) => scope.tags.tagOf(meaning))
+      .filter((tag) => !now.tags.some((each) => equalBytes(each, tag)))
+    const confidentiality = highest(now.confidentiality, needed)
+    if (missing.length === 0 && confidentiality === now.confidentiality) continue
+    raised.set(toHex(record), { ...now, confidentiality, tags: [...now.tags, ...missing] })
+  }
+  return {
+    raised: [...raised.values()].map((each) => withAllergyMark(each, scope.tags)),
+    open: [...open.values()].sort((a, b) => (a.resource < b.resource ? -1 : 1)),
+  }
+}
+
+/** Sends nothing if every record is closed already. Returns the records that are still too open. */
+export async function closeEntries(
+  parts: PackParts,
+  scope: RecordScope,
+  needs: readonly Need[],
+  onRelabelled: (count: number) => void,
+): Promise<OpenRecord[]> {
+  if (needs.length === 0) return []
+  return changeChart(parts, scope.subject, async (chart) => {
+    const { raised, open } = planClosing(chart, scope, needs)
+    await sendLabels(parts, chart, raised, onRelabelled)
+    return open
+  })
+}
+
+export async function sendLabels(
+  { client }: PackParts,
+  chart: StoredChart,
+  changed: readonly Relabelling[],
+  onRelabelled?: (count: number) => void,
+): Promise<void> {
+  let { revision } = chart.log.head
+  for (const alike of groupBy(changed, ({ kinds }) => kinds.join()).values()) {
+    for (const part of divideLabels(alike)) {
+      const labels = packLabelsOf(part, alike[0]!.kinds, client.random)
+      await sendChartCall(client, 'relabel', {
+        subject: chart.log.chart.subject,
+        revision: revision++,
+        labels,
+      })
+      onRelabelled?.(part.length)
+    }
+  }
+}

@@ -1,0 +1,158 @@
+/** Finds what a patient has forbidden to collect, so that it is left out before anything is kept. */
+import type { Client } from '../../client/create-client.ts'
+import { collectPages } from '../../client/pages.ts'
+import { resolverOf, type Resolver } from '../../interop/fhir/facets.ts'
+import { withMessageCodes } from '../../interop/fhir/originals.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
+import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
+import { directiveTerms, type DirectiveTerms } from '../../primitives/calls/directives.ts'
+import { encodeFlags, LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
+import type { EntryFlags, LabelKind } from '../../primitives/calls/pack-labels.ts'
+import { decode } from '../../primitives/codec.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { askOnce, type SharedAnswers } from '../core/answers.ts'
+import { EarlierLabels } from './earlier-labels.ts'
+import type { Institution } from '../core/institution.ts'
+import { InputLinks } from '../links/input-links.ts'
+import { otherAccounts } from '../charts/merged-charts.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { resourceEntry, taggerOf, typeAndCodes } from '../charts/resource-entry.ts'
+import { retry } from '../core/retry.ts'
+
+type Labels = Pick<EntryFlags, 'class' | 'confidentiality'> & {
+  readonly tags: readonly Uint8Array[]
+}
+type Refusal = (labels: Labels, kinds: readonly LabelKind[]) => boolean
+
+interface Asker {
+  readonly client: Client
+  readonly member: number
+}
+
+/** Each rule goes by the tags of `owner`: the patient's account, or one that is merged with it. */
+type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal }[]
+
+/** A network without directives, or another institution's patient, for whom the ledger will decide. */
+const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
+
+async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
+  const [{ client }, patient] = [parts, toHex(subject)]
+  let inherited: readonly { patient: string; terms: string }[] = []
+  const own = await retry(client, () =>
+    collectPages(async (page) => {
+      const asked = { ...page, patient, consistency: 'linearizable' } as const
+      const answer = await client.callSigned('consent_directives', asked)
+      inherited = answer.inherited ?? []
+      return answer
+    }),
+  ).catch((error: unknown) => {
+    if (!UNLISTED.includes(errorCode(error) ?? '')) throw error
+    return []
+  })
+  const listed = own
+    .flatMap(({ status, keepsLimits, terms }) =>
+      status === 'active' || keepsLimits ? [{ patient, terms }] : [],
+    )
+    .concat(inherited)
+    .map((each) => ({ owner: each.patient, ...decode(directiveTerms, fromHex(each.terms)) }))
+    .filter(({ rules }) => rules.some(({ actions }) => actions.includes('collect')))
+  return [...groupBy(listed, ({ owner }) => owner)].map(([owner, directives]) => ({
+    owner: fromHex(owner),
+    isRefused: refusalOf(parts, directives),
+  }))
+}
+
+/** Decides as the ledger will. */
+function refusalOf({ client, member }: Asker, directives: readonly DirectiveTerms[]): Refusal {
+  const account = client.signer().id
+  const matcher = directiveMatcher(directives, {
+    timeMs: BigInt(client.nowMs()),
+    action: 'collect',
+    purpose: 'TREAT',
+    localPurpose: null,
+    declared: false,
+    scope: 'all',
+    requester: { account, member, role: undefined, specialty: undefined, groups: [] },
+  })
+  return ({ tags, class: coarse, confidentiality }, kinds) => {
+    const flags = [encodeFlags({ class: coarse, confidentiality, summary: false, internal: false })]
+    const labels = {
+      kinds: [...kinds],
+      tags: [...tags],
+      keys: [],
+      flags,
+      indexes: [[...tags.keys()]],
+    }
+    return matcher.rulingsOn({ labels, at: 0 }).some(({ effect }) => effect === 'deny')
+  }
+}
+
+export const collectionRule = (
+  parts: Pick<Institution, 'client' | 'member'> & SharedAnswers,
+  patient: Uint8Array,
+): Promise<Rules> => askOnce(parts, `collection ${toHex(patient)}`, () => rulesOf(parts, patient))
+
+/**
+ * The resources that may be stored in this format. An original of a forbidden record is left out
+ * too, and so is a file that only such records cite. It changes nothing at the custodian.
+ */
+export async function collectable(
+  parts: Pick<Institution, 'client' | 'door' | 'member'> & SharedAnswers,
+  scope: RecordScope,
+  resources: readonly PlannedResource[],
+  { format, resolve: outer }: { readonly format: 1 | 2; readonly resolve: Resolver },
+): Promise<readonly PlannedResource[]> {
+  const rules = await collectionRule(parts, scope.subject)
+  if (rules.length === 0) return resources
+  const resolve = resolverAmong(resources, outer)
+  // A resource takes on the topic of what it cites, also in an earlier import.
+  const others = format === 2 ? await otherAccounts(parts, scope.subject) : []
+  const final = await new EarlierLabels(scope, parts, others).preview(resources)
+  const verdicts = rules.map(async ({ owner, isRefused }) => {
+    // An erased account has no tag key, and then no tag of its refusals matches.
+    const key = equalBytes(owner, scope.subject)
+      ? undefined
+      : await retry(parts.client, () => parts.door.tagKey(owner))
+    const tagOf = taggerOf(key ? createTagDictionary(key) : scope.tags)
+    const labelling = { source: scope.source, tagOf, resolve }
+    return final.map((resource) => {
+      if (format === 2)
+        return isRefused(resourceEntry(withMessageCodes(resource), labelling), LABEL_KINDS)
+      const { resourceType, codes, class: coarse, confidentiality } = resource
+      const tags = typeAndCodes(resourceType, codes).map(tagOf)
+      return isRefused({ class: coarse, confidentiality, tags }, ['type'])
+    })
+  })
+  const refused = await Promise.all(verdicts)
+  const forbidden = new Set(resources.filter((_, at) => refused.some((each) => each[at])))
+  const following = new InputLinks(resources).following(forbidden)
+  return resources.filter((each) => !forbidden.has(each) && !following.has(each))
+}
+
+/** Resolves references among `resources`, including those that are then left out. */
+export function resolverAmong(resources: readonly PlannedResource[], outer: Resolver): Resolver {
+  const own = resolverOf(resources)
+  return (reference) => own(reference) ?? outer(reference)
+}
+
+/** For one file. `kinds` are the labels that were looked for. Throws `COLLECTION_REFUSED`. */
+export async function requireCollectable(
+  parts: Asker,
+  subject: Uint8Array,
+  labels: Labels,
+  kinds: readonly LabelKind[],
+): Promise<void> {
+  // The file has no tags of a merged account, so it may hold whatever that one refuses.
+  const isForbidden = (await rulesOf(parts, subject)).some(({ owner, isRefused }) =>
+    isRefused(labels, equalBytes(owner, subject) ? kinds : []),
+  )
+  if (!isForbidden) return
+  throw new SteleError({
+    code: 'COLLECTION_REFUSED',
+    message:
+      'the patient has forbidden the collection of data that this file holds or may hold; nothing was stored',
+  })
+}

@@ -1,0 +1,68 @@
+/** The institution's own chart, which holds the resources that are about no patient. */
+import { firstDirectoryKey } from '../charts/directory-key.ts'
+import { resolverOf } from '../../interop/fhir/facets.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { recognise } from '../../interop/fhir/record.ts'
+import { DIRECTORY_TYPES } from '../../interop/fhir/sensitivity.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { UPGRADE_ADVICE } from '../charts/chart-room.ts'
+import type { Institution } from '../core/institution.ts'
+import { importPacked, type PackImportOptions } from './pack-import.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { retry } from '../core/retry.ts'
+import { readStoredChart } from '../charts/stored-chart.ts'
+
+type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+
+/** A labelled practitioner says something about a patient, and so stays with that patient. */
+export const isForDirectory = ({
+  owner,
+  resourceType,
+  confidentiality,
+}: PlannedResource): boolean =>
+  owner === 'directory' && confidentiality === 'U' && DIRECTORY_TYPES.has(resourceType)
+
+/** Returns why the resources could not be stored, if the directory is full or its key is lost. */
+export async function importDirectory(
+  parts: Parts,
+  source: RecordScope['source'],
+  resources: readonly PlannedResource[],
+  options: PackImportOptions,
+): Promise<string | undefined> {
+  const subject = parts.client.signer().id
+  const tagKey = await directoryTagKey(parts, subject)
+  if (tagKey === undefined)
+    return "the custodian has lost the directory's tag key; restore or recover it"
+  const scope = { subject, tags: createTagDictionary(tagKey), source }
+  try {
+    await importPacked(parts, scope, recognise(resources), {
+      resolve: resolverOf(resources),
+      ...options,
+    })
+    return undefined
+  } catch (error) {
+    if (errorCode(error) === 'IMPORT_CHART_FULL')
+      return `the institution's directory has no room for them; ${UPGRADE_ADVICE}`
+    throw error
+  }
+}
+
+/** The custodian keeps it like a patient's. The first import makes it. */
+export async function directoryTagKey(
+  parts: Parts,
+  subject: Uint8Array,
+): Promise<Uint8Array | undefined> {
+  const { client, door } = parts
+  const read = (): Promise<Uint8Array | undefined> => retry(client, () => door.tagKey(subject))
+  const kept = await read()
+  if (kept !== undefined) return kept
+  // A second key would store every resource again, and block the recovery of the first.
+  if ((await readStoredChart(parts, subject)).log.head.revision > 0) return read()
+  const fresh = firstDirectoryKey(client.signer())
+  await retry(client, () => door.keepRelation(subject, fresh)).catch(async (error: unknown) => {
+    // Another import may have been faster.
+    if ((await read()) === undefined) throw error
+  })
+  return read()
+}

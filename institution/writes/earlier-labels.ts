@@ -1,0 +1,247 @@
+/** Carries labels between the imports of one account, through what the custodian remembers. */
+import { idOf, itemsOf, labelsOf, type Item } from '../../custodian-api/labels/items.ts'
+import { withMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'
+import type {
+  FinishLabels,
+  Inherited,
+  LabelsAdded,
+  LabelsFinished,
+} from '../../custodian-api/messages/labels.ts'
+import { NO_LABELS } from '../../custodian-api/patients/patient-file.ts'
+import type {
+  RememberedLabels,
+  RememberedResource,
+  RememberedVerdict,
+} from '../../custodian-api/patients/patient-file.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { packLevel, unpackLevel, type Level } from '../../interop/fhir/spread.ts'
+import { topicsOf, type Confidentiality } from '../../interop/labels/verdict.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { firstHalf, isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import type { Institution } from '../core/institution.ts'
+import { findRecord, recordIdOf, type RecordScope } from '../charts/record-lookup.ts'
+import { entryKeyIn, recordIdIn, RecordNames } from '../charts/record-names.ts'
+import { IMPORT_DEFAULTS, retry } from '../core/retry.ts'
+
+/** A record that is stored at a lower level than what it cites now asks for. */
+export interface OpenRecord {
+  readonly subject: Uint8Array
+  /** The resource's stable name, such as "Patient/7 MedicationRequest/3". */
+  readonly resource: string
+  readonly source: string
+  /** Both are null if the ledger has no such record yet, as after an interrupted import. */
+  readonly record: string | null
+  readonly confidentiality: Confidentiality | null
+  readonly needed: Confidentiality
+}
+
+export interface Need extends Level {
+  readonly source: string
+  readonly name: string
+  /** The entry keys that its record may have. Release 0.1.0 named some resources otherwise. */
+  readonly keys: readonly Uint8Array[]
+}
+
+const EVERY_RESOURCE = { packed: NO_LABELS, others: null, indexSoon: false }
+
+type Parts = Pick<Institution, 'client' | 'door'>
+
+/** The labels of one account during one import. Call `apply`, store, and then finish. */
+export class EarlierLabels {
+  readonly #scope: RecordScope
+  readonly #parts: Parts
+  readonly #others: readonly Uint8Array[]
+  /** What the custodian was told of each resource that `apply` returned. */
+  readonly #told = new Map<object, RememberedLabels>()
+  readonly #withMemo = new Set<object>()
+  readonly #packed = new Set<object>()
+
+  /** `others` are the merged accounts, whose records a resource may cite too. */
+  constructor(scope: RecordScope, parts: Parts, others: readonly Uint8Array[] = []) {
+    this.#others = others
+    this.#scope = scope
+    this.#parts = parts
+  }
+
+  /**
+   * Raises each resource to the level of what it cites in any import. The custodian adds this
+   * import before it answers, so of two imports at once, one sees the other.
+   */
+  async apply(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
+    const told = resources.map((each) => this.#labelsOf(each))
+    const raised = this.#raise(resources, await this.#add(told.flatMap(itemsOf)))
+    raised.forEach((resource, at) => this.#told.set(resource, told[at]!))
+    return raised
+  }
+
+  /** As `apply`, but the custodian learns nothing. */
+  async preview(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
+    const items = resources.flatMap((each) => itemsOf(this.#labelsOf(each)))
+    return this.#raise(resources, await this.#add(items, true))
+  }
+
+  /** As `apply`, but what earlier imports said of these same resources no longer counts. */
+  async replace(
+    resources: readonly PlannedResource[],
+    isPreview: boolean,
+  ): Promise<PlannedResource[]> {
+    const { client, door } = this.#parts
+    const labels = labelsOf(resources.flatMap((each) => itemsOf(this.#labelsOf(each))))
+    const asked = { subject: this.#scope.subject, labels, isPreview }
+    return this.#raise(resources, await retry(client, () => door.replaceLabels(asked)))
+  }
+
+  /** The descriptor for the entry of a resource from `apply`, with its memo if that fits. */
+  describe(resource: object, entry: MemoEntry, tagKey: Uint8Array): Uint8Array {
+    const items = itemsOf(this.#told.get(resource)!)
+    const descriptor = withMemo(entry, items, tagKey, this.#parts.client.random)
+    if (descriptor !== undefined) this.#withMemo.add(resource)
+    return descriptor ?? entry.descriptor
+  }
+
+  /** The resource's entry is committed. */
+  stored(resource: object): void {
+    if (this.#withMemo.has(resource)) this.#packed.add(resource)
+  }
+
+  /** After packs: has `close` raise the records that may be too open, and returns those that stay so. */
+  async finishPacks(
+    { indexSoon }: Pick<FinishLabels, 'indexSoon'>,
+    close: (needs: Need[]) => Promise<OpenRecord[]>,
+  ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
+    const { client, door } = this.#parts
+    const packed = labelsOf([...this.#packed].flatMap((each) => itemsOf(this.#told.get(each)!)))
+    const others = [...this.#told]
+      .flatMap(([each, { resources }]) => (this.#packed.has(each) ? [] : resources))
+      .map(({ source, name }) => ({ source, name }))
+    const { inherited, isBackedUp } = await this.#finish({ packed, others, indexSoon })
+    const open = await close(inherited.map(toNeed))
+    const settled = withoutOpen(inherited, open)
+    if (settled.length > 0)
+      await retry(client, () => door.settleLabels(this.#scope.subject, settled))
+    return { open, isBackedUp }
+  }
+
+  #labelsOf({ name, former, citedAs, cites, leaves }: PlannedResource): RememberedLabels {
+    const resource = {
+      ...this.#entry(name, null),
+      keys: [...new Set([name, former?.name ?? name])].flatMap((each) => this.#keysOf(each)),
+      citedAs: citedAs.map(wellFormed),
+      cites: cites.map(wellFormed),
+    }
+    return { verdicts: leaves.map(toRemembered), resources: [resource] }
+  }
+
+  #keysOf(name: string): Uint8Array[] {
+    const derived = (): Uint8Array => firstHalf(recordIdOf(this.#scope, name, 0))
+    const id = recordIdIn(name)
+    if (id === undefined) return [derived()]
+    const record = fromHex(id)
+    // Any other id is that of a format 1 record, or the sender's own.
+    return [firstHalf(record), ...(isIdInChart(this.#scope.subject, record) ? [] : [derived()])]
+  }
+
+  #raise(resources: readonly PlannedResource[], known: LabelsAdded): PlannedResource[] {
+    const inherited = new Map<string, number>()
+    const byKey = new Map<string, number>()
+    const names = new RecordNames(known.named)
+    for (const { resource, level } of known.inherited) {
+      const { source, name, keys } = resource
+      for (const key of keys.map(toHex)) byKey.set(key, level | (byKey.get(key) ?? 0))
+      if (source === wellFormed(this.#scope.source.value))
+        inherited.set(name, level | (inherited.get(name) ?? 0))
+    }
+    return resources.map((given) => {
+      const resource = names.withFormerNames(given)
+      const planned = packLevel(resource)
+      const raised =
+        planned |
+        (inherited.get(wellFormed(resource.name)) ?? 0) |
+        (byKey.get(entryKeyIn(resource.name) ?? '') ?? 0)
+      if (raised === planned) return resource
+      const level = unpackLevel(raised)
+      const topics = topicsOf(level.sensitivities)
+      return { ...resource, ...level, topics, follows: 'an earlier import' }
+    })
+  }
+
+  /** After format 1: notes the stored levels by name, and returns the records that are too open. */
+  async finish(stored: ReadonlyMap<string, Confidentiality>): Promise<OpenRecord[]> {
+    await this.#add([...stored].map(([name, level]) => this.#entry(name, level)))
+    const { inherited } = await this.#finish(EVERY_RESOURCE)
+    const open: OpenRecord[] = []
+    const closed: RememberedResource[] = []
+    const { subject } = this.#scope
+    await forEachBounded(inherited, IMPORT_DEFAULTS.atOnce, async ({ resource: entry, level }) => {
+      const { source, name, storedAt } = entry
+      const needed = unpackLevel(level).confidentiality
+      if (storedAt !== null && isWithinConfidentiality(needed, storedAt)) return
+      const scope = { ...this.#scope, source: { ...this.#scope.source, value: source } }
+      const found = await findRecord(this.#parts.client, scope, name)
+      const confidentiality = found?.sections[0]!.confidentiality ?? null
+      if (confidentiality !== null && isWithinConfidentiality(needed, confidentiality)) {
+        closed.push({ ...entry, storedAt: confidentiality })
+      } else {
+        const record = found?.record ?? null
+        open.push({ subject, resource: name, source, record, confidentiality, needed })
+      }
+    })
+    if (closed.length > 0) await this.#add(closed)
+    return open.sort((a, b) => (a.resource < b.resource ? -1 : 1))
+  }
+
+  /** The resources of any import that cite something closed, with the level that this asks for. */
+  async needs(): Promise<Need[]> {
+    return (await this.#finish(EVERY_RESOURCE)).inherited.map(toNeed)
+  }
+
+  #entry(name: string, storedAt: Confidentiality | null): RememberedResource {
+    const source = wellFormed(this.#scope.source.value)
+    return { source, name: wellFormed(name), citedAs: [], cites: [], storedAt, keys: [] }
+  }
+
+  async #add(items: readonly Item[], isPreview = false): Promise<LabelsAdded> {
+    const { client, door } = this.#parts
+    const asked = { subject: this.#scope.subject, labels: labelsOf(items), isPreview }
+    const all = [asked, ...this.#others.map((subject) => ({ ...asked, subject, isPreview: true }))]
+    const answers = await Promise.all(all.map((each) => retry(client, () => door.addLabels(each))))
+    return {
+      inherited: answers.flatMap(({ inherited }) => inherited),
+      named: answers.flatMap(({ named }) => named),
+    }
+  }
+
+  #finish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
+    const { client, door } = this.#parts
+    return retry(client, () => door.finishLabels({ ...asked, subject: this.#scope.subject }))
+  }
+}
+
+function toNeed({ resource: { source, name, keys }, level }: Inherited): Need {
+  return { source, name, keys, ...unpackLevel(level) }
+}
+
+/** An open record is reported under one of its names, and is left out under all of them. */
+function withoutOpen(inherited: readonly Inherited[], open: readonly OpenRecord[]): Inherited[] {
+  const ids = new Set(open.map(({ source, resource: name }) => idOf({ source, name })))
+  const namesOf = ({ resource }: Inherited): string[] => [
+    idOf(resource),
+    ...resource.keys.map(toHex),
+  ]
+  const names = new Set(
+    inherited.filter(({ resource }) => ids.has(idOf(resource))).flatMap(namesOf),
+  )
+  return inherited.filter((each) => !namesOf(each).some((name) => names.has(name)))
+}
+
+function toRemembered(verdict: PlannedResource['leaves'][number]): RememberedVerdict {
+  const { name, confidentiality, sensitivities } = verdict
+  return { name: wellFormed(name), confidentiality, sensitivities: [...sensitivities] }
+}
+
+/** Names come from files, and the codec takes no lone surrogate or leading byte order mark. */
+function wellFormed(name: string): string {
+  return name.toWellFormed().replace(/^\uFEFF+/, '')
+}

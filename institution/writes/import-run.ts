@@ -1,0 +1,226 @@
+/** Stores the accounts of one import, and collects what its result reports. */
+import type { Resolver } from '../../interop/fhir/facets.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { recognise } from '../../interop/fhir/record.ts'
+import { historyOf } from '../../primitives/calls/chart-log.ts'
+import type { Confidentiality } from '../../primitives/calls/labels.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { closeEntries } from './close-entries.ts'
+import { collectable, resolverAmong } from './collection.ts'
+import { importDirectory, isForDirectory } from './directory.ts'
+import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
+import { requireTagKey } from '../enrolment/identity-check.ts'
+import type { Institution } from '../core/institution.ts'
+import { otherAccounts } from '../charts/merged-charts.ts'
+import { importPacked, type PackImportOptions } from './pack-import.ts'
+import { importResources, type StoredRecord } from './record-import.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { retry } from '../core/retry.ts'
+import { forgetStoredChart, latestVersion, readStoredChart } from '../charts/stored-chart.ts'
+
+export const PATIENTS_AT_ONCE = 4
+/** No retry cures these, so they are thrown only after the other patients are stored. */
+const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
+  'IMPORT_CHART_FULL',
+  'IMPORT_CHART_ERASED',
+  'IMPORT_RESOURCE_TOO_LARGE',
+])
+
+export interface RunCallbacks extends Pick<PackImportOptions, 'by'> {
+  /**
+   * Called with each account's resources at their final levels, before they are stored. For those
+   * that the update rules make, which are final only then, it is called afterwards. Callbacks get
+   * those as they were sent, or else without content: merged content stays in the custodian.
+   */
+  readonly onAccount?: (subject: Uint8Array, resources: readonly PlannedResource[]) => void
+  /** Called for each new record version, once it is committed and visible. */
+  readonly onStored?: (subject: Uint8Array, resource: PlannedResource, stored: StoredRecord) => void
+  /** Called after each pack, with how many of the account's new versions have been sent. */
+  readonly onProgress?: (subject: Uint8Array, sent: number, total: number) => void
+}
+
+type RunOptions = RunCallbacks & Pick<RecordScope, 'source'> & { readonly indexSoon: boolean }
+type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Partial<Pick<Institution, 'senders'>>
+type Route = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
+
+/** For resources that were worked out from the chart as `parts` has read it. */
+interface Basis extends Partial<Pick<PackImportOptions, 'atRevision' | 'resolve' | 'onStored'>> {
+  readonly parts?: Parts
+  /** The caller writes to several merged accounts, and calls `shareLabels` after the last. */
+  readonly sharesLater?: boolean
+}
+
+export class ImportRun {
+  readonly stillOpen: OpenRecord[][] = []
+  readonly skipped = { withdrawn: 0, erased: 0, directory: 0 }
+  /** The names of resources without a patient that went into a patient's account. */
+  readonly placed = new Set<string>()
+  readonly deferred: unknown[] = []
+  relabelled = 0
+  refused = 0
+  readonly parts: Parts
+  readonly options: RunOptions
+  readonly #resolve: Resolver
+
+  constructor(parts: Parts, options: RunOptions, resolve: Resolver = () => undefined) {
+    this.parts = parts
+    this.options = options
+    this.#resolve = resolve
+  }
+
+  readonly defer = (error: unknown): void => {
+    if (!OF_ONE_ACCOUNT.has(errorCode(error))) throw error
+    this.deferred.push(error)
+  }
+
+  async storeFormatOne(route: Route, selected: readonly PlannedResource[]): Promise<void> {
+    const { client, door, member } = this.parts
+    const scope = this.scopeOf(route)
+    const { labels, resources } = await this.#begin(scope, selected, 1)
+    this.refused += selected.length - resources.length
+    this.options.onAccount?.(scope.subject, resources)
+    const levels = new Map<string, Confidentiality>()
+    const given = { ...scope, custodian: member, resources, format: 1 } as const
+    await importResources({ client, keyStore: door }, given, (stored, version) => {
+      const resource = stored as PlannedResource
+      levels.set(resource.name, resource.confidentiality)
+      this.options.onStored?.(scope.subject, resource, version)
+    })
+    this.stillOpen.push(await labels.finish(levels))
+  }
+
+  async storePacks(
+    route: Route,
+    selected: readonly PlannedResource[],
+    { parts = this.parts, resolve = this.#resolve, atRevision, onStored, sharesLater }: Basis = {},
+  ): Promise<void> {
+    const scope = this.scopeOf(route)
+    const own = await this.#withoutDirectory(parts, scope, selected)
+    const others = await otherAccounts(parts, scope.subject)
+    const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve }, others)
+    if (atRevision === undefined) this.options.onAccount?.(scope.subject, resources)
+    const erased: PlannedResource[] = []
+    const callbacks = this.#callbacks(scope.subject)
+    await importPacked(parts, scope, recognise(resources), {
+      ...callbacks,
+      onClosed: (resource, state) => {
+        if (state === 'erased') erased.push(resource as PlannedResource)
+        callbacks.onClosed?.(resource, state)
+      },
+      atRevision,
+      describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
+      onStored: (resource, stored) => {
+        labels.stored(resource)
+        onStored?.(resource, stored)
+        callbacks.onStored(resource, stored)
+      },
+      resolve: resources.length < own.length ? resolverAmong(own, resolve) : resolve,
+    })
+    this.refused += own.length - resources.length
+    if (atRevision !== undefined) this.options.onAccount?.(scope.subject, resources)
+    this.stillOpen.push(await this.#finish(scope, labels, erased))
+    if (!sharesLater) await this.shareLabels([scope.subject, ...others])
+  }
+
+  /** Closes the records that cite something closed in another of these merged accounts. */
+  async shareLabels(accounts: Uint8Array[]): Promise<void> {
+    if (accounts.length === 1) return
+    const { client, door } = this.parts
+    await retry(client, () => door.shareLabels(accounts))
+    for (const subject of accounts) {
+      const tagKey = await retry(client, () => requireTagKey(door, subject))
+      const scope = this.scopeOf({ subject, tagKey })
+      forgetStoredChart(this.parts, subject)
+      const open = await this.#finish(scope, new EarlierLabels(scope, this.parts))
+      const known = new Set(this.stillOpen.flat().map(({ record, resource }) => record ?? resource))
+      this.stillOpen.push(open.filter(({ record, resource }) => !known.has(record ?? resource)))
+    }
+  }
+
+  async #finish(
+    scope: RecordScope,
+    labels: EarlierLabels,
+    erased: readonly PlannedResource[] = [],
+  ): Promise<OpenRecord[]> {
+    const { indexSoon } = this.options
+    const { open, isBackedUp } = await labels.finishPacks({ indexSoon }, (needs) =>
+      closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count)),
+    )
+    if (erased.length > 0) await this.#forgetErased(scope, erased)
+    if (!isBackedUp) await retry(this.parts.client, () => this.parts.door.backUp(scope.subject))
+    return open
+  }
+
+  /** The custodian was told of every resource, also of those that stayed out as erased. */
+  async #forgetErased(scope: RecordScope, resources: readonly PlannedResource[]): Promise<void> {
+    const { client, door } = this.parts
+    const { subject } = scope
+    const stored = await readStoredChart(this.parts, subject)
+    const { chart, rows } = stored.log
+    // A tombstone also keeps out what would have become a new record.
+    const unused = resources
+      .map((each) => stored.find(scope, each))
+      .filter((place) => latestVersion(place) === 0)
+    const records = rows
+      .flatMap(({ change }) => (change.kind === 'erasure' ? change.value.records : []))
+      .concat(unused.map(({ record }) => record))
+      .filter((record) => historyOf(chart, record).every(({ state }) => state === 'erased'))
+    await retry(client, () => door.forgetRecords(subject, records))
+  }
+
+  /** Returns why the directory took nothing, if so. */
+  async storeDirectory(resources: readonly PlannedResource[]): Promise<string | undefined> {
+    const subject = this.parts.client.signer().id
+    this.options.onAccount?.(subject, resources)
+    const refusal = await importDirectory(
+      this.parts,
+      this.options.source,
+      resources,
+      this.#callbacks(subject),
+    )
+    if (refusal !== undefined) this.skipped.directory = resources.length
+    return refusal
+  }
+
+  /** A practitioner that the account already holds stays there, so that its record goes on. */
+  async #withoutDirectory(
+    parts: Parts,
+    scope: RecordScope,
+    selected: readonly PlannedResource[],
+  ): Promise<readonly PlannedResource[]> {
+    if (!selected.some(isForDirectory)) return selected
+    const chart = await readStoredChart(parts, scope.subject)
+    return selected.filter(
+      (each) => !isForDirectory(each) || latestVersion(chart.find(scope, each)) > 0,
+    )
+  }
+
+  async #begin(
+    scope: RecordScope,
+    selected: readonly PlannedResource[],
+    format: 1 | 2,
+    { parts = this.parts, resolve = this.#resolve }: Basis = {},
+    others: readonly Uint8Array[] = [],
+  ): Promise<{ labels: EarlierLabels; resources: PlannedResource[] }> {
+    for (const { owner, name } of selected) if (owner === 'directory') this.placed.add(name)
+    const labels = new EarlierLabels(scope, this.parts, others)
+    const kept = await collectable(parts, scope, selected, { format, resolve })
+    return { labels, resources: await labels.apply(kept) }
+  }
+
+  scopeOf({ subject, tagKey }: Route): RecordScope {
+    return { subject, tags: createTagDictionary(tagKey), source: this.options.source }
+  }
+
+  #callbacks(subject: Uint8Array): PackImportOptions {
+    const { by, onStored, onProgress } = this.options
+    return {
+      by,
+      resolve: this.#resolve,
+      onStored: (resource, stored) => onStored?.(subject, resource as PlannedResource, stored),
+      onClosed: (_resource, state) => this.skipped[state]++,
+      onProgress: (sent, total) => onProgress?.(subject, sent, total),
+    }
+  }
+}
