@@ -57,7 +57,8 @@ export class ChartHospital {
     const args = ['custodian', '--config', join(folder, 'custodian.yaml'), '--json']
     const custodian = await startChild('custodian', args, folder)
     cleanup.add(() => custodian.stop())
-    const [hospital, clinic] = [await open(0), await open(1)]
+    const hospital = await open(0)
+    const clinic = await open(1)
     const { client: physician } = await enrol(clinic, 'clinician')
     await stele.certifyAttribute(clinic.client, {
       account: physician.signer().id,

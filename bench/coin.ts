@@ -57,7 +57,8 @@ export async function fundPayers(
     const keys = { signKey: ed25519KeyId(signer.publicKey), sealKey: random(32) }
     return { id: coinAccountId(keys.signKey, keys.sealKey), signer, keys }
   })
-  const [confirmer, month] = [accounts[0]!, monthAt(BigInt(Date.now()))]
+  const confirmer = accounts[0]!
+  const month = monthAt(BigInt(Date.now()))
   await offerLoad(
     network,
     payers.map(({ keys }) => sign(confirmer, 'open', keys)),

@@ -106,7 +106,7 @@ export class Corpus {
   /** Bundles that add `size` resources to one patient. */
   *filling(patient: string, size: number): Generator<Entry[]> {
     const bundle = new Map<string, Entry>()
-    for (let [n, left] = [0, size]; left > 0; n++) {
+    for (let n = 0, left = size; left > 0; n++) {
       const text = this.#copy(n)
       const { fullUrl } = (JSON.parse(text) as Entry[]).find(isPatient)!
       const entries = JSON.parse(text.replaceAll(fullUrl, `Patient/${patient}`)) as Entry[]

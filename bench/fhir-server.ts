@@ -53,7 +53,8 @@ function note(patient: Patient, resource: Resource, name: string): void {
 }
 
 export function expectSame(found: Timed, expected: Iterable<string>): Timed {
-  const [got, wanted] = [new Set(found.names), new Set(expected)]
+  const got = new Set(found.names)
+  const wanted = new Set(expected)
   const missing = [...wanted].filter((name) => !got.has(name)).length
   if (missing === 0 && found.names.length === wanted.size) return found
   throw new Error(

@@ -45,7 +45,8 @@ export async function measureFhir(
 
 /** A wrong answer of ours ends the benchmark. One of the peer's stands in place of its figure. */
 export async function inTurns(own: Job, other: Job | undefined, runs: number): Promise<Row> {
-  const [values, others]: [number[], number[]] = [[], []]
+  const values: number[] = []
+  const others: number[] = []
   const rounds = own.isOnce ? 1 : runs + 1
   let missing: string | undefined
   for (let round = 0; round < rounds; round++) {

@@ -56,7 +56,8 @@ export async function startGatewayNetwork(
     },
     async consent(account) {
       const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
-      const [signKey, sealKey] = [ed25519KeyId(keys.signer.publicKey), keys.sealKeys.publicKey]
+      const signKey = ed25519KeyId(keys.signer.publicKey)
+      const sealKey = keys.sealKeys.publicKey
       await claimAccount(hospital.client, { account, signKey, sealKey })
       const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
       const tags = stele.createTagDictionary((await hospital.door.tagKey(account))!)

@@ -93,7 +93,8 @@ async function deviceTransactions(
   const to = { chain: stele.toHex(patient.chain.id), member: 1 }
   const heightNow = async (): Promise<number> =>
     (await patient.call('chain_head', {})).committed.height
-  const [first, startMs] = [await heightNow(), Date.now() - DAY_MS]
+  const first = await heightNow()
+  const startMs = Date.now() - DAY_MS
   for (let sent = 0; sent < total; sent += BATCH_POINTS) {
     const points = Array.from({ length: BATCH_POINTS }, (_, i) => {
       const timeMs = startMs + Math.floor(((sent + i) * DAY_MS) / total)

@@ -17,7 +17,8 @@ export const POLICY_RULES = 100
 
 /** Every fourth rule forbids. Several rules permit a licensed physician to read for treatment. */
 function policySource(): string {
-  const [roles, specialties] = [Object.keys(ROLES), Object.keys(SPECIALTIES)]
+  const roles = Object.keys(ROLES)
+  const specialties = Object.keys(SPECIALTIES)
   const pick = (words: readonly string[], i: number): string => words[i % words.length]!
   const rule = (i: number): string =>
     i % 4 === 3

@@ -62,9 +62,11 @@ async function msOf(verify: () => Promise<boolean> | boolean): Promise<number> {
 
 export async function measurePresentations({ runs }: Sizes): Promise<Row[]> {
   const pool = new VerifierPool()
-  const [values, library]: [number[], number[]] = [[], []]
+  const values: number[] = []
+  const library: number[] = []
   for (let run = 0; run <= runs; run++) {
-    let [own, alone] = [0, 0]
+    let own = 0
+    let alone = 0
     // In turn, so that a change in the machine's speed hits both alike.
     for (const item of presentations(PER_RUN)) {
       const args = argumentsFor(item)

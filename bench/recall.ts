@@ -25,7 +25,8 @@ export function measureRecall({ growth, runs }: Sizes): Row[] {
   const senders = [0, 1, 2, 3, 4].map((member) => world.institution(member))
   let events = 0
   const record = (member: number, action: DrugAction): void => {
-    const [event, { timeMs }] = [textHash(`event ${++events}`), world]
+    const event = textHash(`event ${++events}`)
+    const { timeMs } = world
     const steps = [{ event, timeMs, offset: 0, isLast: true, temperature: null, action }]
     equal(world.call(senders[member]!, 'drugs', 'record', { steps }).code, 'OK')
   }
@@ -36,9 +37,11 @@ export function measureRecall({ growth, runs }: Sizes): Row[] {
     const product = { gtin: GTIN, lot, expiryDay: 30_000, site: 0n }
     record(MAKER, { kind: 'commission', value: { ...product, serials } })
     const sscc = FIRST_SSCC + BigInt(at)
-    const [container, items] = [itemId(sscc, NO_SERIAL), serials.map((each) => itemId(GTIN, each))]
+    const container = itemId(sscc, NO_SERIAL)
+    const items = serials.map((each) => itemId(GTIN, each))
     record(MAKER, { kind: 'pack', value: { container, sscc, items } })
-    const [to, goods] = [1 + ((at % LOT_CASES) % 3), { order: null, items: [container] }]
+    const to = 1 + ((at % LOT_CASES) % 3)
+    const goods = { order: null, items: [container] }
     record(MAKER, { kind: 'ship', value: { to: BigInt(`952100${to}000000`), ...goods } })
     if ((at + 1) % LOT_CASES !== 0) record(to, { kind: 'receive', value: { site: 0n, ...goods } })
   }

@@ -23,7 +23,8 @@ const VISITS = 10
 const GROWTH = 10
 const SEARCHES_PER_RUN = 2
 const MERGE_MS_MAX = 120_000
-const [HAEMOGLOBIN, HBA1C] = ['718-7', '4548-4']
+const HAEMOGLOBIN = '718-7'
+const HBA1C = '4548-4'
 
 interface Searches {
   /** Such as "200 hits of 20 patients in 2,820 records". */

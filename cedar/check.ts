@@ -58,7 +58,8 @@ function unknownValues(file: PolicyFile, { id, tokens }: PolicyRule): PolicyProb
   const types = [...vocabulary(file.policy.attributes)]
   return tokens.flatMap(({ text, at }, i) => {
     if (!text.startsWith('"') || tokens[i - 1]?.text !== '::') return []
-    const [type, value] = [tokens[i - 2]?.text, text.slice(1, -1)]
+    const type = tokens[i - 2]?.text
+    const value = text.slice(1, -1)
     const problem = (message: string): PolicyProblem[] => [
       { line: file.lineOf(at), rule: id, message },
     ]

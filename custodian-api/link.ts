@@ -113,7 +113,8 @@ export class CustodianLink {
         call.destroy()
       }
       const onError = (error: unknown): void => fail(errorCode(error))
-      let [silentMs, heardAt] = [0, this.#heardAt.get(address)]
+      let silentMs = 0
+      let heardAt = this.#heardAt.get(address)
       watch = setInterval(() => {
         silentMs = body && heardAt !== this.#heardAt.get(address) ? 0 : silentMs + TICK_MS
         heardAt = this.#heardAt.get(address)

@@ -44,7 +44,8 @@ export async function serveShared(
   options: WorkOptions,
   undo: AsyncDisposableStack,
 ): Promise<() => Promise<HealthCheck[]>> {
-  const [{ config }, { metrics }] = [local, options]
+  const { config } = local
+  const { metrics } = options
   const activate: Activate = async ({ term, storage }, ending) => {
     const institution = fencedInstitution(parts.institution, term)
     const context = new GatewayContext(config, { ...parts, institution, term, storage })

@@ -62,7 +62,8 @@ export async function repeat(
   }: RepeatContext,
   pass: () => Promise<void>,
 ): Promise<void> {
-  let [waitMs, loggedAt] = [firstMs, -Infinity]
+  let waitMs = firstMs
+  let loggedAt = -Infinity
   /** The count of changes when the last pass began, if that pass left nothing to do. */
   let seen: number | undefined
   while (!signal.aborted) {

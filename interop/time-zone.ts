@@ -19,7 +19,8 @@ export function isTimeZone(name: string): boolean {
  */
 export function offsetIn(zone: string, local: string): string {
   const ms = Date.parse(`${local}Z`)
-  const [before, after] = [offsetAt(zone, ms - DAY_MS), offsetAt(zone, ms + DAY_MS)]
+  const before = offsetAt(zone, ms - DAY_MS)
+  const after = offsetAt(zone, ms + DAY_MS)
   const fits = (offset: string): boolean => offsetAt(zone, Date.parse(local + offset)) === offset
   return before === after || fits(before) || !fits(after) ? before : after
 }

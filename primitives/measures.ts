@@ -22,7 +22,9 @@ const of =
   (loinc: string, display: string, unit: string, min: number, max: number): MeasureInfo => {
     return { loinc, display, unit, category, isCumulative: category === 'activity', min, max }
   }
-const [vital, total, lab] = [of('vital-signs'), of('activity'), of('laboratory')]
+const vital = of('vital-signs')
+const total = of('activity')
+const lab = of('laboratory')
 
 export const MEASURES = {
   'heart-rate': vital('8867-4', 'Heart rate', '/min', 10, 350),

@@ -13,7 +13,8 @@ export function translated(language) {
     name: 'translated',
     enforce: 'pre',
     resolveId(source, importer = '') {
-      const [from, own] = [dirname(importer), join(folder, basename(source))]
+      const from = dirname(importer)
+      const own = join(folder, basename(source))
       const isText = from !== folder && dirname(join(from, source)) === CATALOGUE
       return isText && existsSync(own) ? own : null
     },

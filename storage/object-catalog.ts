@@ -92,7 +92,8 @@ export class ObjectCatalog {
   withPrefix(prefix: number): Located[] {
     const places = [...(this.#stored?.get(prefix) ?? []), ...this.#index.get(prefix)]
     return places.flatMap((place) => {
-      const [segment, header] = [segmentOf(place), this.headerAt(place)]
+      const segment = segmentOf(place)
+      const header = this.headerAt(place)
       const isLive = header?.state === 'live' && prefixOf(header.key) === prefix
       return isLive ? [{ segment, header }] : []
     })

@@ -18,7 +18,8 @@ const HINT_BYTES = 10
 const NOTE_BYTES = 8
 /** Written out at first, so that an erasure needs no free space. */
 const NOTES_BYTES = 8192 * NOTE_BYTES
-const [INDEX, NOTES] = ['index.db', 'erasing']
+const INDEX = 'index.db'
+const NOTES = 'erasing'
 
 /** Every row exists and has a checksum, so damage cannot make an object look absent. */
 const LAYOUT = {
@@ -89,7 +90,8 @@ export class ObjectIndex {
 
   /** Oldest first. */
   get(prefix: number): number[] {
-    const [row, rest] = [this.#read(rowOf(prefix)), prefix % PREFIXES_PER_ROW]
+    const row = this.#read(rowOf(prefix))
+    const rest = prefix % PREFIXES_PER_ROW
     const places: number[] = []
     for (let at = 0; at < row.length; at += HINT_BYTES)
       if (row.readUInt32BE(at) === rest) places.push(row.readUIntBE(at + 4, 6))

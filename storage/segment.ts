@@ -107,7 +107,8 @@ export class Segment {
 
   /** Appends as many of the objects as fit, with one sync, and returns their headers. */
   async append(objects: readonly NewObject[]): Promise<Header[]> {
-    const [start, size] = [this.#next.offset, this.#size()]
+    const start = this.#next.offset
+    const size = this.#size()
     if (size > start) {
       const message = 'another process writes to this store'
       throw new SteleError({ code: 'VAULT_IO', message, details: { path: this.path } })

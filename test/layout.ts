@@ -113,7 +113,8 @@ export function folderOf(path: string): string {
 export const hasRules = (path: string): boolean => folderOf(path) in ALLOWED
 
 export function mayImport(from: string, target: string, typeOnly: boolean): boolean {
-  const [own, other] = [folderOf(from), folderOf(target)]
+  const own = folderOf(from)
+  const other = folderOf(target)
   if (PUBLIC_PATHS.includes(target)) return false
   if (own === 'portal') return other === own
   if (own === other || other === 'primitives' || PUBLIC_PATHS.includes(from)) return true

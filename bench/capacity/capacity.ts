@@ -10,9 +10,11 @@ import { openSite, type Site } from './site.ts'
 import { cpuOf, minus, ownMiB, storedBytes, untilQuiet, type Usage } from './usage.ts'
 
 /** Resources in a chart. */
-const [SMALL, FULL] = [3, 155]
+const SMALL = 3
+const FULL = 155
 /** The first code is only in the first load, so its hits stay the same. The second is in every load. */
-const [STEADY, RARE] = ['4548-4', '2951-2']
+const STEADY = '4548-4'
+const RARE = '2951-2'
 /** Only the sampled patients consent, so they alone are its hits. */
 const COMMON = loincOf(chartOf(0, SMALL)[2]!)!
 const STEADY_HITS = 10
@@ -44,7 +46,8 @@ export async function measureCapacity(sizes: Sizes, cleanup: Cleanup, say: Say):
   let loadMs = 0
   async function measureAt(wanted: number, budgetMs: number): Promise<Row[]> {
     const bytes = await storedBytes(site)
-    const [before, cpu] = [people.count, cpuOf(site)]
+    const before = people.count
+    const cpu = cpuOf(site)
     const ms = await timeMs(() => grow(people, wanted, budgetMs, say))
     loadMs += ms
     const rows: Row[] = []
@@ -88,7 +91,8 @@ async function grow(people: Population, wanted: number, budgetMs: number, say: S
   const endMs = performance.now() + budgetMs
   people.importerMiB = 0
   for (let next = LOAD.firstPatients; people.count < wanted && next >= LOAD.firstPatients;) {
-    const [first, added] = [people.count, Math.min(next, wanted - people.count)]
+    const first = people.count
+    const added = Math.min(next, wanted - people.count)
     people.planted.set(first, RARE).set(first + added - 1, RARE)
     const steady = first === 0 ? Math.min(STEADY_HITS, added / 3) : 0
     for (let at = 0; at < steady; at++) people.planted.set(at, STEADY)
@@ -128,7 +132,8 @@ async function* measureWork(
   for (const { pid } of Object.values(processes)) await untilQuiet(pid(), capacity.quietMs, say)
 
   await people.search(RARE)
-  const [sample, turns] = [people.sample(capacity.samples), [...Array(capacity.samples).keys()]]
+  const sample = people.sample(capacity.samples)
+  const turns = [...Array(capacity.samples).keys()]
   yield row('chart', 'ms', await each(sample, (patient) => people.readChart(patient)), SAME)
   say(`${sample.length} charts equal their source, and the search found every planted record`)
   yield row('search with the same hits', 'ms', await each(turns, () => people.search(STEADY)), SAME)
@@ -147,7 +152,9 @@ async function* measureWork(
   yield row('slowest erasure', 'ms', [Math.max(...erasures)], { atMost: 60_000 })
 
   for (const [name, { pid, stop, start }] of Object.entries(processes)) {
-    const [ready, cpu, memory]: [number[], number[], number[]] = [[], [], []]
+    const ready: number[] = []
+    const cpu: number[] = []
+    const memory: number[] = []
     while (ready.length < Math.min(runs, 3)) {
       await stop()
       ready.push(await timeMs(start))

@@ -74,7 +74,8 @@ export class Population {
     const identifiers = this.#chartOf(patient)[0]!.identifier!
     const accounts = await door.findAccounts(toIdentity({ identifiers }))
     assert.equal(accounts.length, 1, `the accounts of patient ${patient}`)
-    const [account, keys] = [accounts[0]!, stele.keysFromSeeds(randomBytes(32), randomBytes(32))]
+    const account = accounts[0]!
+    const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
     const signKey = ed25519KeyId(keys.signer.publicKey)
     await claimAccount(client, { account, signKey, sealKey: keys.sealKeys.publicKey })
     const { chain, transport } = client

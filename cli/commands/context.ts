@@ -192,7 +192,8 @@ async function use(name: string | undefined, { as }: { readonly as?: string }): 
     const context = requireContext(saved, current)
     const has = (actors: readonly { readonly name: string }[]): boolean =>
       actors.some((each) => each.name === as)
-    const [isPerson, isInstitution] = [has(context.people), has(context.institutions)]
+    const isPerson = has(context.people)
+    const isInstitution = has(context.institutions)
     if (as !== undefined && !isPerson && !isInstitution) {
       throw contextError(`the context "${current}" has no person or institution named "${as}"`)
     }

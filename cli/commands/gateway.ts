@@ -80,7 +80,8 @@ async function run({ config: path, json, startAfresh }: Options): Promise<void> 
   )
   life.stopOnSignal(running, logger)
   const { metrics } = running
-  const [portal, fhir] = [config.portal?.url, config.fhir && `${config.fhir.url}/fhir`]
+  const portal = config.portal?.url
+  const fhir = config.fhir && `${config.fhir.url}/fhir`
   if (json === true) return printJson({ member, portal, fhir, metrics, pid: process.pid })
   const urls = [portal, fhir, metrics && `health ${metrics}`].filter(Boolean)
   print(`gateway of member ${member} serves ${urls.join(', ')}`)

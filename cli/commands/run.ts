@@ -52,7 +52,8 @@ let unlock: () => Promise<void>
 
 async function run(options: Options): Promise<void> {
   const dir = resolve(options.dir)
-  const [site, configs] = [readSite(dir), loadConfigs(dir)]
+  const site = readSite(dir)
+  const configs = loadConfigs(dir)
   const report: Report = (event, fields, text) =>
     options.json === true ? printJson({ event, ...fields }) : print(text)
   unlock = await takeLock(join(dir, 'run.lock'))
@@ -78,7 +79,8 @@ async function run(options: Options): Promise<void> {
     const { file } = invitation
     report('invited', { file }, `the first administrator's invitation is in ${file}${link}`)
   }
-  const [portal, fhir] = [configs.gateway.portal?.url, configs.gateway.fhir?.url.concat('/fhir')]
+  const portal = configs.gateway.portal?.url
+  const fhir = configs.gateway.fhir?.url.concat('/fhir')
   const text = `${site.name} is ready: ${[portal, fhir].filter(Boolean).join(', ')}`
   report('ready', { name: site.name, portal, fhir, pid: process.pid }, text)
 }

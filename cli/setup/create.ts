@@ -70,7 +70,8 @@ export async function createSite(plan: SitePlan, ask: () => Promise<string>): Pr
   // Fails now, and not in a disaster, on a medium that cannot keep a file private.
   await readKeys(governance, 'governance', passphrase)
 
-  const [node, operator] = [newSecret(), newSecret()]
+  const node = newSecret()
+  const operator = newSecret()
   const { createAuthority } = await import('./authority.ts')
   const recovery = {
     site,

@@ -87,7 +87,8 @@ export function entryText(entry: DescribedEntry): string {
 /** A visit as one entry. It is called proven only if all its decisions are. */
 export function visitText(visit: Visit, viewer: Uint8Array): string {
   const { decisions, decision, requester } = visit
-  const [newest, oldest] = [decisions[0]!, decisions.at(-1)!]
+  const newest = decisions[0]!
+  const oldest = decisions.at(-1)!
   if (newest === oldest) return entryText(newest)
   const ids = decisions.slice(0, IDS_MAX).map((each) => short(each.decision.request))
   const rest = decisions.length - ids.length

@@ -134,7 +134,8 @@ async function chooseOwn(
   command: Command,
   isAllByDefault: boolean,
 ): Promise<Chosen> {
-  const [known, { holder }] = [ownAccountsOf(wallet), wallet]
+  const known = ownAccountsOf(wallet)
+  const { holder } = wallet
   const at = (index: number): ConsentAccount => known.find((each) => each.relation === index)!
   if (allHospitals !== true && !(isAllByDefault && known.length > 1)) {
     const isOneOfSeveral = known.length > 1 && !isRelationGiven(command)

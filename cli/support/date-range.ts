@@ -28,7 +28,8 @@ export function rangeOf(
   { since, until }: DateRangeOptions,
   defaultSinceMs: number,
 ): { readonly sinceMs: number; readonly untilMs: number | undefined } {
-  const [sinceMs, untilMs] = [since ?? defaultSinceMs, until === undefined ? until : until + DAY_MS]
+  const sinceMs = since ?? defaultSinceMs
+  const untilMs = until === undefined ? until : until + DAY_MS
   if (untilMs === undefined || sinceMs < untilMs) return { sinceMs, untilMs }
   const first = dayText(sinceMs)
   throw usage(`--until is before the first day, ${first}; give an earlier --since`)

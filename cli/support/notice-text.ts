@@ -25,7 +25,8 @@ function advice({ next, kind, event, subject }: DescribedNotice): string | undef
       : 'see your consents with `stele consent list`'
   }
   if (kind !== 'guardians.approved' || next === null) return undefined
-  const [petition, ward] = [toHex(event.petition), `--for ${toHex(subject)}`]
+  const petition = toHex(event.petition)
+  const ward = `--for ${toHex(subject)}`
   if (next === 'read') return `from then on, read it with \`stele chart ${ward} --reason TEXT\``
   return next === 'approve'
     ? `confirm it with the person who asked, then \`stele guardian approve ${short(event.petition)} ${ward}\``

@@ -71,7 +71,8 @@ function checkInput(input: BreakGlassInput): void {
   if (!fits || subjects.some(({ length }) => length !== 32))
     throw refuse('subjects', `must be 1 to ${CARD_ACCOUNTS_MAX} account ids`)
   for (const field of ['who', 'device', 'reason'] as const) {
-    const [text, max] = [details[field], DETAILS_LIMITS[`${field}Max`]]
+    const text = details[field]
+    const max = DETAILS_LIMITS[`${field}Max`]
     if (typeof text !== 'string' || text.length > max || /\p{Cs}/u.test(text))
       throw refuse(`details.${field}`, `must be text of at most ${max} characters`)
   }

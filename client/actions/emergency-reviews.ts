@@ -55,7 +55,8 @@ export async function listEmergencyReviews(
   client: Client,
   options: SignedOptions = {},
 ): Promise<EmergencyList<PendingReview> & { readonly gaps: readonly AuditGap[] }> {
-  const [officer, nowMs] = [client.signer(options.account).id, client.nowMs()]
+  const officer = client.signer(options.account).id
+  const nowMs = client.nowMs()
   const list = await listEmergencies(client, options)
   const { member } = await provenAccount(client, officer, signedOf(options))
   const open = list.emergencies.filter(

@@ -121,7 +121,8 @@ export async function watchNotices(
       const params = after === undefined ? { sinceMs } : { after, waitMs: WAIT_MS }
       const page = await pageOf(source, params, signal).catch((error: unknown) => {
         signal.throwIfAborted()
-        const [silence, isNew] = [silenceOf(source, error), !failures.has(source)]
+        const silence = silenceOf(source, error)
+        const isNew = !failures.has(source)
         failures.set(source, silence)
         if (peers.every((each) => failures.get(each)?.error.retryable === false)) throw error
         if (isNew) onSilent?.(silence)

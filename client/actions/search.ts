@@ -68,7 +68,8 @@ async function resultOf(
   options: SearchOptions,
 ): Promise<SearchResult> {
   const { handles, next, ...found } = await page(input)
-  const [failed, faults] = [[...found.failed], [...found.faults]]
+  const failed = [...found.failed]
+  const faults = [...found.faults]
   const opening = { ...signedOf(options), partial: true }
   const hits = new Map<SearchHandle, SearchHit[]>()
 

@@ -28,7 +28,8 @@ export function watchChart(
   const { id, signer } = client.signer(account)
   const topic = { topic: 'chart', filter: { subject: toHex(subject), purpose, action } }
   const sign = (params: object): object => {
-    const [nonce, nowMs] = [client.random.bytes(16), client.nowMs()]
+    const nonce = client.random.bytes(16)
+    const nowMs = client.nowMs()
     const auth = signRequest(client.chain.id, 'node_subscribe', params, id, signer, nonce, nowMs)
     return { ...params, auth }
   }

@@ -79,7 +79,8 @@ export async function approveAppAsPatient(
     throw invalid('members', 'must be hospitals whose charts can be read')
   requireDone(await stopSharing(others, group))
 
-  const [owner, method] = [toHex(client.signer().id), signedMethod(at.member, CHART_PROOF)]
+  const owner = toHex(client.signer().id)
+  const method = signedMethod(at.member, CHART_PROOF)
   const consents = group.terms
     .flatMap(({ copies }) => copies)
     .sort((a, b) => Number(b.at.member === at.member) - Number(a.at.member === at.member))

@@ -123,7 +123,8 @@ function urlsOf(
 ): string[] {
   const urls = [descriptor.fullUrl]
   if (name !== undefined) {
-    const [account, path] = [toHex(subject), `${name.type}/${name.id}`]
+    const account = toHex(subject)
+    const path = `${name.type}/${name.id}`
     urls.push(cited.get(`${account} ${name.id}`), cited.get(`${account} ${path}`))
     urls.push(`https://member-${source.member}.stele.invalid/fhir/${path}`)
   }

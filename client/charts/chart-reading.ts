@@ -153,7 +153,8 @@ export class ChartReading {
   async #page(
     selection: Selection,
   ): Promise<{ readonly entries: OpenedEntry[]; readonly next: ChartDecision['next'] }> {
-    const [client, signed] = [this.#client, this.#signed]
+    const client = this.#client
+    const signed = this.#signed
     const {
       subject,
       purpose,

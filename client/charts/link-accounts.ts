@@ -49,6 +49,7 @@ export function matchesNote({ account, content }: OpenedNote, query: string): bo
   if (digits !== undefined) return toHex(account).startsWith(digits)
   const dates: string[] = query.match(/\d{4}-\d{2}(?:-\d{2})?/g) ?? []
   if (!dates.every((date) => content.birthDate.startsWith(date))) return false
-  const [wanted, own] = [wordsOf(query), wordsOf(`${content.name} ${content.birthDate}`)]
+  const wanted = wordsOf(query)
+  const own = wordsOf(`${content.name} ${content.birthDate}`)
   return wanted.length > 0 && wanted.every((word) => own.includes(word))
 }

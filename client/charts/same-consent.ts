@@ -83,7 +83,8 @@ export function counterpartTest(
   { terms, from, to }: { readonly terms: ListedTerms; readonly from: number; readonly to: number },
   nowMs: number,
 ): (other: ListedTerms) => boolean {
-  const [source, target] = [dictionaryOf(wallet, from), dictionaryOf(wallet, to)]
+  const source = dictionaryOf(wallet, from)
+  const target = dictionaryOf(wallet, to)
   const meanings = terms.requires.map((group) =>
     group.map((tag) => source?.meaningOf(fromHex(tag))),
   )

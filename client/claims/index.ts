@@ -42,7 +42,8 @@ export function claimsOffice(client: Client, at: PortalAddress): ClaimsOffice {
     list: (page = {}) => call('claim_list', page),
     show: (claim) => call('claim_show', { claim }),
     async submit(bytes, choices) {
-      const [file, results] = [hexOf(bytes), [] as Submission[]]
+      const file = hexOf(bytes)
+      const results = [] as Submission[]
       for (let count = 1; results.length < count;) {
         const params = { file, index: results.length, ...choices }
         const answer = await call<{ count: number; result: Submission }>('claim_submit', params)

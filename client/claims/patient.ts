@@ -35,7 +35,9 @@ export async function listOwnBills(
   const { account } = at
   const { settings } = (await getFeature(client, 'claims', { account })) ?? {}
   if (settings?.kind !== 'claims') return { isInUse: false, bills: [], allowed: [], silent: [] }
-  const [asked, allowed, silent] = [new Set([at.member]), [] as number[], [] as number[]]
+  const asked = new Set([at.member])
+  const allowed = [] as number[]
+  const silent = [] as number[]
   for (const consent of await listPatientConsents(client, at)) {
     const grantee = granteeOf(consent)
     if (grantee === undefined || !('member' in grantee)) continue

@@ -14,7 +14,9 @@ export interface CoinKeys {
 }
 
 const PREFIX = 'coin-'
-const [SIGN_BYTES, KEYS_BYTES, CHECK_BYTES] = [33, 65, 4]
+const SIGN_BYTES = 33
+const KEYS_BYTES = 65
+const CHECK_BYTES = 4
 
 const checksumOf = (chain: Uint8Array, keys: Uint8Array): Uint8Array =>
   hash('coin-address', chain, keys).subarray(0, CHECK_BYTES)
@@ -51,7 +53,8 @@ export function parseCoinAddress(
   const bytes = Uint8Array.from(binary, (character) => character.charCodeAt(0))
   if (!equalBytes(bytes.subarray(KEYS_BYTES), checksumOf(chain, bytes.subarray(0, KEYS_BYTES))))
     throw coinError('COIN_ADDRESS_INVALID', 'this is not a coin address of this network')
-  const [signKey, sealKey] = [bytes.slice(0, SIGN_BYTES), bytes.slice(SIGN_BYTES, KEYS_BYTES)]
+  const signKey = bytes.slice(0, SIGN_BYTES)
+  const sealKey = bytes.slice(SIGN_BYTES, KEYS_BYTES)
   return { signKey, sealKey, account: coinAccountId(signKey, sealKey) }
 }
 

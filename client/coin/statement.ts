@@ -99,9 +99,11 @@ export async function getStatement(
   const newestFirst = movements.toReversed().map((movement): StatementLine => {
     const { reason, from, to, amount, timeMs } = movement
     const [ofFrom, ofTo] = changesOf(movement).map(Number) as [number, number]
-    const [change, balance] = [(isOwn(from) ? ofFrom : 0) + (isOwn(to) ? ofTo : 0), next]
+    const change = (isOwn(from) ? ofFrom : 0) + (isOwn(to) ? ofTo : 0)
+    const balance = next
     next -= change
-    const [party, reference] = [partyOf(otherOf(movement)), referenceOf(movement)]
+    const party = partyOf(otherOf(movement))
+    const reference = referenceOf(movement)
     return {
       timeMs: Number(timeMs),
       reason,

@@ -44,7 +44,8 @@ export function holderSecret(client: Client): Uint8Array {
 /** For today and tomorrow. Throws `FEATURE_OFF` and `CREDENTIAL_REFUSED`. */
 export async function renewCredentials(client: Client, own: PortalAddress): Promise<Credentials> {
   await loadLibrary()
-  const [account, secret] = [client.signer().id, holderSecret(client)]
+  const account = client.signer().id
+  const secret = holderSecret(client)
   const { commitment, proof } = commitToSecret(secret, account)
   const params = { commitment: toHex(commitment), proof: toHex(proof) }
   type Answer = Pick<Credentials, 'issued'>

@@ -27,7 +27,8 @@ async function readPages(
 ): Promise<{ readonly entries: OpenedEntry[]; readonly height: number }> {
   // A record may come twice, and the later one counts.
   const entries = new Map<string, OpenedEntry>()
-  let [after, height]: [ChartRequestInput['after'], number | undefined] = [null, undefined]
+  let after: ChartRequestInput['after'] = null
+  let height: number | undefined = undefined
   for (;;) {
     const asked: ChartRequestInput = { ...input, classes: ['device'], after: after ?? null }
     const decided = await requestChart(client, asked, options)

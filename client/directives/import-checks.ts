@@ -73,7 +73,8 @@ export function doubtAboutPatient(
   if (inChart.includes(true)) return undefined
   const { display } = document.patient
   if (typeof display === 'string' && holder !== undefined) {
-    const [written, own] = [wordsOf(display), wordsOf(holder.name)]
+    const written = wordsOf(display)
+    const own = wordsOf(holder.name)
     const shared = new Set(written.filter((word) => own.includes(word))).size
     // One shared word may be the family name of a relative.
     if (shared < Math.min(2, written.length, own.length)) return 'it gives another name'

@@ -51,7 +51,8 @@ export function attachmentOf(
   attachment: Json,
   find?: (url: string) => Json | undefined,
 ): AttachedFile {
-  const [title, url] = [textOf(attachment['title']), textOf(attachment['url'])]
+  const title = textOf(attachment['title'])
+  const url = textOf(attachment['url'])
   const held = attachment['data'] || !url ? attachment : (find?.(url) ?? {})
   const [start, declared] = /^data:([^,]*),/i.exec(held['data'] ? '' : url) ?? []
   const type = [declared, held['contentType'], attachment['contentType']]
@@ -109,7 +110,8 @@ export function filesIn(
 }
 
 function bodyOf(body: Tag): AttachedFile {
-  const [{ mediatype: type = '', representation }, data] = [body.attributes, wordsIn(body).trim()]
+  const { mediatype: type = '', representation } = body.attributes
+  const data = wordsIn(body).trim()
   if (data === '') return { problem: 'elsewhere' }
   if (representation === 'B64') return attachmentOf({ contentType: type, data })
   return { type, bytes: new TextEncoder().encode(data) }

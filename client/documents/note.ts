@@ -72,7 +72,8 @@ export function simplify(root: Tag, words: DocumentWords): Part[] {
     if (UNSEEN.test(part.name) || type === 'hidden') return []
     const path = [...above, part]
     const style = styleOf(path)
-    const [name, look] = [nameOf(part, above.at(-1), style), lookOf(part, style, outer)]
+    const name = nameOf(part, above.at(-1), style)
+    const look = lookOf(part, style, outer)
     const inner = (parts: Part[]): Part[] => parts.flatMap((each) => visit(each, path, look))
     const box = (key: string): string => (key in part.attributes ? ' ☑ ' : ' ☐ ')
     if (name === 'input')
@@ -96,7 +97,8 @@ export function simplify(root: Tag, words: DocumentWords): Part[] {
     )
     if (name !== 'ul' && name !== 'ol') return [made]
     // A list may hold only items: its caption goes before it, and the rest into the item above.
-    const [before, items]: [Part[], Tag[]] = [[], []]
+    const before: Part[] = []
+    const items: Tag[] = []
     for (const each of parts)
       if (typeof each !== 'string' && each.name === 'li') items.push(each)
       else (items.at(-1)?.parts ?? before).push(each)
@@ -108,7 +110,8 @@ export function simplify(root: Tag, words: DocumentWords): Part[] {
 export function noteText(note: readonly Part[], words: DocumentWords = documentWords): string {
   function visit(part: Part): string {
     if (typeof part === 'string') return part
-    const [{ name }, inner] = [part, part.parts.map(visit).join('')]
+    const { name } = part
+    const inner = part.parts.map(visit).join('')
     if (name === 'del') return inner.replace(/\S(?:.*\S)?/g, (each) => words.struck(each))
     if (name === 'sup') return `^${inner}`
     if (name === 'td' || name === 'th') return `${inner.trim().replace(/\s+/g, ' ')} | `

@@ -41,12 +41,16 @@ const DEPTH_MAX = 1000
 
 /** `source` has one character for each byte. Undefined if it is nested too deeply. */
 export function rtfPage(source: string): Tag | undefined {
-  const [page, tokens] = [tag('pre'), new RegExp(TOKEN)]
-  const [fontPages, symbolFonts] = [new Map<number, number | undefined>(), new Set<number>()]
+  const page = tag('pre')
+  const tokens = new RegExp(TOKEN)
+  const fontPages = new Map<number, number | undefined>()
+  const symbolFonts = new Set<number>()
   let state = { ...PLAIN, f: 0, deff: 0, uc: 1, ansicpg: 1252, unseen: '' }
   const outer: (typeof state)[] = []
   // The bytes of a character are decoded together. After \u, its stand-in is skipped.
-  let [bytes, toSkip, lastLook] = ['', 0, '']
+  let bytes = ''
+  let toSkip = 0
+  let lastLook = ''
 
   function write(words: string): void {
     if (state.unseen === 'fonttbl' && /^\s*symbol\b/i.test(words)) symbolFonts.add(state.f)

@@ -17,7 +17,8 @@ function matchesOne(selector: string, { name, attributes }: Tag): boolean {
 }
 
 function matches(steps: readonly string[], path: readonly Tag[]): boolean {
-  let [at, isNext] = [path.length, true]
+  let at = path.length
+  let isNext = true
   return steps.toReversed().every((step) => {
     if (step === '>') return (isNext = true)
     const from = isNext ? at - 1 : 0

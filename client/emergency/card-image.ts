@@ -10,8 +10,11 @@ export const CARD_WARNING =
 /** The standard asks for a quiet zone of four modules. */
 const QR = { ecc: 'M', border: 4 } as const
 /** In mm: a bank card, and the smallest module that office printers and phones handle well. */
-const [WIDTH, HEIGHT, MODULE_MIN] = [85.6, 54, 0.5]
-const [MARGIN, QR_SIDE] = [3, 48]
+const WIDTH = 85.6
+const HEIGHT = 54
+const MODULE_MIN = 0.5
+const MARGIN = 3
+const QR_SIDE = 48
 const NAME_LINE = 18
 const NAME_LINES_MAX = 4
 

@@ -98,7 +98,8 @@ const keyOf = (actor: Actor): string => `${actor.kind} ${identifierOf(actor).val
 
 export function unresolvedActors(actors: Element): ActorReference[] {
   return actors.list().flatMap((actor) => {
-    const [role, at] = [roleOf(actor), actor.child('reference')]
+    const role = roleOf(actor)
+    const at = actor.child('reference')
     if (role === 'AUT' || identifiedActor(at) !== undefined) return []
     const { value: display } = at.child('display')
     const found = { reference: at.target('Practitioner').name, role, path: at.path }
@@ -126,7 +127,8 @@ export function readActors(
   const recipients = new Map<string, Actor>()
   const authors: Element[] = []
   for (const each of actors.list()) {
-    const [role, at] = [roleOf(each), each.child('reference')]
+    const role = roleOf(each)
+    const at = each.child('reference')
     if (role === 'AUT') {
       authors.push(at)
       continue

@@ -12,9 +12,11 @@ export const DATE_KINDS = ['day', 'month', 'year'] as const
 type DateKind = (typeof DATE_KINDS)[number]
 
 /** Tags can only be compared for equality, so an open end names each year up to these. */
-const [FIRST_YEAR, LAST_YEAR] = [1900, 2100]
+const FIRST_YEAR = 1900
+const LAST_YEAR = 2100
 /** Systems write these years for "always" and "never". An open end includes them. */
-const [EARLIEST, LATEST] = ['0001', '9999']
+const EARLIEST = '0001'
+const LATEST = '9999'
 const YEARS = Array.from({ length: LAST_YEAR - FIRST_YEAR + 1 }, (_, i) => FIRST_YEAR + i)
 
 interface Unit extends Span {
@@ -35,7 +37,8 @@ const YEAR_UNITS = YEARS.map((year): Unit => {
 function partsOf({ kind, value, from, until }: Unit): Unit[] {
   if (kind === 'year') {
     return Array.from({ length: 12 }, (_, month) => {
-      const [start, end] = [Date.UTC(Number(value), month), Date.UTC(Number(value), month + 1)]
+      const start = Date.UTC(Number(value), month)
+      const end = Date.UTC(Number(value), month + 1)
       return { kind: 'month', value: dayOf(start).slice(0, 7), from: start, until: end }
     })
   }

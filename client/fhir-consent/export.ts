@@ -114,7 +114,8 @@ export function exportFhirConsent(
       ...rule.actors.map(referenceTo).map(inRole('IRCP')),
       ...authors.map(inRole('AUT')),
     ]
-    const [action, purpose] = [writeActions(rule), writePurposes(rule, tags)]
+    const action = writeActions(rule)
+    const purpose = writePurposes(rule, tags)
     const provision = rules.flatMap(({ parent }, at) =>
       at > 0 && parent === position ? writeProvision(at) : [],
     )

@@ -43,7 +43,8 @@ function spanOf(at: Element): Span {
 }
 
 export function readSpan(period: Element): Span {
-  const [start, end] = [period.only(['start', 'end']).child('start'), period.child('end')]
+  const start = period.only(['start', 'end']).child('start')
+  const end = period.child('end')
   if (!start.isPresent && !end.isPresent) throw period.refusal('needs a start or an end')
   const from = start.isPresent ? spanOf(start).from : -Infinity
   const until = end.isPresent ? spanOf(end).until : Infinity
@@ -60,8 +61,10 @@ export function readPeriod(period: Element): Pick<Rule, 'from' | 'until'> {
 }
 
 export function writePeriod(rule: Pick<Rule, 'from' | 'until'>): Period | undefined {
-  const [from, until] = [Math.min(Number(rule.from), YEAR_10000 - 1), Number(rule.until)]
-  const [hasStart, hasEnd] = [from > 0, until < YEAR_10000]
+  const from = Math.min(Number(rule.from), YEAR_10000 - 1)
+  const until = Number(rule.until)
+  const hasStart = from > 0
+  const hasEnd = until < YEAR_10000
   if (!hasStart && !hasEnd) return undefined
   // Both ends have one precision, or validators cannot compare them.
   const isWholeDays = from % DAY_MS === 0 && (!hasEnd || until % DAY_MS === 0)

@@ -42,7 +42,9 @@ export function parseHealthLink(text: string): HealthLinkPayload {
   const [, body = ''] = /shlink(?::|%3A)(?:\/|%2F)+([\w-]+)/i.exec(text.replaceAll(/\s/g, '')) ?? []
   const json = body.length % 4 === 1 ? {} : parsed(new TextDecoder().decode(decode(body)))
   if (typeof json['v'] === 'number' && json['v'] > 1) throw linkError('HEALTH_LINK_TOO_NEW')
-  const [url, key, flag] = [textOf(json['url']), textOf(json['key']), textOf(json['flag'])]
+  const url = textOf(json['url'])
+  const key = textOf(json['key'])
+  const flag = textOf(json['flag'])
   if (!isSecure(url, true) || !/^[\w-]{43}=?$/.test(key)) throw linkError('HEALTH_LINK_INVALID')
   const label = textOf(json['label']).slice(0, 80)
   return { url, key, label, needsPasscode: flag.includes('P'), isDirect: flag.includes('U') }
@@ -64,7 +66,9 @@ export async function decryptHealthFile(
 
 async function boundedText({ body }: Response): Promise<string> {
   let room: number = HEALTH_LINK_LIMITS.readBytesMax
-  const [reader, decoder, parts] = [body?.getReader(), new TextDecoder(), ['']]
+  const reader = body?.getReader()
+  const decoder = new TextDecoder()
+  const parts = ['']
   for (let next = await reader?.read(); next?.value; next = await reader!.read()) {
     if ((room -= next.value.length) < 0) {
       await reader!.cancel()
@@ -82,7 +86,8 @@ async function ask(url: string, request: RequestInit = {}): Promise<string> {
   }
   const signal = AbortSignal.timeout(TIMEOUT_MS)
   const response = await fetch(url, { ...request, credentials: 'omit', signal }).catch(unreachable)
-  const [{ ok, status }, text] = [response, await boundedText(response).catch(unreachable)]
+  const { ok, status } = response
+  const text = await boundedText(response).catch(unreachable)
   if (status === 401) {
     const { remainingAttempts } = parsed(text)
     throw linkError('HEALTH_LINK_PASSCODE', { details: { remainingAttempts } })
@@ -114,7 +119,8 @@ export async function openHealthLink(
   if (!Array.isArray(files) || files.length > FILES_MAX) throw linkError('HEALTH_LINK_UNREADABLE')
   const contents: Uint8Array[] = []
   for (const file of files.map(objectOf)) {
-    const [embedded, location] = [textOf(file['embedded']), textOf(file['location'])]
+    const embedded = textOf(file['embedded'])
+    const location = textOf(file['location'])
     if (!embedded && !isSecure(location, url.protocol === 'http:'))
       throw linkError('HEALTH_LINK_UNREADABLE')
     contents.push(await decryptHealthFile(link, embedded || (await ask(location))))

@@ -154,7 +154,8 @@ export class ShareCollection {
     )
     if (released === undefined) return
     opened.packs.forEach((pack, i) => {
-      const [shares, dealing] = [released[i], this.#dealings[i]!]
+      const shares = released[i]
+      const dealing = this.#dealings[i]!
       if (shares === undefined || shares === null) {
         const isHolder = dealing.holders.some((holder) => holder.node === node)
         if (isHolder && !this.#faults.has(node)) this.#faults.set(node, 'SHARE_MISSING')

@@ -108,7 +108,8 @@ export async function decideChart(
   const receipt = await sending.catch((error: unknown) =>
     explainMissingVote(resultOf(error) === 'CHART_IN_VOLUMES' ? (failure ?? error) : error),
   )
-  const [decision, opened] = [decisionOf(receipt), openedOf(receipt)]
+  const decision = decisionOf(receipt)
+  const opened = openedOf(receipt)
   if (opened === undefined || !equalBytes(decision.request, receipt.id)) {
     throw clientError('CLIENT_PROOF_MISMATCH', { details: { asked: toHex(receipt.id) } })
   }

@@ -95,7 +95,8 @@ export class Rounds<T, R> {
       this.#advance()
     }
     const { patienceMs, gatherMs = 0 } = this.#limits
-    const [timer, startMs] = [setTimeout(makeWay, patienceMs), performance.now()]
+    const timer = setTimeout(makeWay, patienceMs)
+    const startMs = performance.now()
     this.#awaited = round
     this.#running++
     try {

@@ -49,7 +49,8 @@ export async function listAccessRequests(
     loadRequesters(client, ids, attemptInto([], signal), { signal }),
   ])
   return signed.flatMap(({ id, terms, auth: { account, signer, timeMs } }) => {
-    const [row, asker] = [accounts.get(toHex(account)), askerAt(account, client.nowMs())]
+    const row = accounts.get(toHex(account))
+    const asker = askerAt(account, client.nowMs())
     const hasKey =
       row?.suspended === false && row.signKeys.some(({ key }) => equalBytes(key, signer))
     return hasKey && asker ? [{ ...terms, id, timeMs: Number(timeMs), account, asker }] : []

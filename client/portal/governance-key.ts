@@ -6,7 +6,8 @@ import { aesGcmDecrypt, importAesKey } from '../../privacy/web-crypto.ts'
 import { portableArgon2id } from '../keystore/argon2.ts'
 import { associatedData, parseKeystore } from '../keystore/format.ts'
 
-const [KEY_BYTES, CHECK_BYTES] = [32, 16]
+const KEY_BYTES = 32
+const CHECK_BYTES = 16
 
 const refuse = (code: string, message: string): SteleError => new SteleError({ code, message })
 

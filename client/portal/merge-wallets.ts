@@ -28,7 +28,8 @@ export function mergeWallets(stored: WalletFile, mine: WalletFile, base?: Wallet
     if (!mine.wards?.some((ward) => ward.account === account)) wards.delete(account)
   for (const own of mine.wards ?? []) {
     const { account, member } = own
-    const [found, before] = [wards.get(account), base?.wards?.find((w) => w.account === account)]
+    const found = wards.get(account)
+    const before = base?.wards?.find((w) => w.account === account)
     if (found === undefined && before !== undefined) continue
     const label = found && (!before || before.label === own.label) ? found.label : own.label
     const relation = places[own.relation]!

@@ -45,7 +45,8 @@ export async function reportRecord(
   at: PortalAddress,
   report: NewReport,
 ): Promise<void> {
-  const [about, message] = [report.about.toWellFormed(), report.message.toWellFormed()]
+  const about = report.about.toWellFormed()
+  const message = report.message.toWellFormed()
   await callPortalSigned(client, at, 'report_send', { ...report, about, message })
 }
 

@@ -9,7 +9,8 @@ import type { Statement } from '../../privacy/record-proofs/statement.ts'
 
 /** Characters. A proof from four members has under 10,000. */
 export const PROOF_TEXT_MAX = 512 * 1024
-const [PROOF, CHALLENGE] = ['stele-proof-1.', 'stele-challenge-1.']
+const PROOF = 'stele-proof-1.'
+const CHALLENGE = 'stele-challenge-1.'
 
 const recordProof = struct({
   challenge: challengeSchema,

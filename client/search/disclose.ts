@@ -21,7 +21,8 @@ export async function discloseHandle(
   options: SearchOptions = {},
 ): Promise<Omit<ChartDecision, 'next'> | undefined> {
   checkAuditors(input)
-  const [readerKeys, salt] = [createSealKeyPair(client.random), client.random.bytes(32)]
+  const readerKeys = createSealKeyPair(client.random)
+  const salt = client.random.bytes(32)
   const hash = detailsHash(salt, input.details)
   const args = { search, member, handle, readerKey: readerKeys.publicKey, detailsHash: hash }
   const call = { contract: 'access', call: 'requestHit', args } as const

@@ -16,7 +16,8 @@ const unless = (part: string, say: (part: string) => string): string => part && 
 function timingWords(timing: Json): string {
   const repeat = objectOf(timing['repeat'])
   const span = (key: string): string => {
-    const [low, high] = [numberWords(repeat[key]), numberWords(repeat[`${key}Max`])]
+    const low = numberWords(repeat[key])
+    const high = numberWords(repeat[`${key}Max`])
     return high && high !== low ? text.between(low || '1', high) : low
   }
   const list = (key: string): string =>
@@ -25,7 +26,8 @@ function timingWords(timing: Json): string {
   const code = (codesOf(timing['code'])[0] ?? own).toUpperCase()
   const hours = /^Q(\d+)H$/.exec(code)?.[1]
   const named = hours ? words.every('1', hours, timeUnit('h')) : lookUp(words.schedules, code)
-  const [bounds, unit] = [objectOf(repeat['boundsDuration']), textOf(repeat['periodUnit'])]
+  const bounds = objectOf(repeat['boundsDuration'])
+  const unit = textOf(repeat['periodUnit'])
   const length = (n: string, of: string): string => n && words.some(n, timeUnit(of))
   return joined([
     span('period') && unit
@@ -57,7 +59,8 @@ function stepWords(dosage: Json): string {
     return distinct(all.map((each) => quantityWords(each) || valueWords(each))).join(' = ')
   }
   const { route, site, asNeededBoolean, asNeededCodeableConcept: reason } = dosage
-  const [dose, rate] = [amount('dose'), amount('rate')]
+  const dose = amount('dose')
+  const rate = amount('rate')
   const timing = timingWords(objectOf(dosage['timing']))
   const way = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
   const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))

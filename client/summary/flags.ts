@@ -95,7 +95,8 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
     flags = flags.filter(({ code }) => !/^(?:active|unknown|on-hold|resolved)$/.test(code))
     add('ended', text.ended(dateWords(end)))
   } else if (isDrug) {
-    const [start, expiry] = [startOf(json), expiryOf(json)]
+    const start = startOf(json)
+    const expiry = expiryOf(json)
     if (instantOf(start) > nowMs) add('starts', text.starts(dateWords(start)))
     if (hasPassed(expiry, nowMs)) add('expired', text.expired(dateWords(expiry)))
   }

@@ -75,7 +75,8 @@ function evidenceOf(summary: Summary, readings: readonly Reading[], nowMs: numbe
 
 /** A document Bundle with new ids, in which every reference resolves. It takes what `summarize` takes. */
 export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
-  const [summary, words] = [summarize(records, options), chartWords.ips]
+  const summary = summarize(records, options)
+  const words = chartWords.ips
   const entries = records
     .filter(isSummarized)
     .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
@@ -84,7 +85,8 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   const readings = entries.map((each) => read(each, links, options))
   const evidence = evidenceOf(summary, readings, options.nowMs)
 
-  const [uuid, date] = [crypto.randomUUID(), new Date(options.nowMs).toISOString()]
+  const uuid = crypto.randomUUID()
+  const date = new Date(options.nowMs).toISOString()
   const entry: Json[] = []
   function add(resource: Json): Json {
     // Ascending, because a summary orders the records of one instant by their ids.

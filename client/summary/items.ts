@@ -60,7 +60,8 @@ const DATES = `effectiveDateTime effectivePeriod.start effectiveInstant onsetDat
   date effectivePeriod.end issued created start onsetPeriod.start dateAsserted whenHandedOver`.split(
   /\s+/,
 )
-const [SYSTOLIC, DIASTOLIC] = ['8480-6', '8462-4']
+const SYSTOLIC = '8480-6'
+const DIASTOLIC = '8462-4'
 
 export const keyOf = (id: Uint8Array): string => id.join()
 export const typeWords = (type: string): string => lookUp(text.types, type) ?? humanize(type)
@@ -150,7 +151,8 @@ function focusFlags(entry: Entry, links: Links<Entry>): Flag[] {
   const own = textAt(subject, 'reference')
   const others = /^(?:Device|Location|RelatedPerson)\//.test(own) ? [subject] : listOf(focus)
   return others.flatMap((each) => {
-    const [url, target] = [textAt(each, 'reference'), links.target(entry, each)]
+    const url = textAt(each, 'reference')
+    const target = links.target(entry, each)
     const isOwn = (url && url === own) || (target && target === links.target(entry, subject))
     if (isOwn && each !== subject) return []
     const words = text.about(textAt(each, 'display') || ownTitle(target ?? {}) || url)
@@ -172,7 +174,9 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const isResult = name === 'Observation'
   const flags = flagsOf(own, isResult && links.isWithdrawn(entry), options)
   if (isResult) flags.push(...focusFlags(entry, links))
-  const [kind, value, ms] = [kindOf(name, json), valueOf(own), instantOf(date)]
+  const kind = kindOf(name, json)
+  const value = valueOf(own)
+  const ms = instantOf(date)
   const lacksStrength = valuesAt(drug, 'ingredient.strength').length > 0 && !/\b\d/.test(title)
   const strength = lacksStrength ? ingredientWords(drug) : ''
   return { kind, type, title, value, date, ms, concept, strength, flags, ...entry }

@@ -50,7 +50,8 @@ export const lookUp = <T>(table: Readonly<Record<string, T>>, key: string): T | 
 export const joined = (parts: readonly string[], separator = ' '): string =>
   parts.filter(Boolean).join(separator)
 
-const [STRICT, LENIENT] = [new TextDecoder('utf-8', { fatal: true }), new TextDecoder()]
+const STRICT = new TextDecoder('utf-8', { fatal: true })
+const LENIENT = new TextDecoder()
 
 /** Undefined unless the bytes are UTF-8. */
 export function utf8Of(bytes: Uint8Array): string | undefined {

@@ -18,7 +18,8 @@ const VAGUE = new RegExp(String.raw`NullFlavor|data-absent|atc\|.{0,6}$|\|(?:${V
 
 const codingsOf = ({ concept }: Reading): Fact['codes'] =>
   valuesAt(concept, 'coding').flatMap((coding) => {
-    const [system, code] = [textAt(coding, 'system'), textAt(coding, 'code')]
+    const system = textAt(coding, 'system')
+    const code = textAt(coding, 'code')
     return code ? [{ system: codeSystemUri(system) ?? system, code }] : []
   })
 
@@ -62,7 +63,8 @@ export function sameThings<T extends Reading>(readings: readonly T[], isResult =
   const rootOf = (each: Reading): Reading => (parents.has(each) ? rootOf(parents.get(each)!) : each)
   const uses = ([...spellings.values()] as [T, ...T[]][]).flatMap(([one, ...same]) => {
     for (const each of same) parents.set(each, one)
-    const [codes, name] = [codeKeys(one), nameOf(one)]
+    const codes = codeKeys(one)
+    const name = nameOf(one)
     const site = one.kind === 'allergies' ? '' : folded(name.slice(one.title.length))
     const keys = codes.map((key) => `${key} ${site}`)
     // Tests of blood and of urine may both be called "Glucose".
@@ -106,8 +108,10 @@ export function recordWords(reading: Reading): string {
 }
 
 export function factOf(lead: Reading, all: readonly Reading[], line = recordWords(lead)): Fact {
-  const [{ kind, date, flags }, records] = [lead, all.map(sourceOf)]
-  const [name, codes] = [nameOf(lead), codingsOf(lead)]
+  const { kind, date, flags } = lead
+  const records = all.map(sourceOf)
+  const name = nameOf(lead)
+  const codes = codingsOf(lead)
   return { text: line, kind, name, codes, date, flags, remarks: [], records }
 }
 

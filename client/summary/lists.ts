@@ -40,7 +40,8 @@ function disputes(other: Reading, lead: Reading, nowMs: number): boolean {
 
 function addDenial(all: Reading[], things: readonly Thing[], summary: Summary): void {
   const lead = all[0]!
-  const [denied, date] = [deniedBy(lead)!, textAt(lead.json, 'recordedDate') || lead.date]
+  const denied = deniedBy(lead)!
+  const date = textAt(lead.json, 'recordedDate') || lead.date
   const against = things.map((each) => each.lead).filter((each) => contradicts(denied, each))
   const isAllergy = lead.kind === 'allergies'
   const name = conceptWords(lead.concept) || (isAllergy ? words.denials[denied]! : lead.title)
@@ -54,7 +55,8 @@ function addDenial(all: Reading[], things: readonly Thing[], summary: Summary): 
 
 /** Returns what is current, and adds the rest to the summary. */
 function reconcile(readings: readonly Reading[], nowMs: number, summary: Summary): Thing[] {
-  const [things, denials]: [Thing[], Reading[][]] = [[], []]
+  const things: Thing[] = []
+  const denials: Reading[][] = []
   for (const all of sameThings(readings)) {
     const by = Object.fromEntries(groupBy(all, (each) => standingOf(each, nowMs)))
     const { current = [], denial = [], note = [], past = [] } = by
@@ -130,7 +132,8 @@ function medicineOf(thing: Thing, summary: Summary): Medicine {
 
 function problemOf(thing: Thing): Fact {
   const onsets = thing.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
-  const [[onset], { json, date }] = [distinct(onsets).sort(), thing.lead]
+  const [onset] = distinct(onsets).sort()
+  const { json, date } = thing.lead
   const when = onset ? words.since(dateWords(onset)) : date && words.dated(dateWords(date))
   const severity = conceptWords(json!['severity'])
   const fact = lineOf(thing, severity, [when])

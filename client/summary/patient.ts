@@ -26,7 +26,9 @@ function isShortFor(short: readonly string[], long: readonly string[]): boolean 
 /** One name in common is enough, and a year agrees with its days. A missing value agrees with all. */
 export const DIFFERS = {
   name(a: unknown, b: unknown): boolean {
-    const [ours, theirs, born] = [namesOf(a), namesOf(b), textAt(a, 'birthDate')]
+    const ours = namesOf(a)
+    const theirs = namesOf(b)
+    const born = textAt(a, 'birthDate')
     const isSameDay = born.length === 10 && born === textAt(b, 'birthDate')
     const agree = (x: string[], y: string[]): boolean =>
       x.toSorted().join() === y.toSorted().join() ||
@@ -34,13 +36,15 @@ export const DIFFERS = {
     return ours.length * theirs.length > 0 && !ours.some((x) => theirs.some((y) => agree(x, y)))
   },
   birthDate(a: unknown, b: unknown): boolean {
-    const [x, y] = [textAt(a, 'birthDate'), textAt(b, 'birthDate')]
+    const x = textAt(a, 'birthDate')
+    const y = textAt(b, 'birthDate')
     return !x.startsWith(y) && !y.startsWith(x)
   },
 }
 
 function ageWords(birthDate: string, atMs: number): string {
-  const [born, at] = [new Date(writtenMs(birthDate)), new Date(atMs)]
+  const born = new Date(writtenMs(birthDate))
+  const at = new Date(atMs)
   if (birthDate.length < 10 || !(born <= at)) return ''
   const monthOf = (day: Date): number => 12 * day.getUTCFullYear() + day.getUTCMonth()
   const months = monthOf(at) - monthOf(born) - Number(at.getUTCDate() < born.getUTCDate())
@@ -55,7 +59,8 @@ export const sexWords = (sex: string): string =>
 /** The fullest details count. A death in any of `all` does too, merged duplicates included. */
 export function patientOf(people: unknown[], nowMs: number, all = people): PatientLine {
   const fullest = (texts: string[]): string => texts.sort((a, b) => b.length - a.length)[0] ?? ''
-  const [name, birthDate] = [fullest(people.map(personName)), fullest(textsAt(people, 'birthDate'))]
+  const name = fullest(people.map(personName))
+  const birthDate = fullest(textsAt(people, 'birthDate'))
   const sex = distinct(textsAt(people, 'gender').filter((each) => each !== 'unknown')).join('/')
   const deathDate =
     fullest(textsAt(all, 'deceasedDateTime')) ||

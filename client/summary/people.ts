@@ -34,7 +34,8 @@ export function peopleIn(resources: readonly ChartResource[]): Person[] {
 
 /** A note may leave out a middle name, or the birth date. What either side lacks is not compared. */
 export function differsFrom(person: Person, note: Pick<Person, 'name' | 'birthDate'>): boolean {
-  const [a, b] = [person.birthDate, note.birthDate]
+  const a = person.birthDate
+  const b = note.birthDate
   if (!a.startsWith(b) && !b.startsWith(a)) return true
   const words = foldedWords(note.name)
   const fits = (name: string): boolean => words.every((word) => foldedWords(name).includes(word))

@@ -50,7 +50,8 @@ export function numberIn(quantity: unknown): number {
 
 /** The quantity's number in another unit, or NaN. */
 export function numberAs(quantity: unknown, unit: string, convert: Convert | undefined): number {
-  const [value, own] = [numberIn(quantity), unitKey(quantity)]
+  const value = numberIn(quantity)
+  const own = unitKey(quantity)
   return own === unit || Number.isNaN(value) ? value : (convert?.(value, own, unit) ?? NaN)
 }
 
@@ -79,12 +80,14 @@ export function usualRanges(part: Json): Json[] {
 export function positionOf(part: Json, convert?: Convert): 'above' | 'below' | undefined {
   if (part['referenceRange'] === undefined) return undefined
   const quantity = quantityOf(part)
-  const [value, unit] = [numberIn(quantity), unitKey(quantity)]
+  const value = numberIn(quantity)
+  const unit = unitKey(quantity)
   const sign = textAt(quantity, 'comparator')
   const limit = (end: unknown): number =>
     unit && textAt(end, 'code', 'unit') ? numberAs(end, unit, convert) : numberIn(end)
   const sides = usualRanges(part).map((range) => {
-    const [low, high] = [limit(range['low']), limit(range['high'])]
+    const low = limit(range['low'])
+    const high = limit(range['high'])
     if (sign[0] !== '<' && (value > high || (value === high && sign === '>'))) return 'above'
     return sign[0] !== '>' && (value < low || (value === low && sign === '<')) ? 'below' : undefined
   })

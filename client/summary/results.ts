@@ -39,7 +39,8 @@ const isRival = (one: Reading, lead: Reading): boolean =>
 
 function trendOf(now: Measure | null, before: Measure | null = null): Result['trend'] {
   if (now === null || before === null) return null
-  const [a, b] = [now.comparator[0], before.comparator[0]]
+  const a = now.comparator[0]
+  const b = before.comparator[0]
   if (numberWords(now.value) === numberWords(before.value)) return a || b ? null : 'unchanged'
   if (now.value > before.value) return a === '<' || b === '>' ? null : 'rising'
   return a === '>' || b === '<' ? null : 'falling'
@@ -53,15 +54,18 @@ function commentOf({ json }: Reading): string {
 
 function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert): Result[] {
   const valid = all.filter(holds).sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
-  const [lead, top] = [valid[0], all[0]!]
+  const lead = valid[0]
+  const top = all[0]!
   const isTopLost = lead === undefined || top.ms > lead.ms
   if (isTopLost && top.value)
     summary[hasFlag(top, ...VOID) ? 'past' : 'notes'].push(factOf(top, [top]))
   if (lead === undefined) return []
   const own = quantityOf(lead.json!)
   const measure = ({ json }: Reading): Measure | null => {
-    const [quantity, unit] = [quantityOf(json!), unitKey(own)]
-    const [value, comparator] = [numberAs(quantity, unit, convert), textAt(quantity, 'comparator')]
+    const quantity = quantityOf(json!)
+    const unit = unitKey(own)
+    const value = numberAs(quantity, unit, convert)
+    const comparator = textAt(quantity, 'comparator')
     return Number.isFinite(value) ? { value, comparator, unit } : null
   }
   const shown = (each: Reading): string =>
@@ -72,7 +76,8 @@ function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert):
   if (rivals.length > 0) summary.conflicts.push(conflictOf('value', lead, rivals))
   const older = valid.filter((each, at) => !mayBeLatest(each, lead) && each.ms < valid[at - 1]!.ms)
   const earlier = older.slice(0, EARLIER_MAX).map((one) => ({ ...sourceOf(one), text: shown(one) }))
-  const [quantity, { value }] = [measure(lead), lead]
+  const quantity = measure(lead)
+  const { value } = lead
   const trend = others.length > 0 ? null : trendOf(quantity, older[0] && measure(older[0]))
   const ranges = usualRanges(lead.json!).map((each) =>
     joined([conceptWords(each['appliesTo']), rangeWords(each) || textAt(each, 'text')]),

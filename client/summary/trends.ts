@@ -49,7 +49,8 @@ function readingsOf(item: Item): Reading[] {
     : listOf(json['component']).map(objectOf)
   return parts.flatMap((part) => {
     const quantity = quantityOf(part)
-    const [value, comparator] = [numberIn(quantity), textAt(quantity, 'comparator')]
+    const value = numberIn(quantity)
+    const comparator = textAt(quantity, 'comparator')
     // No axis could be drawn for an extreme number.
     if (!Number.isFinite(value) || !/^(?:[<>]=?)?$/.test(comparator)) return []
     if (value !== 0 && Math.abs(Math.log10(Math.abs(value))) > 15) return []
@@ -96,7 +97,8 @@ function trendOf(key: string, readings: readonly Reading[], all: readonly Item[]
   }))
   const range = lines.length === 1 ? rangeOf(readings) : undefined
   const name = lines.length === 1 ? series[0]!.name : item.title
-  const [latest, isPartial] = [all[0]!, items.length < all.length]
+  const latest = all[0]!
+  const isPartial = items.length < all.length
   return [{ key, name, unit: unitWords(quantity), items, latest, series, isPartial, range }]
 }
 

@@ -94,7 +94,8 @@ export function conceptOrCode(value: unknown): string {
 /** A code with the name of its system, without which it cannot be looked up. */
 export function codeWords(concept: unknown): string {
   const all = valuesAt(concept, 'coding').map((coding) => {
-    const [written, code] = [textAt(coding, 'system'), textAt(coding, 'code')]
+    const written = textAt(coding, 'system')
+    const code = textAt(coding, 'code')
     const uri = codeSystemUri(written) ?? written
     return { uri, code, name: codeName(uri, code) }
   })
@@ -155,7 +156,8 @@ function addressWords(address: Json): string {
 }
 
 function ratioWords({ numerator, denominator }: Json): string {
-  const [a, b] = [quantityWords(numerator), quantityWords(denominator)]
+  const a = quantityWords(numerator)
+  const b = quantityWords(denominator)
   return a && b ? (unitWords(denominator) ? text.per(a, b) : `${a}:${b}`) : ''
 }
 

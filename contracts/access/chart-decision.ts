@@ -142,12 +142,18 @@ function firstPage(
   const isIndexed = protocol >= VOLUMES_PROTOCOL
   const placeOf = isIndexed ? placeFinder(reader) : loggedPlace
   const places: Placed[] = []
-  const [names, grounds] = [new Set<string>(), new Set<Ground>()]
-  let [position, name, bytes, hasMoved, more] = [-1, '', 0, false, false]
+  const names = new Set<string>()
+  const grounds = new Set<Ground>()
+  let position = -1
+  let name = ''
+  let bytes = 0
+  let hasMoved = false
+  let more = false
   for (const entry of entries) {
     more = true
     if (places.length === PAGE_LIMITS.entriesMax || (places.length > 0 && isCut())) break
-    const [ground, place] = [authority.groundFor(entry)!, placeOf(entry)]
+    const ground = authority.groundFor(entry)!
+    const place = placeOf(entry)
     if (entry.position !== position) {
       position = entry.position
       name = bytesToText(place.pack)

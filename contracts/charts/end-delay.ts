@@ -31,7 +31,8 @@ export const endRecoveryDelay = call({
     return isEnough && agreed.includes(member) ? pass(recovery) : refuse('RECOVERY_NOT_APPROVED')
   },
   apply(context, { proposal }, recovery) {
-    const [{ member }, from] = [context.caller, context.block.timeMs]
+    const { member } = context.caller
+    const from = context.block.timeMs
     context.put(recoveries, [member], { ...recovery, from, until: from + RECOVERY_TIMES.openMs })
     const event = { member, number: recovery.number, proposal }
     context.emit('recoveryDelayEnded', chartsEvents.recoveryDelayEnded, event)

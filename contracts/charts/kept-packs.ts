@@ -57,7 +57,8 @@ export class KeptSlots {
 
   /** The slots whose shares nodes must hold, of a logged or a compacted pack of this chart. */
   of(pack: Uint8Array): number[] {
-    const [row, moved] = [this.#reader.get(packs, pack), this.#reader.get(origins, pack)]
+    const row = this.#reader.get(packs, pack)
+    const moved = this.#reader.get(origins, pack)
     if (isRetired(this.#reader, pack) || row === undefined) return []
     if (moved === undefined) return this.logged(row.position)
     const { positions, from, to } = moved

@@ -55,7 +55,8 @@ function markedAmong(
  */
 function openFormatOne(context: ApplyContext, marked: readonly Marked[]): void {
   for (const group of groupBy(marked, ({ erasure }) => erasure && bytesToText(erasure)).values()) {
-    const [id, named] = [group[0]!.erasure, group.map(({ record }) => record)]
+    const id = group[0]!.erasure
+    const named = group.map(({ record }) => record)
     if (id === undefined) {
       for (const record of named)
         context.put(marks, [record], { ...context.get(marks, record)!, state: 'live' })

@@ -24,7 +24,8 @@ export const isSame = (a: Uint8Array | null, b: Uint8Array | null): boolean =>
 /** Ids gather in the balance's row, so that a payment adds one row to the state and not three. */
 function list(context: ApplyContext, account: Uint8Array, id: Uint8Array, change: bigint): void {
   const row = rowOf(context, account)
-  const [balance, recent] = [row.balance + change, [...row.recent, id]]
+  const balance = row.balance + change
+  const recent = [...row.recent, id]
   if (recent.length < COIN_LIMITS.pageSize)
     return context.put(balances, [account], { balance, pages: row.pages, recent })
   context.put(pages, [account, row.pages], recent)

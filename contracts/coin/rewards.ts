@@ -61,7 +61,8 @@ export const settleReward = call({
     const { from } = context.get(escrows, rewardEscrowId(request))!
     refund(context, rewardEscrowId(request))
     for (const [i, site] of contributors.entries()) {
-      const [to, sum] = [accountOfMember(context, site), each * counts[i]!]
+      const to = accountOfMember(context, site)
+      const sum = each * counts[i]!
       if (to !== undefined && sum > 0n && site !== reward.sponsor)
         transfer(context, from, to, sum, 'reward', request)
     }

@@ -51,7 +51,8 @@ export const voteToOpen = call({
       : refuse('OPENER_INVALID'),
   apply(context, { account, reason }, { row }) {
     const { needed } = row
-    const [{ member }, { timeMs }] = [context.caller, context.block]
+    const { member } = context.caller
+    const { timeMs } = context.block
     if (row.votes.length === 0) {
       const number = (context.get(openingCount) ?? 0) + 1
       context.put(openingCount, [], number)

@@ -77,7 +77,8 @@ const recall = partnerCall({
   },
   apply(context, { lot, reason }, row) {
     if (row.recall !== null) return
-    const [by, { timeMs }] = [context.caller.member, context.block]
+    const by = context.caller.member
+    const { timeMs } = context.block
     const number = (context.get(recallCount) ?? 0) + 1
     context.put(lots, [lot], { ...row, recall: { by, reason, timeMs } })
     context.put(recallCount, [], number)

@@ -105,7 +105,8 @@ class StepRun {
     this.#partners.delete(by)
     demand(this.#partners.size <= DRUG_LIMITS.holdersMax, 'DRUG_TOO_LARGE')
     const step = action.kind === 'label' ? 'commission' : action.kind
-    const [partners, done] = [[...this.#partners], offset + itemCount(action)]
+    const partners = [...this.#partners]
+    const done = offset + itemCount(action)
     const row: EventRow = { step, by, partners, timeMs, done, isComplete: isLast }
     if (this.#isLater) this.#draft.put(laterEvents, [event, by], row)
     else this.#draft.put(events, [event], row)

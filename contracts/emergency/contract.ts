@@ -35,7 +35,8 @@ const declare = call({
     return pass(context.get(unreviewed, context.caller.account) ?? [])
   },
   apply(context, { subject }, waiting) {
-    const [emergency, clinician] = [context.transactionId, context.caller.account]
+    const emergency = context.transactionId
+    const clinician = context.caller.account
     const sinceMs = context.block.timeMs
     const until = sinceMs + EMERGENCY_LIMITS.accessMs
     const reviewDueMs = sinceMs + EMERGENCY_LIMITS.reviewMs

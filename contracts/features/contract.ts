@@ -27,7 +27,9 @@ const voteOnSwitch = call({
   },
   apply(context, { change }, id) {
     const { revision, on } = change
-    const [feature, { member }, { timeMs }] = [change.settings.kind, context.caller, context.block]
+    const feature = change.settings.kind
+    const { member } = context.caller
+    const { timeMs } = context.block
     const untilMs = timeMs + FEATURE_VOTE_MS
     context.put(votes, [feature, member], { change: id, revision, untilMs })
     const active = readRoster(context).members

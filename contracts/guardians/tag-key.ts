@@ -15,7 +15,8 @@ export function tagKeyGiver(
   { subject, recipient, sealKey }: TagKeyRequest,
   timeMs: bigint,
 ): number | undefined {
-  const [patient, asker] = [reader.get(accounts, subject), reader.get(accounts, recipient)]
+  const patient = reader.get(accounts, subject)
+  const asker = reader.get(accounts, recipient)
   if (patient?.kind !== 'patient' || asker === undefined || asker.suspended) return undefined
   if (!asker.sealKeys.some(({ key }) => equalBytes(key, sealKey))) return undefined
   const isEntitled = equalBytes(subject, recipient) || oversees(reader, subject, recipient, timeMs)

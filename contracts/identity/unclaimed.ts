@@ -13,7 +13,8 @@ export const enrollUnclaimed = call({
   check: ({ caller }) =>
     caller.kind === 'institution' ? pass(caller.member) : refuse('CALLER_NOT_INSTITUTION'),
   apply(context, { sealKey }, member) {
-    const [account, createdHeight] = [context.transactionId, context.block.height]
+    const account = context.transactionId
+    const createdHeight = context.block.height
     const sealKeys = [{ key: sealKey, from: createdHeight + 1n }]
     const row = { kind: 'patient', member, suspended: false, createdHeight } as const
     context.put(accounts, [account], { ...row, signKeys: [], sealKeys })

@@ -87,7 +87,8 @@ export const vote = call({
       active.filter((each) =>
         each === member ? ballot.vote === side : proposal[side].includes(each),
       )
-    const [yes, no] = [tally('yes'), tally('no')]
+    const yes = tally('yes')
+    const no = tally('no')
     const needed = certificateQuorum(active.length)
     const state =
       yes.length >= needed ? 'passed' : active.length - no.length < needed ? 'rejected' : 'open'

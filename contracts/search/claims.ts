@@ -22,7 +22,8 @@ export const claim = call({
     return isPending ? refuse('CLAIM_PENDING') : pass(subject)
   },
   apply(context, _, subject) {
-    const [id, claimant] = [context.transactionId, context.caller.member]
+    const id = context.transactionId
+    const claimant = context.caller.member
     context.put(claims, [id], { subject, claimant, timeMs: context.block.timeMs, answer: null })
     context.put(newestClaims, [subject, claimant], id)
     context.emit('claimed', searchEvents.claimed, { claim: id, subject, claimant })

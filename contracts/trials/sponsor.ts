@@ -37,7 +37,8 @@ export const register = call({
     return isWindow && areMembers(context, sites) ? pass(trial) : refuse('TRIAL_TERMS_INVALID')
   },
   apply(context, { protocol, primary, secondary, sites, windowDays }, trial) {
-    const [sponsor, timeMs] = [context.caller.member, context.block.timeMs]
+    const sponsor = context.caller.member
+    const timeMs = context.block.timeMs
     const counts = { version: 1, participants: 0, withdrawn: 0, entries: 0, results: 0 }
     context.put(tables.trials, [trial], { sponsor, sites, windowDays, lockedMs: null, ...counts })
     const first = { protocol, primary, secondary, participants: 0, timeMs }

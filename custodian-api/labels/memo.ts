@@ -10,7 +10,8 @@ import type { Random } from '../../primitives/ports.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import { fromJson, toJson, type Item, type ItemJson } from './items.ts'
 
-const [OPENING, CLOSING] = [Buffer.from(',"labelMemo":"'), Buffer.from('"}')]
+const OPENING = Buffer.from(',"labelMemo":"')
+const CLOSING = Buffer.from('"}')
 const KEY_DOMAIN = Buffer.from('stele/label-memo/v1\0')
 const SALT_BYTES = 12
 /** The length is rounded up to this, because a reader of descriptors sees it. */

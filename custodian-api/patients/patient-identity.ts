@@ -79,7 +79,8 @@ const NO_NOTES: IndexNotes = {
 export const notesOf = ({ notes }: Pick<PatientIdentity, 'notes'>): IndexNotes => notes ?? NO_NOTES
 
 export function withNotes(identity: PatientIdentity, added: Partial<IndexNotes>): PatientIdentity {
-  const [a, b] = [notesOf(identity), { ...NO_NOTES, ...added }]
+  const a = notesOf(identity)
+  const b = { ...NO_NOTES, ...added }
   const notes = {
     shared: distinct([...a.shared, ...b.shared], identifierKey),
     secondary: distinct([...a.secondary, ...b.secondary], identifierKey),
@@ -338,7 +339,8 @@ export function fold(name: string): string {
 /** Whether `name` has every word of `wanted`, in any order, letter case or accents. */
 export function hasName(name: string, wanted: string): boolean {
   const wordsOf = (each: string): string[] => fold(each).match(/[\p{L}\p{N}]+/gu) ?? []
-  const [words, asked] = [wordsOf(name), wordsOf(wanted)]
+  const words = wordsOf(name)
+  const asked = wordsOf(wanted)
   return asked.length > 0 && asked.every((word) => words.includes(word))
 }
 

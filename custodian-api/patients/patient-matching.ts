@@ -69,7 +69,8 @@ function birthOrdersOf(name: string): RegExp[] {
 
 /** Newborn twins have one birth date, and stand-ins that differ only in the birth order. */
 export function isOtherTwin(known: PatientIdentity, claim: PatientIdentity): boolean {
-  const [had, sent] = [known.names.flatMap(birthOrdersOf), birthOrdersOf(claim.names[0] ?? '')]
+  const had = known.names.flatMap(birthOrdersOf)
+  const sent = birthOrdersOf(claim.names[0] ?? '')
   return had.length > 0 && sent.some((order) => !had.includes(order))
 }
 

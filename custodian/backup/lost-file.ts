@@ -60,7 +60,8 @@ export async function restoreLostFile(parts: LostFileParts, subject: Uint8Array)
   })
   if (log === undefined) return true
   // The chart grows in place.
-  const [{ chart }, copies] = [log, copiesOf(log.chart)]
+  const { chart } = log
+  const copies = copiesOf(log.chart)
   const nameOf = (entry: ChartEntry): string => toHex(recordIdOf(chart, entry))
   const opened = await openCopies({ client, signal, packs: keys.packs }, copies, nameOf)
   const replaced = new Set([...opened.values()].flatMap(({ replaces }) => replaces.map(toHex)))
@@ -89,7 +90,8 @@ async function openCopies(
   copies: readonly ChartEntry[],
   nameOf: (entry: ChartEntry) => string,
 ): Promise<Map<string, BackupCopy>> {
-  const [{ client, signal }, opened] = [parts, new Map<string, BackupCopy>()]
+  const { client, signal } = parts
+  const opened = new Map<string, BackupCopy>()
   for await (const { entry, open } of findEntries(parts, copies)) {
     try {
       const copy = decodeCopy(await entryContent(client, open(), COPY_BYTES_MAX, { signal }))

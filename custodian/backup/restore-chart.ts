@@ -168,7 +168,8 @@ function* batchesOf(packs: readonly Pack[]): Generator<Pack[]> {
 
 async function applyCopies(keys: CustodianKeys, log: ChartLog, opened: Opened): Promise<void> {
   if (opened.copies.size === 0) return
-  const [{ subject }, { patients }] = [log.chart, keys]
+  const { subject } = log.chart
+  const { patients } = keys
   const copies = copiesToApply(log.chart, opened.copies)
   const files = copies.map(({ file }) => decodePatientFile(file))
   for (const { tagKey } of copies) await keys.putTagKey(subject, tagKey)

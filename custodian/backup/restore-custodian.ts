@@ -106,7 +106,8 @@ export function formatOneOnly(
   return Array.from({ length: count }, (_, i) => reader.get(recordLists, subject, i)).flatMap(
     (record) => {
       if (record === undefined) return []
-      const [mark, version] = [reader.get(marks, record), reader.get(records, record)?.current]
+      const mark = reader.get(marks, record)
+      const version = reader.get(records, record)?.current
       if (version === undefined || mark?.continued === true || (mark?.state ?? 'live') !== 'live')
         return []
       const commitment = reader.get(sections, record, version, 0)?.commitment

@@ -86,7 +86,8 @@ export class DueErasures {
       const end = Math.min(count, this.#next + BATCH)
       const batch = await proveQueued(client, this.#next, end, this.#call)
       const waiting = batch.filter(({ state }) => state === 'waiting')
-      const [left, startMs] = [new Set(waiting), startOf(batch)]
+      const left = new Set(waiting)
+      const startMs = startOf(batch)
       await forEachBounded(waiting, AT_ONCE, async (erasure) => {
         if (await this.#complete(erasure, startMs)) left.delete(erasure)
       })

@@ -14,7 +14,8 @@ export type KeysToDeal = PackKeys | 'needless' | 'missing'
 
 /** The kept slots of a pack, each with the logged pack and slot under which its key is stored. */
 function placesOf(reader: Reader, pack: Uint8Array, slots: readonly number[]) {
-  const [subject, moved] = [reader.get(packs, pack)?.subject, reader.get(origins, pack)]
+  const subject = reader.get(packs, pack)?.subject
+  const moved = reader.get(origins, pack)
   if (subject === undefined) return undefined
   const bySlot = moved && originsBySlot(moved)
   const places = slots.map((slot) => {

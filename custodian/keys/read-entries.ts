@@ -88,7 +88,8 @@ export async function* findEntries(
     const keys = new Map(held.entries.map(({ slot, key }) => [slot, key]))
     return list.flatMap((entry) => {
       const { slot, version } = entry
-      const [key, sealed] = [keys.get(slot), find?.(entry)]
+      const key = keys.get(slot)
+      const sealed = find?.(entry)
       if (key === undefined || sealed === undefined) return []
       const place = { record: sealed.record, version, pack, slot, key }
       return [{ entry, open: () => ({ ...openEntry(pack, sealed, 'body', key), ...place }) }]

@@ -68,7 +68,8 @@ export class AccountLabels {
 
   /** Returns whether the log needs the item. */
   add(item: Item, place: Place): boolean {
-    const [id, isNew] = [idOf(item), this.graph.add(item)]
+    const id = idOf(item)
+    const isNew = this.graph.add(item)
     if (place === 'copied') this.copied.add(id)
     if (place === 'unsaved' && isNew) this.unsaved.set(id, mergeItems(this.unsaved.get(id), item))
     return isNew || place === 'copied'

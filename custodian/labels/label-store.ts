@@ -151,7 +151,8 @@ export class LabelStore {
   replace({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
     return this.#use(subject, async (loaded) => {
       const { graph, recovery } = loaded.state
-      const [known, ids] = [labelsOf([...graph.items()]), new Set(labels.resources.map(idOf))]
+      const known = labelsOf([...graph.items()])
+      const ids = new Set(labels.resources.map(idOf))
       const resources = known.resources.filter((each) => !ids.has(idOf(each)))
       const outdated = new Set(known.resources.flatMap(({ citedAs }) => citedAs))
       for (const { citedAs } of resources) for (const name of citedAs) outdated.delete(name)

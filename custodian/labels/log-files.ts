@@ -55,7 +55,8 @@ export class LogFiles {
   /** Returns where the last whole frame ends. Throws `KEY_STORE_DAMAGED`. */
   read(account: Uint8Array, onFrame: (text: string) => void): Promise<number> {
     return withFile(this.#pathOf(account), 'r', async (file) => {
-      let [end, rest] = [0, Buffer.alloc(0)]
+      let end = 0
+      let rest = Buffer.alloc(0)
       for await (const chunk of file.createReadStream({
         highWaterMark: CHUNK_BYTES,
         autoClose: false,
@@ -98,7 +99,9 @@ export class LogFiles {
 
   /** A crash leaves the old log or the new one. The old one is destroyed. */
   async replace(account: Uint8Array, frames: Iterable<string>): Promise<void> {
-    const [path, fresh, old] = [this.#pathOf(account), this.#newPath(), this.#newPath()]
+    const path = this.#pathOf(account)
+    const fresh = this.#newPath()
+    const old = this.#newPath()
     try {
       await this.#write(fresh, account, 0, frames, true)
       if (this.stamp(account) !== undefined) await link(path, old)

@@ -78,7 +78,8 @@ export class IndexedFiles<Note = null> {
   async start(): Promise<void> {
     if (this.#opened !== undefined) return
     const store = join(this.#folder.directory, this.#layout.name)
-    const [marker, aside] = [join(store, 'temporary', 'indexed'), join(store, 'indexed')]
+    const marker = join(store, 'temporary', 'indexed')
+    const aside = join(store, 'indexed')
     try {
       if (fileExists(marker)) renameSync(marker, aside)
       await this.#files.start()
@@ -263,7 +264,8 @@ export class IndexedFiles<Note = null> {
   /** Clears the flag if `isDone` says so, unless the value is flagged again meanwhile. */
   unflagIf(id: Uint8Array, isDone: () => Promise<boolean>): Promise<boolean> {
     return this.#locks.run(`flag ${toHex(id)}`, async () => {
-      const [{ db }, row = 0] = [this.#lookup, this.#lookup.rowOf(id)]
+      const { db } = this.#lookup
+      const row = this.#lookup.rowOf(id) ?? 0
       const flag = db.get<{ count: number }>('SELECT count FROM flags WHERE row = ?', row)
       if (!(await isDone())) return false
       if (flag) db.run('DELETE FROM flags WHERE row = ? AND count = ?', row, flag.count)

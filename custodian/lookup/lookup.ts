@@ -81,7 +81,8 @@ export class Lookup<Note> {
 
   /** Replaces or deletes the row of an id. */
   set(id: Uint8Array, described: Description<Note> | undefined): void {
-    const [{ db }, name] = [this, this.#nameOf(id)]
+    const { db } = this
+    const name = this.#nameOf(id)
     db.transaction(() => {
       db.run('DELETE FROM changing WHERE name = ?', name)
       const known = this.rowOf(id)
@@ -180,7 +181,8 @@ export class Lookup<Note> {
 
   #open(key: Uint8Array, sealed: Uint8Array): Buffer {
     try {
-      const [nonce, options] = [sealed.subarray(0, BYTES.nonce), { authTagLength: BYTES.tag }]
+      const nonce = sealed.subarray(0, BYTES.nonce)
+      const options = { authTagLength: BYTES.tag }
       const cipher = createDecipheriv('aes-256-gcm', createSecretKey(key), nonce, options)
       cipher.setAuthTag(sealed.subarray(-BYTES.tag))
       return Buffer.concat([

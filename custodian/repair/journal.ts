@@ -46,7 +46,8 @@ export class RepairJournal {
   }
 
   pace(nowMs: number): RepairPace {
-    const [{ dealt }, recent] = [this, this.#lastMinute(nowMs)]
+    const { dealt } = this
+    const recent = this.#lastMinute(nowMs)
     if (recent.length === 0) return { dealt, packsPerMinute: 0 }
     const spanMs = Math.max(nowMs, recent.at(-1)!.toMs) - recent[0]!.fromMs
     const count = recent.reduce((sum, each) => sum + each.count, 0)

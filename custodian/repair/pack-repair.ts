@@ -237,7 +237,8 @@ export class PackRepair {
         this.#parts.logger.warn({ pack, error }, 'a pack could not be dealt again')
         return 0
       }
-      const [first, second] = [batch.slice(0, batch.length >> 1), batch.slice(batch.length >> 1)]
+      const first = batch.slice(0, batch.length >> 1)
+      const second = batch.slice(batch.length >> 1)
       this.#failures.set(second[0]!.pack, failures)
       return (await this.#attempt(first, holders)) + (await this.#attempt(second, holders))
     }

@@ -8,7 +8,8 @@ import { randomScalar } from '../../privacy/search/group.ts'
 import { decodeScalars, encodeScalars } from '../../privacy/search/key-messages.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
 
-const [KEYS, PROGRESS] = [utf8Bytes('keys'), utf8Bytes('progress')]
+const KEYS = utf8Bytes('keys')
+const PROGRESS = utf8Bytes('progress')
 
 /** Everything in the index's folder can be made again, so a damaged file counts as missing. */
 export function intact(files: EncryptedFiles, id: Uint8Array): Promise<Uint8Array | undefined> {

@@ -86,7 +86,8 @@ export class IndexWriter {
     { directory, member, masterKey, sizes = PART_SIZES }: WriterOptions,
     parts: WriterParts,
   ) {
-    const [{ client, signal }, folder] = [parts, join(directory, 'search')]
+    const { client, signal } = parts
+    const folder = join(directory, 'search')
     this.#parts = parts
     this.#member = member
     this.ledger = new IndexLedger(client, member, signal)
@@ -198,7 +199,8 @@ export class IndexWriter {
     const erased = (this.#erased = new Set())
     const states = await this.ledger.charts(names)
     return this.#set.terms.reading(async () => {
-      const [added, left]: [PatientItems[], string[]] = [[], []]
+      const added: PatientItems[] = []
+      const left: string[] = []
       const done = new Map<string, Missing>()
       let weight = 0
       await forEachBounded(names, CHARTS_READ_AT_ONCE, async (name) => {
@@ -252,7 +254,8 @@ export class IndexWriter {
 
   /** Undefined without a file. The index then keeps what it has. */
   async #identityOf(name: string, isHeld: boolean): Promise<PatientIdentity | undefined> {
-    const [{ patients }, subject] = [this.#parts.keys, fromHex(name)]
+    const { patients } = this.#parts.keys
+    const subject = fromHex(name)
     // An indexed chart without identifiers was looked at before.
     const ifUnknown = isHeld || !this.progress.revisionOf(name)
     const isInDoubt = this.progress.hasGap(name, 'identity')

@@ -266,7 +266,8 @@ export class Indexer {
 
   #nextWork(): (() => Promise<unknown>) | undefined {
     if (performance.now() >= this.#sweepAtMs) return () => this.#sweep()
-    const [isMergeDue, lastTurn] = [this.#writer.isMergeDue, this.#progress.lastTurn(false)]
+    const isMergeDue = this.#writer.isMergeDue
+    const lastTurn = this.#progress.lastTurn(false)
     // They take turns, because a large merge is long.
     if (isMergeDue || lastTurn > 0)
       return async () => {

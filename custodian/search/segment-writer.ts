@@ -84,7 +84,8 @@ export class SegmentWriter {
 
   /** The versions that are in the index, and that the running merge has not left out. */
   async versionsOf(subject: Uint8Array): Promise<Set<string>> {
-    const [{ set }, draft] = [this.#with, this.#intactDraft()]
+    const { set } = this.#with
+    const draft = this.#intactDraft()
     const passed = draft?.after && compareBytes(subject, draft.after) <= 0 ? draft : undefined
     const held = (await set.terms.held(subject, 'versions')).filter(({ file }) => {
       const segment = set.segmentOf(file)
@@ -103,7 +104,8 @@ export class SegmentWriter {
         const message = 'the search index has no room for another segment'
         throw new SteleError({ code: 'CUSTODIAN_INDEX_FULL', message })
       }
-      const [id, { blocks, items }] = [random.bytes(16), await this.#inOrder(patients)]
+      const id = random.bytes(16)
+      const { blocks, items } = await this.#inOrder(patients)
       segment = await ledger.upload(id, await buildSegment(id, items, this.#with))
       await set.terms.add(id, blocks)
     }
@@ -123,7 +125,8 @@ export class SegmentWriter {
 
   /** Undefined unless the ledger has just what the draft expects. */
   #intactDraft(): Draft | undefined {
-    const [{ state }, draft] = [this.#with.set, this.#draft]
+    const { state } = this.#with.set
+    const draft = this.#draft
     if (draft === undefined) return undefined
     const { id, parts } = state.details?.draft ?? { id: toHex(draft.id), parts: 0 }
     const inputs = state.row?.segments.filter((each) => draft.inputs.has(toHex(each)))
@@ -134,7 +137,8 @@ export class SegmentWriter {
 
   /** Erasures come first, and small merges go on during a large one. */
   #nextStep(): (() => Promise<void>) | undefined {
-    const [{ kept, state }, draft] = [this.#with.set, this.#intactDraft()]
+    const { kept, state } = this.#with.set
+    const draft = this.#intactDraft()
     const staged = state.details?.draft
     if (staged && draft === undefined) return () => this.#giveUp(fromHex(staged.id))
     const free = kept.filter(({ id, stale }) => stale || !draft?.inputs.has(toHex(id)))
@@ -157,7 +161,8 @@ export class SegmentWriter {
   }
 
   async #rewrite(chosen: readonly KeptSegment[]): Promise<void> {
-    const [ids, draft] = [chosen.map(({ id }) => id), this.#intactDraft()]
+    const ids = chosen.map(({ id }) => id)
+    const draft = this.#intactDraft()
     const added = await this.replace(ids, await this.#stillCurrent(await this.#read(chosen)))
     // An erasure has met an input of the running merge, which goes on with what is left of it.
     if (draft?.inputs.delete(toHex(ids[0]!)) && added !== undefined) draft.inputs.add(toHex(added))
@@ -193,10 +198,8 @@ export class SegmentWriter {
       if (field !== 'identifier') outputs.set(name, output)
       return output
     }
-    const [id, inputs] = [
-      this.#with.random.bytes(16),
-      new Set(chosen.map((each) => toHex(each.id))),
-    ]
+    const id = this.#with.random.bytes(16)
+    const inputs = new Set(chosen.map((each) => toHex(each.id)))
     return (this.#draft = {
       id,
       asOf: this.#revision,
@@ -331,7 +334,8 @@ export class SegmentWriter {
 function* inParts(patients: PatientItems[], weightMax: number): Generator<PatientItems[]> {
   if (patients.length > 1) yield patients
   if (patients.length !== 1) return
-  let [items, weight]: [IndexedItem[], number] = [[], 0]
+  let items: IndexedItem[] = []
+  let weight: number = 0
   for (const item of patients[0]!.items) {
     weight += weightOf(item)
     if (weight > weightMax && items.length > 0) {

@@ -63,7 +63,8 @@ export class TermCatalog {
     { name, id, stamp }: Pick<FileRow, 'name' | 'id' | 'stamp'>,
     { stale, blocks }: { readonly stale: boolean; readonly blocks: readonly PatientBlock[] },
   ): Promise<FileRow> {
-    const [{ db }, { mac, encrypt }] = [this, this.#cipher]
+    const { db } = this
+    const { mac, encrypt } = this.#cipher
     const weight = blocks.reduce((sum, block) => sum + block.weight, 0)
     const records = blocks.reduce((sum, block) => sum + recordsIn(block), 0)
     db.run('REPLACE INTO files VALUES (?, ?, NULL, ?, ?, ?)', name, id, weight, records, +stale)

@@ -125,7 +125,8 @@ export class TermStore {
           .map(({ file }) => ({ id: file, erasure })),
       )
       for (const same of groupBy(affected, ({ id }) => toHex(id)).values()) {
-        const [{ id }, own] = [same[0]!, same.map(({ erasure }) => erasure)]
+        const { id } = same[0]!
+        const own = same.map(({ erasure }) => erasure)
         const file = await this.#read(id)
         if (file !== undefined) await this.#write(id, without(file, own))
       }
@@ -227,7 +228,8 @@ function affects(erasure: Erasure, held: Pick<PatientBlock, 'versions'>): boolea
 function without(file: TermsFile, erasures: readonly Erasure[]): TermsFile {
   let { stale, blocks } = file
   for (const erasure of erasures) {
-    const [name, keys] = [toHex(erasure.subject), keysOf(erasure)]
+    const name = toHex(erasure.subject)
+    const keys = keysOf(erasure)
     blocks = blocks.flatMap((block) => {
       if (toHex(block.subject) !== name || !affects(erasure, block)) return [block]
       stale = true

@@ -61,18 +61,17 @@ export class Announcer {
   }
 
   async pass(): Promise<void> {
-    const [client, member, record, { signal }] = [
-      this.#client,
-      this.#member,
-      this.#record,
-      this.#stop,
-    ]
+    const client = this.#client
+    const member = this.#member
+    const record = this.#record
+    const { signal } = this.#stop
     const { committed } = await client.call('chain_head', {}, { signal })
     // Nothing can be proven before the first block, and an idle network makes none.
     if (committed.height === 0) return record === null ? undefined : this.#announce(record)
     const state = remoteState(client, 'final', { signal })
     const held = await state.read((reader) => reader.get(addresses, member))
-    const [before, found] = [this.#seen, bytesOf(held?.record)]
+    const before = this.#seen
+    const found = bytesOf(held?.record)
     this.#seen = found
     if (equalBytes(found, bytesOf(record))) return
     if (before !== undefined && !equalBytes(before, found)) {

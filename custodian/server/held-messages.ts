@@ -8,7 +8,8 @@ import { findEntries, unlessDamaged, type ReadParts } from '../keys/read-entries
 
 export const HELD_LIMITS = { perRequest: 256, bytesMax: 64 * 1024 * 1024 } as const
 
-const [record, page] = [fixedBytes(32), { max: HELD_LIMITS.perRequest }]
+const record = fixedBytes(32)
+const page = { max: HELD_LIMITS.perRequest }
 export const heldRequest = struct({ records: array(record, page), isContent: boolean })
 export const heldAnswer = array(
   struct({ record, bytes: bytes({ max: HELD_LIMITS.bytesMax }) }),

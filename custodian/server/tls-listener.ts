@@ -36,7 +36,8 @@ export async function listenForGateways(
   tls.attach(server, FIXED)
   const { host, port } = listen
   await once(server.listen(port, host), 'listening').catch((cause: unknown) => {
-    const [message, reason] = ['the custodian cannot listen', errorCode(cause)]
+    const message = 'the custodian cannot listen'
+    const reason = errorCode(cause)
     throw new SteleError({
       code: 'CUSTODIAN_CANNOT_LISTEN',
       message,

@@ -39,7 +39,8 @@ export async function draftUpdate(
 ): Promise<Drafted | undefined> {
   const bundle: unknown = JSON.parse(Buffer.from(conversion.bundle).toString())
   const sent = valuesAt(bundle, 'entry.resource') as Resource[]
-  const [sentPatient, original] = [sent.find(isPatient)!, nameOf(sent.at(-1)!)]
+  const sentPatient = sent.find(isPatient)!
+  const original = nameOf(sent.at(-1)!)
   // The name that every release gives it, by which an erasure also keeps it out.
   const stableName = (name: string): string => `${nameOf(sentPatient)} ${name}`
   if (view.known.has(original)) return undefined
@@ -91,7 +92,8 @@ export async function draftUpdate(
     .reduce((bits, each) => bits | packLevel(each), packLevel(labeller.judgeLabels(sentPatient)))
 
   const changed = resources.map((resource, at) => {
-    const [name, known] = [nameOf(resource), view.known.get(nameOf(resource))]
+    const name = nameOf(resource)
+    const known = view.known.get(nameOf(resource))
     const { draft: before, record } = known ?? {}
     const chart = charts.get(name)!
     const { draft: last, entry } = originOf(resource, view) ?? {}
@@ -165,9 +167,11 @@ export function plan(
   const bundle = { type: 'collection', security: [] }
   planner.add(
     resources.map((resource, entry) => {
-      const [text, resourceType] = [JSON.stringify(resource), String(resource['resourceType'])]
+      const text = JSON.stringify(resource)
+      const resourceType = String(resource['resourceType'])
       const json = withSubject(JSON.parse(text) as Resource, patient)
-      const [bytes, fullUrl] = [Buffer.from(text), referenceOf(resource)]
+      const bytes = Buffer.from(text)
+      const fullUrl = referenceOf(resource)
       return { resourceType, json, bytes, fullUrl, entry, bundle }
     }),
   )

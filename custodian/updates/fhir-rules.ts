@@ -85,7 +85,8 @@ async function joined(
   nowMs: number,
 ): Promise<Draft | undefined> {
   const { stored, scope } = chart
-  const [place, incoming] = [stored.find(scope, sent), jsonOf(sent)]
+  const place = stored.find(scope, sent)
+  const incoming = jsonOf(sent)
   const [current] = await chart.read(chart.ofType('Patient'))
   if (current === undefined) return sent
   const numbersOf = (patient: Resource): string[] =>

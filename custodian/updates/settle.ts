@@ -51,7 +51,8 @@ async function draftEffects(
   )
   const changed = resources.map((resource, at) => {
     const known = view.known.get(nameOf(resource))!
-    const [{ former: _former, ...own }, record] = [planned[at]!, toHex(known.record!)]
+    const { former: _former, ...own } = planned[at]!
+    const record = toHex(known.record!)
     const draft = {
       ...atLeast(own, known.chart.levelOf(known.entry!)),
       name: `${own.resourceType}/${record}`,

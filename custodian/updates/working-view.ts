@@ -80,7 +80,8 @@ export class WorkingView implements ChartView {
   }
 
   put(known: Known): void {
-    const [name, type] = [nameOf(known.resource), String(known.resource['resourceType'])]
+    const name = nameOf(known.resource)
+    const type = String(known.resource['resourceType'])
     this.known.set(name, known)
     for (const term of [type, ...keysOf(known.resource).map((key) => `${type} ${key}`)]) {
       this.#changed.get(term)?.delete(name)

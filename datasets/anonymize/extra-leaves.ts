@@ -79,7 +79,8 @@ export function halvedRanges(ranges: Hierarchy, rows: RowCounts): Hierarchy {
         bands.flatMap(({ values }) => values),
         rows,
       ) / 2
-    let [cut, before] = [1, sumOf(bands[0]!.values, rows)]
+    let cut = 1
+    let before = sumOf(bands[0]!.values, rows)
     for (; cut < bands.length - 1; cut++) {
       const next = before + sumOf(bands[cut]!.values, rows)
       if (Math.abs(next - half) >= Math.abs(before - half)) break
@@ -102,10 +103,12 @@ const boundOf = (value: string): number => Number(value.replaceAll(/[<=+]/g, '')
 
 /** `40..59`, `80+`, `<=19` or `80+ or missing`. */
 function labelOf(bands: readonly Band[]): string {
-  const [first, last] = [bands[0]!.label, bands.at(-1)!.label]
+  const first = bands[0]!.label
+  const last = bands.at(-1)!.label
   if (bands.length === 1) return first
   if (last === '') return `${labelOf(bands.slice(0, -1))} or missing`
-  const [low, high] = [first.split('..')[0]!, last.split('..').at(-1)!]
+  const low = first.split('..')[0]!
+  const high = last.split('..').at(-1)!
   const open = bands.map(({ label }) => label).filter(isOpenEnd)
   const top = open.find((label) => label.endsWith('+'))
   const bottom = open.findLast((label) => label.startsWith('<='))

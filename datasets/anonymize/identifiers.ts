@@ -75,7 +75,8 @@ function differsByRow({ name, role, type: declared, values, codes }: ReleasedPay
   if (type === 'categorical') return true
   // Whole numbers are identifiers if they are long and of one length, or count the rows.
   const sorted = known.toSorted((a, b) => Number(a) - Number(b))
-  const [first, last] = [sorted[0]!, sorted.at(-1)!]
+  const first = sorted[0]!
+  const last = sorted.at(-1)!
   const isCounter = known.length >= 20 && Number(last) - Number(first) < known.length * 1.1
   return isCounter || (first.length >= 6 && first.length === last.length)
 }

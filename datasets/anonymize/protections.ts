@@ -25,7 +25,8 @@ export function applyProtections(table: Table, plan: Plan): ProtectedTable {
   const { algorithm, policy } = definition
   const { markers } = definition.missing ?? MISSING_DEFAULT
   const usesHierarchies = algorithm.name === 'mondrian' && algorithm.mode === 'hierarchy'
-  const [columns, origins] = [[...table.columns], new Map(plan.origins)]
+  const columns = [...table.columns]
+  const origins = new Map(plan.origins)
   const warnings: Warning[] = []
   const attributes = definition.attributes.map((attribute): AttributeDefinition => {
     const { name, role, type } = attribute

@@ -95,7 +95,9 @@ function homogeneityWarning(
   const textKey = hasModel(policy, name) ? String : spellingKey
   const keyOf = type === 'integer' || type === 'decimal' ? Number : textKey
   const keys = values.map((value) => (meansUnknown(value) ? undefined : keyOf(value)))
-  let [start, rows, classes] = [0, 0, 0]
+  let start = 0
+  let rows = 0
+  let classes = 0
   for (const size of classSizes) {
     const found = new Set(Array.from(codes.subarray(start, (start += size)), (code) => keys[code]))
     found.delete(undefined)

@@ -14,7 +14,8 @@ export function refuseRepeatedPersons(
   people: readonly PersonRow[],
 ): void {
   for (const { name } of attributes.filter(({ person }) => person === true)) {
-    const [at, seen] = [columns.indexOf(name), new Set<string>()]
+    const at = columns.indexOf(name)
+    const seen = new Set<string>()
     const repeated = people.findIndex(
       ({ row }) =>
         !missing.markers.includes(row[at]!) && seen.size === seen.add(personKey(row[at]!)).size,

@@ -146,7 +146,8 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
     return factsIn(entry).map((fact): Fact => ({ ...fact, stay }))
   })
   const denials = entries.flatMap((entry): Denial[] => {
-    const [event, recorded] = [EVENTS.get(entry.json!['resourceType']), denialDay(entry.json!)]
+    const event = EVENTS.get(entry.json!['resourceType'])
+    const recorded = denialDay(entry.json!)
     return event && recorded ? [{ event, terms: termsOf(codesOf(entry)), recorded }] : []
   })
   const { deathDate } = patientOf(people, nowMs)

@@ -86,7 +86,8 @@ export function meets(timeline: Timeline, criterion: StudyCriterion): Answer {
   if (none) return not(some(none.map(isMet)))
   const { certain, possible } = select(timeline, criterion)
   // Days are counted, because one event often has several records.
-  const [fewest, most] = [fewestDays(certain), mostDays(possible)]
+  const fewest = fewestDays(certain)
+  const most = mostDays(possible)
   if (fewest >= atLeast && most <= atMost) return true
   return most < atLeast || fewest > atMost ? false : undefined
 }

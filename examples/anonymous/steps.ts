@@ -112,7 +112,8 @@ export const STEPS: readonly Step<Scene>[] = [
   [
     "the policy refuses a clerk's credential",
     async ({ person, at }, say) => {
-      const [administrator, clerk] = [await person('adler'), await person('weber')]
+      const administrator = await person('adler')
+      const clerk = await person('weber')
       const account = toHex(clerk.signer().id)
       const certify = (value: string) => {
         const certified = { value, untilMs: Date.now() + 30 * DAY_MS }

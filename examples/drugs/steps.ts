@@ -15,7 +15,10 @@ import { textHash } from '../../primitives/calls/drugs.ts'
 import { commandsOn, type NetworkScene } from '../shared/sample-scene.ts'
 import type { Say, Step } from '../shared/run-demo.ts'
 
-const [PHARMACY, CLINIC, WHOLESALER, MAKER] = [1, 2, 3, 4]
+const PHARMACY = 1
+const CLINIC = 2
+const WHOLESALER = 3
+const MAKER = 4
 const GTIN = '09521004000014'
 const SITE = '9521001000000'
 const ORDER = `urn:epcglobal:cbv:bt:${SITE}:PO-1`

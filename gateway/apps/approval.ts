@@ -90,8 +90,10 @@ function hasConsent(
 /** Whether the linked account has the clinician's consents, refusals and role, and no more rights. */
 function standsIn(sources: Sources, approval: Approval): boolean {
   const { reader, timeMs } = sources
-  const [own, linked] = [fromHex(approval.owner.account), fromHex(approval.reader.account)]
-  const [hers, its] = [personRowOf(sources, own), personRowOf(sources, linked)]
+  const own = fromHex(approval.owner.account)
+  const linked = fromHex(approval.reader.account)
+  const hers = personRowOf(sources, own)
+  const its = personRowOf(sources, linked)
   const refusing = new Set([linked, ...its.links.map(({ account }) => account)].map(toHex))
   const { member } = reader.get(accounts, own)!
   const roles = [own, linked].map((id) => certifiedValue(reader, id, 'role', member, timeMs))

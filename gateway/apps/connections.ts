@@ -164,7 +164,8 @@ export class Connections {
     const network = { parameters: genesis.parameters, members: [...members] }
     const state = remoteState(institution.client, 'linearizable', { signal })
     return state.read((reader) => {
-      const [protocol, timeMs] = [protocolAt(reader, NO_END), state.notBefore(Date.now())]
+      const protocol = protocolAt(reader, NO_END)
+      const timeMs = state.notBefore(Date.now())
       return upheldCharts({ ...network, reader, protocol, timeMs }, approval)
     })
   }

@@ -86,7 +86,8 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
     { request, consents = [] }: Static<typeof approval>,
     { account, member }: Signer,
   ): Promise<ApprovedChart[]> {
-    const [signatures, method] = [context.service(Signatures), signedMethod(member, CHART_PROOF)]
+    const signatures = context.service(Signatures)
+    const method = signedMethod(member, CHART_PROOF)
     return Promise.all(
       consents.map(async ({ consent, proof }) => {
         const signed = { request, owner: toHex(account), consent }
@@ -162,10 +163,12 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
 
   api.signed('app_launch', newLaunch, async (params, signer) => {
     requireClinician(signer)
-    const [address, { fhir }] = [clients.get(params.client)?.launchUrl, context.config]
+    const address = clients.get(params.client)?.launchUrl
+    const { fhir } = context.config
     if (address === undefined || fhir === undefined)
       throw notFound('no such application can be launched')
-    const [url, handle] = [new URL(address), randomUUID()]
+    const url = new URL(address)
+    const handle = randomUUID()
     launches.set(handle, { ...params, owner: toHex(signer.account) })
     url.searchParams.set('iss', `${fhir.url}/fhir`)
     url.searchParams.set('launch', handle)

@@ -51,7 +51,8 @@ export class Assertions {
       throw unauthenticated("the assertion's jku is not the registered URL of the client's keys")
     if (claims.exp! > Date.now() / 1000 + ASSERTION_LIFETIME_S + CLOCK_TOLERANCE_S)
       throw unauthenticated('the assertion must expire within five minutes')
-    const [used, key] = [await this.used(), JSON.stringify([client.id, claims.jti])]
+    const used = await this.used()
+    const key = JSON.stringify([client.id, claims.jti])
     await used.exclusive(key, async () => {
       if ((await used.get(key)) !== undefined)
         throw unauthenticated('the assertion has been used before; give each a new jti')

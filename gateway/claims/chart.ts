@@ -28,7 +28,8 @@ export async function chartOf(
   claim: Claim,
   given: string | undefined,
 ): Promise<OpenChart> {
-  const [{ institution }, { patient }] = [context, claim]
+  const { institution } = context
+  const { patient } = claim
   const { door: custodian } = institution
   const name = `${patient.given} ${patient.family}`.trim()
   const identity = toIdentity({ names: [name], birthDates: [patient.birthDate] })

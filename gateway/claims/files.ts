@@ -35,7 +35,8 @@ export interface ClaimCopy {
   readonly response?: string
 }
 
-const [words, cents] = [Type.String({ maxLength: 400 }), Type.Integer({ minimum: 0 })]
+const words = Type.String({ maxLength: 400 })
+const cents = Type.Integer({ minimum: 0 })
 const amounts = { charge: cents, allowed: cents, paid: cents, patientShare: cents }
 const lineSchema = Type.Object({
   ...amounts,
@@ -71,11 +72,9 @@ export function decisionOf(row: Proven, { decisions, claim }: ClaimCopy): Decisi
 
 export function billOf(row: Proven, copy: ClaimCopy | undefined): Bill {
   const { id, provider, payer, state, dispute } = row
-  const [submittedMs, total, payable] = [
-    Number(row.submittedMs),
-    Number(row.total),
-    Number(row.payable),
-  ]
+  const submittedMs = Number(row.submittedMs)
+  const total = Number(row.total)
+  const payable = Number(row.payable)
   const bill = { id, provider, payer, state, dispute, submittedMs, total, payable }
   if (copy === undefined) return bill
   const decided = decisionOf(row, copy)?.adjudication.lines

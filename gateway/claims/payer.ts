@@ -58,7 +58,8 @@ export async function adjudicateClaim(context: GatewayContext, row: Proven): Pro
     if ((await findClaim(context, row.id)).decision !== null) return
     const paidLines = await paidLinesOf(context, row.id, claim)
     const adjudication = parsing(() => adjudicate(claim, plan, { ...facts, paidLines }))
-    const [salt, time] = [randomBytes(32).toString('hex'), new Date().toISOString()]
+    const salt = randomBytes(32).toString('hex')
+    const time = new Date().toISOString()
     const decision = JSON.stringify({
       salt,
       time,

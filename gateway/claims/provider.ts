@@ -119,7 +119,8 @@ async function submit(
     if (copy === undefined) await copies.put(id, (copy = copyOf(id, cited.claim, chart.account)))
     if (!(await storeIn(context, chart.account, copy.document)))
       throw refusal('CLAIM_NOT_STORED', "the patient's choices keep this claim out of the chart")
-    const [document, total] = [documentHash(copy.document), BigInt(claim.total)]
+    const document = documentHash(copy.document)
+    const total = BigInt(claim.total)
     await send(context, 'submit', { seed, payer, document, fingerprint, total })
     return { claim: billOf(await findClaim(context, id), copy), isNew: true }
   })

@@ -24,7 +24,8 @@ export const COMPARED = 'mark-compared'
 /** Only requests fill these, so a row shows that a release without marks has worked here. */
 const WORKED_IN = ['callers', 'invitations', 'wallet-copies', 'aliases']
 
-const [LOOK_MS, COMPARE_MS] = [2_000, 60_000]
+const LOOK_MS = 2_000
+const COMPARE_MS = 60_000
 const LOST =
   "the gateway's data is missing; mount it, or stop the gateway and run `stele backup restore-gateway`"
 const WAITING = "the custodian has yet to confirm the gateway's data; try again"
@@ -139,7 +140,8 @@ export class GatewayMark {
 
   #compare(): Promise<void> {
     const context = this.#context
-    const [clients, { door }] = [context.service(Clients), context.institution]
+    const clients = context.service(Clients)
+    const { door } = context.institution
     const gateway = context.secret('mark')
     return context.locks.run('mark', async () => {
       this.#comparedAtMs = -Infinity

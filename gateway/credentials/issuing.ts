@@ -68,7 +68,8 @@ export async function issue(
 
   // A second secret for the same day would give a second pseudonym, and so a second budget.
   const holders = await context.store<Holder>('credential-holders', NO_PATIENTS)
-  const [id, commitment] = [toHex(account), toHex(secret.commitment)]
+  const id = toHex(account)
+  const commitment = toHex(secret.commitment)
   await holders.exclusive(id, async () => {
     const before = await holders.get(id)
     if (before !== undefined && before.commitment !== commitment && before.lastDay >= today)

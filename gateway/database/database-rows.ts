@@ -62,7 +62,8 @@ export class DatabaseRows implements Rows {
 
   /** Adds or replaces rows, in batches. It ignores the lease, so no gateway may be using them. */
   async write(rows: AsyncIterable<Row> | Iterable<Row>): Promise<void> {
-    let [batch, size] = [[] as Row[], 0]
+    let batch = [] as Row[]
+    let size = 0
     const flush = async (): Promise<void> => {
       const places = batch.map((_, at) => `($${2 * at + 1}, $${2 * at + 2})`).join()
       const values = batch.flatMap(({ path, bytes }) => [path, bytes])

@@ -58,11 +58,14 @@ function isRefused({ host, port }: Holder): Promise<boolean> {
 
 /** Returns once the lease is free, has run out, or belongs to a process that is gone. */
 async function follow(client: pg.Client): Promise<LeaseRow | undefined> {
-  let [last, renewedMs, healthyMs] = [undefined as LeaseRow | undefined, 0, 0]
+  let last = undefined as LeaseRow | undefined
+  let renewedMs = 0
+  let healthyMs = 0
   for (; !main.isStopping; await sleep(PAUSE_MS)) {
     requireCommits()
     const row = (await client.query<LeaseRow>(READ)).rows[0]!
-    const [nowMs, isNew] = [performance.now(), row.term !== last?.term]
+    const nowMs = performance.now()
+    const isNew = row.term !== last?.term
     if (isNew || row.beat !== last?.beat) renewedMs = nowMs
     if (isNew || row.healthy || !main.isHealthy) healthyMs = nowMs
     last = row

@@ -64,7 +64,8 @@ async function copy(folder: string, key: string, database: DatabaseRows, onProgr
     throw misplaced("the database already holds a gateway's data; move into an empty one")
   let copied = 0
   for (let pass = 0; pass < 2; pass++) {
-    const [stored, before] = [new Map<string, string>(), copied]
+    const stored = new Map<string, string>()
+    const before = copied
     for await (const { path, bytes } of database.list(new Set([MOVING_KEY])))
       stored.set(path, digestOf(bytes))
     async function* differing(): AsyncGenerator<Row> {

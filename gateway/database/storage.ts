@@ -57,7 +57,8 @@ export function databaseStorage(pool: Pool, term?: Term): Storage {
 
   async function open(name: string, key: Uint8Array): Promise<Table> {
     const { mac, encrypt, decrypt } = fileCipher(key, valueBytesMax)
-    const [check, found] = [mac('check', new Uint8Array(0)), await read(`${name}/check`)]
+    const check = mac('check', new Uint8Array(0))
+    const found = await read(`${name}/check`)
     if (found === undefined) await write(`${name}/check`, check)
     else if (!equalBytes(found, check)) {
       const message = "a store in the database was made under another gateway's key"

@@ -45,7 +45,8 @@ export async function capture(
     const fresh = new Set(batches.flatMap(({ events }) => events))
     if (account !== undefined) await context.service(Patients).add(account, packsIn(used))
     const deadline = performance.now() + SENDING_MS_MAX
-    let [recorded, sent] = [0, 0]
+    let recorded = 0
+    let sent = 0
     for (const { steps, events } of batches) {
       if (performance.now() > deadline) break
       for (const [at, event] of events.entries()) {

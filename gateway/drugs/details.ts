@@ -32,7 +32,8 @@ export async function keepEvent(context: GatewayContext, event: TraceEvent): Pro
 
 /** Returns the hash for the ledger. */
 export async function keepText(context: GatewayContext, text: string): Promise<Uint8Array> {
-  const [store, hash] = [await textStore(context), textHash(text)]
+  const store = await textStore(context)
+  const hash = textHash(text)
   if ((await store.get(toHex(hash))) === undefined) await store.put(toHex(hash), text)
   return hash
 }

@@ -35,7 +35,8 @@ async function find(context: GatewayContext, id: Uint8Array): Promise<DrugOrder 
     (reader) => [reader.get(orders, id), reader.get(escrows, id)] as const,
   )
   if (!row || !escrow || ![row.buyer, row.seller].includes(member)) return undefined
-  const [amount, untilMs] = [Number(escrow.amount), Number(escrow.untilMs)]
+  const amount = Number(escrow.amount)
+  const untilMs = Number(escrow.untilMs)
   return { state: STATES[escrow.state], ...row, gtin: gtinText(row.gtin), amount, untilMs }
 }
 
@@ -43,7 +44,8 @@ export async function placeOrder(context: GatewayContext, terms: Terms): Promise
   const { quantity, amount, days } = terms
   if (!/^[a-z][\w+.-]*:\S+$/i.test(terms.number))
     throw badRequest('EPCIS needs a URI as the order number, such as urn:epcglobal:cbv:bt:GLN:17')
-  const [gtin, number] = [parseKey('gtin', terms.gtin), numberHash(terms.number)]
+  const gtin = parseKey('gtin', terms.gtin)
+  const number = numberHash(terms.number)
   const seller = await memberOf(context, terms.seller)
   const id = orderId(context.institution.member, number)
   const before = await find(context, id)

@@ -101,7 +101,8 @@ export async function plan(
 }
 
 function add(batches: Batch[], event: UsedEvent, step: DrugStep, rows: number): void {
-  const [last, count] = [batches.at(-1), itemCount(step.action)]
+  const last = batches.at(-1)
+  const count = itemCount(step.action)
   const fits =
     last !== undefined &&
     last.steps.length < DRUG_LIMITS.stepsMax &&
@@ -179,7 +180,8 @@ function actionOf(event: UsedEvent, offset: number, ids: Uint8Array[]): DrugActi
   const order = number === undefined ? null : textHash(number)
   switch (event.step) {
     case 'commission': {
-      const [site, part] = [BigInt(event.site ?? 0), event.items.slice(offset, offset + ids.length)]
+      const site = BigInt(event.site ?? 0)
+      const part = event.items.slice(offset, offset + ids.length)
       const first = part[0]!
       if ('sscc' in first) return { kind: 'label', value: { sscc: BigInt(first.sscc), site } }
       const end = part.findIndex((item: Item) => !('gtin' in item) || item.gtin !== first.gtin)

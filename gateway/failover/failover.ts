@@ -33,7 +33,8 @@ export async function startFailover(
   undo: AsyncDisposableStack,
 ) {
   const { config, logger } = local
-  const [psk, database] = [local.secret('relay'), settingsOf(config)]
+  const psk = local.secret('relay')
+  const database = settingsOf(config)
   let own: { term: Term; handlers: Promise<Handlers> } | undefined
   const server = createRelayServer(psk, async (id, service) => {
     const { term, handlers } = own ?? {}

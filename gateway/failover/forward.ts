@@ -55,7 +55,8 @@ export function forwardHttp(
 export const forwardFrames = (relay: Relay): typeof receive =>
   async function* (_context, _grant, frame) {
     const path = frame.isTooLarge ? '/too-large' : '/'
-    const [reader, body] = [new FrameReader(FRAME_BYTES_MAX), Readable.from([frame.bytes])]
+    const reader = new FrameReader(FRAME_BYTES_MAX)
+    const body = Readable.from([frame.bytes])
     let isAnswered = false
     try {
       for await (const chunk of await relay.send('mllp', { method: 'POST', path, body })) {

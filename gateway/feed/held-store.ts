@@ -87,7 +87,8 @@ export class HeldStore {
       // Under protocol 2 a chart can fill up, and decisions and the directory need the rest.
       const isLarge = prefix === 'held' && chart.log.head.bytes > CHART_LIMITS.bytesMax / 2
       if (isLarge && (await hasChartLimit(this.#institution.client))) throw queueFull()
-      const [version, descriptor] = [latestVersion(found) + 1, utf8Bytes(JSON.stringify(about))]
+      const version = latestVersion(found) + 1
+      const descriptor = utf8Bytes(JSON.stringify(about))
       const entries = [{ ...LABELS, tags: [], record, version, descriptor, content }]
       await appendEntries(this.#institution, chart, { kinds: [], entries, onStored() {} })
       return true

@@ -31,8 +31,10 @@ export async function ingest(
       return sendFhir(reply, 200, await storeDocument(context, caller, body, json))
     throw badRequest('the body is neither an HL7 v2 message nor a C-CDA or FHIR document')
   }
-  const [versions, warnings] = [new Map<string, number>(), new WarningList()]
-  let [refused, status] = [0, 200]
+  const versions = new Map<string, number>()
+  const warnings = new WarningList()
+  let refused = 0
+  let status = 200
   for await (const { charted, notice, line } of acceptAll(context, caller, body)) {
     if (notice?.code === 'MESSAGE_HELD') status = 202
     if (charted === undefined) {
@@ -61,7 +63,8 @@ async function* acceptAll(
 ): AsyncGenerator<Outcome & { readonly line: number }> {
   const statistics = context.service(SenderStatistics)
   const messages: (Incoming & { readonly line: number })[] = []
-  let [current, isBegun] = [{ ...originOf(context, caller.grant, body), line: 1 }, false]
+  let current = { ...originOf(context, caller.grant, body), line: 1 }
+  let isBegun = false
   try {
     for (const { bytes, line } of looksLikeHl7v2(body.subarray(0, 16 * 1024))
       ? splitMessages(body)

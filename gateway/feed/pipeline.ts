@@ -50,7 +50,8 @@ export async function* accept(
   onDoubt: 'hold' | 'refuse',
 ): AsyncGenerator<Outcome> {
   const { client, door } = context.institution
-  const [queue, by] = [context.service(ReviewQueue), authorshipOf(caller)]
+  const queue = context.service(ReviewQueue)
+  const by = authorshipOf(caller)
   const { grant, scopes } = caller
   for (const [at, part] of parts.entries()) {
     const identity = recordNumbersOf(part)

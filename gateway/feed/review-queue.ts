@@ -135,7 +135,8 @@ export class ReviewQueue {
   /** Destroys the messages of erased patients, and tries again what failed for a passing reason. */
   async sweep(): Promise<void> {
     await this.#context.locks.run('review queue', () => this.#rebuild())
-    const [erased, doubted] = [new Map<string, boolean>(), new Set<string>()]
+    const erased = new Map<string, boolean>()
+    const doubted = new Set<string>()
     for (const held of this.#lines.all.values()) {
       this.#context.signal.throwIfAborted()
       if ((held.failure?.status ?? 0) >= 429) held.isDue = true

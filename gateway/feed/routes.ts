@@ -106,7 +106,8 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
         (await isErased(context, account)))
     )
       throw unknownPatient()
-    const [held, isAdministrator] = [await queue().first(id), hasRole(signer, ['administrator'])]
+    const held = await queue().first(id)
+    const isAdministrator = hasRole(signer, ['administrator'])
     if (isUnreadable(held) && !(isAdministrator && choice === 'discard'))
       throw new Refusal(
         409,

@@ -11,7 +11,8 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import { createFeedMetrics } from './metrics.ts'
 import { ReviewQueue } from './review-queue.ts'
 
-const [MINUTE_MS, PAUSE_MS] = [60_000, 30_000]
+const MINUTE_MS = 60_000
+const PAUSE_MS = 30_000
 /** Further senders without settings count as one. */
 const SENDERS_MAX = 200
 const OTHER = 'other'
@@ -84,7 +85,8 @@ export class SenderStatistics {
     if (this.#configured.has(label)) names.add(label)
     for (const name of names) {
       const tally = this.#change(name, atMs)
-      const [{ minutes, errors }, minute] = [tally, Math.floor(atMs / MINUTE_MS)]
+      const { minutes, errors } = tally
+      const minute = Math.floor(atMs / MINUTE_MS)
       tally.last = { atMs, type }
       if (minutes[0]?.[0] === minute) minutes[0][1]++
       else if (minutes.unshift([minute, 1]) > 60) minutes.pop()
@@ -113,7 +115,8 @@ export class SenderStatistics {
 
   /** Sets the gauges, and saves what has changed. */
   async publish(nowMs = Date.now()): Promise<void> {
-    const [metrics, { held }] = [this.#metrics, this.#context.service(ReviewQueue)]
+    const metrics = this.#metrics
+    const { held } = this.#context.service(ReviewQueue)
     for (const { name: sender, last, isSilent } of this.list(nowMs)) {
       if (!this.#configured.has(sender)) continue
       metrics.last.set((last?.atMs ?? 0) / 1000, { sender })
@@ -145,7 +148,8 @@ export async function watchFeed(
   context: GatewayContext,
   register: MetricsRegister,
 ): Promise<() => Promise<void>> {
-  const [statistics, queue] = [context.service(SenderStatistics), context.service(ReviewQueue)]
+  const statistics = context.service(SenderStatistics)
+  const queue = context.service(ReviewQueue)
   await statistics.start(register)
   context.every("senders' statistics", PAUSE_MS, () => statistics.publish())
   context.every('the review queue', PAUSE_MS, () => queue.sweep())

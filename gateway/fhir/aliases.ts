@@ -125,12 +125,14 @@ export class Aliases {
 
   /** Returns a function that gives the caller's alias of an id, and reads each chart's list once. */
   reader(caller: Asker): (type: string, id: string) => Promise<string | undefined> {
-    const [lists, space] = [new Map<string, Promise<AliasList>>(), this.spaceOf(caller)]
+    const lists = new Map<string, Promise<AliasList>>()
+    const space = this.spaceOf(caller)
     return async (type, id) => {
       const prefix = prefixOf(type, id)
       if (!lists.has(prefix)) lists.set(prefix, this.#listOf(prefix))
       const list = await lists.get(prefix)!
-      const [own, shared] = [list.get(`${space} ${type}/${id}`), list.get(`${type}/${id}`)]
+      const own = list.get(`${space} ${type}/${id}`)
+      const shared = list.get(`${type}/${id}`)
       if (own !== undefined || shared === undefined || !isFhirId(shared)) return own
       // Only a Patient's alias can be hidden by one of the caller's own.
       if (type === 'Patient')

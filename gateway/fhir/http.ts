@@ -54,7 +54,8 @@ export async function authenticate(
   const admitted = await context
     .service(Availability)
     .during('reads', () => callerOf(context, grant, purpose?.toString()))
-  const [atMs, minHeight] = [performance.now(), admitted.admittedAt]
+  const atMs = performance.now()
+  const minHeight = admitted.admittedAt
   // A search inside a write must also see what was stored while it waited for its lock.
   const ownUse = request.method === 'GET' ? 'read' : 'write'
   const isRecent = (): boolean => performance.now() - atMs < ADMISSION_AGE_MS_MAX

@@ -46,7 +46,8 @@ export class Settled {
 
 /** The member that enrolled an account that exists. */
 export async function enrollerOf(context: GatewayContext, account: Uint8Array): Promise<number> {
-  const [{ enrollers }, { institution, signal }] = [context.service(Settled), context]
+  const { enrollers } = context.service(Settled)
+  const { institution, signal } = context
   const member =
     enrollers.get(toHex(account)) ??
     (await provenAccount(institution.client, account, { signal })).member

@@ -109,7 +109,8 @@ export class Unfiled {
       const reference = entry.references[String(target['reference'])]
       if (typeof reference === 'string') Object.assign(target, { reference })
     }
-    const [subject, record] = [this.#context.institution.client.signer().id, Buffer.from(entry.id)]
+    const subject = this.#context.institution.client.signer().id
+    const record = Buffer.from(entry.id)
     return { type, id, subject, record, version, json, target: { type, id }, date: undefined }
   }
 

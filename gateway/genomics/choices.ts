@@ -24,7 +24,8 @@ export function serveGenomeChoices(api: PortalApi, context: GatewayContext): voi
     return { ...(await institution.door.genomeStatus(account).catch(asPassing)), questions }
   })
   api.signed('genome_setLimits', setParams, async (params, signer) => {
-    const [account, limits] = [patientOf(signer), limitsOf(params.limits)]
+    const account = patientOf(signer)
+    const limits = limitsOf(params.limits)
     const { storeOwnLimits } = await import('../../institution/genomics/genome-records.ts')
     await storeOwnLimits(institution, account, limits)
     return {}

@@ -119,7 +119,8 @@ function queryOf(parameters: BeaconRequest['parameters']): VariantQuery {
   if (assembly === undefined) throw badRequest('assemblyId must be GRCh38 or GRCh37')
   const place = { assembly, contig: contigOf(referenceName) }
   const start = positionOf(parameters, 'start')
-  const [ref, alt] = [basesOf(parameters, 'referenceBases'), basesOf(parameters, 'alternateBases')]
+  const ref = basesOf(parameters, 'referenceBases')
+  const alt = basesOf(parameters, 'alternateBases')
   const type = variantType?.toUpperCase() ?? null
   if (type !== null && !VARIANT_TYPES.includes(type))
     throw badRequest(`variantType must be one of ${VARIANT_TYPES.join(', ')}`)

@@ -99,7 +99,8 @@ export class HealthLinks {
       const live = [...links.values()].filter(({ ended }) => !ended)
       if (links.size >= LINKS_MAX || live.length >= LIVE_MAX)
         throw new Refusal(409, 'HEALTH_LINK_TOO_MANY', 'the account has too many links')
-      const [id, createdMs] = [newSecret(), nowMs()]
+      const id = newSecret()
+      const createdMs = nowMs()
       const state = {
         id,
         salt,

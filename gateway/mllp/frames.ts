@@ -1,7 +1,9 @@
 /** The framing of MLLP: 0x0B, a message, 0x1C 0x0D. */
 import { SteleError } from '../../primitives/error.ts'
 
-const [START, END, RETURN] = [0x0b, 0x1c, 0x0d]
+const START = 0x0b
+const END = 0x1c
+const RETURN = 0x0d
 /** Between frames: the end's carriage return, other white space, and the NUL of some keep-alives. */
 const PADDING: ReadonlySet<number> = new Set([RETURN, 0x0a, 0x09, 0x20, 0x00])
 

@@ -66,7 +66,8 @@ async function store(
 ): Promise<Outcome['notice']> {
   const { accept, partsOf } = (pipeline ??= await import('../feed/pipeline.ts'))
   const parts = await partsOf(context, message.bytes, message.client, true)
-  const [incoming, caller] = [{ ...message, parts }, await callerOf(context, grant)]
+  const incoming = { ...message, parts }
+  const caller = await callerOf(context, grant)
   requireScopes(caller.scopes, parts)
   let warning: Outcome['notice']
   for await (const { notice } of accept(context, caller, incoming, 'hold'))

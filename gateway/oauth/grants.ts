@@ -133,7 +133,8 @@ export class Grants {
 
   /** If the row's tokens have all ended, ends its connection and deletes it. */
   async close(token: string, approvals = this.#approvals): Promise<void> {
-    const [store, id] = [await this.#store(), rowIdOf(token)]
+    const store = await this.#store()
+    const id = rowIdOf(token)
     await store.exclusive(id, async () => {
       const row = await store.get(id)
       if (row === undefined || !this.#hasEnded(row)) return
@@ -153,7 +154,8 @@ export class Grants {
   }
 
   async #change(token: string, change: (row: GrantRow) => Partial<GrantRow>): Promise<void> {
-    const [store, id] = [await this.#store(), rowIdOf(token)]
+    const store = await this.#store()
+    const id = rowIdOf(token)
     await store.exclusive(id, async () => {
       const row = await store.get(id)
       if (row !== undefined && row.untilS > nowS()) await store.put(id, { ...row, ...change(row) })

@@ -57,7 +57,8 @@ const FORGETFUL: Adapter = {
 }
 
 function storageOf(context: GatewayContext, kind: string): Partial<Adapter> {
-  const [grants, { pending }] = [context.service(Grants), context.service(Authorizations)]
+  const grants = context.service(Grants)
+  const { pending } = context.service(Authorizations)
   // Without sessions, each request needs its own approval, whoever used the browser before.
   if (kind === 'Session') return {}
   if (kind === 'Client')

@@ -42,7 +42,8 @@ export async function authenticateClient(
     if (!client.redirectUris?.length) await context.service(CallerAccounts).admit(profileOf(client))
     return client
   }
-  let [id, secret] = [form.get('client_id'), form.get('client_secret')]
+  let id = form.get('client_id')
+  let secret = form.get('client_secret')
   if (basic !== undefined) {
     // An id may hold a colon, which many clients do not escape.
     const [, user = '', password = ''] =

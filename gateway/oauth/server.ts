@@ -60,7 +60,8 @@ export class AuthorizationServer {
 
   /** The browser is back from the portal. */
   resume({ params, query, headers }: FastifyRequest): Promise<Answer> {
-    const [{ uid }, { proof }] = [params as { uid: string }, query as { proof?: unknown }]
+    const { uid } = params as { uid: string }
+    const { proof } = query as { proof?: unknown }
     const { pending } = this.#context.service(Authorizations)
     return this.#context.locks.run(`authorization ${uid}`, async () => {
       const { Interaction, Grant, Client } = await this.#provider()

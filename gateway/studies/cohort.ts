@@ -93,7 +93,8 @@ export async function buildCohort(
 /** Unless the study is at fault, the custodian failed to reach its node, and may succeed later. */
 function unwrap(error: unknown): never {
   if (!(error instanceof SteleError) || error.code !== 'CUSTODIAN_REFUSED') throw error
-  const [code, message] = [String(error.details['code']), String(error.details['text'])]
+  const code = String(error.details['code'])
+  const message = String(error.details['text'])
   throw new SteleError({ code, message, retryable: !code.startsWith('STUDY_'), cause: error })
 }
 

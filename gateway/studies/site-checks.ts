@@ -113,7 +113,8 @@ export async function compare(
   offered: Offered,
   params: ParamsOf<'compare'>,
 ): Promise<Results['compare']> {
-  const [id, document] = [fromHex(params.release), fromBase64(params.document)]
+  const id = fromHex(params.release)
+  const document = fromBase64(params.document)
   const claimed = await awaitLedger(context, (reader) => reader.get(releases, id))
   if (
     toHex(claimed.dataset) !== offered.id ||
@@ -140,7 +141,8 @@ export async function attest(
   params: ParamsOf<'attest'>,
 ): Promise<Results['attest']> {
   const { client, member } = context.institution
-  const [id, document] = [fromHex(params.release), fromBase64(params.document)]
+  const id = fromHex(params.release)
+  const document = fromBase64(params.document)
   const claimed = await awaitLedger(context, (reader) => reader.get(releases, id))
   // Else the caller could have an honest author blamed.
   if (!equalBytes(documentHash(document), claimed.document))

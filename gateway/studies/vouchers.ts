@@ -22,7 +22,9 @@ import { settleReward } from './rewards.ts'
 import { offeredStudies, studyFiles, studyOf, valuesIn } from './stores.ts'
 
 /** A code is the table's request, a serial number, and a MAC of both. */
-const [REQUEST_BYTES, BODY_BYTES, MAC_BYTES] = [32, 48, 16]
+const REQUEST_BYTES = 32
+const BODY_BYTES = 48
+const MAC_BYTES = 16
 
 const macOf = (context: GatewayContext, use: string, bytes: Uint8Array): Uint8Array =>
   createHmac('sha256', context.secret(`voucher ${use}`))
@@ -60,7 +62,8 @@ export async function vouchersOf(context: GatewayContext, account: Uint8Array): 
       const code = codeOf(context, release.request, account)
       const payment = paymentId(client.signer().id, hash('coin-voucher', code))
       const paid = await provenRow(client, coinKeys.movements(payment), movementRow)
-      const [study, timeMs] = [studyOf(offered).title, Number(release.timeMs)]
+      const study = studyOf(offered).title
+      const timeMs = Number(release.timeMs)
       vouchers.push({ code: toHex(code), amount, study, timeMs, isRedeemed: paid !== undefined })
     }
   }

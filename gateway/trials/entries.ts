@@ -42,7 +42,8 @@ export async function enter(
 ): Promise<Entered> {
   if (visitMs > context.institution.client.nowMs() + CLOCK_TOLERANCE_MS)
     throw badRequest('the visit is in the future')
-  const [participants, store] = [context.service(Participants), context.service(SiteStore)]
+  const participants = context.service(Participants)
+  const store = context.service(SiteStore)
   const { trial, patient } = await participants.resolve(names.trial, names.patient)
   return store.withPatient(patient, async ({ links }) => {
     const link = links.find((each) => each.trial === toHex(trial.id))
@@ -51,12 +52,15 @@ export async function enter(
     const state = stateOf(trial, link, row)
     if (state !== 'enrolled') throw refused(NO_ENTRY[state])
 
-    const [form, ids, entries] = [given.toLowerCase(), idsOf(link), await store.entries()]
+    const form = given.toLowerCase()
+    const ids = idsOf(link)
+    const entries = await store.entries()
     const slot = context.secret(`trial slot ${link.participant} ${form}`)
     const key = trialKeys.slots(trial.id, ids.participant, slot)
     const [newest] = await prove(context, slotRow, [key], 'final')
     const kept = newest && (await entries.get(entryKey(trial.id, newest.commitment)))
-    const [participant, revision] = [row!.number, newest?.revision ?? 0]
+    const participant = row!.number
+    const revision = newest?.revision ?? 0
     if (
       kept?.header.visitMs === visitMs &&
       canonicalJson(kept.body.values) === canonicalJson(values)

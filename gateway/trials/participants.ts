@@ -67,13 +67,16 @@ export class Participants {
     const rows = await this.rowsOf(links)
     const all = links.map(async (link, at): Promise<OwnTrial[]> => {
       const trial = await this.#catalogue.get(fromHex(link.trial))
-      const [state, isLocked] = [stateOf(trial, link, rows[at]), trial.lockedMs !== null]
+      const state = stateOf(trial, link, rows[at])
+      const isLocked = trial.lockedMs !== null
       const version = trial.versions.findLastIndex(({ document }) => document) + 1
       const document = newestDocument(trial)
       if (!document || (state === 'invited' && (isLocked || this.#hasExpired(link)))) return []
       const since = trial.versions.slice(rows[at]?.version ?? version)
       const changes = since.flatMap((each) => each.document?.change ?? [])
-      const [id, sponsor, isCurrent] = [link.trial, trial.sponsor, version === trial.version]
+      const id = link.trial
+      const sponsor = trial.sponsor
+      const isCurrent = version === trial.version
       return [{ id, sponsor, state, isLocked, version, document, changes, isCurrent }]
     })
     return (await Promise.all(all)).flat()

@@ -106,8 +106,10 @@ export async function dataOf(context: GatewayContext, trial: Trial): Promise<Tri
   const forms = histories.flatMap(({ revisions }) => {
     const { site, participant, timeMs, opening } = revisions.at(-1)!
     if (opening?.body === undefined) return []
-    const [{ form, visitMs }, { values }] = [opening.header, opening.body]
-    const [revision, committedMs] = [revisions.length, Number(timeMs)]
+    const { form, visitMs } = opening.header
+    const { values } = opening.body
+    const revision = revisions.length
+    const committedMs = Number(timeMs)
     return [{ site, participant, form, revision, visitMs, committedMs, values }]
   })
   return { forms, leftOut: histories.length - forms.length }

@@ -78,7 +78,8 @@ export class S3Transport {
       used = this.#credentials
       return this.#attempt(request)
     }
-    let [failures, slowDowns] = [0, 0]
+    let failures = 0
+    let slowDowns = 0
     const when = (error: unknown): boolean => {
       if (signal?.aborted === true) return false
       if (isSlowDown(error)) return ++slowDowns <= SLOW_DOWNS_MAX

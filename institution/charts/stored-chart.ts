@@ -193,7 +193,8 @@ export class StoredChart {
   ): { readonly live: StoredVersion[]; readonly closed: ClosedVersion[] } {
     const { client, door } = this.parts
     const digests = former === undefined ? [digest] : [digest, former.digest]
-    const [live, closed]: [StoredVersion[], ClosedVersion[]] = [[], []]
+    const live: StoredVersion[] = []
+    const closed: ClosedVersion[] = []
     const add = (state: ChartEntry['state'], version: StoredVersion): void => {
       if (state === 'live') live.push(version)
       // No version may be added while the erasure waits, however new it is.

@@ -96,7 +96,8 @@ export async function tellPatients(
   const keep = async (changed: typeof check): Promise<void> => {
     await door.reviews('keepCheck', { account, check: (check = changed) })
   }
-  let [claims, deferred] = [0, unsearched]
+  let claims = 0
+  let deferred = unsearched
   for (const { search, member, handle } of living) {
     const call = { contract: 'search', call: 'claim', args: { search, member, handle } } as const
     const sender = { chain: client.chain.id, account: client.signer() }

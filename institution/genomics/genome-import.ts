@@ -69,7 +69,8 @@ export async function importGenomes(
     const samples = await splitSamples(chunks, options, store)
     const scopes = await scopesOf(institution, samples, options)
     await forEachBounded(samples, AT_ONCE, async (sample) => {
-      const [scope, limits] = [scopes.get(sample)!, sample.limits ?? options.limits]
+      const scope = scopes.get(sample)!
+      const limits = sample.limits ?? options.limits
       const outcome = await storeGenome(institution, scope, sample.genome, limits)
       options.onSample({ sample: sample.name, account: toHex(scope.subject), ...outcome })
     })

@@ -48,7 +48,8 @@ export async function genomeScope(
 
 function labelsOf(scope: RecordScope, code: keyof typeof RECORDS, name: string) {
   const { class: coarse, display } = RECORDS[code]
-  const [resourceType, confidentiality] = ['DocumentReference', 'R'] as const
+  const resourceType = 'DocumentReference'
+  const confidentiality: EntryInput['confidentiality'] = 'R'
   const codes = [{ system: 'urn:stele:genome', code, display }]
   const meanings = [...typeAndCodes(resourceType, codes), { kind: 'source', ...SOURCE } as const]
   return {

@@ -35,7 +35,8 @@ export class SampleFile {
 
   end(): SampleGenome {
     this.#flush()
-    const [store, pieces] = [this.#store, this.#pieces]
+    const store = this.#store
+    const pieces = this.#pieces
     function* read(): Generator<Uint8Array> {
       for (const piece of pieces) yield store.read(...piece)
     }

@@ -77,7 +77,8 @@ const keepDigits = (_key: string, value: unknown, context?: { source: string }):
 export function withoutNumbers(conversion: Conversion, numbers: readonly Identifier[]): Conversion {
   if (numbers.length === 0) return conversion
   const bundle: unknown = JSON.parse(new TextDecoder().decode(conversion.bundle), keepDigits)
-  const [patient, isTaken] = [patientIn(bundle), isAmong(numbers)]
+  const patient = patientIn(bundle)
+  const isTaken = isAmong(numbers)
   for (const field of ['identifier', 'link']) {
     const rest = asList(patient[field]).filter(
       (each) => !identifiersOf([each, ...valuesAt(each, 'other.identifier')]).some(isTaken),

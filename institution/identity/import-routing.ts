@@ -137,7 +137,8 @@ export function resourceSelector(
 export function identityOf(patient: PlannedPatient, source: string): PatientIdentity {
   const { identifiers, names, birthDates, deceased } = patient
   const inSource = (ids: readonly string[]): SourceId[] => ids.map((id) => ({ source, id }))
-  const [sourceIds, linkedIds] = [inSource(patient.sourceIds), inSource(patient.linkedIds)]
+  const sourceIds = inSource(patient.sourceIds)
+  const linkedIds = inSource(patient.linkedIds)
   const notes = patient.hasResource ? (patient.roles ?? {}) : undefined
   return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased, notes })
 }

@@ -28,7 +28,9 @@ export async function changeLink(
   own: Candidate,
   other: Candidate,
 ): Promise<MergeDone | Doubted | undefined> {
-  const [into, from, isMerge] = [toHex(own.account), toHex(other.account), event !== 'A37']
+  const into = toHex(own.account)
+  const from = toHex(other.account)
+  const isMerge = event !== 'A37'
   const earlier = [
     ...notesOf(own.identity).links.filter((link) => link.other === from),
     ...notesOf(other.identity).links.filter((link) => link.other === into),

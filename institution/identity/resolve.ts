@@ -121,7 +121,8 @@ export async function resolvePatient(
   const own = found
   const isOther = ({ account }: Candidate): boolean => !equalBytes(account, own.account)
 
-  const [merges, warnings]: [MergeDone[], string[]] = [[], []]
+  const merges: MergeDone[] = []
+  const warnings: string[] = []
   for (const { holders: all } of leads ? others : []) {
     const [other, second] = all.filter(isOther)
     if (other === undefined) continue

@@ -61,7 +61,8 @@ export async function importFhir(
   options: FhirImportOptions,
 ): Promise<FhirImportResult> {
   const { format, subject } = options
-  const [{ client }, isRequired] = [institution, format === 2]
+  const { client } = institution
+  const isRequired = format === 2
   const isPacked = format !== 1 && (await canPack(client, { isRequired }))
   const shared = plan.directory()
   const hasOnlyShared =
@@ -145,7 +146,8 @@ export async function previewRefusals(
   const { client } = institution
   const { routes, unrouted } = await findRoutes(institution, plan, options)
   const isPacked = await canPack(client)
-  const [select, resolve] = [resourceSelector(plan, isPacked), resolverOf(plan.directory())]
+  const select = resourceSelector(plan, isPacked)
+  const resolve = resolverOf(plan.directory())
   let refused = 0
   for (const route of routes) {
     const { subject, tagKey } = route

@@ -56,7 +56,8 @@ export async function importConversions(
   const batches = new Batches(run, plan, warn)
   const { subject, samePerson, enrol } = options
   for (const planned of plan.conversions) {
-    const [conversion, patient] = [planned.read(), plan.patientOf(planned)]
+    const conversion = planned.read()
+    const patient = plan.patientOf(planned)
     if (LINKING_EVENT.test(conversion.event)) await batches.store()
     let found =
       subject !== undefined && samePerson === true
@@ -135,7 +136,8 @@ class Batches {
   }
 
   async add(routed: Routed): Promise<void> {
-    const [{ client }, { account, conversion, patient }] = [this.#run.parts, routed]
+    const { client } = this.#run.parts
+    const { account, conversion, patient } = routed
     if (!this.#done.has(patient)) this.#done.set(patient, { account, names: [] })
     if (!this.#survivors.has(toHex(account))) {
       if (!(await canPack(client, { subject: account }))) return
@@ -155,7 +157,8 @@ class Batches {
 
   async store(): Promise<void> {
     const storeAll = async (batches: readonly Routed[][]): Promise<void> => {
-      const [run, { labeller }] = [this.#run, this.#plan]
+      const run = this.#run
+      const { labeller } = this.#plan
       const sent = new Map<string, PlannedResource>()
       for (const patient of new Set(batches.map(([first]) => first!.patient)))
         for (const each of this.#plan.resourcesOf(patient).reverse()) sent.set(each.name, each)
@@ -183,7 +186,8 @@ class Batches {
     await this.store()
     const run = this.#run
     await forEachBounded([...this.#done], PATIENTS_AT_ONCE, async ([patient, done]) => {
-      const [subject, made] = [done.account, new Set(done.names)]
+      const subject = done.account
+      const made = new Set(done.names)
       const route = { subject, tagKey: await requireTagKey(run.parts.door, subject) }
       const sent = this.#plan.resourcesOf(patient).filter(({ isConverted }) => isConverted)
       if (!(await canPack(run.parts.client, { subject }))) return run.storeFormatOne(route, sent)

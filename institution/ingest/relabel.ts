@@ -60,7 +60,8 @@ async function matchRecords(
   const matched = new Map<ChartEntry, PlannedResource>()
   for (const resource of resources) {
     const found = chart.find(scope, resource)
-    const [{ live }, [entry, later]] = [chart.compare(scope, found, resource), found.packed]
+    const { live } = chart.compare(scope, found, resource)
+    const [entry, later] = found.packed
     if (live.length === 0) continue
     const isOnly = entry && !later && (found.original?.versions.length ?? 0) <= 1
     if (!isOnly || !(await live.at(-1)!.isSame())) {
@@ -90,14 +91,13 @@ export async function relabelChart(
     const judged = matched.size > 0 ? await memory.replace([...matched.values()], isPreview) : []
     const byEntry = new Map([...matched.keys()].map((entry, at) => [entry, judged[at]!]))
     const due = chart.log.chart.entries.flatMap((entry): Relabelling[] => {
-      const [flags, now, { kinds }] = [
-        decodeFlags(flagsOf(entry)),
-        byEntry.get(entry),
-        entry.labels,
-      ]
+      const flags = decodeFlags(flagsOf(entry))
+      const now = byEntry.get(entry)
+      const { kinds } = entry.labels
       if (entry.state !== 'live' || flags.internal || newestOf(entry) !== entry) return []
       const record = recordIdOf(chart.log.chart, entry)
-      const [from, to] = [flags.confidentiality, (now ?? flags).confidentiality]
+      const from = flags.confidentiality
+      const to = (now ?? flags).confidentiality
       const tags = tagsOf(entry).filter((tag) => !now || !topics.has(toHex(tag)))
       tags.push(...topicTags(scope, now?.sensitivities ?? []))
       if (!kinds.includes('instance') && /[RV]/.test(to)) tags.push(scope.tags.padding(record)[0]!)

@@ -88,7 +88,8 @@ export async function repackChart(
     return { ...entry, record, version: latest + 1, continues: true, note, oldLevel }
   })
 
-  let [repacked, raised] = [0, 0]
+  let repacked = 0
+  let raised = 0
   for (const group of groupBy(entries, ({ kinds }) => kinds.join()).values()) {
     const stored = new Set<(typeof entries)[number]>()
     await changeChart(parts, subject, (chart) =>
@@ -166,7 +167,8 @@ async function readCopies(
     )
     onProgress?.(results.size, due.length)
   })
-  const [copies, left]: [Copy[], RepackResult['left'][number][]] = [[], []]
+  const copies: Copy[] = []
+  const left: RepackResult['left'][number][] = []
   for (const original of due) {
     const result = results.get(original)!
     if (typeof result === 'string') left.push({ record: original.record, reason: result })

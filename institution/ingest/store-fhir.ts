@@ -70,7 +70,9 @@ export async function storeExport(
   route: Route,
   given: readonly PlannedResource[],
 ): Promise<void> {
-  const [parts, scope, { subject }] = [withAnswers(run.parts), run.scopeOf(route), route]
+  const parts = withAnswers(run.parts)
+  const scope = run.scopeOf(route)
+  const { subject } = route
   const stored = await readStoredChart(parts, subject)
   const changed = []
   for (const planned of given.filter(({ resourceType }) => RESULTS.includes(resourceType))) {
@@ -115,7 +117,8 @@ async function settleOthers(
   for (const causes of groupBy(all, ({ by, mayChange }) =>
     JSON.stringify([by, mayChange]),
   ).values()) {
-    const [{ source, indexSoon }, { by = options.by, mayChange }] = [options, causes[0]!]
+    const { source, indexSoon } = options
+    const { by = options.by, mayChange } = causes[0]!
     const cancels = causes.some(({ resourceType }) => resourceType !== 'AllergyIntolerance')
     // A file lists the newest version of a record first, and that one counts.
     const together = (cancels ? written : causes).map(namingOf).reverse()

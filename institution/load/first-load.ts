@@ -61,7 +61,8 @@ export async function firstLoad(
       }
     },
   }))
-  const [sorted, warnings] = [new SortedExport<Origin>(), new WarningList()]
+  const sorted = new SortedExport<Origin>()
+  const warnings = new WarningList()
   const threads: Thread<Storer>[] = []
   try {
     await sortFiles(watched, sorted, warnings.add)

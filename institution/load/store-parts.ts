@@ -52,7 +52,8 @@ export async function storeParts({ client, door }: Parts, job: LoadJob): Promise
   const start =
     saved && (await isOnChain(client, saved)) ? saved : { next: 0, lines: 0, counts: {} }
   let { next, lines, counts } = start
-  const [pace, startedMs] = [new Pace(job.lanesMax), performance.now()]
+  const pace = new Pace(job.lanesMax)
+  const startedMs = performance.now()
   const finished = new Map<number, { lines: number; counts: Counts }>()
   const failures: unknown[] = []
   const flight = { parts: 0, bytes: 0, stage: '', wake: (): void => {} }
@@ -73,7 +74,8 @@ export async function storeParts({ client, door }: Parts, job: LoadJob): Promise
   let savedNext = next
   /** The same two requests tell how busy the others are, and which block to note. */
   async function tick(): Promise<void> {
-    const [reached, askedMs] = [{ next, lines, counts }, performance.now()]
+    const reached = { next, lines, counts }
+    const askedMs = performance.now()
     try {
       const account = client.signer().id
       const [{ committed }] = await Promise.all([

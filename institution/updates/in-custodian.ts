@@ -34,7 +34,8 @@ export async function inCustodian<Name extends keyof Operations>(
   input: Parameters<Operations[Name]>[1],
 ): Promise<Awaited<ReturnType<Operations[Name]>>> {
   const { run, subject, labelling = BUILT_IN } = asker
-  const [{ parts }, { source, by, indexSoon }] = [run, run.options]
+  const { parts } = run
+  const { source, by, indexSoon } = run.options
   const pass = parts.client.signer().signer.sign(passBytes(subject))
   const ask = async (labeller: UpdateRequest['labeller']): Promise<unknown> => {
     const request = encodeMessage({ pass, operation, input, source, by, indexSoon, labeller })

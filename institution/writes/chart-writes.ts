@@ -48,7 +48,8 @@ export async function changeChart<T>(
 ): Promise<T> {
   const { client } = parts
   const { patienceMs, pauseMs } = IMPORT_DEFAULTS
-  let [deadline, progress] = [0, -1]
+  let deadline = 0
+  let progress = -1
   let chart = await readStoredChart(parts, subject)
   const reread = (): Promise<StoredChart> => {
     forgetStoredChart(parts, subject)

@@ -39,7 +39,8 @@ type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal 
 const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
 
 async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
-  const [{ client }, patient] = [parts, toHex(subject)]
+  const { client } = parts
+  const patient = toHex(subject)
   let inherited: readonly { patient: string; terms: string }[] = []
   const own = await retry(client, () =>
     collectPages(async (page) => {

@@ -124,7 +124,8 @@ export function identifiers(element: Element | undefined): Fields[] {
   return all(element, 'id').flatMap(({ attributes: { root, extension, nullFlavor } }): Fields[] => {
     // With a nullFlavor, the root names the issuer of an identifier that is not known.
     if (nullFlavor !== undefined && (extension === undefined || root !== undefined)) return []
-    const [system, urn] = [systemOf(root), urnOf(root)]
+    const system = systemOf(root)
+    const urn = urnOf(root)
     if (system === undefined) return [{ value: [root, extension].filter(Boolean).join(':') }]
     if (extension !== undefined) return [{ system, value: extension }]
     return system === urn ? [{ system: 'urn:ietf:rfc:3986', value: urn }] : []

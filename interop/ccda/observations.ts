@@ -54,7 +54,8 @@ const VITAL_SIGNS: readonly (readonly [string, ...string[]])[] = [
   ['9279-1'],
   ['39156-5'],
 ]
-const [SYSTOLIC, DIASTOLIC] = ['8480-6', '8462-4']
+const SYSTOLIC = '8480-6'
+const DIASTOLIC = '8462-4'
 
 const loinc = (code: string): Concept => ({ coding: [{ system: LOINC, code }] })
 const absent = (reason = 'unknown'): Fields => ({

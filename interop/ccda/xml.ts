@@ -14,7 +14,8 @@ export interface Element {
   readonly content: (Element | string)[]
 }
 
-const [CDA, SDTC] = ['urn:hl7-org:v3', 'urn:hl7-org:sdtc']
+const CDA = 'urn:hl7-org:v3'
+const SDTC = 'urn:hl7-org:sdtc'
 const XSI = 'http://www.w3.org/2001/XMLSchema-instance'
 
 /** Throws `CCDA_MALFORMED`, `CCDA_ENTITIES` and `CCDA_TOO_LARGE`. */

@@ -73,7 +73,9 @@ function claimOf(loop: Loop, warn: Warn): RemittedClaim {
   const [clp] = loop
   const [head, services] = loopsOf(loop, 'SVC')
   const lines = services.map((service) => lineOf(service, warn))
-  const [charge, paid, adjustments] = [clp.cents(3), clp.cents(4), adjustmentsOf(loop)]
+  const charge = clp.cents(3)
+  const paid = clp.cents(4)
+  const adjustments = adjustmentsOf(loop)
   balance(paid, less(charge, adjustments), clp.place(4), 'CLP03 less the CAS amounts')
   if (
     lines.length > 0 &&
@@ -101,7 +103,8 @@ function lineOf(loop: Loop, warn: Warn): Required<RemittedLine> {
   const shift = /^[A-Z][A-Z0-9]$/.test(svc.text(1)) ? 1 : 0
   if (shift === 1) warn(svc.place(1), 'is split in two, so the amounts are read one element later')
   const code = shift === 1 ? svc.text(2) : svc.components(1, warn).slice(0, 2).at(-1)!
-  const [charge, paid] = [svc.cents(2 + shift), svc.cents(3 + shift)]
+  const charge = svc.cents(2 + shift)
+  const paid = svc.cents(3 + shift)
   const adjustments = adjustmentsOf(loop)
   balance(paid, less(charge, adjustments), svc.place(3 + shift), 'the charge less the CAS amounts')
   return { code, charge, paid, adjustments }

@@ -67,7 +67,8 @@ function contextOf(head: readonly Segment[], parent: Context | undefined, warn: 
   const born = find(head, 'DMG')
   const birthDate = dayOf(born?.text(2) ?? '') ?? ''
   if (born !== undefined && birthDate === '') warn(born.place(2), 'is not a valid date')
-  const [family, given] = [name.text(3), name.text(4)]
+  const family = name.text(3)
+  const given = name.text(4)
   const patient: Patient = { family, given, birthDate, reference: '', dependent: level === '23' }
   if (level === '23') return { ...parent, patient }
   if (name.text(9) === '') warn(name.place(9), 'gives no member id')

@@ -216,7 +216,8 @@ function chargesOf(claim: Field, items: readonly Field[], warn: Warn): Cents[] {
   const prices = items.map(priceOf)
   const charges = prices.map((price) => price ?? 0)
   const unpriced = prices.indexOf(undefined)
-  const [total, priced] = [claim.at('total').amount(parseCharge), sum(charges, place)]
+  const total = claim.at('total').amount(parseCharge)
+  const priced = sum(charges, place)
   if (total === undefined && prices.every((price) => price === undefined))
     throw invalid(place, 'is missing, and no item has a price')
   if (total !== undefined && total > priced && unpriced >= 0) {

@@ -37,7 +37,8 @@ function lineOf(item: Field): RemittedLine {
   const details = item
     .list('detail')
     .map((each) => amountIn(each.list('adjudication'), 'benefit') ?? 0)
-  const [charge, adjustments] = [amountIn(entries, 'submitted'), adjustmentsOf(entries)]
+  const charge = amountIn(entries, 'submitted')
+  const adjustments = adjustmentsOf(entries)
   const paid = amountIn(entries, 'benefit') ?? sum(details, item.place)
   // Only X12's adjustments must explain the whole charge.
   if (charge !== undefined && entries.some(isX12)) {
@@ -52,7 +53,8 @@ export function readFhirResponse(response: Field, resolve: Resolve, warn: Warn):
   const outcome = response.text('outcome')
   if (outcome === '') throw invalid(response.at('outcome').place, 'is missing')
   const lines = [...response.list('item'), ...response.list('addItem')].map(lineOf)
-  const [totals, { place }] = [response.list('total'), response.at('total')]
+  const totals = response.list('total')
+  const { place } = response.at('total')
   const adjustments = adjustmentsOf(response.list('adjudication'))
   const payment = response.at('payment.amount').amount()
   const benefits = lines.map((line) => line.paid)

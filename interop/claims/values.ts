@@ -14,7 +14,8 @@ function scaled(text: string, decimals: number, place: Place): number {
   if (match === null) throw refuse(text === '' ? 'is missing' : 'is not a number like 1234.50')
   const [, sign, whole, fraction = '', exponent = '0'] = match
   const shift = decimals + Number(exponent) - fraction.length
-  const [digits, power] = [BigInt(whole + fraction), 10n ** BigInt(Math.abs(shift))]
+  const digits = BigInt(whole + fraction)
+  const power = 10n ** BigInt(Math.abs(shift))
   if (shift < 0 && digits % power !== 0n) throw refuse(`has more than ${decimals} decimals`)
   const value = shift < 0 ? digits / power : digits * power
   if (String(value).length > DIGITS_MAX) throw refuse('is too large')
@@ -68,7 +69,8 @@ export function dayOf(text: string): string | undefined {
 }
 
 export function serviceDays(first: string, last: string, place: Place): Days {
-  const [date, endDate] = [dayOf(first), dayOf(last)]
+  const date = dayOf(first)
+  const endDate = dayOf(last)
   if (date === undefined || endDate === undefined)
     throw invalid(place, 'must give the date of service, as a valid year, month and day')
   if (endDate < date) throw invalid(place, 'ends before it starts')

@@ -111,8 +111,10 @@ export function write835(
   const id = required(payment.id, 50)
   const control = String(1e8 + (Number.parseInt(sha256Hex(utf8Bytes(id)).slice(0, 8), 16) % 9e8))
   const moment = new Date(payment.time).toISOString().replaceAll(/\D/g, '')
-  const [date, time] = [moment.slice(0, 8), moment.slice(8, 12)]
-  const [sender, receiver] = [required(payer.id, 15, 2), required(provider.id, 15, 2)]
+  const date = moment.slice(0, 8)
+  const time = moment.slice(8, 12)
+  const sender = required(payer.id, 15, 2)
+  const receiver = required(provider.id, 15, 2)
   const [handling, method] = paid > 0 ? ['I', 'CHK'] : ['H', 'NON']
   const set: Elements[] = [
     ['ST', '835', '0001'],

@@ -142,7 +142,8 @@ export function readSets(
   const refuse = (place: Place, rule: string): Error => refusal('CLAIM_FILE_ENVELOPE', place, rule)
   const open: { segments: [Segment, ...Segment[]]; read?: (set: Loop) => void }[] = []
   for (const segment of segmentsOf(text)) {
-    const [current, inner] = [ENVELOPES[open.length - 1], ENVELOPES[open.length]]
+    const current = ENVELOPES[open.length - 1]
+    const inner = ENVELOPES[open.length]
     const { tag } = segment
     if (tag === inner?.header) {
       const parent = open.at(-1)?.segments

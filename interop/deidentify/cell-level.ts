@@ -51,7 +51,8 @@ export function createCellJudge(
 ): (cell: string) => Verdict | undefined {
   const name = spaced(column).toLowerCase()
   const systems = systemsOf(name)
-  const [type, isPlace] = [typeOf(name), systems.length === 0 && PLACES.test(name)]
+  const type = typeOf(name)
+  const isPlace = systems.length === 0 && PLACES.test(name)
   return (written) => {
     const cell = written.trim()
     if (cell === '' || DATE.test(cell) || (isPlace && SHORT_CODE.test(cell) && /\d/.test(cell)))

@@ -34,7 +34,8 @@ export function parseDocument(input: EpcisInput): { root: JsonObject; events: Ra
   const repository = [...shared].find(([, uri]) => uri === REPOSITORY)?.[0]
   const listed = repository && !single ? (results ?? root)[`${repository}:ignoreFields`] : []
   const ignored = new Set([...asList(listed), '@context'])
-  let [values, characters] = [0, 0]
+  let values = 0
+  let characters = 0
   const events = list.map((item: unknown, index): RawEvent => {
     const position = index + 1
     const event = asObject(item) ?? refuseField(position, 'type', 'the event is not an object')

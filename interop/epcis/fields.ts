@@ -104,7 +104,8 @@ export function temperaturesOf(event: RawEvent, eventTimeMs: number): Temperatur
       if (convert === undefined) return undefined
       // Rounding twice removes the binary error of the conversion. Adding 0 turns -0 into 0.
       const tenths = values.map((value) => Math.round(Math.round(convert(value) * 1e6) / 1e5) + 0)
-      const [min, max] = [Math.min(...tenths), Math.max(...tenths)]
+      const min = Math.min(...tenths)
+      const max = Math.max(...tenths)
       const path = `sensorElementList[${at}].sensorReport[${index}]`
       if (min < -2732 || max > 30_000)
         refuseField(event.position, path, 'must be between absolute zero and 3000 °C')

@@ -117,7 +117,8 @@ function stepOf(event: RawEvent): EventStep {
     return { step, container, items }
   }
   if (step !== 'ship' && step !== 'receive') return { step, items }
-  const [from, to] = [partiesOf(event, 'source'), partiesOf(event, 'destination')]
+  const from = partiesOf(event, 'source')
+  const to = partiesOf(event, 'destination')
   if (!from || !to) return other('has two sources or two destinations of one type')
   if (step === 'ship' && Object.keys(to).length === 0) return other('has no GLN in destinationList')
   return { step, items, from, to }

@@ -7,7 +7,8 @@ export const STANDARD_CONTEXT = 'https://ref.gs1.org/standards/epcis/2.0.0/epcis
 /** The namespace of `ignoreFields`, with which a repository lists the fields that it has added. */
 export const REPOSITORY = 'https://repository-x.example.com/'
 
-const [CBV, GS1] = ['https://ref.gs1.org/cbv/', 'https://gs1.org/voc/']
+const CBV = 'https://ref.gs1.org/cbv/'
+const GS1 = 'https://gs1.org/voc/'
 
 const vocabulary = (base: string, words: string): Vocabulary => ({
   base,

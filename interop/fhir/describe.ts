@@ -179,7 +179,8 @@ function describe(item: Item, scope: Scope): Description {
   const [code] = codes
   const date = recordDate(resourceType, resource)
   const changedMs = Date.parse(asText(asObject(resource['meta'])?.['lastUpdated']) ?? '')
-  const [author, subject] = [findAuthor(item, scope), findSubject(item, scope)]
+  const author = findAuthor(item, scope)
+  const subject = findSubject(item, scope)
   return {
     entry,
     resourceType,

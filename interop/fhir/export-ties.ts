@@ -40,7 +40,8 @@ export function tiesOf(raw: RawResource): Ties {
     requireDispensable(raw.json, { kind: 'original', rule }, placeOf(raw))
   }
   const resourceType = raw.resourceType || (typeOf(raw.json) ?? 'Basic')
-  const [item, mentions] = [toItem({ ...raw, resourceType }), new MentionList()]
+  const item = toItem({ ...raw, resourceType })
+  const mentions = new MentionList()
   const scope = createScope([item], () => undefined, mentions)
   const subject = mentions.all[findMentions(item, scope)[0] ?? -1]
   const citations = findCitations({ ...item, key: item.reference }, () => undefined)

@@ -77,7 +77,8 @@ export class HashIndex {
 
 /** 53 bits, fast and not cryptographic: a collision must never open or lose anything. */
 export function hashText(text: string): number {
-  let [low, high] = [0x811c9dc5, 0x1b873593]
+  let low = 0x811c9dc5
+  let high = 0x1b873593
   for (let at = 0; at < text.length; at++) {
     low = Math.imul(low ^ text.charCodeAt(at), 0x01000193)
     high = Math.imul((high ^ (high >>> 15)) + text.charCodeAt(at), 0x5bd1e995)

@@ -161,7 +161,8 @@ export function screen(
     if (fault === undefined) return [raw]
     const isLoose = bundle === undefined && subjectsOf(json).length === 0
     if (fault.kind === 'original' && isLoose) fault = { ...fault, kind: 'left-out' }
-    const [place, id] = [{ ...placeOf(raw), entry }, asText(json['id'])]
+    const place = { ...placeOf(raw), entry }
+    const id = asText(json['id'])
     const name = id && isResource(json) ? `${raw.resourceType}/${id}` : `entry ${entry}`
     warn({ ...faultWarning(name, fault), ...place })
     if (fault.kind === 'invalid') return [raw]

@@ -46,13 +46,15 @@ export async function* readBatches(
 ): AsyncGenerator<RawResource[]> {
   const counts = new Map<string, number>()
   const manifests = new Map<string, unknown>()
-  let [fhirFiles, hasError] = [0, false]
+  let fhirFiles = 0
+  let hasError = false
   const watch: Warn = (warning) => {
     hasError ||= warning.kind === 'source-error'
     warn(warning)
   }
   for (const { name: file, inFolder, open } of files) {
-    let [isFhir, reason] = [false, 'it is empty']
+    let isFhir = false
+    let reason = 'it is empty'
     try {
       const bytes = gunzipped(open(), file)
       const chunks = inFolder ? bytes : refusingWearables(bytes)

@@ -148,7 +148,9 @@ class Splitter {
   /** One past the end of the current object, or the end of the chunk. */
   #scan(chunk: Uint8Array, from: number): number {
     const { depthMax } = this.#limits
-    let [depth, inString, last] = [this.#depth, this.#inString, this.#last]
+    let depth = this.#depth
+    let inString = this.#inString
+    let last = this.#last
     let at = this.#escaped ? from + 1 : from
     while (at < chunk.length) {
       const byte = chunk[at++]!

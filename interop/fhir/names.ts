@@ -77,7 +77,8 @@ export function nameResources(resources: readonly Nameable[]): Naming[] {
 
   return resources.map(({ resourceType, reference, id, subject = '', bytes }) => {
     const text = compactText(decoder.decode(bytes))
-    const [formerText, patient] = [rename(text), nameOf(subject, 'Patient')]
+    const formerText = rename(text)
+    const patient = nameOf(subject, 'Patient')
     const own = areTwoServers(subject, reference) ? reference : nameOf(reference, resourceType)
     const formerDigest = digestOf(formerText)
     const formerName = `${patient} ${own}${reference.startsWith('#') ? ` ${formerDigest}` : ''}`

@@ -203,7 +203,8 @@ class Resolver {
 
   #followLinks({ links = [], label, place = { entry: 0 } }: Mention, at: number): void {
     for (const { other, isMerge } of links) {
-      const [one, linked] = [this.#groupOf[at], this.#groupOf[other]]
+      const one = this.#groupOf[at]
+      const linked = this.#groupOf[other]
       if (one === undefined || linked === undefined) continue
       const { name, birthDate } = comparePersons(root(one).person, root(linked).person)
       if (name === false || birthDate === false) {
@@ -310,7 +311,8 @@ function root(group: Group): Group {
 
 /** The first of the two stays. */
 function merge(a: Group, b: Group): Group {
-  const [kept, added] = [root(a), root(b)]
+  const kept = root(a)
+  const added = root(b)
   if (kept === added) return kept
   added.into = kept
   kept.person = joinPersons(kept.person, added.person)

@@ -29,7 +29,8 @@ export function personOf(patient: JsonObject): Person {
       .flatMap((part) => asText(part) ?? [])
       .join(' ')
   const names = asList(patient['name']).flatMap((name) => {
-    const [given, family] = [join(asObject(name)?.['given']), join(asObject(name)?.['family'])]
+    const given = join(asObject(name)?.['given'])
+    const family = join(asObject(name)?.['family'])
     const text =
       `${given} ${family}`.replace(/\s+/g, ' ').trim() || asText(asObject(name)?.['text'] ?? name)
     return text === undefined ? [] : [{ text, given, family }]
@@ -85,7 +86,8 @@ export function comparePersons(a: Person, b: Person): Likeness {
   const identifier = compareIdentifiers(a.identifiers, b.identifiers)
   // A family name changes with marriage; twins differ in their given names alone.
   const name = anyPair(a.names, b.names, (x, y) => {
-    const [given, family] = [shareWord(x.given, y.given), shareWord(x.family, y.family)]
+    const given = shareWord(x.given, y.given)
+    const family = shareWord(x.family, y.family)
     if (given === undefined) return family ?? (fitsName(x.text, y) || fitsName(y.text, x))
     return given && (family !== false || birthDate === true || identifier === true)
   })
@@ -123,7 +125,8 @@ export function nameWords(text: string): string[] {
 }
 
 function fitsName(display: string, { text, given, family }: HumanName): boolean {
-  const [shown, known] = [nameWords(display), nameWords(text)]
+  const shown = nameWords(display)
+  const known = nameWords(text)
   const main = [...nameWords(given).slice(0, 1), ...nameWords(family)]
   return (
     shown.every((word) => known.includes(word)) ||

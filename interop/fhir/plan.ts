@@ -103,7 +103,8 @@ export async function planImport(
   const conversions: PlannedConversion[] = []
   const onConversion = ({ bundle, ...rest }: Conversion): void => {
     if (options.isPreview === true || rest.type === 'ACK') return
-    const [at, length] = [spool.append(bundle), bundle.length]
+    const at = spool.append(bundle)
+    const length = bundle.length
     const read = (): Conversion => ({ ...rest, bundle: new Uint8Array(spool.read(at, length)) })
     conversions.push({ row: planner.count, read })
   }
@@ -255,7 +256,8 @@ export class ImportPlan {
   #summary(row: number, head: Head): ResourceSummary {
     const { graph, owners, store, lacksBinary } = this.#decisions
     const level = unpackLevel(graph.levelOf(row))
-    const [owner, raisedBy] = [owners[row]!, graph.raisedBy(row)]
+    const owner = owners[row]!
+    const raisedBy = graph.raisedBy(row)
     const source = raisedBy === undefined ? undefined : store.head(raisedBy)
     const missing =
       lacksBinary[row] === 1

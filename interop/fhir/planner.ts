@@ -285,9 +285,11 @@ export class Planner {
 
   /** For each row the first one with the same owner, name and content. */
   #findRepeats(owners: Int32Array): Int32Array {
-    const [byContent, byName] = [new HashIndex(), new HashIndex()]
+    const byContent = new HashIndex()
+    const byName = new HashIndex()
     const { warn } = this.#options
-    let [repeatCount, firstRepeat] = [0, 0]
+    let repeatCount = 0
+    let firstRepeat = 0
     const firstCopies = owners.map((owner, row) => {
       if (this.#leftOut.has(row)) return row
       const name = combineHashes(this.#names.get(row), owner)
@@ -326,7 +328,8 @@ export class Planner {
 
   /** Two contents under one name must be versions of one resource. */
   #compareVersions(earlierRow: number, laterRow: number): void {
-    const [earlier, later] = [this.#store.head(earlierRow), this.#store.head(laterRow)]
+    const earlier = this.#store.head(earlierRow)
+    const later = this.#store.head(laterRow)
     if (earlier.key !== later.key) return
     const versions = this.#versions.get(earlierRow) ?? [earlierRow]
     versions.push(laterRow)
@@ -357,7 +360,8 @@ export class Planner {
   }
 
   #isInBundle(row: number): boolean {
-    let [low, high] = [0, this.#bundles.length]
+    let low = 0
+    let high = this.#bundles.length
     while (low < high) {
       const middle = (low + high) >> 1
       if (this.#bundles[middle]!.end <= row) low = middle + 1

@@ -30,7 +30,8 @@ const STEP =
   /\.(?:where\((\w+) ?= ?'([^']+)'\)|where\(resolve\(\) is (\w+)\)|(\w+)(?:\.ofType\((\w+)\))?)\)?/g
 const DECEASED = '.deceased.exists() and Patient.deceased != false'
 
-const [HL7, MHD] = ['http://hl7.org/fhir', 'https://profiles.ihe.net/ITI/MHD']
+const HL7 = 'http://hl7.org/fhir'
+const MHD = 'https://profiles.ihe.net/ITI/MHD'
 const extension = (guide: string, name: string): string =>
   `extension.where(url='${guide}/StructureDefinition/${name}').value`
 

@@ -260,7 +260,8 @@ function readRequest(value: unknown): EntryRequest | undefined {
   const request = asObject(value)
   if (request === undefined) return undefined
   const method = asText(request['method'])?.toUpperCase()
-  const [url, ifNoneExist] = [asText(request['url']), asText(request['ifNoneExist'])]
+  const url = asText(request['url'])
+  const ifNoneExist = asText(request['ifNoneExist'])
   return { ...(method && { method }), ...(url && { url }), ...(ifNoneExist && { ifNoneExist }) }
 }
 

@@ -73,7 +73,8 @@ export class WarningList {
     this.#counts.set(warning.kind, count)
     if (count <= LISTED_PER_KIND) this.#listed.push(warning)
     if (count === 1) this.#examples.set(warning.kind, new Map())
-    const [examples, rule] = [this.#examples.get(warning.kind)!, warning.rule ?? warning.message]
+    const examples = this.#examples.get(warning.kind)!
+    const rule = warning.rule ?? warning.message
     if (examples.has(rule)) examples.get(rule)!.count++
     else if (examples.size < LISTED_PER_KIND)
       examples.set(rule, { text: warningText(warning), count: 1 })

@@ -55,13 +55,16 @@ export function contigOf(name: string): string {
 
 /** Removes shared bases at the end and then at the start, which moves an indel furthest left. */
 export function trimAllele(position: number, reference: string, alternate: string): Allele {
-  const [r, a] = [reference.toUpperCase(), alternate.toUpperCase()]
+  const r = reference.toUpperCase()
+  const a = alternate.toUpperCase()
   const shorter = Math.min(r.length, a.length)
-  let [prefix, tail] = [0, 0]
+  let prefix = 0
+  let tail = 0
   while (tail < shorter && r.at(-1 - tail) === a.at(-1 - tail)) tail++
   while (prefix < shorter && r[prefix] === a[prefix]) prefix++
   const head = Math.min(prefix, shorter - tail)
-  const [ref, alt] = [r.slice(head, r.length - tail), a.slice(head, a.length - tail)]
+  const ref = r.slice(head, r.length - tail)
+  const alt = a.slice(head, a.length - tail)
   const start = position + head
   const end = start + Math.max(ref.length, 1)
   return { start, end, ref, alt, type: typeOf(ref, alt), slack: prefix - head }

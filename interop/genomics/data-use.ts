@@ -91,7 +91,8 @@ export function parseLimits(text: string): string[] {
     const [name = '', ...values] = word.split('=')
     const term = duoTermOf(name)
     if (term === undefined) throw invalid(`${quote(name)} is not a DUO term, such as HMB or NCU`)
-    const [rule, written] = [VALUES[term], values.join('=')]
+    const rule = VALUES[term]
+    const written = values.join('=')
     if (rule === undefined && values.length > 0) throw invalid(`${term} takes no value`)
     if (rule === undefined) return term
     const value = rule === CLIENT ? written : written.toUpperCase()

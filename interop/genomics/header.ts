@@ -76,7 +76,8 @@ export function readMetaLine(header: VcfHeader, line: string): void {
   }
   if (/\s/.test(id) && key !== 'FILTER') fail(`the ${key} ID ${quote(id)} has white space`)
   if (header.version < '4.4' && key !== 'contig') checkOrder(key, [...fields.keys()])
-  const [number, type] = [fields.get('Number'), fields.get('Type')]
+  const number = fields.get('Number')
+  const type = fields.get('Type')
   const isTyped = key === 'INFO' || key === 'FORMAT' || key === 'META'
   if (number === undefined ? isTyped : !/^(\d+|[ARGPM.]|L[ARG])$/.test(number))
     fail(`the Number of ${key} ${quote(id)} must be a whole number, A, R, G or a dot`)

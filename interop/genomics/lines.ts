@@ -25,7 +25,9 @@ export async function readLines(
   chunks: Chunks,
   onLine: (text: string, line: number) => void,
 ): Promise<void> {
-  let [line, total, pendingBytes] = [1, 0, 0]
+  let line = 1
+  let total = 0
+  let pendingBytes = 0
   let pending: Buffer[] = []
   const invalid = (cause: string): Error =>
     genomicsError('VCF_INVALID', `line ${line}: ${cause}`, { line })

@@ -43,7 +43,9 @@ export interface VcfReport {
 export async function readVcf(chunks: Chunks, sink: VcfSink = {}): Promise<VcfReport> {
   let header: VcfHeader | undefined
   let isInBody = false
-  let [line, headerBytes, blankLines] = [1, 0, 0]
+  let line = 1
+  let headerBytes = 0
+  let blankLines = 0
   const counts = { sites: 0, alleles: 0, variantCalls: 0, missingCalls: 0 }
   const tooLarge = (rule: string): Error =>
     genomicsError('VCF_TOO_LARGE', `line ${line}: ${rule}`, { line })

@@ -75,7 +75,8 @@ function* ofBrackets(code: string): Generator<Element> {
   const [before, ...parts] = code.replaceAll(GS, '').split(/(?<!\\)\((\d{2,4})\)/)
   if (before !== '') refuseCode('expected an application identifier, such as (01) for a GTIN')
   for (let at = 0; at < parts.length; at += 2) {
-    const [ai, value] = [parts[at]!, parts[at + 1]!.trim().replaceAll('\\(', '(')]
+    const ai = parts[at]!
+    const value = parts[at + 1]!.trim().replaceAll('\\(', '(')
     // Labels print long numbers in groups.
     yield [ai, predefinedLength(ai) === undefined ? value : value.replaceAll(/\s/g, '')]
   }

@@ -47,7 +47,8 @@ export function checkElement(ai: string, value: string): void {
 export function expiryDate(value: string, nowMs: number): string {
   const first = new Date(nowMs).getUTCFullYear() - 49
   const year = first + ((((Number(value.slice(0, 2)) - first) % 100) + 100) % 100)
-  const [month, day] = [Number(value.slice(2, 4)), Number(value.slice(4))]
+  const month = Number(value.slice(2, 4))
+  const day = Number(value.slice(4))
   const last = new Date(Date.UTC(year, month, 0)).getUTCDate()
   if (month < 1 || month > 12 || day > last) refuseElement('17', 'is not a date as YYMMDD')
   return `${year}-${value.slice(2, 4)}-${String(day || last).padStart(2, '0')}`

@@ -81,11 +81,9 @@ export function visitNumber({ segments, pid, facility }: Chart): Identifier | un
 
 function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const { times, segments, event, facility } = chart
-  const [[pv2], [evn], [mrg]] = [
-    named(segments, 'PV2'),
-    named(segments, 'EVN'),
-    named(segments, 'MRG'),
-  ]
+  const [pv2] = named(segments, 'PV2')
+  const [evn] = named(segments, 'EVN')
+  const [mrg] = named(segments, 'MRG')
   const start = times.dateTime(pv1, 44)
   const end = NOT_DISCHARGED.test(event) ? undefined : times.dateTime(pv1, 45)
   const code = visitClass(pv1.get(2))
@@ -189,6 +187,7 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
 
 /** DG1 and PR1 have a coding method, a code and a description in fields 2 to 4. */
 function describedConcept(segment: Segment): Element | undefined {
-  const [code, text] = [concept(segment.first(3), segment.get(2)), segment.first(4).text()]
+  const code = concept(segment.first(3), segment.get(2))
+  const text = segment.first(4).text()
   return text === '' ? code : { ...code, text }
 }

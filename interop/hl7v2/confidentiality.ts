@@ -30,7 +30,8 @@ export function securityLabels(segments: readonly Segment[]): {
   readonly message: Element[]
   readonly patient: Element[]
 } {
-  const [message, patient] = [new Set<string>(), new Set<string>()]
+  const message = new Set<string>()
+  const patient = new Set<string>()
   let isAboutPatient = true
   for (const segment of segments) {
     const { name } = segment

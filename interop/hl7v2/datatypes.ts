@@ -72,10 +72,8 @@ function authorityUri(namespace: string, universalId: string): string | undefine
 
 export function humanName(xpn: Value): Element | undefined {
   if (xpn(1) + xpn(2) === '') return undefined
-  const [given, suffix] = [
-    [xpn(2), xpn(3)],
-    [xpn(4), xpn(6)],
-  ]
+  const given = [xpn(2), xpn(3)]
+  const suffix = [xpn(4), xpn(6)]
   return { use: nameUse(xpn(7)), family: xpn(1), given, prefix: [xpn(5)], suffix }
 }
 

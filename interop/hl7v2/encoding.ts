@@ -90,7 +90,8 @@ export function createUnescape(delimiters: Delimiters, charset: string): (text: 
   return (text) => {
     if (!text.includes(escape)) return text
     const pieces: string[] = []
-    let [done, from] = ['', 0]
+    let done = ''
+    let from = 0
     for (let match; (match = pattern.exec(text)) !== null; from = pattern.lastIndex) {
       pieces.push(text.slice(from, match.index), replace(match[1]!))
       if (pieces.length >= 4096) done += pieces.splice(0).join('')

@@ -23,13 +23,16 @@ export function mapImmunizations(chart: Chart): void {
 
 function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]): void {
   const { times, facility } = chart
-  const [[orc], [rxr]] = [named(order, 'ORC'), named(order, 'RXR')]
+  const [orc] = named(order, 'ORC')
+  const [rxr] = named(order, 'RXR')
   const filler =
     orc && orc.get(3) !== NO_ORDER ? entityIdentifier(orc.first(3), facility, 'FILL') : undefined
   // Some senders give the vaccines of one visit the same order number.
   const key = JSON.stringify([identifierKey(filler) ?? rxa.get(3), conceptKey(rxa.first(5))])
   const given = times.dateTime(rxa, 3)
-  const [reason, completion, source] = [concept(rxa.first(18)), rxa.get(20), rxa.get(9)]
+  const reason = concept(rxa.first(18))
+  const completion = rxa.get(20)
+  const source = rxa.get(9)
   const isNotDone =
     reason !== undefined || /^(?:RE|NA)$/.test(completion) || rxa.get(5) === NO_VACCINE
   const refusal = completion === 'RE' ? standardConcept('v3-ActReason', 'PATOBJ') : undefined

@@ -40,7 +40,8 @@ export function valuesOf(chart: Chart, obx: Segment): Element[] {
   const unit = [1, 2, 3].map((at) => obx.get(6, at))
   if (TEXT_TYPES.has(type)) {
     // Many laboratories send their numbers as text, and only the unit shows it.
-    const [text, name] = [textOf(obx, 5).trim(), unit[0] || unit[1]]
+    const text = textOf(obx, 5).trim()
+    const name = unit[0] || unit[1]
     if (!name || !/\d$/.test(text)) return [{ valueString: text }]
     const [, comparator, number = text] = BOUND.exec(text) ?? []
     const valueQuantity = quantity(number, unitOf(obx.first(5), unit), comparator)
@@ -83,23 +84,29 @@ function typedValue(chart: Chart, type: string, value: Value, unit: Unit): Eleme
 }
 
 function structuredNumber(sn: Value, unit: Unit): Element | undefined {
-  const [comparator, first, separator, second] = [sn(1).replace(/^=$/, ''), sn(2), sn(3), sn(4)]
+  const comparator = sn(1).replace(/^=$/, '')
+  const first = sn(2)
+  const separator = sn(3)
+  const second = sn(4)
   if (!/^(?:[<>]=?)?$/.test(comparator)) return undefined
   if (separator + second === '') return { valueQuantity: quantity(first, unit, comparator) }
   if (separator === '-' && comparator === '') return range(first, second, unit)
-  const [numerator, denominator] = [quantity(first, unit, comparator), quantity(second, unit)]
+  const numerator = quantity(first, unit, comparator)
+  const denominator = quantity(second, unit)
   if (!/^[:/]$/.test(separator) || !numerator || !denominator) return undefined
   return { valueRatio: { numerator, denominator } }
 }
 
 function range(from: string, to: string, unit: Unit): Element | undefined {
-  const [low, high] = [quantity(from, unit), quantity(to, unit)]
+  const low = quantity(from, unit)
+  const high = quantity(to, unit)
   return low && high && Number(from) <= Number(to) ? { valueRange: { low, high } } : undefined
 }
 
 /** FHIR's bounds are inclusive, so `<5` stays text alone. */
 export function referenceRange(obx: Segment): Element {
-  const [text, unit] = [obx.first(7).text().trim(), obx.first(6)]
+  const text = obx.first(7).text().trim()
+  const unit = obx.first(6)
   const [, low = '', high = ''] = RANGE.exec(text) ?? []
   const [, comparator, bound = ''] = BOUND.exec(text) ?? []
   return {

@@ -123,7 +123,8 @@ function addObservation(
 ): Reference | [] {
   const { times, subject, encounter } = chart
   const obx = group[0]!
-  const [name, type] = [obx.first(3), valueType(obx)]
+  const name = obx.first(3)
+  const type = valueType(obx)
   const section = !name(1) || sectionName(name(1, 2)) ? name(1, 2).toUpperCase() : ''
   const code = section ? sectionConcept(name, section) : (concept(name) ?? UNKNOWN)
   const key = [heading.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)]
@@ -175,7 +176,8 @@ function addObservation(
   const isVital = [{ system: clinicalSystem(name(3)), code: name(1) }, ...mappedCodings(name)].some(
     (each) => each.system === LOINC && VITAL_SIGNS.has(each.code),
   )
-  const [time, text] = [times.dateTime(obx, 14), notesAfter(group, 'OBX')]
+  const time = times.dateTime(obx, 14)
+  const text = notesAfter(group, 'OBX')
   const { display, ...source } = sourceOf(obx, heading)
   const observation = {
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],

@@ -74,7 +74,9 @@ function numbersOf({ facility }: Chart, order: readonly Segment[]): Identifier[]
 }
 
 export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolean): void {
-  const [[orc], [obr], diagnoses] = [named(order, 'ORC'), named(order, 'OBR'), named(order, 'DG1')]
+  const [orc] = named(order, 'ORC')
+  const [obr] = named(order, 'OBR')
+  const diagnoses = named(order, 'DG1')
   const identifier = numbersOf(chart, order)
   const control = orc?.get(1).toUpperCase() ?? 'NW'
   const isNew = NEW.test(control)
@@ -144,7 +146,8 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
 }
 
 function serviceOf(chart: Chart, order: readonly Segment[]): Element {
-  const [[obr], [step, next]] = [named(order, 'OBR'), schedulesOf(chart, order)]
+  const [obr] = named(order, 'OBR')
+  const [step, next] = schedulesOf(chart, order)
   if (next !== undefined) chart.warnings.add("only the first schedule of a test's order was mapped")
   const start =
     step?.period['start'] ?? (obr && (chart.times.dateTime(obr, 6) ?? chart.times.dateTime(obr, 7)))

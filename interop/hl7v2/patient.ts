@@ -30,8 +30,10 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
   const former = merged
     .flatMap((mrg) => patientIdentifiers(mrg, [1, 4, 2], chart))
     .filter((each) => !currentKeys.has(identifierKey(each)))
-  const [diedAt, hasDied] = [times.dateTime(pid, 29), yesOrNo(pid.get(30))]
-  const [isMultiple, birthOrder] = [yesOrNo(pid.get(24)), pid.get(25)]
+  const diedAt = times.dateTime(pid, 29)
+  const hasDied = yesOrNo(pid.get(30))
+  const isMultiple = yesOrNo(pid.get(24))
+  const birthOrder = pid.get(25)
   chart.addPatient({
     identifier: [...current, ...former.map((each) => ({ use: 'old', ...each }))],
     name: [...pid.all(5), ...pid.all(9)].map(humanName),

@@ -31,7 +31,8 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
   const ownSteps = schedulesOf(chart, own)
   const steps = ownSteps.length > 0 ? ownSteps : schedulesOf(chart, asked)
   const instructions = at.instructions.flatMap((field) => wordsOf(rx, field)).filter(Boolean)
-  const [dose, route] = [doseOf(chart, rx, at.drug + 1), routeOf(rxr)]
+  const dose = doseOf(chart, rx, at.drug + 1)
+  const route = routeOf(rxr)
   const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
   const rate = rateQuantity
     ? undefined
@@ -93,8 +94,11 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
 
 /** A dose that is no number, such as "1/2" or "per scale", stays text. */
 function doseOf(chart: Chart, rx: Segment, field: number): { value?: Element; text?: string } {
-  const [least, most, unit] = [rx.get(field), rx.get(field + 1), rx.first(field + 2)]
-  const [low, high] = [quantity(least, unit), quantity(most, unit)]
+  const least = rx.get(field)
+  const most = rx.get(field + 1)
+  const unit = rx.first(field + 2)
+  const low = quantity(least, unit)
+  const high = quantity(most, unit)
   if (least + most === '') return {}
   if (low && [0, Number(least)].includes(Number(most))) return { value: { doseQuantity: low } }
   if (high && Number(least) < Number(most)) return { value: { doseRange: { low, high } } }
@@ -146,8 +150,10 @@ export function addAdministrations(
   let next = routeOf(named(head, 'RXR').at(-1))
   const routes = doses.toReversed().map((group) => (next = routeOf(named(group, 'RXR')[0]) ?? next))
   for (const group of doses) {
-    const [rxa, route] = [group[0]!, routes.pop()]
-    const [start, end] = [times.dateTime(rxa, 3), times.dateTime(rxa, 4)]
+    const rxa = group[0]!
+    const route = routes.pop()
+    const start = times.dateTime(rxa, 3)
+    const end = times.dateTime(rxa, 4)
     const status = statusOf(chart, rxa)
     const reasons = rxa.all(18).map((reason) => concept(reason))
     const key = [

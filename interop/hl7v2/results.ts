@@ -43,7 +43,8 @@ export function mapLabResults(chart: Chart): void {
     segments.find(({ name }) => names.includes(name))?.name
   const ordersIn = (list: readonly Segment[]): [Segment[], ...Segment[][]] =>
     firstOrder === 'ORC' ? cutOrders(list, 'OBR') : cutBefore(list, ({ name }) => name === 'OBR')
-  const [firstOrder, isBySpecimen] = [firstOf('ORC', 'OBR'), firstOf('SPM', 'OBR') === 'SPM']
+  const firstOrder = firstOf('ORC', 'OBR')
+  const isBySpecimen = firstOf('SPM', 'OBR') === 'SPM'
   for (const group of cutBefore(segments, ({ name }) => isBySpecimen && name === 'SPM')) {
     const [head, ...orders] = ordersIn(group)
     let specimen = head[0]?.name === 'SPM' && named(group, 'OBR').length > 0 ? head : []
@@ -72,7 +73,8 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     )
     return own ?? common
   }
-  const [placer, filler] = [number(2, 'PLAC'), number(3, 'FILL')]
+  const placer = number(2, 'PLAC')
+  const filler = number(3, 'FILL')
   // A standing order has one placer number for many results. OBR-26 tells child orders apart.
   const order = identifierKey(filler) ?? [
     identifierKey(placer),
@@ -132,7 +134,8 @@ function parentNumber(obr: Segment, facility: string): Identifier | undefined {
 function addSpecimen(chart: Chart, spm: Segment, orderKey: string): Reference {
   const { times } = chart
   const value = spm.get(2, 2) || spm.get(2, 1)
-  const [start, end] = [times.dateTime(spm, 17), times.dateTime(spm, 17, 2)]
+  const start = times.dateTime(spm, 17)
+  const end = times.dateTime(spm, 17, 2)
   return chart.add('Specimen', [orderKey, value], {
     identifier: [{ value }],
     type: concept(spm.first(4), 'HL70487'),

@@ -179,7 +179,8 @@ function repeatOf(pattern: string): Element {
 function meaningOf(word: string): Element | undefined {
   if (word === 'ONCE') return { count: 1 }
   const event = partOfDay(word) ?? /^[AP]C[MDV]?$/.exec(word)?.[0]
-  const [frequency, when] = [Number(timesPerDay(word)), event && [event]]
+  const frequency = Number(timesPerDay(word))
+  const when = event && [event]
   if (frequency) return { frequency, period: 1, periodUnit: 'd', when }
   if (when) return { when }
   const [, period, longest, unit = ''] = /^Q([1-9]\d{0,3})(?:-(\d{1,4}))?([A-Z]+)$/.exec(word) ?? []

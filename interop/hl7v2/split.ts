@@ -27,7 +27,8 @@ export function looksLikeHl7v2(head: Uint8Array): boolean {
 export function splitMessages(input: Uint8Array): SourceMessage[] {
   const bytes = toBytes(input)
   const found: { start: number; end: number; line: number }[] = []
-  let [isOpen, batchStart] = [false, 0]
+  let isOpen = false
+  let batchStart = 0
   for (const { text, start, line } of linesOf(bytes.toString('latin1'))) {
     const end = start + text.length
     if (/^MSH[^\w\s]/.test(text)) {
@@ -38,7 +39,8 @@ export function splitMessages(input: Uint8Array): SourceMessage[] {
       }
       isOpen = true
     } else if (/^(?:FHS|BHS|BTS|FTS)(?:[^\w\s]|$)/.test(text)) {
-      const [count, read] = [/^BTS\W(\d+)/.exec(text)?.[1], found.length - batchStart]
+      const count = /^BTS\W(\d+)/.exec(text)?.[1]
+      const read = found.length - batchStart
       if (count !== undefined && Number(count) !== read) {
         throw malformed(`BTS-1 counts ${Number(count)} messages, but the batch has ${read}`, line)
       }
@@ -56,7 +58,8 @@ export function malformed(rule: string, line?: number): SteleError {
 }
 
 function* linesOf(all: string): Generator<{ text: string; start: number; line: number }> {
-  let [from, line] = [0, 1]
+  let from = 0
+  let line = 1
   for (const { 0: lineEnd, index } of all.matchAll(LINE_END)) {
     const start = from + PADDING.exec(all.slice(from, index))![0].length
     if (start < index) yield { text: all.slice(start, index), start, line }

@@ -58,7 +58,9 @@ export function createLabeller({
 export function forSentText(labeller: Labeller, sent: readonly JsonObject[]): Labeller {
   const made = madeFrom.get(labeller)
   if (!made?.options.lists?.some(({ words }) => words.length > 0)) return labeller
-  const [{ judges, options }, texts, builtIn] = [made, new Set<string>(), createWordFinder([])]
+  const { judges, options } = made
+  const texts = new Set<string>()
+  const builtIn = createWordFinder([])
   const collector = labellerWith({ ...judges, findWords: (text) => void texts.add(text) })
   for (const each of sent) collector.judge(String(each['resourceType']), each)
   const findWords: FindWords = (text, ...rest) =>

@@ -49,10 +49,8 @@ function stop(): void {
 /** Watches the memory of the process, because a heap limit does not cover unpacked streams. */
 function receive(waitMs: number): unknown {
   const { port, signal } = thread!
-  const [untilMs, bytesMax] = [
-    performance.now() + waitMs,
-    process.memoryUsage.rss() + LIMITS.growthBytes,
-  ]
+  const untilMs = performance.now() + waitMs
+  const bytesMax = process.memoryUsage.rss() + LIMITS.growthBytes
   for (;;) {
     const seen = Atomics.load(signal, 0)
     const received = receiveMessageOnPort(port)

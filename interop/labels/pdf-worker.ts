@@ -45,14 +45,18 @@ async function showsOnly(text: string, page: Page): Promise<boolean> {
   const { fnArray, argsArray } = await page.getOperatorList({ annotationMode: 0 })
   const { width, height, transform } = page.getViewport({ scale: 1 })
   const saved: number[][] = []
-  let [matrix, logos, drawn, glyphs] = [transform as number[], 0, 0, '']
+  let matrix = transform as number[]
+  let logos = 0
+  let drawn = 0
+  let glyphs = ''
   const isInMargin = (box: number[]): boolean => {
     const bounds = [Infinity, Infinity, -Infinity, -Infinity]
     Util.axialAlignedBoundingBox(box, matrix, bounds)
     return bounds[3]! < LOGO.margin * height || bounds[1]! > (1 - LOGO.margin) * height
   }
   for (const [at, code] of fnArray.entries()) {
-    const [name = '', args] = [NAMES.get(code), argsArray[at]]
+    const name = NAMES.get(code) ?? ''
+    const args = argsArray[at]
     if (name === 'save' || name === 'paintFormXObjectBegin') saved.push(matrix)
     if (name === 'restore' || name === 'paintFormXObjectEnd') matrix = saved.pop() ?? matrix
     else if (name === 'transform') matrix = Util.transform(matrix, args)

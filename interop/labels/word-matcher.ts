@@ -27,7 +27,10 @@ interface TrieNode {
 const CONTEXT = 48
 /** The edge between two words, whatever separates them. */
 const GAP = 32
-const [SEPARATOR, LETTER, DIGIT, IDEOGRAPH] = [1, 2, 3, 4]
+const SEPARATOR = 1
+const LETTER = 2
+const DIGIT = 3
+const IDEOGRAPH = 4
 /** By UTF-16 code unit, filled on first use. */
 const KINDS = new Uint8Array(0x10000)
 const LOWER_CASE = new Uint16Array(0x10000)

@@ -55,7 +55,8 @@ const unpackedTooLarge = (): SteleError =>
 /** The XML parts, from the archive's directory alone. */
 function listParts(bytes: Uint8Array): Set<string> {
   const names = new Set<string>()
-  let [count, size] = [0, 0]
+  let count = 0
+  let size = 0
   unzipSync(bytes, {
     filter: ({ name, originalSize }) => {
       if (++count > WORKBOOK_LIMITS.partsMax) throw workbookTooLarge(`${count - 1} parts`)
@@ -117,7 +118,9 @@ function addressAt(xml: string, from: number): { address: string; isEmpty: boole
 
 /** The library fills the rectangle up to the last value, however few cells the sheet has. */
 function areaOf(xml: string): number {
-  let [row, rows, columns] = [0, 0, 0]
+  let row = 0
+  let rows = 0
+  let columns = 0
   for (const { 0: start, 1: name, index } of xml.matchAll(/<(?:[^\s<>:/]*:)?(row|c)(?=[\s/>])/g)) {
     const { address, isEmpty } = addressAt(xml, index + start.length)
     const [, letters, digits] = /^([A-Z]*)(\d*)$/.exec(address) ?? []

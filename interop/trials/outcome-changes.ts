@@ -21,7 +21,8 @@ function changesOf(before: Outcome, after: Outcome): OutcomeChange[] {
   if (rise !== 0) kinds.push(rise > 0 ? 'promoted' : 'demoted')
   if (plain(before.timeFrame) !== plain(after.timeFrame)) kinds.push('time-frame')
   // Results often leave the description out.
-  const [old, now] = [plain(before.description), plain(after.description)]
+  const old = plain(before.description)
+  const now = plain(after.description)
   if (old !== '' && now !== '' && old !== now) kinds.push('redefined')
   return kinds.map((kind) => ({ kind, before, after }))
 }
@@ -31,7 +32,8 @@ export function outcomeChanges(
   later: readonly Outcome[],
 ): OutcomeChange[] {
   const changes: OutcomeChange[] = []
-  let [left, right] = [registered, later]
+  let left = registered
+  let right = later
   for (const fields of PAIRINGS) {
     const keyOf = (outcome: Outcome): string =>
       fields.map((field) => plain(outcome[field])).join('\n')

@@ -139,7 +139,8 @@ function merge(draft: Draft, item: Item, ids: Ids): void {
 }
 
 function markDoubts(draft: Draft, { resource, doubts = [] }: Item): void {
-  const [type, merged] = [typeOf(resource), draft.current(resource)]
+  const type = typeOf(resource)
+  const merged = draft.current(resource)
   if (doubts.length > 0)
     draft.warnings.add(
       `two ${type} records may be versions of each other; both are kept and marked`,

@@ -31,7 +31,8 @@ export function shareDosage(...versions: [Fields, Fields]): void {
   const [drug, otherDrug] = versions.map((each) => codeOf(each.get('medication') ?? {}))
   if (drug && otherDrug && drug !== otherDrug) return
   versions.forEach((fields, at) => {
-    const [own, other] = [lists[at]![0] as Resource, lists[1 - at]![0] as Resource]
+    const own = lists[at]![0] as Resource
+    const other = lists[1 - at]![0] as Resource
     const stated = Object.values(GROUPS).filter((group) =>
       Object.keys(own).some((name) => group.test(name)),
     )

@@ -112,7 +112,8 @@ export class Draft {
   }
 
   finish(): Update {
-    const [resources, unchanged]: [Resource[], Resource[]] = [[], []]
+    const resources: Resource[] = []
+    const unchanged: Resource[] = []
     for (const { before, after } of this.#changes.values()) {
       if (before && canonical(before) === canonical(after)) unchanged.push(before)
       else resources.push(after)

@@ -33,7 +33,8 @@ export const msOf = (time = ''): number | undefined => Date.parse(time) || undef
 
 /** A time without an offset is stored as UTC until its sender gets a time zone. */
 export function isSameTime(a: Resource, b: Resource): boolean {
-  const [one, other] = [timeOf(a), timeOf(b)]
+  const one = timeOf(a)
+  const other = timeOf(b)
   if (msOf(one) === msOf(other)) return true
   return one.endsWith('Z') !== other.endsWith('Z') && one.slice(0, 19) === other.slice(0, 19)
 }
@@ -52,7 +53,8 @@ export const numbersOf = (resource: Resource): string[] =>
 /** Whether both have numbers that begin with `kind`, and share none. */
 export function haveOtherNumbers(a: Resource, b: Resource, kind = ''): boolean {
   const of = (each: Resource): string[] => numbersOf(each).filter((one) => one.startsWith(kind))
-  const [own, other] = [of(a), new Set(of(b))]
+  const own = of(a)
+  const other = new Set(of(b))
   return own.length > 0 && other.size > 0 && !own.some((number) => other.has(number))
 }
 

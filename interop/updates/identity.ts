@@ -174,7 +174,8 @@ async function identifyReport(
   }
   // Until the specimen is taken, OBR-7 is absent or only a plan.
   const isPlan = (each: Resource): boolean => rankOf(each) === RANK.registered && !each['result']
-  const [time, otherTime] = [timeOf(resource), timeOf(only)]
+  const time = timeOf(resource)
+  const otherTime = timeOf(only)
   if (time.startsWith(otherTime) || otherTime.startsWith(time) || isPlan(only) || isPlan(resource))
     item.stored = only
   else if ((stamp.rank ?? 0) >= RANK.corrected) item.doubts = others

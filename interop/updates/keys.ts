@@ -59,7 +59,8 @@ export const replacedKeys = (resource: Resource): string[] =>
 
 /** The keys that another version of it is likely to share. They need no state. */
 export function identityKeys(resource: Resource): string[] {
-  const [type, numbers] = [typeOf(resource), numberKeys(resource)]
+  const type = typeOf(resource)
+  const numbers = numberKeys(resource)
   if (originOf(resource) === 'document' || type === 'DiagnosticReport')
     return numbers.map((number) => (EVENTS.test(type) ? timeKey : codeKey)(number, resource))
   if (/^(?:AllergyIntolerance|Immunization)$/.test(type)) return [...numbers, codeKey('', resource)]
@@ -73,7 +74,8 @@ export const stillHasKey = (resource: Resource, key: string): boolean =>
   keysOf(resource).includes(key) || String(stateOf(resource)?.formerKeys).includes(digestOf(key))
 
 export function keysOf(resource: Resource): string[] {
-  const [type, origin] = [typeOf(resource), originOf(resource)]
+  const type = typeOf(resource)
+  const origin = originOf(resource)
   if (origin === 'document' && type === 'DocumentReference') return [DOCUMENTS_KEY]
   if (origin === undefined || isFixed(resource)) return []
   const { group, name, rival } = stateOf(resource) ?? {}

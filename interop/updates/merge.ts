@@ -47,7 +47,8 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
   const stamps = new Map(before.written?.flatMap(([at, names]) => names.map((name) => [name, at])))
   const fields = split({ ...stored, facts: before.facts })
   const given = split({ ...resource, facts: hints.facts })
-  const [last, floor] = [stamps.get('status'), stamps.get(ALL_FIELDS)]
+  const last = stamps.get('status')
+  const floor = stamps.get(ALL_FIELDS)
   const isLatest = last === undefined || compareStamps(stamp, last) >= 0
   const wins = (name: string): boolean => {
     const other = stamps.get(name) ?? (name.startsWith('facts.') ? undefined : floor)
@@ -116,7 +117,8 @@ const isAffirmed = (from: unknown): boolean => /confirmed|provisional/.test(verd
 
 /** The fields that describe one value, and must not be shown beside another. */
 function tiedToValue(stored: Fields, given: Fields): string[] {
-  const [a, b] = [stored.get('value') ?? {}, given.get('value') ?? {}]
+  const a = stored.get('value') ?? {}
+  const b = given.get('value') ?? {}
   if (!valueOf(a) || !valueOf(b) || valueOf(a) === valueOf(b)) return []
   const scale = (of: Resource): string =>
     Object.keys(of).find(isValue) + textAt(of, 'valueQuantity.unit')

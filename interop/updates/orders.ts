@@ -54,7 +54,8 @@ export async function settleRequest(draft: Draft, request: Resource): Promise<vo
   for (const resource of (
     await findOfOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)
   ).filter(isBare)) {
-    const [stamp, cancels] = [stampOf(resource, 'status'), !!stateOf(resource)?.cancelled]
+    const stamp = stampOf(resource, 'status')
+    const cancels = !!stateOf(resource)?.cancelled
     if (stamp && idOf(resource) !== idOf(request))
       amendRequest(draft, request, { resource, stamp, hints: { cancels } })
   }
@@ -68,7 +69,8 @@ export async function settleRequest(draft: Draft, request: Resource): Promise<vo
 
 /** A report cites its order, and a final one completes an order for a single test. */
 function fulfil(draft: Draft, order: Resource, report: Resource): void {
-  const [placed, issued = {}] = [stampOf(order, 'status'), stampOf(report, 'status')]
+  const placed = stampOf(order, 'status')
+  const issued = stampOf(report, 'status') ?? {}
   if (!report['basedOn'] && stateOf(report))
     draft.amend(report, { basedOn: [{ reference: `urn:uuid:${idOf(order)}` }] }, issued)
   const isStanding =
@@ -144,7 +146,8 @@ async function listResults(
   stored: Resource,
   members: readonly Item[],
 ): Promise<void> {
-  const [before, given] = [citedIds(stored, 'result'), citedIds(item.resource, 'result')]
+  const before = citedIds(stored, 'result')
+  const given = citedIds(item.resource, 'result')
   // A FHIR write may have added results, which it cites in its own way.
   const cited = new Map(
     ['result', 'specimen'].flatMap((path) => {
@@ -161,10 +164,8 @@ async function listResults(
   if (item.isSnapshot) {
     const last = stampOf(stored, ALL_FIELDS)
     const isLate = last !== undefined && compareStamps(item.stamp, last) < 0
-    const [own, incoming] = [
-      await draft.get('Observation', before),
-      members.map((each) => each.resource),
-    ]
+    const own = await draft.get('Observation', before)
+    const incoming = members.map((each) => each.resource)
     const [newer, older] = isLate ? [own, incoming] : [incoming, own]
     const [kept, times, codes] = [idOf, timeOf, codeOf].map((read) => new Set(newer.map(read)))
     // A reading of another time belongs to a series, which no message repeats.

@@ -33,7 +33,9 @@ export function mergePatient(
   source: PatientSource = {},
 ): JsonObject {
   const { fhir, cleared = [], leads = fhir === 'update' } = source
-  const [before, sent, stamps] = [fieldsOf(stored), fieldsOf(incoming), stampsOf(stored)]
+  const before = fieldsOf(stored)
+  const sent = fieldsOf(incoming)
+  const stamps = stampsOf(stored)
   const atMs = Date.parse(source.time ?? '') || updatedMs(incoming)
   // Earlier releases stored a message's Patient whole, under a UUID and with the message's time.
   if (!fhir && stamps.size === 0 && /^.{8}-.{4}-5.{3}-8/.test(String(stored?.['id'])))
@@ -41,7 +43,8 @@ export function mergePatient(
   const fields = new Map(before)
   let isChanged = stored === undefined
   for (const name of new Set([...sent.keys(), ...cleared, ...before.keys()])) {
-    const [old, stamp] = [before.get(name), stamps.get(name)]
+    const old = before.get(name)
+    const stamp = stamps.get(name)
     if (!sent.has(name) && !cleared.includes(name)) {
       if (fhir === 'update' && !stamp && name !== 'deceased') fields.delete(name)
       continue
@@ -67,7 +70,8 @@ export function mergePatient(
 
   const both = (path: string): unknown[] =>
     [incoming, stored].flatMap((each) => valuesAt(each, path))
-  const [oldMeta, newMeta] = [asObject(stored?.['meta']), asObject(incoming['meta'])]
+  const oldMeta = asObject(stored?.['meta'])
+  const newMeta = asObject(incoming['meta'])
   const labels =
     fhir === 'update' && stamps.size === 0
       ? asList(newMeta?.['security'])

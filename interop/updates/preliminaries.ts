@@ -33,11 +33,13 @@ export async function dropPreliminaries(
   const byKind = groupBy(finals, kindOf)
   const gone = new Set<string>()
   for (const each of results.filter(wordsOf)) {
-    const [own, { subId, isProse, keepsSetIds } = {}] = [stampOf(each, 'status'), stateOf(each)]
+    const own = stampOf(each, 'status')
+    const { subId, isProse, keepsSetIds } = stateOf(each) ?? {}
     if (own?.rank !== RANK.preliminary) continue
     const isInterim = INTERIM.test(wordsOf(each))
     const replaces = (final: Resource): boolean => {
-      const [at, state] = [stampOf(final, 'status') ?? {}, stateOf(final)]
+      const at = stampOf(final, 'status') ?? {}
+      const state = stateOf(final)
       if (reopens(own, at) || (own.sent === at.sent && own.recorded === at.recorded)) return false
       // Another OBX-4 is another organism, but in prose it counts the lines.
       const isSamePart = !subId || isProse === true || subId === state?.subId

@@ -98,7 +98,8 @@ async function candidatesFor(
 ): Promise<Resource[]> {
   const item = equals[0]!
   const { resource, state } = item
-  const [type, group] = [typeOf(resource), state.group!]
+  const type = typeOf(resource)
+  const group = state.group!
   const isOpen = (each: Resource): boolean =>
     draft.isFree(each) &&
     !haveOtherNumbers(resource, each) &&
@@ -197,7 +198,8 @@ function pair(
     const [a, b] = sides.map(({ resource }) => wordsOf(resource))
     if (sides.length === 2 && a && b) by(() => a.startsWith(`${b}\n`) || b.startsWith(`${a}\n`))
   } else if (items.length === 1 && stored.length === 1) {
-    const [item, { resource, state }] = [items[0]!, stored[0]!]
+    const item = items[0]!
+    const { resource, state } = stored[0]!
     const values = [valueOf(item.resource), valueOf(resource)]
     const isNextVersion =
       'valueQuantity' in resource && (isChange(item) || item.stamp.rank !== rankOf(resource))

@@ -55,10 +55,8 @@ export function resume(written: Resource, converted: Resource): Resource {
   }
   const facts =
     state.facts && written['status'] !== converted['status'] ? factsOf(written) : state.facts
-  const [before, after] = [
-    split({ ...converted, facts: state.facts }),
-    split({ ...resource, facts }),
-  ]
+  const before = split({ ...converted, facts: state.facts })
+  const after = split({ ...resource, facts })
   const changed = [...new Set([...before.keys(), ...after.keys()])].filter(
     (name) => !isDeepStrictEqual(before.get(name), after.get(name)),
   )

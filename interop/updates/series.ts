@@ -64,7 +64,8 @@ const reportedMs = ({ stamp }: Reading): number | undefined => stamp.recorded ??
 
 /** A higher status alone shows nothing: the next reading of a series may have one too. */
 function continues(first: Reading, second: Reading, report: Resource): boolean {
-  const [before, after] = [valueOf(first.resource), valueOf(second.resource)]
+  const before = valueOf(first.resource)
+  const after = valueOf(second.resource)
   if (first.rank === RANK.registered && !before) return true
   const isCorrection = second.rank >= RANK.corrected
   const isAdvance = second.rank > first.rank

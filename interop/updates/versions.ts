@@ -48,7 +48,8 @@ export const newest = (stamps: readonly (Stamp | undefined)[]): Stamp | undefine
 /** Whether a FHIR write is an outdated version of a result, a report or a document's entry. */
 export function isStale(incoming: Resource, stored: Resource): boolean {
   if (by(stateOf(incoming)?.documentMs, stateOf(stored)?.documentMs) < 0) return true
-  const [rank, storedRank] = [rankOf(incoming), rankOf(stored)]
+  const rank = rankOf(incoming)
+  const storedRank = rankOf(stored)
   if (typeOf(incoming) === 'DocumentReference' || rank === RANK.void) return false
   const isEarly = (each: number | undefined): boolean => by(each, RANK.final) < 0
   const byStatus = storedRank === RANK.void ? 0 : by(rank, storedRank)

@@ -23,7 +23,8 @@ export function factsOf({ status }: Resource): Record<string, boolean> {
 }
 
 export function settleVisit(visit: Resource, facts: Resource): Resource {
-  const [start, end] = [textAt(visit, 'period.start'), textAt(visit, 'period.end')]
+  const start = textAt(visit, 'period.start')
+  const end = textAt(visit, 'period.end')
   // FHIR cannot order a day and a time within that day.
   const day = [start, end].find((each) => each && start.startsWith(each) && end.startsWith(each))
   const isReadmitted = !day && (msOf(start) ?? -Infinity) > (msOf(end) ?? Infinity)

@@ -20,6 +20,7 @@ export function objectsOf(value: unknown): JsonObject[] {
 export function compareDates(a: string, b: string): number {
   if (a.includes('T') && b.includes('T')) return Date.parse(a) - Date.parse(b)
   const length = Math.min(a.length, b.length)
-  const [left, right] = [a.slice(0, length), b.slice(0, length)]
+  const left = a.slice(0, length)
+  const right = b.slice(0, length)
   return left === right ? 0 : left < right ? -1 : 1
 }

@@ -72,7 +72,8 @@ export class Walk {
     if (this.#depth >= DEPTH_MAX) {
       return this.#error('too-costly', path, `is nested more than ${DEPTH_MAX} levels deep`)
     }
-    const [errors, values] = [this.#errors, this.#values]
+    const errors = this.#errors
+    const values = this.#values
     /** The property that each element was given as. */
     const present = new Map<string, string>()
     this.#depth++

@@ -139,10 +139,8 @@ class ExportReader {
 
   #point(measure: Measure, attributes: Attributes): Point {
     const { type, value: text = '', unit = '', sourceName } = attributes
-    const [startMs, endMs] = [
-      this.#time(attributes, 'startDate'),
-      this.#time(attributes, 'endDate'),
-    ]
+    const startMs = this.#time(attributes, 'startDate')
+    const endMs = this.#time(attributes, 'endDate')
     const source = sourceName ? { source: this.#tally.source(sourceName, this.line) } : {}
     if (type === SLEEP)
       return { measure, startMs, endMs, value: tidy((endMs - startMs) / 60_000), ...source }

@@ -62,7 +62,9 @@ const isGap = (text: string): boolean => text === '' || isMissingMarker(text) ||
 export function readRows(text: string, tally: Tally): Row[] {
   const rows: Row[] = []
   let header: Header | undefined
-  let [title, isAfterTitle, isAfterGap] = ['', false, false]
+  let title = ''
+  let isAfterTitle = false
+  let isAfterGap = false
   const people = new Set<string>()
 
   const take = (written: string[], line: number): void => {
@@ -106,7 +108,8 @@ export function readRows(text: string, tally: Tally): Row[] {
     }
     const found = new Map<Measure, Cell>()
     for (const [at, column] of names.entries()) {
-      const [cell, measure] = [cells[at]!, COLUMNS.get(keys[at]!)]
+      const cell = cells[at]!
+      const measure = COLUMNS.get(keys[at]!)
       if (at === start || at === end || isGap(cell)) continue
       if (PERSON_COLUMNS.has(keys[at]!) && people.add(cell).size > 1) {
         throw wearableError('WEARABLE_SEVERAL_PEOPLE', 'the rows have different ids', {

@@ -171,7 +171,8 @@ function readPeriods(
     throw refuse('a cell is not a date; write it like 2025-03-31', text, line)
   }
   const instantOf = (text: string, line: number): number => {
-    const [day, clock] = [dayOf(text, line), parseClock(TIME_OF_DAY.exec(text)?.[0] ?? '')]
+    const day = dayOf(text, line)
+    const clock = parseClock(TIME_OF_DAY.exec(text)?.[0] ?? '')
     if (clock === undefined) throw refuse('a cell has no time like 22:50 or 10:50PM', text, line)
     const local = day + clock.ms
     return clock.offsetMs === undefined ? zone.instant(local) : local - clock.offsetMs

@@ -107,7 +107,8 @@ class PointReader {
 
   body(id: SchemaId, json: unknown, source?: string): void {
     const schema = `${id.namespace}:${id.name}:${id.version}`
-    const [mapping, check] = [mappingOf(id), this.#schemas?.checkFor(id)]
+    const mapping = mappingOf(id)
+    const check = this.#schemas?.checkFor(id)
     const rule = check?.(json) ?? mapping?.check(json)
     if (rule !== undefined) throw this.#invalid(schema, rule)
     const skip = (reason: string): void => this.#tally.skip(schema, reason, this.#line)
@@ -137,7 +138,8 @@ class PointReader {
     const at = instant(frame['date_time'])
     const interval = asObject(frame['time_interval'])
     if (interval === undefined) return at === undefined ? undefined : [at, at]
-    const [start, end] = [instant(interval['start_date_time']), instant(interval['end_date_time'])]
+    const start = instant(interval['start_date_time'])
+    const end = instant(interval['end_date_time'])
     if (start !== undefined && end !== undefined) return [start, end]
     const { value, unit } = asObject(interval['duration']) ?? {}
     const length = Math.round(Number(value) * MILLISECONDS[unit as keyof typeof MILLISECONDS])

@@ -37,7 +37,8 @@ export function parseDay(text: string): number | undefined {
 
 /** Reads a date and time with an offset, as RFC 3339 or Apple writes it. */
 export function parseInstant(text: string): number | undefined {
-  const [day, clock] = [parseDay(text.slice(0, 10)), parseClock(text.slice(11))]
+  const day = parseDay(text.slice(0, 10))
+  const clock = parseClock(text.slice(11))
   if (day === undefined || clock?.offsetMs === undefined) return undefined
   return day + clock.ms - clock.offsetMs
 }
@@ -77,7 +78,8 @@ export class TimeZone {
   instant(localMs: number): number {
     this.#isUsed = true
     const day = Math.floor(localMs / DAY_MS)
-    const [before, after] = [this.#offsetOnDay(day - 1), this.#offsetOnDay(day + 2)]
+    const before = this.#offsetOnDay(day - 1)
+    const after = this.#offsetOnDay(day + 2)
     if (before === after) return localMs - before
     const fits = (offset: number): boolean => this.#offsetAt(localMs - offset) === offset
     return localMs - (fits(before) || !fits(after) ? before : after)

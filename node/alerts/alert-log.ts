@@ -64,7 +64,8 @@ export class AlertLog {
     // Starting at the right period keeps a search for recent alerts out of the archives.
     const before = (await this.#rows.catalog()).periods.findLast(({ endMs }) => endMs <= timeMs)
     const top = this.#source.height
-    let [low, high] = [(before?.end ?? 1) - 1, top]
+    let low = (before?.end ?? 1) - 1
+    let high = top
     while (low < high) {
       const middle = Math.floor((low + high) / 2)
       const first = await this.#firstAbove(member, middle, top)

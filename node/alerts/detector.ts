@@ -21,7 +21,8 @@ export class Detector {
     const { timeMs } = activity
     const kind = KIND_OF.get(activity.act)!
     const { counts, threshold, windowMs } = ALERT_RULES[kind]
-    const [requester, subject] = [toHex(activity.requester), toHex(activity.subject)]
+    const requester = toHex(activity.requester)
+    const subject = toHex(activity.subject)
     const tally = this.#tallies.get(`${kind} ${requester}`) ?? { recent: [], alertedIn: -1 }
     this.#tallies.set(`${kind} ${requester}`, tally)
 

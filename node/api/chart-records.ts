@@ -87,7 +87,8 @@ export class ChartRecords {
 
   /** The records of both formats, by the block in which each first appeared. So the list only grows at its end. */
   async list(): Promise<Listing> {
-    const [reader, subject] = [this.#reader, this.#subject]
+    const reader = this.#reader
+    const subject = this.#subject
     const packed = await this.#lists.of(reader, subject)
     const count = recordCount(reader, subject)
     /** Where the nth format 1 record stands. Within a block, those come first. */
@@ -124,7 +125,8 @@ export class ChartRecords {
 
   /** The fields that tell that the format 1 versions of a record are closed. */
   async closing(record: Uint8Array): Promise<Pick<RecordVersion, 'state' | 'reason'>> {
-    const [reader, subject] = [this.#reader, this.#subject]
+    const reader = this.#reader
+    const subject = this.#subject
     const state = reader.get(heads, subject)!.erased
       ? 'erased'
       : (reader.get(marks, record)?.state ?? 'live')

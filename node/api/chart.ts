@@ -124,7 +124,8 @@ export class NodeChart implements ChartPort {
     isPaged: boolean,
   ): Promise<ChartChanges> {
     requireCharts(this.#node.parts)
-    const [reader, id] = [this.#reader, fromHex(subject)]
+    const reader = this.#reader
+    const id = fromHex(subject)
     if (!this.#mayList(id, caller)) throw notFound()
     const head = reader.get(heads, id)
     const merged = mergedWith(reader, id)
@@ -143,7 +144,8 @@ export class NodeChart implements ChartPort {
 
   async originals(subject: string, from: number, caller: Caller): Promise<ChartOriginals> {
     requireCharts(this.#node.parts)
-    const [reader, id] = [this.#reader, fromHex(subject)]
+    const reader = this.#reader
+    const id = fromHex(subject)
     if (!this.#mayList(id, caller)) throw notFound()
     return { items: listOriginals(reader, id, from) }
   }
@@ -270,7 +272,8 @@ export class NodeChart implements ChartPort {
   }
 
   async erasureReceipts(erasure: string, caller: Caller): Promise<ErasureReceipts> {
-    const [reader, id] = [this.#reader, fromHex(erasure)]
+    const reader = this.#reader
+    const id = fromHex(erasure)
     const row = reader.get(erasures, id)
     if (row === undefined) throw notFound()
     if (caller.kind !== 'institution' && !maySeeChart(reader, row.subject, caller)) throw notFound()
@@ -283,7 +286,8 @@ export class NodeChart implements ChartPort {
   }
 
   #mayList(subject: Uint8Array, caller: Caller): boolean {
-    const [reader, nowMs] = [this.#reader, this.#node.parts.clock.nowMs()]
+    const reader = this.#reader
+    const nowMs = this.#node.parts.clock.nowMs()
     return maySeeChart(reader, subject, caller) || overseesChart(reader, subject, caller, nowMs)
   }
 

@@ -68,7 +68,8 @@ export class NodeFamily implements FamilyPort {
     const room = { open: FAMILY_LIST_LIMITS.openMax, closed: FAMILY_LIST_LIMITS.closedMax }
     for await (const { petition: id, subject: of } of this.#events(subject)) {
       if (id === undefined || !equalBytes(of, subject) || items.has(toHex(id))) continue
-      const [found, family] = [this.#reader.get(petitions, id)!, familyOf(this.#reader, subject)]
+      const found = this.#reader.get(petitions, id)!
+      const family = familyOf(this.#reader, subject)
       const kind = isOpenPetition(petitionState(found, family, this.#nowMs)) ? 'open' : 'closed'
       if (room[kind]-- > 0) items.add(toHex(id))
       // Whatever came before a petition of an earlier epoch is closed too.

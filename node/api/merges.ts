@@ -23,7 +23,8 @@ export function nodeMerges(node: NodeView<'clock' | 'world'>): MergePort {
   }
   return {
     async accounts(account, purpose, caller) {
-      const [sources, subject] = [presentSources(node.parts), fromHex(account)]
+      const sources = presentSources(node.parts)
+      const subject = fromHex(account)
       // A member holds the whole ledger anyway.
       const ids =
         caller.kind === 'institution' || isKeeper(subject, caller)
@@ -33,7 +34,8 @@ export function nodeMerges(node: NodeView<'clock' | 'world'>): MergePort {
     },
 
     async status(account, from, caller) {
-      const [sources, subject] = [presentSources(node.parts), fromHex(account)]
+      const sources = presentSources(node.parts)
+      const subject = fromHex(account)
       const message = 'there is no such thing, or the caller may not see it'
       if (!isKeeper(subject, caller)) throw new SteleError({ code: 'RPC_NOT_FOUND', message })
       const { reader } = sources

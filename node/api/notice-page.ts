@@ -42,7 +42,8 @@ async function startOf(
   top: number,
 ): Promise<string> {
   const query = { space: 'noticeByAccount', owner, order: 'oldest', atHeight: top } as const
-  let [low, high] = [0, top]
+  let low = 0
+  let high = top
   while (low < high) {
     const middle = Math.floor((low + high) / 2)
     const { rows } = await readPage(world.rows(), { ...query, after: endOf(middle), limit: 1 })

@@ -43,8 +43,10 @@ export class NodeIndex implements IndexPort {
   }
 
   async state(survey: boolean, caller: Caller): Promise<IndexState> {
-    const [reader, { member }] = [this.#readerFor(caller), caller]
-    const [row, draft] = [reader.get(indexes, member), reader.get(drafts, member)]
+    const reader = this.#readerFor(caller)
+    const { member } = caller
+    const row = reader.get(indexes, member)
+    const draft = reader.get(drafts, member)
     const protocol = protocolAt(reader, BigInt(this.#node.parts.executor.tip.height + 1))
     const details = {
       blobs: (row?.segments ?? []).map((id) => toHex(reader.get(segments, member, id)!.blob)),
@@ -88,7 +90,9 @@ export class NodeIndex implements IndexPort {
   }
 
   async changes(after: number | undefined, caller: Caller): Promise<IndexChanges> {
-    const [reader, { member }, { store }] = [this.#readerFor(caller), caller, this.#node.parts]
+    const reader = this.#readerFor(caller)
+    const { member } = caller
+    const { store } = this.#node.parts
     const newest = store.height
     const inherited = allMembers(reader).filter(
       (each) => each !== member && custodianMember(reader, each) === member,

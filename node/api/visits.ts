@@ -47,9 +47,11 @@ export class NodeVisits implements VisitPort {
   async check(question: VisitQuestion, caller: Caller): Promise<VisitState> {
     this.#requireOwnInstitution(caller)
     const { parts } = this.#node
-    const [requester, subject] = [fromHex(question.reader), fromHex(question.subject)]
+    const requester = fromHex(question.reader)
+    const subject = fromHex(question.subject)
     const use = { ...READING, requester, subject, purpose: question.purpose, readerKey: ANY_KEY }
-    const [present, pause] = [() => presentSources(parts), () => this.#turns.next()]
+    const present = () => presentSources(parts)
+    const pause = () => this.#turns.next()
     // The time of a denial must not count the chart's records.
     const listsOlder =
       question.older === true &&

@@ -18,7 +18,8 @@ import { readParts, writeParts } from './parts.ts'
 import { SEAL, type Place } from './place.ts'
 
 const KIND = 'stele-backup'
-const [FULL, INCREMENTAL] = ['1', '2']
+const FULL = '1'
+const INCREMENTAL = '2'
 /** Small, because a restore holds one part of each backup of the series in memory. */
 const INCREMENTAL_PART_BYTES = 2 * 1024 * 1024
 
@@ -81,7 +82,8 @@ export async function createBackup(
   }
   const key = new Uint8Array(randomBytes(32))
   try {
-    const [stored, bases] = [earlier?.index.changesIn(items()) ?? items(), earlier?.bases ?? []]
+    const stored = earlier?.index.changesIn(items()) ?? items()
+    const bases = earlier?.bases ?? []
     const onPart = (done: number) => progress('writing', done)
     const bytes = await writeParts(place, key, stored, onPart, earlier && INCREMENTAL_PART_BYTES)
     const report = await readBackup({ place, key, bytes, bases }, 'verifying', progress)

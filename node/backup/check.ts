@@ -79,7 +79,8 @@ export class ContentCheck {
   }
 
   #blob(id: Uint8Array | null): void {
-    const [hashes, size] = [this.#hashes.splice(0), BigInt(this.#blobBytes)]
+    const hashes = this.#hashes.splice(0)
+    const size = BigInt(this.#blobBytes)
     this.#blobBytes = 0
     if (id === null) return
     if (hashes.length === 0 || !equalBytes(blobIdOfHashes(hashes, size), id))

@@ -23,7 +23,8 @@ export const createBackupMetrics = (metrics: MetricsRegister) => ({
 
 /** Returns how to stop. A lasting fault is logged every hour. */
 export function watchBackups(config: Config, metrics: MetricsRegister, logger: Logger): () => void {
-  const [gauges, stopping] = [createBackupMetrics(metrics), new AbortController()]
+  const gauges = createBackupMetrics(metrics)
+  const stopping = new AbortController()
   const context = { signal: stopping.signal, logger, failure: 'the backups could not be checked' }
   let logged = { fault: '', atMs: 0 }
   const intervalMs = surveyIntervalMs(config)

@@ -7,8 +7,11 @@ import type { Place } from './place.ts'
 
 const PART_BYTES = 16 * 1024 * 1024
 /** Constants of crypto_secretstream_xchacha20poly1305. */
-const [STATE_BYTES, HEADER_BYTES, OVERHEAD] = [52, 24, 17]
-const [MESSAGE, FINAL] = [0, 3]
+const STATE_BYTES = 52
+const HEADER_BYTES = 24
+const OVERHEAD = 17
+const MESSAGE = 0
+const FINAL = 3
 
 /** The published types describe an older version, whose state and tags were objects. */
 const stream = sodium as unknown as {
@@ -48,10 +51,13 @@ export async function writeParts(
   onPart: (bytes: number) => void,
   partBytes = PART_BYTES,
 ): Promise<number> {
-  const [state, header] = [Buffer.alloc(STATE_BYTES), Buffer.alloc(HEADER_BYTES)]
+  const state = Buffer.alloc(STATE_BYTES)
+  const header = Buffer.alloc(HEADER_BYTES)
   stream.crypto_secretstream_xchacha20poly1305_init_push(state, header, key)
   const pieces: Uint8Array[] = [header]
-  let [parts, waiting, written] = [0, 0, 0]
+  let parts = 0
+  let waiting = 0
+  let written = 0
   const push = (plain: Uint8Array, tag: number): void => {
     const sealed = Buffer.alloc(plain.length + OVERHEAD)
     stream.crypto_secretstream_xchacha20poly1305_push(state, sealed, plain, null, tag)
@@ -79,7 +85,8 @@ export async function* readParts(
   key: Uint8Array,
   onPart: (bytes: number) => void,
 ): AsyncGenerator<Stored> {
-  const [state, tag] = [Buffer.alloc(STATE_BYTES), Buffer.alloc(1)]
+  const state = Buffer.alloc(STATE_BYTES)
+  const tag = Buffer.alloc(1)
   for (let number = 1, read = 0; ; number++) {
     const file = nameOf(number)
     const where = { file, location: place.location }

@@ -50,7 +50,8 @@ export async function runScheduled(
   { keepDays, now }: { readonly keepDays: number; readonly now: Moment },
   { logger, progress }: { readonly logger: Logger; readonly progress: Progress },
 ): Promise<Made & { readonly location: string; readonly isFull: boolean }> {
-  const [node, owner] = [plan.config.node, ownerOf(plan.chain, plan.setup.member)]
+  const node = plan.config.node
+  const owner = ownerOf(plan.chain, plan.setup.member)
   const list = () => listBackups(folder, { node, owner })
   async function discard(backups: readonly Listed[]): Promise<void> {
     for (const { name } of backups) {

@@ -20,7 +20,8 @@ export class FolderSize {
       if (errorCode(error) !== 'ENOENT') throw error
       return []
     })
-    const [names, sizes] = [new Set(listed), this.#sizes]
+    const names = new Set(listed)
+    const sizes = this.#sizes
     for (const name of sizes.keys()) if (!names.has(name)) sizes.delete(name)
     const due = [...listed.filter((name) => !sizes.has(name)), ...sizes.keys()].slice(
       0,

@@ -31,7 +31,8 @@ export function segmentRowOf(
   const row = reader.get(segments, member, id)
   const owner = row?.retiredMs === null ? reader.get(partOwners, member, id) : undefined
   if (row === undefined || owner === undefined) return row
-  const [segment, draft] = [reader.get(segments, member, owner), reader.get(drafts, member)]
+  const segment = reader.get(segments, member, owner)
+  const draft = reader.get(drafts, member)
   if (segment !== undefined) return { ...row, retiredMs: segment.retiredMs }
   return draft !== undefined && equalBytes(draft.id, owner) ? row : { ...row, retiredMs: 0n }
 }
@@ -57,6 +58,7 @@ export function segmentAt(
   reader: Reader,
   key: Uint8Array,
 ): { readonly member: number; readonly id: Uint8Array; readonly row: SegmentRow } {
-  const [member, id] = [new DataView(key.buffer, key.byteOffset, 4).getUint32(0), key.subarray(4)]
+  const member = new DataView(key.buffer, key.byteOffset, 4).getUint32(0)
+  const id = key.subarray(4)
   return { member, id, row: segmentRowOf(reader, member, id)! }
 }

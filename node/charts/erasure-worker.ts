@@ -119,7 +119,8 @@ export class ErasureWorker {
       const { listing } = this.#parts.shares.index
       // A state that is behind may lack a record that shares a blob with an erased one.
       await ledger.catchUp(signal)
-      const [reader, from] = [ledger.reader(), this.#done()]
+      const reader = ledger.reader()
+      const from = this.#done()
       const count = Math.min(listEnd(reader).count, from + BATCH)
       const last = count === 0 ? null : reader.get(erasureList, count - 1)!
       await ledger.whenFinal(signal)
@@ -185,7 +186,8 @@ export class ErasureWorker {
   /** Destroys the keys that the ledger leads to. Returns the blobs of what is erased. */
   async #destroyKeys(from: number, to: number): Promise<Uint8Array[]> {
     const { ledger } = this.#parts
-    const [packed, sections]: [Uint8Array[][], Uint8Array[][]] = [[], []]
+    const packed: Uint8Array[][] = []
+    const sections: Uint8Array[][] = []
     for (let at = from; at < to; at++) {
       for (const page of packsErasedAt(() => ledger.reader(), at)) {
         packed.push(page.flatMap((each) => erasedBlobs(ledger.reader(), each)))

@@ -86,7 +86,8 @@ export class NoteIndex {
   }
 
   #toggle({ consent, sequence }: NoteHead): void {
-    const [bucket, hash] = [consent[0]!, sha256(concatBytes(consent, u32Bytes(sequence)))]
+    const bucket = consent[0]!
+    const hash = sha256(concatBytes(consent, u32Bytes(sequence)))
     const row = this.#db.get<{ digest: string }>('SELECT * FROM digests WHERE bucket = ?', bucket)
     const digest = BigInt(row?.digest ?? 0) ^ BigInt(`0x${toHex(hash.subarray(0, 8))}`)
     this.#db.run('REPLACE INTO digests VALUES (?, ?)', bucket, String(digest))

@@ -41,6 +41,7 @@ function liveConsent(reader: Reader, patient: Uint8Array, id: Uint8Array): Stand
     const { grantee, from, until } = terms
     return grantee.kind === 'account' ? { grantee: toHex(grantee.value), from, until } : undefined
   }
-  const [grantee, { from, until }] = [soleGrantee(terms), terms.rules[0]!]
+  const grantee = soleGrantee(terms)
+  const { from, until } = terms.rules[0]!
   return grantee && { grantee: toHex(grantee), from, until: until < LATEST_MS ? until : LATEST_MS }
 }

@@ -46,7 +46,8 @@ export async function readableCharts(
     }
     return { items, next: null }
   }
-  let [charts, records] = [0, 0]
+  let charts = 0
+  let records = 0
   for (const member of allMembers(sources().reader).filter((each) => each >= from.member)) {
     const count = sources().reader.get(subjectCounts, member) ?? 0
     for (let position = member === from.member ? from.position : 0; position < count; position++) {

@@ -47,7 +47,8 @@ export class RightsWatch {
     const plain = readerOf(view)
     return {
       get: (table, ...parts) => {
-        const [key, value] = [table.keyOf(...parts), plain.get(table, ...parts)]
+        const key = table.keyOf(...parts)
+        const value = plain.get(table, ...parts)
         const name = bytesToText(key)
         if (table.id === heads.id || this.#rows.has(name)) return value
         const bytes = view.get(key)

@@ -73,7 +73,8 @@ export class VisitWatch {
   /** Catches up with `view`. After false, the watch must be dropped. */
   advance(view: StateView, nowMs: bigint): boolean {
     if (!this.#rights.holds(view, nowMs)) return false
-    const [reader, { subject }] = [readerOf(view), this.#use]
+    const reader = readerOf(view)
+    const { subject } = this.#use
     const { revision = 0, erased = false } = reader.get(heads, subject) ?? {}
     if (erased || revision < this.#revision) return false
     if (revision === this.#revision) return true

@@ -73,7 +73,9 @@ export class SmallPacks {
 
   /** It also sets the time of the next look at the chart, so that charts take turns. */
   #takeFrom(reader: Reader, chart: Gathered): number[] {
-    const [{ sql }, { subject, quietMs }, nowMs] = [this.#db, chart, this.#nowMs()]
+    const { sql } = this.#db
+    const { subject, quietMs } = chart
+    const nowMs = this.#nowMs()
     if (!this.#hasEnough(subject)) {
       sql.run('DELETE FROM gathered WHERE subject = ?', subject)
       return []
@@ -121,7 +123,8 @@ export class SmallPacks {
 
 /** The oldest packs that fit one blob and one transaction. */
 function fitting(reader: Reader, subject: Uint8Array, due: readonly number[]): number[] {
-  let [blobBytes, rowBytes] = [0, 0]
+  let blobBytes = 0
+  let rowBytes = 0
   return due
     .toSorted((a, b) => a - b)
     .filter((position) => {

@@ -14,7 +14,8 @@ export async function* tableKeys(
   first: Uint8Array = new Uint8Array(0),
 ): AsyncGenerator<Uint8Array> {
   const prefixOf = (id: number): Uint8Array => rowKey('value', Uint8Array.of(id >> 8, id & 0xff))
-  const [prefix, to] = [prefixOf(table.id), prefixOf(table.id + 1)]
+  const prefix = prefixOf(table.id)
+  const to = prefixOf(table.id + 1)
   for (let from = concatBytes(prefix, first); ;) {
     // No view of the database is held longer than a page (state/world/frozen-view.ts).
     const keys = await world.read(async (rows) => {

@@ -33,7 +33,8 @@ export class StoreScrub {
   readonly #pause = () => sleep(PAUSE_MS, undefined, { signal: this.#ports.signal })
 
   constructor(dataDir: string, ports: ScrubPorts) {
-    const [ledger, state] = [join(dataDir, 'ledger'), join(dataDir, 'state')]
+    const ledger = join(dataDir, 'ledger')
+    const state = join(dataDir, 'state')
     this.#ports = ports
     this.#stateDirectory = state
     this.#segments = new LedgerScrub(ports.fileSystem ?? nodeFileSystem, ledger, this.#pause)

@@ -57,7 +57,8 @@ export class SearchKeyStore {
     current: KeyDealing | undefined,
   ): Promise<void> {
     const added = { id: idOf(dealing), number: dealing.number, shares: encodeScalars(shares) }
-    const [number, id] = [current?.number ?? 0, current && idOf(current)]
+    const number = current?.number ?? 0
+    const id = current && idOf(current)
     return this.#update(member, (held) => {
       const others = held.filter((each) => !equalBytes(each.id, added.id))
       return [

@@ -95,7 +95,8 @@ export class SearchResponder {
     if (!isNamed || elements.length !== count) throw noPermit()
     if (elements.some((element) => element.every((byte) => byte === 0)))
       throw searchError('SEARCH_POINT_INVALID', 'an element is the identity')
-    const [group, pause] = [await loadGroup(), pacer()]
+    const group = await loadGroup()
+    const pause = pacer()
     const answer: Evaluations = []
     for (const [i, { member, dealing }] of permit.targets.entries()) {
       const shares = await this.#shares(member, dealing)

@@ -41,7 +41,8 @@ export class SegmentCache {
   }
 
   async span({ blob, size }: BlobRef, { at, length }: Span): Promise<Uint8Array> {
-    const [{ chunkBytes }, end] = [BLOB_LIMITS, at + length]
+    const { chunkBytes } = BLOB_LIMITS
+    const end = at + length
     if (end > size) throw damaged()
     const pieces: Uint8Array[] = []
     for (let start = at - (at % chunkBytes); start < end; start += chunkBytes) {

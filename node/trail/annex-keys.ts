@@ -58,7 +58,8 @@ export class AnnexKeys {
   }
 
   async put(key: AnnexKey): Promise<void> {
-    const [before, body] = [this.get(key.part), encode(annexKey, key)]
+    const before = this.get(key.part)
+    const body = encode(annexKey, key)
     await this.#log.put(ownerName(key.ref.blob), key.part)
     await this.#log.put(key.part, concatBytes(sha256(body), body))
     if (before && !equalBytes(before.ref.blob, key.ref.blob))

@@ -91,7 +91,8 @@ export class Annexes {
   /** Rewrites the annex without a value. `finish` runs before anything can copy the value again. */
   erase<T>(part: Part, rowKey: Uint8Array, finish: () => Promise<T>): Promise<T | true> {
     return this.#locked(part, async (key) => {
-      const [own, erased] = [await this.#open(key), { key: rowKey, value: ERASED }]
+      const own = await this.#open(key)
+      const erased = { key: rowKey, value: ERASED }
       const before = valueIn(own, erased)
       if (own && before?.length !== 0) {
         const rest = own.filter((row) => !equalBytes(row.key, rowKey))

@@ -100,7 +100,8 @@ export class Archiver {
   }
 
   async #addPart(end: number, rows: readonly Row[]): Promise<void> {
-    const [ref, digest] = [await this.#ports.sealed.put(rows), digestOfRows(rows)]
+    const ref = await this.#ports.sealed.put(rows)
+    const digest = digestOfRows(rows)
     await this.#write(
       catalogRows({ end, ref, digest, first: rows[0]!.key, last: rows.at(-1)!.key }),
     )

@@ -53,7 +53,8 @@ export class ArchiveComparison {
           const { digest, ref } = partFrom(row)
           stored = xor(stored, digest)
           if (has?.(ref.blob) !== false) continue
-          const [rule, details] = ['the vault holds the audit archive', { blob: toHex(ref.blob) }]
+          const rule = 'the vault holds the audit archive'
+          const details = { blob: toHex(ref.blob) }
           this.#journal.find({ part: 'vault', code: 'VAULT_NOT_FOUND', rule, details })
         }
         if (isWhole && !equalBytes(stored, this.#digestOf(end)))

@@ -57,7 +57,8 @@ export async function renewSharing(
   vault: Vault,
   rotated: readonly Relation[],
 ): Promise<void> {
-  const [{ wallet }, relations] = [vault.openWallet(), rotated.map(({ index }) => index)]
+  const { wallet } = vault.openWallet()
+  const relations = rotated.map(({ index }) => index)
   const outcomes = await restateOwnRefusals({ client, wallet, relations })
   await resendPatientNotes(client, wallet)
   for (const { error } of outcomes) if (error !== undefined) throw error

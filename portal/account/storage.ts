@@ -12,7 +12,8 @@ export interface StoredVault extends Locks {
   readonly box: string
 }
 
-const [DATABASE, TABLE] = ['stele', 'wallets']
+const DATABASE = 'stele'
+const TABLE = 'wallets'
 
 async function transact<T>(
   mode: IDBTransactionMode,

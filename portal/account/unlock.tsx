@@ -37,7 +37,8 @@ export function Unlock(props: {
     })
   const byPassphrase = async (present: Locks): Promise<Uint8Array> =>
     (await import('./passphrase.ts')).keyByPassphrase(present, passphrase)
-  const [hasPasskey, busy] = [locks.passkeys.length > 0, unlocking.isPending]
+  const hasPasskey = locks.passkeys.length > 0
+  const busy = unlocking.isPending
   return (
     <Card title={title} lead={lead}>
       {hasPasskey && (

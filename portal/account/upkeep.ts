@@ -34,7 +34,9 @@ const REMOVAL_TIMEOUT_MS = 5_000
 
 export async function upkeep(network: Network, vault: Vault): Promise<Hospital[]> {
   const errors = new Map<string, unknown>()
-  const [copied, erased, shutOut] = [new Set<string>(), new Set<string>(), new Set<string>()]
+  const copied = new Set<string>()
+  const erased = new Set<string>()
+  const shutOut = new Set<string>()
   /** Their copies are not tried again in this run. */
   const skipped = new Set<string>()
   const each = <T extends { seed: string }>(

@@ -9,7 +9,8 @@ import { useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
 
 export function MergeHistory(): JSX.Element | null {
-  const [{ institution }, { patientAccounts }] = [useNetwork(), useSession()]
+  const { institution } = useNetwork()
+  const { patientAccounts } = useSession()
   const { value = [], error } = useLoad(async () => {
     const lists = patientAccounts.map(async ({ client, account, member, suspended }) => {
       const history = suspended ? [] : await listMergeHistory(client, account.id)

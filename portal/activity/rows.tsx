@@ -50,7 +50,8 @@ export function EntryRows(props: {
     const { timeMs, details, member } = entry.decisions[0]!
     // The oldest decision names the row, so that it keeps the focus while the visit goes on.
     const { key } = entry.decisions.at(-1)!
-    const [isUrgent, isRefused] = [isEmergency(entry), entry.decision.decision === 'deny']
+    const isUrgent = isEmergency(entry)
+    const isRefused = entry.decision.decision === 'deny'
     const detail = (
       <>
         {isUrgent && (

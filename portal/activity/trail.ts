@@ -58,7 +58,8 @@ export class Trail {
   /** Keeps the newest entries current until `signal` aborts. Failures go to `error` and `isLive`. */
   async follow(signal: AbortSignal): Promise<void> {
     const announced = new Set<string>()
-    let [round, isWatching] = [0, false]
+    let round = 0
+    let isWatching = false
     let wake = (): void => {}
     const poke = (): void => {
       round = 0
@@ -141,7 +142,8 @@ export class Trail {
     options: { signal?: AbortSignal; atHeight?: number },
     list = listAudit,
   ): Promise<Listing> {
-    const [client, member] = [this.#client, this.member]
+    const client = this.#client
+    const member = this.member
     const listing = await list(client, { ...options, limit: PAGE })
     const news = listing.entries.filter(({ decision, bundle, detailsState }) => {
       const known = this.entries.get(toHex(decision.request))

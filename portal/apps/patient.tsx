@@ -21,7 +21,9 @@ const OFFLINE = 'offline_access'
 
 export function PatientApproval(asking: Asking): JSX.Element {
   const { client, at, app } = asking
-  const [session, sharer, { institution }] = [useSession(), useSharer(), useNetwork()]
+  const session = useSession()
+  const sharer = useSharer()
+  const { institution } = useNetwork()
   const hospitals = [...new Set(session.patientAccounts.map(({ member }) => member))]
   const [nowMs] = useState(client.nowMs)
   const [members, setMembers] = useState([at.member])

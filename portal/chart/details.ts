@@ -154,7 +154,8 @@ class Reader {
 }
 
 export function detailsOf(item: Item): Details {
-  const [{ json, title }, files] = [item, filesOf(item)]
+  const { json, title } = item
+  const files = filesOf(item)
   if (json === undefined || json['resourceType'] === 'Binary')
     return { facts: [], narrative: [], files, codes: [], isCut: false }
   const { text: written, ...rest } = json

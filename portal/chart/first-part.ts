@@ -13,7 +13,8 @@ export async function withFirstPart<T>(
   onPart: (chart: ShownChart) => void,
 ): Promise<T> {
   const listed = new Map<string, ChartResource>()
-  let [count, isOver] = [0, false]
+  let count = 0
+  let isOver = false
   let timer: ReturnType<typeof setTimeout> | undefined
   function show(): void {
     timer = undefined

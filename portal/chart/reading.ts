@@ -38,7 +38,8 @@ export function useReading(network: Network, chart: ShownChart): Reading {
     )
   }, [needsUnits])
   return useMemo(() => {
-    const [resources, nowMs] = [withPlaceNames(network, chart.resources), Date.now()]
+    const resources = withPlaceNames(network, chart.resources)
+    const nowMs = Date.now()
     // The library is large, so it is loaded only when two units meet.
     const convert = units?.convert ?? ((): undefined => void setNeedsUnits(true))
     const items = once(() => {

@@ -40,7 +40,8 @@ export function SummaryView(props: Props): JSX.Element {
   const { conflicts, allergies, medicines, problems, past } = summary
   const titles = everyday ? text.everyday : text.clinical
   const results = onResults ? firstResults(summary.results) : summary.results
-  const [bans, notes] = [summary.notes.filter(isBan), summary.notes.filter((one) => !isBan(one))]
+  const bans = summary.notes.filter(isBan)
+  const notes = summary.notes.filter((one) => !isBan(one))
 
   const row = (line: Line, content: ComponentChildren = line.text, tone = ''): JSX.Element => (
     <li class={tone}>

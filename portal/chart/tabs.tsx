@@ -95,7 +95,9 @@ export function Tabs(props: Props): JSX.Element {
 
 function Tab(props: Props): JSX.Element {
   const { chart, reading, view, everyday, onView, onOpen, onLine } = props
-  const [{ summary }, { isLoading }, { tab }] = [reading, chart, view]
+  const { summary } = reading
+  const { isLoading } = chart
+  const { tab } = view
   if (tab === 'summary') {
     const onResults = (): void => onView({ ...view, tab: 'results' })
     return <SummaryView {...{ summary, everyday, isLoading, onResults }} onOpen={onLine} />
@@ -121,7 +123,8 @@ function Tab(props: Props): JSX.Element {
 
 function AllRecords(props: Props): JSX.Element {
   const { chart, reading, view, onView, onOpen } = props
-  const [all, { filter }] = [reading.items(), view]
+  const all = reading.items()
+  const { filter } = view
   const items = useMemo(() => withoutCitedFiles(all), [all])
   const search = useNoteSearch(items, filter.words.trim() !== '')
   const matching = useMemo(() => applyFilter(items, filter), [items, filter, search])

@@ -15,7 +15,8 @@ function visitOf(item: Item): Item | undefined {
 }
 
 function daysOf({ date, json }: Item): string {
-  const [first, last] = [dateWords(date), dateWords(textsAt(json, 'period.end')[0] ?? '')]
+  const first = dateWords(date)
+  const last = dateWords(textsAt(json, 'period.end')[0] ?? '')
   if (first === '') return chartText.noDate
   return last && last !== first ? chartWords.between(first, last) : first
 }

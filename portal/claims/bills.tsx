@@ -74,7 +74,8 @@ interface CardProps {
 function BillCard({ own, bill, isAllowed, reload }: CardProps): JSX.Element {
   const { institution, settings } = useNetwork()
   const session = useSession()
-  const [change, at] = [useChange(), patientAt(session, own)]
+  const change = useChange()
+  const at = patientAt(session, own)
   const [done, setDone] = useState('')
   const [report, setReport] = useState<{ readonly reason?: DisputeReason }>()
   const payer = institution(bill.payer).name

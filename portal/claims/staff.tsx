@@ -181,7 +181,8 @@ function ClaimCard({
     button(text.formats[format], async () => download(name, await office.remittance(id, format)))
   const show = (bill: Bill): JSX.Element => {
     const { state, dispute } = bill
-    const [isPayer, isOpen] = [bill.payer === member, dispute?.state === 'open']
+    const isPayer = bill.payer === member
+    const isOpen = dispute?.state === 'open'
     const isDue = isPayer && state === 'adjudicated' && !isOpen
     const isDecided = state !== 'submitted' && state !== 'cancelled'
     return (

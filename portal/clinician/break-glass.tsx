@@ -25,7 +25,8 @@ type Way = 'chosen' | 'card' | 'number'
 type Found = Target & Partial<Pick<FoundPatient, 'failed'>>
 
 export default function BreakGlass(): JSX.Element {
-  const [network, session] = [useNetwork(), useSession()]
+  const network = useNetwork()
+  const session = useSession()
   const { client } = session.staff!
   const chosen = emergencyTarget.use()
   const [way, setWay] = useState<Way>(chosen ? 'chosen' : 'card')

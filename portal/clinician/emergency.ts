@@ -27,7 +27,8 @@ export const emergency = memory<Emergency | 'over' | undefined>(undefined)
 /** A patient who was chosen on another screen. */
 export const emergencyTarget = memory<Target | undefined>(undefined)
 
-const [TICK_MS, REVIEW_POLL_MS] = [1000, 15_000]
+const TICK_MS = 1000
+const REVIEW_POLL_MS = 15_000
 let timers: ReturnType<typeof setInterval>[] = []
 
 export function closeEmergency(next?: 'over'): void {

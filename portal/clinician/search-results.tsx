@@ -62,7 +62,8 @@ export function SearchResults(props: {
     const page = await search(client, { ...last.input, after: last.next! }).catch(explain)
     const now = lastSearch.get()
     if (now?.input !== last.input) return
-    const [hits, failed] = [now.hits.concat(page.hits), now.failed.concat(page.failed)]
+    const hits = now.hits.concat(page.hits)
+    const failed = now.failed.concat(page.failed)
     lastSearch.set({ ...now, next: page.next, hits, failed })
   }
   const isEmpty = targets.length === 0

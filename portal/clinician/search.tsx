@@ -28,7 +28,8 @@ const listed = (written: string): string[] =>
 async function run(session: Session, terms: Terms, use: Use): Promise<void> {
   lastSearch.set(undefined)
   const { since, until } = terms
-  const [code, type] = [listed(terms.code), listed(terms.types)]
+  const code = listed(terms.code)
+  const type = listed(terms.types)
   const where = [...(code.length > 0 ? [{ code }] : []), ...(type.length > 0 ? [{ type }] : [])]
   if (where.length === 0 && !since && !until) throw new UserError(text.termNeeded)
   if (since && until && since > until) throw new UserError(text.datesReversed)

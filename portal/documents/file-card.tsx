@@ -11,7 +11,8 @@ import { NoteView } from './note-view.tsx'
 import { blobOf, PdfPages, Picture, PICTURES } from './picture.tsx'
 
 export function FileCard({ file }: { readonly file: AttachedFile }): JSX.Element {
-  const [{ bytes, problem }, title] = [file, file.title || text.file]
+  const { bytes, problem } = file
+  const title = file.title || text.file
   const { format, note, body } = useMemo(() => contentOf(file, documentText.added), [file])
   const blob = useMemo(() => bytes && PICTURES.test(format) && blobOf(bytes, format), [file])
   const size = bytes && text.fileSize(numberWords(Math.ceil(bytes.length / 1000)))

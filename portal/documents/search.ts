@@ -39,7 +39,8 @@ export function useNoteSearch(items: readonly Item[], isWanted: boolean): Progre
   useEffect(() => {
     if (!isWanted) return setState({ notice: '' })
     const reader = new PdfReader()
-    let [isOver, pausedMs] = [false, -Infinity]
+    let isOver = false
+    let pausedMs = -Infinity
     async function readAll(): Promise<void> {
       for (const item of items.filter((each) => !known.has(each))) {
         if (performance.now() - pausedMs > PAUSE_EVERY_MS) {

@@ -17,7 +17,8 @@ import { LinkList, useLinks } from './links.tsx'
 import { NewLink } from './new-link.tsx'
 
 export default function Give(): JSX.Element {
-  const [network, session] = [useNetwork(), useSession()]
+  const network = useNetwork()
+  const session = useSession()
   const content = useLoad(() => loadContent(network, session), [session])
   const links = useLinks()
   return (

@@ -20,7 +20,8 @@ const ROWS_FIRST = 3
 
 /** Newest first. */
 export function useLinks(): Links {
-  const [network, session] = [useNetwork(), useSession()]
+  const network = useNetwork()
+  const session = useSession()
   return useLoad(async () => {
     const hosts = hostsOf(network, session)
     const answers = await Promise.allSettled(

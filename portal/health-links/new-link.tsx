@@ -101,7 +101,8 @@ export function ShownLink(props: {
 }): JSX.Element {
   const { untilMs } = props.link
   const link = withViewerAt(location.origin, props.link.link)
-  const [copying, id] = [useChange(), useId()]
+  const copying = useChange()
+  const id = useId()
   return (
     <Dialog title={text.ready} onClose={props.onClose}>
       <p>{text.readyHint}</p>

@@ -21,7 +21,8 @@ import { Decisions } from './decisions.tsx'
 const RECENT = 3
 
 export default function Home(): JSX.Element {
-  const [sharing, feed] = [useSharing(), useFeed(false)]
+  const sharing = useSharing()
+  const feed = useFeed(false)
   return (
     <Page title={text.title}>
       <Decisions />

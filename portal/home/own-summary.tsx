@@ -13,7 +13,8 @@ import { Note } from '../ui/page.tsx'
 import { Loading } from '../ui/states.tsx'
 
 export function OwnSummary(): JSX.Element {
-  const [network, session] = [useNetwork(), useSession()]
+  const network = useNetwork()
+  const session = useSession()
   const { value, error } = useLoad(() => homeChart(network, session), [session])
   const part = useFirstPart(session)
   if (error !== undefined) return <Note tone="warning">{homeText.healthUnread}</Note>

@@ -38,7 +38,8 @@ async function listPast({ patientAccounts }: Session, signal: AbortSignal): Prom
 }
 
 export default function Erase(): JSX.Element {
-  const [network, session] = [useNetwork(), useSession()]
+  const network = useNetwork()
+  const session = useSession()
   const past = useLoad((signal) => listPast(session, signal), [session])
   // The same vote brings links and lets an opt-out pass to a new chart.
   const keepsOptOut = useLoad((signal) => hasLinks(network.client, signal), [network]).value

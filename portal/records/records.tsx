@@ -17,7 +17,8 @@ import { EraseRecord } from './erase-record.tsx'
 import { forgetChart, ownChart, useFirstPart } from './own-chart.ts'
 
 export default function Records(): JSX.Element {
-  const [network, session] = [useNetwork(), useSession()]
+  const network = useNetwork()
+  const session = useSession()
   const load = useLoad(() => ownChart(network, session), [session])
   const refreshing = useChange('read')
   const [doomed, setDoomed] = useState<Item>()

@@ -40,7 +40,9 @@ const countsOf = (things: readonly LeftOut[]): string =>
   )
 
 export function useInclusion(choices: SharingChoices): Inclusion {
-  const [network, session, sharer] = [useNetwork(), useSession(), useSharer()]
+  const network = useNetwork()
+  const session = useSession()
+  const sharer = useSharer()
   const check = useLoad(async () => {
     const run = async (): Promise<SharingCheck> =>
       checkSharing(sharer, choices, (await ownChart(network, session)).resources)

@@ -31,8 +31,11 @@ function Unheld({ load }: { readonly load: Load<OwnMerge[]> }): JSX.Element | nu
 export const UnheldAccounts = (): JSX.Element => <Unheld load={useMerges()} />
 
 export function Merges({ onChange }: { readonly onChange: () => void }): JSX.Element {
-  const [load, session, places] = [useMerges(), useSession(), usePlaces()]
-  const [answering, applying] = [useChange(), useEverywhere()]
+  const load = useMerges()
+  const session = useSession()
+  const places = usePlaces()
+  const answering = useChange()
+  const applying = useEverywhere()
   const { sharer, value: merges = [], reload } = load
   const joined = merges.filter(({ held }) => held.length > 0)
   const apply = (): Promise<void> =>

@@ -73,7 +73,8 @@ interface CardProps {
 
 function TrialCard({ trial, account: { client, member }, reload }: CardProps): JSX.Element {
   const { institution } = useNetwork()
-  const [at, sponsor] = [institution(member), institution(trial.sponsor).name]
+  const at = institution(member)
+  const sponsor = institution(trial.sponsor).name
   const change = useChange()
   const [answer, setAnswer] = useState<{ kind: 'agreed' | 'declined' | 'left'; to: OwnTrial }>()
   /** A tick counts only for the version at which it was made. */

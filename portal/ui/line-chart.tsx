@@ -64,7 +64,8 @@ export function LineChart(props: Props): JSX.Element | null {
     ...(props.fromZero ? [0] : []),
   ]
   const ticks = ticksOf(extentOf(values))
-  const [low, high] = [ticks[0]!, ticks.at(-1)!]
+  const low = ticks[0]!
+  const high = ticks.at(-1)!
   const x = (ms: number): number => (end === start ? 50 : (100 * (ms - start)) / (end - start))
   const y = (value: number): number => (100 * (high - value)) / (high - low)
   return (

@@ -80,7 +80,9 @@ export function Withdraw(props: {
   readonly address: RecordAddress
   readonly onDone: () => void
 }): JSX.Element {
-  const [network, { client, member }, change] = [useNetwork(), useSession().staff!, useChange()]
+  const network = useNetwork()
+  const { client, member } = useSession().staff!
+  const change = useChange()
   const [reason, setReason] = useState<(typeof MISTAKES)[number]>()
   const close = (): void => setReason(undefined)
   const withdraw = (): Promise<void> =>

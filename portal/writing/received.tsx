@@ -24,7 +24,8 @@ import { Empty, UserError } from '../ui/states.tsx'
 import { ReportRow } from './own-reports.tsx'
 
 export default function Received(): JSX.Element {
-  const [network, { client, member }] = [useNetwork(), useSession().staff!]
+  const network = useNetwork()
+  const { client, member } = useSession().staff!
   const load = useLoad(() => listReceivedReports(client, network.institution(member)), [client])
   return (
     <Page title={menu.corrections} lead={text.reportsLead}>
@@ -46,7 +47,9 @@ function Report(props: {
   readonly onAnswered: () => void
 }): JSX.Element {
   const { id, patient, subject, record, isPrivate, answer } = props.report
-  const [network, { client, member }, sending] = [useNetwork(), useSession().staff!, useChange()]
+  const network = useNetwork()
+  const { client, member } = useSession().staff!
+  const sending = useChange()
   const [outcome, setOutcome] = useState<ReportAnswer['outcome']>()
   const [message, setMessage] = useState('')
   async function send(): Promise<void> {

@@ -21,7 +21,8 @@ import { explain } from './drafts.ts'
 
 export function ReportMistake({ item }: { readonly item: Item }): JSX.Element | null {
   const { subject, record, source, descriptor } = item.resource
-  const [at, sending] = [useNetwork().institution(source.member), useChange()]
+  const at = useNetwork().institution(source.member)
+  const sending = useChange()
   const accounts = useSession().patientAccounts.filter(({ member }) => member === source.member)
   const [isOpen, setOpen] = useState(false)
   const [report, setReport] = useState<NewReport>(() => ({

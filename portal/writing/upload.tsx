@@ -19,7 +19,10 @@ import { DocumentFields, Saved } from './fields.tsx'
 const kept = memory({ ...newDraft('own'), at: 0 })
 
 export default function Upload(): JSX.Element {
-  const [network, session, saving, draft] = [useNetwork(), useSession(), useChange(), kept.use()]
+  const network = useNetwork()
+  const session = useSession()
+  const saving = useChange()
+  const draft = kept.use()
   const [added, setAdded] = useState<AddedDocument>()
   const change = (part: Partial<typeof draft>): void => kept.set({ ...kept.get(), ...part })
   const places = session.patientAccounts.map(({ member }, value) => ({

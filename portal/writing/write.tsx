@@ -92,9 +92,11 @@ function Patients(props: {
 }
 
 function Finder({ onChoose }: { readonly onChoose: Choose }): JSX.Element {
-  const [session, finding] = [useSession(), useChange('read')]
+  const session = useSession()
+  const finding = useChange('read')
   const at = useNetwork().institution(session.staff!.member)
-  const [[words, setWords], [birthDate, setBirthDate]] = [useState(''), useState('')]
+  const [words, setWords] = useState('')
+  const [birthDate, setBirthDate] = useState('')
   const [found, setFound] = useState<readonly NamedPatient[]>([])
   async function find(): Promise<void> {
     const asked = { text: words, birthDate }
@@ -119,7 +121,9 @@ function Finder({ onChoose }: { readonly onChoose: Choose }): JSX.Element {
 }
 
 function Editor({ patient }: { readonly patient: NamedPatient }): JSX.Element {
-  const [network, session, saving] = [useNetwork(), useSession(), useChange()]
+  const network = useNetwork()
+  const session = useSession()
+  const saving = useChange()
   const [added, setAdded] = useState<AddedDocument | 'withdrawn'>()
   const isOwn = (each: StaffDraft): boolean => each.patient.account === patient.account
   const draft = drafts.use().find(isOwn) ?? {

@@ -61,7 +61,9 @@ export interface DirectiveMatcher {
   rulingsOn(entry: Labelled): readonly Ruling[]
 }
 
-const [NO, MAYBE, YES] = [0, 1, 2]
+const NO = 0
+const MAYBE = 1
+const YES = 2
 const NONE: Ruling = { effect: 'none' }
 
 /** A rule that applies, or may apply, to the use. */

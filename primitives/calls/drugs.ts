@@ -41,7 +41,9 @@ export const orderId = (buyer: number, number: Uint8Array): Uint8Array =>
 
 const digits = (count: bigint): Schema<bigint> =>
   where(u64, (value) => value < 10n ** count, `must have at most ${count} digits`)
-const [gln, gtin, sscc] = [digits(13n), digits(14n), digits(18n)]
+const gln = digits(13n)
+const gtin = digits(14n)
+const sscc = digits(18n)
 
 /** In tenths of a degree Celsius. */
 export const temperatureRange = struct({ min: i64, max: i64 })

@@ -74,7 +74,8 @@ export interface ErasureScope {
 export function erasureScope(subject: Uint8Array, row: ChartRow): ErasureScope {
   invariant(row.change.kind === 'erasure', 'an erasure names its own row of the log')
   const { records } = row.change.value
-  const [height, timeMs] = [Number(row.height), Number(row.timeMs)]
+  const height = Number(row.height)
+  const timeMs = Number(row.timeMs)
   return { subject, height, timeMs, all: records.length === 0, records }
 }
 

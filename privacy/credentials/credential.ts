@@ -9,7 +9,10 @@ import { hash } from '../../primitives/hash.ts'
 import { CREDENTIAL_LABEL, holds, signatureParams, type KeyPair } from './keys.ts'
 
 /** The positions of the signed messages. The slots follow. */
-export const [SECRET, HOLDER, DAY, FIRST_SLOT] = [0, 1, 2, 3]
+export const SECRET = 0
+export const HOLDER = 1
+export const DAY = 2
+export const FIRST_SLOT = 3
 
 export const credentialParams = (): BbsSigParams =>
   signatureParams(CREDENTIAL_LABEL, FIRST_SLOT + SLOTS)

@@ -10,7 +10,8 @@ import { equalBytes } from '../../primitives/bytes.ts'
 type Piece = Uint8Array | number
 export type Layout = readonly Piece[]
 
-const [POINT, SCALAR] = [48, 32]
+const POINT = 48
+const SCALAR = 32
 const count = (value: number): Uint8Array => Uint8Array.of(value, 0, 0, 0, 0, 0, 0, 0)
 
 /** Knowledge of a BBS signature with so many hidden messages. */

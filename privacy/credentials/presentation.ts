@@ -77,7 +77,8 @@ function scopeBase(
 /** The library's form of all but the signature, which is statement 0. */
 function relations(bbs: Library, all: Statement) {
   const { chain, openingKey, slots, claim } = all
-  const [base, commitment] = [openingBase(bbs), bbs.generatePedersenCommitmentG1Statement]
+  const base = openingBase(bbs)
+  const commitment = bbs.generatePedersenCommitmentG1Statement
   const same = (...witnesses: [number, number][]): Uint8Array =>
     bbs.generateWitnessEqualityMetaStatement(new Set(witnesses))
   const revealed = new Map([[DAY, dayScalar(claim.day)]])
@@ -112,7 +113,8 @@ export function present(
   const { use, signKey } = asked
   const messages = [secret, ...certifiedScalars({ ...held, declared: anchors.declared })]
   return withLibrary((bbs) => {
-    const [base, multiply] = [openingBase(bbs), bbs.pedersenCommitmentG1]
+    const base = openingBase(bbs)
+    const multiply = bbs.pedersenCommitmentG1
     const mask = bbs.generateRandomFieldElement(seed)
     const sealed = [mask, messages[HOLDER]!]
     const claim = {

@@ -54,7 +54,8 @@ export function split(
     wordsOf(degree === 0 ? secret : random.bytes(secret.length)),
   )
   return Array.from({ length: count }, (_, i) => {
-    const [x, powers] = [i + 1, [1]]
+    const x = i + 1
+    const powers = [1]
     while (powers.length < threshold) powers.push(multiply(powers.at(-1)!, x))
     return { x, shares: weightedSum(coefficients, powers) }
   })

@@ -24,7 +24,9 @@ export interface BlindRequest {
 }
 
 /** The places of the signed messages. */
-export const [SECRET, HEADING, VALUE] = [0, 1, 2]
+export const SECRET = 0
+export const HEADING = 1
+export const VALUE = 2
 export const attestationParams = (): ReturnType<typeof signatureParams> =>
   signatureParams(ATTESTATION_LABEL, 3)
 
@@ -57,10 +59,8 @@ export function blindRequest(secret: Uint8Array, account: Uint8Array): BlindRequ
   const params = attestationParams()
   return withLibrary((bbs) => {
     const commitment = bbs.bbsCommitMsgsConstantTime(new Map([[SECRET, secret]]), params, false)
-    const [statements, witnesses] = [
-      [opening(commitment)],
-      [bbs.generatePedersenCommitmentWitness([secret])],
-    ]
+    const statements = [opening(commitment)]
+    const witnesses = [bbs.generatePedersenCommitmentWitness([secret])]
     const proof = bbs.generateCompositeProofG1WithDeconstructedProofSpec(
       statements,
       [],

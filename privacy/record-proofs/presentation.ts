@@ -60,7 +60,8 @@ export function present(
   { secret, publicKey }: { readonly secret: Uint8Array; readonly publicKey: Uint8Array },
 ): Uint8Array {
   const { value, signature, day } = attestation
-  const [params, scalar] = [attestationParams(), scalarOf(value)]
+  const params = attestationParams()
+  const scalar = scalarOf(value)
   const messages = [secret, headingOf(attestation, topicOf(challenge.statement)), scalar]
   const verified = holds((bbs) =>
     bbs.bbsVerifyConstantTime(messages, signature, publicKey, params, false),

@@ -45,8 +45,11 @@ export function coverOf({ since, until }: DateRange): string[] {
   const cover: string[] = []
   for (let at = first; at < end;) {
     const date = new Date(at)
-    const [year, month, day] = [date.getUTCFullYear(), date.getUTCMonth(), date.getUTCDate()]
-    const [nextYear, nextMonth] = [Date.UTC(year + 1, 0), Date.UTC(year, month + 1)]
+    const year = date.getUTCFullYear()
+    const month = date.getUTCMonth()
+    const day = date.getUTCDate()
+    const nextYear = Date.UTC(year + 1, 0)
+    const nextMonth = Date.UTC(year, month + 1)
     const isYear = month === 0 && day === 1 && nextYear <= end
     const isMonth = day === 1 && nextMonth <= end
     cover.push(date.toISOString().slice(0, isYear ? 4 : isMonth ? 7 : 10))

@@ -30,7 +30,8 @@ export function openHandle(
   search: Uint8Array,
   handle: readonly Uint8Array[],
 ): Hits | undefined {
-  const [cipher, sealed] = [cipherOf(handleKey, search), concatBytes(...handle)]
+  const cipher = cipherOf(handleKey, search)
+  const sealed = concatBytes(...handle)
   let plain: Uint8Array
   try {
     plain = cipher.decrypt(sealed)

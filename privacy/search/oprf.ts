@@ -14,7 +14,9 @@ import type { Group } from './group.ts'
 type Source = Pick<Random, 'bytes'>
 
 const named = (name: string): Uint8Array => utf8Bytes(`${name}-OPRFV1-\u0001-ristretto255-SHA512`)
-const [TO_GROUP, TO_SCALAR, SEED] = [named('HashToGroup'), named('HashToScalar'), named('Seed')]
+const TO_GROUP = named('HashToGroup')
+const TO_SCALAR = named('HashToScalar')
+const SEED = named('Seed')
 
 const u16 = (value: number): Uint8Array => Uint8Array.of(value >> 8, value & 0xff)
 const framed = (...parts: readonly Uint8Array[]): Uint8Array =>
@@ -93,11 +95,13 @@ export function isEvaluationValid(
   { elements, proof }: Evaluation,
 ): boolean {
   if (elements.length !== blinded.length || proof.length !== 64) return false
-  const [c, s] = [bytesToNumberLE(proof.subarray(0, 32)), bytesToNumberLE(proof.subarray(32))]
+  const c = bytesToNumberLE(proof.subarray(0, 32))
+  const s = bytesToNumberLE(proof.subarray(32))
   if (!Scalar.isValidNot0(c) || !Scalar.isValidNot0(s)) return false
   try {
     const weights = weightsOf(publicKey, blinded, elements)
-    const [m, z] = [group.combine(blinded, weights), group.combine(elements, weights)]
+    const m = group.combine(blinded, weights)
+    const z = group.combine(elements, weights)
     const t2 = group.combine([group.base(1n), publicKey], [s, c])
     const t3 = group.combine([m, z], [s, c])
     return toScalar(framed(publicKey, m, z, t2, t3), 'Challenge') === c

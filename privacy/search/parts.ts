@@ -139,7 +139,8 @@ export class Head {
   /** For each part, whether it may have the term with this token key. */
   async mayHave(key: Uint8Array): Promise<boolean[]> {
     return (await this.#shard(shardOf(key))).map((prints, i) => {
-      const [view, print] = [viewOf(prints), printOf(this.parts[i]!.id, key)]
+      const view = viewOf(prints)
+      const print = printOf(this.parts[i]!.id, key)
       const count = Math.floor(prints.length / PRINT_BYTES)
       const found = search(count, (n) => view.getUint32(n * PRINT_BYTES) - print)
       return count === 0 || found !== undefined

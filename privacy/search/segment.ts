@@ -337,7 +337,7 @@ function tagAt(data: Uint8Array, at: number): number {
 
 /** Binary search. `compare` is negative for positions before the one wanted. */
 export function search(count: number, compare: (position: number) => number): number | undefined {
-  for (let [low, high] = [0, count]; low < high;) {
+  for (let low = 0, high = count; low < high;) {
     const middle = (low + high) >>> 1
     const order = compare(middle)
     if (order === 0) return middle

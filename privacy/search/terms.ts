@@ -78,7 +78,8 @@ export function parseTerm(field: string, text: string): Term {
       : refuse('must be a FHIR resource type, such as Observation')
   }
   const bar = text.indexOf('|')
-  const [system, value] = [bar === -1 ? '' : text.slice(0, bar), text.slice(bar + 1)]
+  const system = bar === -1 ? '' : text.slice(0, bar)
+  const value = text.slice(bar + 1)
   if (field === 'identifier')
     return identifierTerms(system, value)[0] ?? refuse('must have the form system|value')
   return (

@@ -69,7 +69,8 @@ export async function readCatalog(view: RowReader): Promise<Catalog> {
   let deleteUpToMs = 0
   const range = { from: rowKey('trailPeriod'), to: spaceEnd('trailPeriod') }
   for await (const { key, value } of rowsOf(view.pages(range))) {
-    const [end, row] = [numberAt(key, 1), decode(periodRow, value)]
+    const end = numberAt(key, 1)
+    const row = decode(periodRow, value)
     const isBuilt = view.get(builtKey(end)) !== undefined && periods.at(-1)?.isBuilt !== false
     periods.push({ start: periods.at(-1)?.end ?? 0, end, endMs: Number(row.endMs), isBuilt })
     deleteUpToMs = Math.max(deleteUpToMs, Number(row.deleteUpToMs))

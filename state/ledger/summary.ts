@@ -39,7 +39,9 @@ export async function summarize(
   const latest = new Map<number, KeptRecord>()
   let first: RecordHeader | undefined
   let last: RecordHeader | undefined
-  let [firstIndex, end, plain] = [0, 0, true]
+  let firstIndex = 0
+  let end = 0
+  let plain = true
   for await (const piece of pieces) {
     const { header, offset } = piece
     plain &&= piece.kind === 'record' && header?.type !== RECORD_TYPES.fill

@@ -20,7 +20,8 @@ function scene() {
 t.test('the review of the first declaration ends the later ones', async (t) => {
   const { world, declare, review } = scene()
   const other = world.enroll(1, 'patient', 'other')
-  const [first, ...later] = [declare(), declare(), declare()]
+  const first = declare()
+  const later = [declare(), declare()]
   const elsewhere = declare(world.doctor, other.account)
   const outcome = world.ask(world.doctor, GLASS)
   t.equal(world.recheck(outcome), 'ok')
@@ -35,7 +36,8 @@ t.test('the review of the first declaration ends the later ones', async (t) => {
 
 t.test("it holds for all of a person's accounts, and none of them reviews", async (t) => {
   const { world, declare, review } = scene()
-  const [second, asOfficer] = [world.staff('second'), world.staff('third', 'privacy-officer')]
+  const second = world.staff('second')
+  const asOfficer = world.staff('third', 'privacy-officer')
   for (const { account: other } of [second, asOfficer]) {
     const link = { account: world.doctor.account, other, approval: null }
     world.call(world.institution(2), 'identity', 'link', link)

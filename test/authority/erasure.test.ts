@@ -164,7 +164,8 @@ t.test('an undo leaves closed what was withdrawn before, and covers 256 records'
 
 t.test('no withdrawal succeeds that an undo would reverse', async (t) => {
   const { world, send, decide } = scene()
-  const [a, b] = [world.recordId('a'), world.recordId('b')]
+  const a = world.recordId('a')
+  const b = world.recordId('b')
   const withdraw = (...records) =>
     send(world.hospital, 'withdraw', { records, reason: 'wrong-patient' }).code
   for (const [call, args] of [
@@ -192,7 +193,8 @@ t.test('keys from a claim erase at once only after one delay', async (t) => {
     t.equal(world.call(actor, 'charts', 'eraseAll', { subject: actor.account }).code, 'OK')
     return world.reader.get(tables.heads, actor.account).erased
   }
-  const [early, late] = [claimed('early'), claimed('late')]
+  const early = claimed('early')
+  const late = claimed('late')
   t.equal(isErasedBy(early), false)
   world.block([], ERASURE_TIMES.delayMs)
   t.equal(isErasedBy(late), true)
@@ -229,10 +231,13 @@ t.test("replaced backup copies wait quietly, but follow a patient's erasure at o
     const row = world.reader.get(tables.announced, tx)
     return row === undefined ? 'at once' : row.quiet ? 'quiet' : 'alarm'
   }
-  const [first, second, third] = [copy(), copy(), copy()]
+  const first = copy()
+  const second = copy()
+  const third = copy()
   t.same([erase(first), facts().alarms, facts().ordered], ['quiet', 0, 0])
   send(world.patient, 'erase', { records: [world.recordId('a')] })
-  const [fourth, newest] = [copy(), copy()]
+  const fourth = copy()
+  const newest = copy()
   t.equal(erase(first, second), 'at once')
   t.equal(erase(third, world.recordId('b')), 'alarm', 'a record cannot hide among copies')
   t.equal(erase(fourth), 'quiet')
@@ -316,13 +321,15 @@ t.test(
   async (t) => {
     const { world, subject, send, decide, facts } = scene()
     const bytes = VOLUME_LIMITS.chartBytes + 1
-    const [head, writer] = [world.reader.get(tables.heads, subject), writerOf(world.state)]
+    const head = world.reader.get(tables.heads, subject)
+    const writer = writerOf(world.state)
     writer.put(tables.heads, [subject], { ...head, bytes })
     writer.put(progress, [subject], { ...NO_PROGRESS, bytes: bytes - head.bytes })
     t.equal(world.store(['c']), 'CHART_FULL')
     t.same(facts().open, [true, true, true])
 
-    const [a, b] = [world.recordId('a'), world.recordId('b')]
+    const a = world.recordId('a')
+    const b = world.recordId('b')
     for (const records of [[a], [a, b]]) {
       t.equal(send(world.hospital, 'withdraw', { records, reason: 'duplicate' }).code, 'OK')
     }

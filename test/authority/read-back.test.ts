@@ -102,7 +102,8 @@ t.test('a signature serves one account once', async (t) => {
   t.equal(send('approveReadBack', { ...approval, account }), 'READ_BACK_SIGNATURE_INVALID')
   send('approveReadBack', approval)
   joinReadBack(world, 1, system)
-  const [permit, unsent] = [world.ask(system), approvalOf(world, 1, system)]
+  const permit = world.ask(system)
+  const unsent = approvalOf(world, 1, system)
   t.equal(
     send('withdrawReadBack', { account: system.account }, world.institution(2)),
     'CALLER_NOT_ENROLLER',

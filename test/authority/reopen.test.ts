@@ -57,7 +57,8 @@ t.test('a withdrawn chart is readable again, in both formats', async (t) => {
 
 t.test("only the custodian's governance key reopens, and only what it signed", async (t) => {
   const { world, all, withdraw, reopen, open } = scene()
-  const [first, second] = [withdraw(all.slice(0, 1)), withdraw(all.slice(1))]
+  const first = withdraw(all.slice(0, 1))
+  const second = withdraw(all.slice(1))
   const other = signerOf('governance 2')
   t.equal(reopen([first], { key: world.hospital.signer }), 'GOVERNANCE_SIGNATURE_INVALID')
   t.equal(reopen([first], { key: other }), 'GOVERNANCE_SIGNATURE_INVALID')

@@ -33,7 +33,8 @@ import { eventually, startProcesses } from '../helpers/dev.ts'
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
 const DENIED = { code: 'CLIENT_ACCESS_DENIED' }
-const [PLAIN, SECRET] = ['sprained ankle', 'opioid dependence']
+const PLAIN = 'sprained ankle'
+const SECRET = 'opioid dependence'
 
 /** The blocks of commands in the runbook. */
 const RUNBOOK = [

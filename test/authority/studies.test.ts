@@ -39,7 +39,8 @@ for (const [kind, consent] of Object.entries(CONSENTS)) {
     const { world, now, select, confirm, addKey, suspend, resume } = studyScene()
     const stolen = addKey(world.patient, 'stolen')
     consent(world)
-    const [selected, earlier] = [await select(), now()]
+    const selected = await select()
+    const earlier = now()
     suspend(world.patient)
     resume(world.patient, 1, [stolen])
     t.notOk(await select())

@@ -134,7 +134,8 @@ function* merges(world) {
   })
   yield ['identity.restateRefusals', { items: [{ refusal, copy }] }, orElse('RESTATEMENT_INVALID')]
   yield ['identity.unmerge', pair, invalid]
-  const [release, unapproved] = [{ account, revision: 1 }, orElse('RELEASE_NOT_APPROVED')]
+  const release = { account, revision: 1 }
+  const unapproved = orElse('RELEASE_NOT_APPROVED')
   yield ['identity.releaseRefusals', { ...release, approval: null }, unapproved]
   const approved = releaseApproval(world.chain, account, 1)
   yield [
@@ -186,7 +187,9 @@ function* reading(world) {
   yield ['charts.advanceIndex', { subject: world.patient.account, volumeBytes: null }]
   yield ['search.deal', argsOf(world, () => world.deal()), orElse('KEY_DEALING_INVALID')]
   yield ['search.publish', argsOf(world, () => world.publish()), orElse('INDEX_CHANGED')]
-  const [segment, part, former] = [world.stored(), world.stored(), world.fresh(16)]
+  const segment = world.stored()
+  const part = world.stored()
+  const former = world.fresh(16)
   const change = (call, args) => [
     call,
     { revision: world.index.revision, ...args },
@@ -256,7 +259,8 @@ function* charts(world) {
 }
 
 function* trials() {
-  const [trial, participant] = [trialId(1, hash), hash]
+  const trial = trialId(1, hash)
+  const participant = hash
   const terms = { protocol: hash, primary: hash, secondary: hash, sites: [2, 3] }
   yield ['trials.register', { seed: hash, ...terms, windowDays: 7 }]
   yield ['trials.amend', { trial, version: 2, ...terms }]
@@ -270,7 +274,8 @@ function* trials() {
 
 function* coin(world) {
   const { account } = world.callers['coin account']
-  const [payee, amount] = [world.institution(3), 10n]
+  const payee = world.institution(3)
+  const amount = 10n
   const payment = () => ({ to: payee.account, amount, reference: world.fresh() })
   yield ['coin.open', keysOf('more coins')]
   yield ['coin.confirmFee', { account, month: monthAt(world.timeMs) }]
@@ -291,7 +296,8 @@ function* coin(world) {
 function* claims(world) {
   const PAYER = { at: [4] }
   const bill = (seed) => ({ seed, payer: 4, document: hash, fingerprint: seed, total: 5n })
-  const [claim, seed] = [claimIdOf(1, hash), world.fresh()]
+  const claim = claimIdOf(1, hash)
+  const seed = world.fresh()
   yield ['claims.submit', bill(hash)]
   yield ['claims.adjudicate', { claim, decision: hash, denied: false, payable: 5n }, PAYER]
   yield ['claims.pay', { claim, inCoins: false }, PAYER]
@@ -345,7 +351,8 @@ function* credentials(world) {
 
 function* studies(world) {
   const { researcher } = world.callers
-  const [dataset, SITES] = [hash, { at: [1, 3] }]
+  const dataset = hash
+  const SITES = { at: [1, 3] }
   const terms = { ...TERMS, contributorsMin: 1, invited: [1, 3] }
   const asked = { dataset, version: 2, purpose: 'HRESCH', detailsHash: hash }
   const selection = (request) => ({ request, persons: 100, selection: hash, original: hash })

@@ -45,7 +45,9 @@ function faultsOf([name, args, options = {}]) {
     const receipt = world.attempt(caller, name, argsOf(caller))
     return receipt.code === 'OK' && options.permits?.(receipt) === false ? 'DENIED' : receipt.code
   }
-  const [faults, succeeded, failed] = [[], [], new Set()]
+  const faults = []
+  const succeeded = []
+  const failed = new Set()
   for (const caller of callers) {
     const code = world.fork(() => outcomeOf(caller))
     if (groundsOf(row, caller, options).length === 0) {
@@ -73,7 +75,8 @@ t.test(
   'each call serves the callers of its row, and no others',
   { timeout: 300_000 },
   async (t) => {
-    const [cases, tried] = [contractCases(world), []]
+    const cases = contractCases(world)
+    const tried = []
     for (let next = cases.next(); !next.done;) {
       const { faults, id } = faultsOf(next.value)
       t.same(faults, [], next.value[0])

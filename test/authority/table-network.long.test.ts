@@ -72,7 +72,8 @@ async function run(one, all) {
   )
   const faults = (await Promise.all(others.map((caller) => faultsFor(one, caller)))).flat()
   const tried = rightful.filter(({ name }) => name === (one.by ?? name))
-  const [succeeded, failures] = [[], []]
+  const succeeded = []
+  const failures = []
   let value
   for (const caller of tried) {
     const outcome = await attempt(one, caller)

@@ -146,7 +146,8 @@ async function* writing(scene) {
   }
   yield { name: 'document_add', at: [1], send: add }
   const { subject, record } = await add(scene.callers['doctor without consent'])
-  const [id, message] = [random(8), 'It was the other knee.']
+  const id = random(8)
+  const message = 'It was the other knee.'
   const report = { id, subject, record, about: '', reason: 'incorrect', message, isPrivate: false }
   yield call('report_send', report)
   yield call('report_own', {}, { secret: [message, 'patient'] })
@@ -196,7 +197,8 @@ async function* healthLinks(scene) {
 
 async function* applications(scene) {
   const call = gatewayOf(scene, 1)
-  const [back, scope] = ['http://127.0.0.1/never-opened', 'patient/*.rs']
+  const back = 'http://127.0.0.1/never-opened'
+  const scope = 'patient/*.rs'
   const app = { scopes: `launch ${scope}`, redirectUris: [back], launchUrl: back }
   const { id } = await registerClient(scene.net, 1, app)
   const { fhir: aud } = scene.net.gateway(1)
@@ -255,7 +257,8 @@ async function* patients(scene) {
   )
 
   const device = createSigner(randomBytes(32))
-  const [key, measure] = [toHex(device.publicKey), 'heart-rate']
+  const key = toHex(device.publicKey)
+  const measure = 'heart-rate'
   yield call('device_register', { key, label: 'Watch' }, own)
   // This also gives the consent to collect.
   await api.registerDevice(patient.client, at(1), { key, label: 'Watch' })
@@ -313,13 +316,12 @@ async function* studies(scene) {
     send,
     address,
   } = scene
-  const [site, home] = [gatewayOf(scene, 1), gatewayOf(scene, 4)]
-  const [text, salt] = [
-    example('payments/rewarded-study.yaml')
-      .toString()
-      .replace(/^reward:[^]*/m, ''),
-    random(),
-  ]
+  const site = gatewayOf(scene, 1)
+  const home = gatewayOf(scene, 4)
+  const text = example('payments/rewarded-study.yaml')
+    .toString()
+    .replace(/^reward:[^]*/m, '')
+  const salt = random()
   yield home('study_check', { text })
   yield home('study_count', { text }, { by: 'researcher', orElse: ['STUDY_DENIED'] })
   const { status } = yield home(
@@ -327,7 +329,8 @@ async function* studies(scene) {
     { text, salt },
     { by: 'researcher', orElse: ['STUDY_NAME_TAKEN'] },
   )
-  const [study, dataset] = [status.id, fromHex(status.id)]
+  const study = status.id
+  const dataset = fromHex(status.id)
   const asked = { dataset, version: 1, purpose: status.study.purpose, detailsHash: dataset }
   const { id: request } = await send(researcher.client, 'anonymization.request', asked)
   const own = { secret: [study, 'owner'], orElse: ['STUDY_UNKNOWN'] }
@@ -377,7 +380,8 @@ async function* claims(scene) {
     tags,
     at,
   } = scene
-  const [provider, payer] = [gatewayOf(scene, 1), gatewayOf(scene, 4)]
+  const provider = gatewayOf(scene, 1)
+  const payer = gatewayOf(scene, 4)
   const orElse = ['CLAIM_NOT_FOUND']
   const bill = example('claims/ana.837').toString()
   const file = (number) => ({
@@ -405,8 +409,11 @@ async function* claims(scene) {
 
 async function* drugs(scene) {
   const { office: clientOf, at, send } = scene
-  const [pharmacy, maker] = [gatewayOf(scene, 1), gatewayOf(scene, 4)]
-  const [gtin, site, name] = ['09521004000014', '9521001000000', 'Insulin']
+  const pharmacy = gatewayOf(scene, 1)
+  const maker = gatewayOf(scene, 4)
+  const gtin = '09521004000014'
+  const site = '9521001000000'
+  const name = 'Insulin'
   const code = `(01)${gtin}(17)601231(10)LOT-A(21)A1`
   const events = (file) => ({ document: example(`drugs/${file}.jsonld`).toString() })
   yield maker('drug_product', { gtin, name })
@@ -446,9 +453,11 @@ async function* trials(scene) {
     callers: { patient },
     at,
   } = scene
-  const [site, sponsor] = [gatewayOf(scene, 1), gatewayOf(scene, 4)]
+  const site = gatewayOf(scene, 1)
+  const sponsor = gatewayOf(scene, 4)
   const file = (name) => parseTrialFile(example(`trial/${name}.yaml`))
-  const [protocol, orElse] = [protocolOf(file('protocol')), ['TRIAL_NOT_FOUND', 'TRIAL_REFUSED']]
+  const protocol = protocolOf(file('protocol'))
+  const orElse = ['TRIAL_NOT_FOUND', 'TRIAL_REFUSED']
   const once = { by: 'researcher' }
   const {
     trial: { id: trial },

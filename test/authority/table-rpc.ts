@@ -204,8 +204,10 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
 
 async function* vault({ url, callers: { patient, 'operator 1': operator }, send }) {
   const bytes = randomBytes(64)
-  const [root, size] = [chunkHash(bytes), BigInt(bytes.length)]
-  const [id, record] = [blobId(root, size), randomBytes(32)]
+  const root = chunkHash(bytes)
+  const size = BigInt(bytes.length)
+  const id = blobId(root, size)
+  const record = randomBytes(32)
   const blob = toHex(id)
   const chunk = (method, params, body) => ({
     name: `${method} /vault/:blob/:index`,

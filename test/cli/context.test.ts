@@ -64,7 +64,8 @@ const stranger = await walletOf('stranger', other!.chain, { 1: id(0xc1) })
 /** The options that a command built by `build` sees, and what it says on standard error. */
 async function parse(build: (command: Command) => Command, args: string[], env = {}) {
   const command = build(new Command('grant').exitOverride().configureOutput({ writeErr() {} }))
-  const [before, { write }] = [process.env, process.stderr]
+  const before = process.env
+  const { write } = process.stderr
   let said = ''
   process.env = { ...before, STELE_CONTEXTS: file, ...env }
   process.stderr.write = (text) => Boolean((said += String(text)))

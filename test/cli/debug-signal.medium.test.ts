@@ -26,7 +26,8 @@ for (const [name, [program, ...start]] of Object.entries(STARTS)) {
       env: { ...env, STELE_NODE_FLAGS: '--inspect-port=0' },
       stdio: ['pipe', 'ignore', 'pipe'],
     })
-    const [log, exit] = [text(child.stderr), once(child, 'exit')]
+    const log = text(child.stderr)
+    const exit = once(child, 'exit')
     // More than a pipe holds, so the write ends only while the command is reading.
     const feed = () => new Promise((done) => child.stdin.write(Buffer.alloc(2 ** 21, ' '), done))
     await feed()

@@ -4,7 +4,8 @@ import t from 'tap'
 import { confirmErasure } from '../../cli/support/erasure-options.ts'
 
 function answer(typed) {
-  const [input, output] = [new PassThrough(), new PassThrough({ encoding: 'utf8' })]
+  const input = new PassThrough()
+  const output = new PassThrough({ encoding: 'utf8' })
   const asking = confirmErasure('This erases 1 record.', { input, output })
   t.match(output.read(), /This erases 1 record\.\nThis cannot be undone/)
   input.end(typed)

@@ -115,7 +115,8 @@ t.test('messages are applied as the feed applies them', SLOW, async (t) => {
   })
 })
 
-const [synthea, bulk] = [corpusPath('fhir/synthea'), corpusPath('fhir-bulk')]
+const synthea = corpusPath('fhir/synthea')
+const bulk = corpusPath('fhir-bulk')
 const skip = !(synthea && bulk) && CORPUS_ABSENT
 t.test('an independent script finds the same in the corpus', { ...SLOW, skip }, async (t) => {
   const paths = [

@@ -22,7 +22,8 @@ const card = (renew: string, ...more: string[]) =>
 t.test('both kinds of rotation work with the offline folder', { timeout: 600_000 }, async (t) => {
   t.equal(card('node').status, 0, 'the offline key certifies new node keys')
 
-  const [mistyped, made] = [join(parent, 'mistyped'), join(parent, 'member', 'governance.json')]
+  const mistyped = join(parent, 'mistyped')
+  const made = join(parent, 'member', 'governance.json')
   writeFileSync(mistyped, `${PASSPHRASE}x`, { mode: 0o600 })
   t.match(card('member', '--governance-passphrase-file', mistyped).stderr, /WRONG_PASSPHRASE/)
   t.notOk(existsSync(made), 'no key is locked under a mistyped passphrase')

@@ -24,7 +24,8 @@ process.env.STELE_PASSPHRASE = PASSPHRASE
 
 const parent = siteParent(t)
 const dir = join(parent, 'city: #1')
-const [paths, offline] = [sitePaths(dir), join(dir, 'offline')]
+const paths = sitePaths(dir)
+const offline = join(dir, 'offline')
 const membership = await loneSite(dir, { portBase: String(await freePortBase(10)) })
 const { ca, issue } = createAuthority(parent)
 const given = { ...issue('given'), ca, privateAuthority: false }
@@ -157,7 +158,8 @@ t.test('run warns of the key, says why a service fails, backs off, and runs once
   for (const path of [paths.nodePassphrase, paths.operatorPassphrase]) rmSync(path)
   const child = spawn(LAUNCHER, ['run', '--dir', dir, '--json'])
   t.teardown(() => child.kill())
-  const [said, exited] = [text(child.stderr), once(child, 'exit')]
+  const said = text(child.stderr)
+  const exited = once(child, 'exit')
   const ends = []
   for await (const line of createInterface(child.stdout)) {
     const event = JSON.parse(line)

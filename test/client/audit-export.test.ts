@@ -7,7 +7,8 @@ import { toHex } from '../../primitives/bytes.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 
 const id = (n) => new Uint8Array(32).fill(n)
-const [PATIENT, DOCTOR] = [id(1), id(2)]
+const PATIENT = id(1)
+const DOCTOR = id(2)
 const TIME_MS = Date.UTC(2026, 2, 1, 10, 5)
 const record = (type, confidentiality = 'N') => ({ type, class: 'clinical', confidentiality })
 

@@ -6,7 +6,9 @@ import { auditSentence } from '../../client/audit/sentence.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
 
 const id = (n) => new Uint8Array(32).fill(n)
-const [PATIENT, DOCTOR, AUDITOR] = [id(1), id(2), id(3)]
+const PATIENT = id(1)
+const DOCTOR = id(2)
+const AUDITOR = id(3)
 const RAO = {
   kind: 'clinician',
   member: 2,

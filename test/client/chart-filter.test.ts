@@ -83,10 +83,8 @@ t.test('filtering each hospital first gives the same as filtering the merged cha
     { requiredKeys: [] },
   )
   const holds = fc.property(items, items, filter, (a, b, f) => {
-    const [staged, once] = [
-      applyFilter([...applyFilter(a, f), ...applyFilter(b, f)], f),
-      applyFilter([...a, ...b], f),
-    ]
+    const staged = applyFilter([...applyFilter(a, f), ...applyFilter(b, f)], f)
+    const once = applyFilter([...a, ...b], f)
     return staged.length === once.length && staged.every((each, i) => each === once[i])
   })
   t.doesNotThrow(() => fc.assert(holds, { seed: 22, numRuns: 500 }))

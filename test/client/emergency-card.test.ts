@@ -13,7 +13,8 @@ const cardOf = (count) => ({
 })
 
 function scan(size, isDark) {
-  const [scale, side] = [3, 3 * size]
+  const scale = 3
+  const side = 3 * size
   const pixels = new Uint8ClampedArray(4 * side * side).fill(255)
   for (let at = 0; at < side * side; at++) {
     if (isDark(Math.floor((at % side) / scale), Math.floor(at / side / scale)))

@@ -21,7 +21,9 @@ import { testDirectory } from '../helpers/directory.ts'
 t.setTimeout(180_000)
 
 const id = (n) => sha256(u32Bytes(n))
-const [chain, institution, PATIENT] = [id(0), id(1), id(2)]
+const chain = id(0)
+const institution = id(1)
+const PATIENT = id(2)
 const person = (n) => ({ account: id(100 + n), name: `Dr Firstname Lastname ${n}`, title: 'Nurse' })
 const people = (count) => Array.from({ length: count }, (_, n) => person(n))
 const member = 2
@@ -91,7 +93,8 @@ async function entryOf(client, account) {
   return directory.staff.find((entry) => toHex(entry.account) === toHex(account))
 }
 async function measured(what, work) {
-  const [before, startMs] = [movedBytes, performance.now()]
+  const before = movedBytes
+  const startMs = performance.now()
   const result = await work()
   const bytes = movedBytes - before
   t.comment(`${what}: ${bytes} bytes, ${Math.round(performance.now() - startMs)} ms`)

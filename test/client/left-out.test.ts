@@ -22,11 +22,9 @@ import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 /** `made` gives the places of the records that were made from the last resource. */
 function scene(bytes, made = []) {
   const world = new ConsentWorld()
-  const [tags, nowMs, patient] = [
-    createTagDictionary(world.fresh()),
-    Number(world.timeMs),
-    world.patient.account,
-  ]
+  const tags = createTagDictionary(world.fresh())
+  const nowMs = Number(world.timeMs)
+  const patient = world.patient.account
   const entries = readBundle(bytes, undefined, () => {}).map((each, at) => ({
     ...resourceEntry(each, { tagOf: tags.tagOf, resolve: () => undefined }),
     name: `${at} ${each.id}`,

@@ -77,7 +77,8 @@ t.test('every kind of notice has a sentence, for the patient and for others', as
 })
 
 t.test('a change of keys asks the patient for a review, until she confirms', async (t) => {
-  const [asked, changed] = [item('guardians.approved'), item('guardians.keysChanged')]
+  const asked = item('guardians.approved')
+  const changed = item('guardians.keysChanged')
   t.same(
     [ana, ben].map((reader) => steps(reader, [asked, changed])),
     ['- check', '- -'],
@@ -113,7 +114,8 @@ t.test('an officer is asked to review until someone has', async (t) => {
 })
 
 t.test('one node can neither hide a recovery nor call it vetoed', async (t) => {
-  const [recovery, veto] = [item('guardians.approved'), item('guardians.vetoed')]
+  const recovery = item('guardians.approved')
+  const veto = item('guardians.vetoed')
   const broken = [{ ...veto, timeMs: 1e300 }]
   const later = { ...veto, name: 'constructor' }
   const list = await listNotices(
@@ -130,7 +132,9 @@ t.test('one node can neither hide a recovery nor call it vetoed', async (t) => {
 
 t.test('a watch gives each notice once, and ends only if all nodes refuse', async (t) => {
   const refusal = clientError('CLIENT_REFUSED')
-  const [items, got, silent] = [[item('guardians.named')], [], []]
+  const items = [item('guardians.named')]
+  const got = []
+  const silent = []
   const { promise: done, resolve, reject: onError } = Promise.withResolvers()
   const onEvent = ({ kind }) => {
     if (got.push(kind) === 1) setTimeout(() => items.push(item('guardians.vetoed')))

@@ -19,7 +19,8 @@ const id = (n) => new Uint8Array(32).fill(n)
 const chain = id(9)
 const wallet = createWallet({ chain })
 for (const member of [1, 2]) wallet.addRelation(member)
-const [sender, reader] = [wallet.keys(0), wallet.keys(1)]
+const sender = wallet.keys(0)
+const reader = wallet.keys(1)
 const place = { account: id(1), consent: id(2), sequence: 1 }
 const seal = (content) =>
   sealNote(chain, place, content, {
@@ -33,7 +34,8 @@ t.test(
   async (t) => {
     const accounts = Array.from({ length: NOTE_LIMITS.accountsMax }, (_, n) => id(n))
     const largest = { name: '𠮷'.repeat(NOTE_LIMITS.nameMax), birthDate: '1980-04-12', accounts }
-    const [small, large] = [await seal(empty), await seal(largest)]
+    const small = await seal(empty)
+    const large = await seal(largest)
     t.equal(encode(patientNote, small).length, encode(patientNote, large).length)
     t.same(await openNote(chain, large, reader.sealKeys), largest)
     t.equal(await openNote(chain, large, sender.sealKeys), undefined)

@@ -39,7 +39,8 @@ t.test('a caller that gives up frees its room, and ends its round only as the la
       t.rejects(result, { message: `left ${item}` })
     )
   }
-  const [first, second] = [join(1, 1), join(2, 1)]
+  const first = join(1, 1)
+  const second = join(2, 1)
   await turn()
   const queued = join(3, 20)
   await t.rejects(rounds.join(4, 1), { code: 'CLIENT_BUSY' })

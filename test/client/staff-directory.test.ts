@@ -23,8 +23,12 @@ import { testDirectory } from '../helpers/directory.ts'
 
 const id = (n) => sha256(u32Bytes(n))
 const chain = id(0)
-const [operator, other] = [createSigner(id(1)), createSigner(id(2))]
-const [RAO, PATIENT, ELSEWHERE, NOBODY] = [id(3), id(4), id(5), id(6)]
+const operator = createSigner(id(1))
+const other = createSigner(id(2))
+const RAO = id(3)
+const PATIENT = id(4)
+const ELSEWHERE = id(5)
+const NOBODY = id(6)
 const entry = (account, name = 'Dr Rao') => ({ account, name, title: null, left: false })
 const directory = (changes = {}) => ({
   member: 2,

@@ -7,7 +7,8 @@ import { chartRows, chartTable, summaryPage } from '../../cli/support/chart-text
 import { loadUnits, summarize } from '../../client/summary/index.ts'
 
 const options = { nowMs: Date.UTC(2025, 5, 15), convert: await loadUnits() }
-const [SNOMED, ICD] = ['http://snomed.info/sct', 'http://hl7.org/fhir/sid/icd-10']
+const SNOMED = 'http://snomed.info/sct'
+const ICD = 'http://hl7.org/fhir/sid/icd-10'
 const entriesOf = (list) =>
   list.map(({ source = 'North', isReplaced, ...json }, at) => ({
     json,

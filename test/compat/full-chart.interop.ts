@@ -65,8 +65,10 @@ const options = { ...TIMEOUT, skip: !hasRelease() && RELEASE_ABSENT }
 t.test('a chart that 4deff9f4 has filled', options, async (t) => {
   const checkout = await installRelease('4deff9f4')
   const folder = mkdtempSync(join(tmpdir(), 'stele-full-'))
-  const [before, after] = [new Stele(checkout, folder), new Stele(THIS_CHECKOUT, folder)]
-  let [released, transport] = []
+  const before = new Stele(checkout, folder)
+  const after = new Stele(THIS_CHECKOUT, folder)
+  let released
+  let transport
   t.teardown(async () => {
     await Promise.all([released?.close(), transport?.close(), before.stop(), after.stop()])
     rmSync(folder, { recursive: true })
@@ -164,7 +166,8 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
   for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 4 })
 
   async function closeTwo(t, library, institution, patient): Promise<void> {
-    const [withdrawn, erased] = [records.shift(), records.shift()]
+    const withdrawn = records.shift()
+    const erased = records.shift()
     const reason = 'wrong-patient'
     await library.withdrawRecords(institution, { subject, records: [withdrawn], reason })
     const { erasures } = await library.eraseRecords(patient, [erased])

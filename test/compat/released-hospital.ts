@@ -57,7 +57,9 @@ export async function openReleasedHospital(checkout: string, folder: string) {
   /** A patient who consents to the doctor. `ids` names every resource that a reader must get. */
   async function newChart(name: string) {
     const patient = await enrol('patient')
-    const [subject, tagKey, ids] = [patient.signer().id, random(32), new Set<string>()]
+    const subject = patient.signer().id
+    const tagKey = random(32)
+    const ids = new Set<string>()
     await door.keepRelation(subject, tagKey)
     const consent = { grantee: { account }, purposes: ['TREAT'], days: 30 }
     await old.grantConsent(patient, consent, old.createTagDictionary(tagKey))

@@ -61,7 +61,8 @@ const options = { timeout: 800_000, skip: !hasRelease() && RELEASE_ABSENT }
 t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
   const checkout = await installRelease()
   const folder = mkdtempSync(join(tmpdir(), 'stele-upgrade-'))
-  const [before, after] = [new Stele(checkout, folder), new Stele(THIS_CHECKOUT, folder)]
+  const before = new Stele(checkout, folder)
+  const after = new Stele(THIS_CHECKOUT, folder)
   execFileSync('tar', [
     '-xzpf',
     join(RELEASE_FOLDER, 'network.tar.gz'),
@@ -69,7 +70,9 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
     '-C',
     folder,
   ])
-  let [load, transport, current] = []
+  let load
+  let transport
+  let current
   t.teardown(async () => {
     await Promise.allSettled([load?.stop()])
     await Promise.all([transport?.close(), current?.close(), before.stop(), after.stop()])

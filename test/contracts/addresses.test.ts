@@ -55,7 +55,8 @@ t.test('no origin can widen or end a content security policy', async (t) => {
 
 t.test('a member announces with its new key, and its record ends when it leaves', async (t) => {
   const world = newWorld()
-  const [governance, signer] = [signerOf('governance new'), signerOf('operator new')]
+  const governance = signerOf('governance new')
+  const signer = signerOf('operator new')
   const { transportKey, attestationKey } = world.genesis.members[3].nodes[0]
   const node = nodeCertificationBytes({ member: 4, node: 4, transportKey, attestationKey })
   const keys = { governanceKey: governance.publicKey, operatorKey: signer.publicKey }

@@ -18,7 +18,9 @@ import { bytes32 } from '../helpers/contract-world.ts'
 import { setFeature } from '../helpers/features.ts'
 import { voteForProtocol3 } from '../helpers/protocol-vote.ts'
 
-const [PROVIDER, OTHER, PAYER] = [1, 2, 4]
+const PROVIDER = 1
+const OTHER = 2
+const PAYER = 4
 
 function setUp(coins = 1000n, genesis = {}) {
   const world = new ChartWorld(genesis)
@@ -186,7 +188,8 @@ t.test('in any order of steps, one service is paid at most once', async (t) => {
   const step = fc.tuple(fc.nat(1), fc.constantFrom('decide', 'pay', ...Object.keys(steps)))
   let run = 0
   const property = fc.property(fc.array(step, { minLength: 10, maxLength: 14 }), (order) => {
-    const [before, fingerprint] = [balance(PROVIDER), bytes32(`visit ${++run}`)]
+    const before = balance(PROVIDER)
+    const fingerprint = bytes32(`visit ${++run}`)
     const both = [claimOf(`${run}a`), claimOf(`${run}b`)]
     for (const [which, name] of order) {
       if (both[which].row() === undefined) both[which].submit({ fingerprint })

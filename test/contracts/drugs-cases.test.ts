@@ -12,8 +12,11 @@ import { lotOf, MAKER, pack, PHARMACY, receive, ship, unit, unpack } from '../he
 
 const CASE_GTIN = '19521004000011'
 const CASE_LOT = lotOf('C', CASE_GTIN)
-const [a, b] = [unit('a'), unit('b')]
-const [carton, pallet, lorry] = [unit('1', CASE_GTIN), box(1), box(2)]
+const a = unit('a')
+const b = unit('b')
+const carton = unit('1', CASE_GTIN)
+const pallet = box(1)
+const lorry = box(2)
 const holder = (member, held, outgoing = 0, incoming = 0) => ({ member, held, outgoing, incoming })
 const recall = (world, lot = CASE_LOT) =>
   world.send(MAKER, 'recall', { lot, reason: bytes32('why') })

@@ -59,10 +59,13 @@ async function run(moves) {
   }
 
   for (const [wanted, first, second] of moves) {
-    const [picked, container, to] = [all[first % 12], boxes[second % 4], 1 + (second % 4)]
+    const picked = all[first % 12]
+    const container = boxes[second % 4]
+    const to = 1 + (second % 4)
     const item = wanted === 'unpack' ? picked : placeOf(picked)
     const kind = item.state === 'shipped' && wanted !== 'heat' ? 'receive' : wanted
-    const [codes, site] = [[item.code], item.to && gln(item.to, second % 2)]
+    const codes = [item.code]
+    const site = item.to && gln(item.to, second % 2)
     const [event, follow] = {
       pack: [pack(container.code, codes), () => (item.parent = container)],
       unpack: [unpack((item.parent ?? container).code, codes), () => release(item)],
@@ -92,7 +95,8 @@ async function run(moves) {
     accepted.add(kind)
   }
 
-  const [found, expected] = [[], []]
+  const found = []
+  const expected = []
   for (const lot of LOTS)
     for (const member of MEMBERS) {
       const places = units.filter((each) => each.lot === lot).map(placeOf)

@@ -204,10 +204,8 @@ t.test('an order pays on receipt of enough good units, and otherwise waits', asy
       amount,
       days: 2,
     })
-  const [po, order] = [
-    (id) => ({ transactions: [{ type: 'po', id }] }),
-    (id) => ({ order: orderId(PHARMACY, textHash(id)) }),
-  ]
+  const po = (id) => ({ transactions: [{ type: 'po', id }] })
+  const order = (id) => ({ order: orderId(PHARMACY, textHash(id)) })
 
   t.same(
     [place('one', 2), place('one', 2), place('big', 1, 91n)],
@@ -236,7 +234,8 @@ t.test('an order pays on receipt of enough good units, and otherwise waits', asy
 })
 
 t.test('a large document goes in parts, and resumes after any of them', async (t) => {
-  const [world, units] = [new DrugWorld(), many(600)]
+  const world = new DrugWorld()
+  const units = many(600)
   const events = world.events(
     commission(units),
     pack(box(1), units),

@@ -57,7 +57,9 @@ function load(records, book = new AddressBook({ chain, own: 1, ca: ours.ca })) {
 }
 
 t.test("an authority counts for its member's addresses alone", async (t) => {
-  const [own, second, third] = [await serve(t, 1), await serve(t, 2), await serve(t, 3)]
+  const own = await serve(t, 1)
+  const second = await serve(t, 2)
+  const third = await serve(t, 3)
   const book = load({ 2: record(second, theirs.ca), 3: record(third) })
   const nodes = book.transport(nodeTransports([own.url]), fallback).nodes()
   t.match(await ask(nodes[1]), { member: 2 })
@@ -71,7 +73,8 @@ t.test("an authority counts for its member's addresses alone", async (t) => {
 })
 
 t.test('an announced node gets neither our token nor our certificate', async (t) => {
-  const [own, other] = [await serve(t, 1, ours.issue('own')), await serve(t, 2)]
+  const own = await serve(t, 1, ours.issue('own'))
+  const other = await serve(t, 2)
   const statusTokenFile = written('token', 'a'.repeat(32))
   const rpcTls = { ca: ours.ca, ...ours.issue('client') }
   const given = nodeTransports([own.url], { rpcTls, statusTokenFile })
@@ -96,7 +99,8 @@ t.test("a server that is not the member's gets only the question whose it is", a
 })
 
 t.test('a redirect is not followed', async (t) => {
-  const [inner, other] = [await serve(t, 2, ours.issue('inner')), await serve(t, 2)]
+  const inner = await serve(t, 2, ours.issue('inner'))
+  const other = await serve(t, 2)
   const book = load({ 2: record(other, theirs.ca) })
   const [node] = book.transport([], fallback).nodes()
   const calls = [() => ask(node), () => callPortal(book.list()[0], 'x', {})]
@@ -107,7 +111,8 @@ t.test('a redirect is not followed', async (t) => {
 })
 
 t.test("a damaged authority fails only its member's calls", async (t) => {
-  const [second, third] = [await serve(t, 2), await serve(t, 3)]
+  const second = await serve(t, 2)
+  const third = await serve(t, 3)
   const damaged = { ...record(second), authorities: [Uint8Array.of(0x30, 0x81, 0)] }
   const book = load({ 2: damaged, 3: record(third, theirs.ca) })
   t.match(await ask(book.transport([], fallback)), { member: 3 })

@@ -17,7 +17,8 @@ import { bytes32, sectionOf } from '../helpers/contract-world.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 async function scene(t) {
-  const [world, directory] = [new ChartWorld(), testDirectory(t)]
+  const world = new ChartWorld()
+  const directory = testDirectory(t)
   const subject = world.patient.account
   const keys = new CustodianKeys({ directory }, bytes32('master'))
   await keys.start()
@@ -85,7 +86,8 @@ t.test('the state keys are those of the tables', async (t) => {
 t.test('a repacked record loses its keys in both formats, and of failed attempts', async (t) => {
   const { world, follower, keepPack, register, keepVersion, erase, slots, versions } =
     await scene(t)
-  const [old, other] = [bytes32('old'), bytes32('other')]
+  const old = bytes32('old')
+  const other = bytes32('other')
   await register(old, 1)
   await register(old, 2)
   await keepVersion(old, 3)

@@ -25,7 +25,8 @@ import { shortFolder } from '../helpers/custodian-door.ts'
 import { bySize } from '../helpers/size.ts'
 
 const id = (n) => new Uint8Array(32).fill(n)
-const [subject, MASTER] = [id(200), id(201)]
+const subject = id(200)
+const MASTER = id(201)
 const identity = toIdentity({ names: ['Ana Lima'] })
 const verdict = (name, confidentiality = 'R') => ({ name, confidentiality, sensitivities: [] })
 const resource = (n, cites = []) => ({
@@ -99,7 +100,8 @@ t.test('in any order, and in a preview, levels are those of the model', async (t
   )
   const byName = (list) => Object.fromEntries(list.map((each) => [each.resource.name, each.level]))
   const property = fc.property(fc.array(item), fc.array(item), (first, second) => {
-    const [before, after] = [model(first), model([...first, ...second])]
+    const before = model(first)
+    const after = model([...first, ...second])
     const graph = new LabelGraph()
     for (const each of first) graph.add(each)
     const preview = LabelGraph.of(labelsOf(second), graph)
@@ -190,7 +192,8 @@ t.test('an erasure overwrites the old log', async (t) => {
     [() => store.forgetRecords(subject, [id(1)]), [resource(2)]],
     [() => store.erase([subject], t.fail), []],
   ]) {
-    const [before, old] = [readFileSync(logs()[0]), openSync(logs()[0])]
+    const before = readFileSync(logs()[0])
+    const old = openSync(logs()[0])
     await erase()
     t.notOk(readFileSync(old).includes(before.subarray(-16)))
     closeSync(old)
@@ -274,7 +277,8 @@ t.test('merged accounts give the levels that one account would', async (t) => {
   })
   const levelsOf = (graph) => graph.needs(null).map((each) => `${each.resource.name} ${each.level}`)
   const property = fc.asyncProperty(fc.array(row, { minLength: 6, maxLength: 6 }), async (rows) => {
-    const [accounts, all] = [[0, 1, 2].map(() => randomBytes(32)), []]
+    const accounts = [0, 1, 2].map(() => randomBytes(32))
+    const all = []
     for (const [n, { account, cites, level }] of rows.entries()) {
       const items = [resource(n, cites), ...(level ? [verdict(`Condition/${n}`, level)] : [])]
       all.push(...items)

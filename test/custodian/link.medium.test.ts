@@ -12,14 +12,16 @@ import { freePorts } from '../../cli/devnet/free-ports.ts'
 
 t.setTimeout(180_000)
 const folder = shortFolder(t)
-const [own, foreign] = [createAuthority(folder), createAuthority(folder, 'foreign')]
+const own = createAuthority(folder)
+const foreign = createAuthority(folder, 'foreign')
 const NAME = 'gateway.hospital.example'
 const tls = { ...own.issue('custodian'), clientCa: own.ca }
 const gateway = { ca: own.ca, ...own.issue('gateway', { hosts: [NAME] }) }
 const ports = await freePorts(2)
 const urls = ports.map((port) => `https://127.0.0.1:${port}`)
 const socket = join(folder, 's0')
-const [subject, tagKey] = [new Uint8Array(32).fill(1), new Uint8Array(32).fill(2)]
+const subject = new Uint8Array(32).fill(1)
+const tagKey = new Uint8Array(32).fill(2)
 
 async function start(place) {
   const listen = { host: '127.0.0.1', port: ports[place], tls, gateways: [NAME] }

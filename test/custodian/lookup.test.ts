@@ -31,7 +31,8 @@ async function writeReleased(directory, ids) {
 
 t.test('it finds what the files hold, wherever a change was cut off', async (t) => {
   const directory = testDirectory(t)
-  let [store, fault] = [await open(directory), 'none']
+  let store = await open(directory)
+  let fault = 'none'
   for (const method of ['put', 'delete']) {
     const real = EncryptedFiles.prototype[method]
     t.capture(EncryptedFiles.prototype, method, async function (...args) {
@@ -45,7 +46,9 @@ t.test('it finds what the files hold, wherever a change was cut off', async (t) 
     fc.constantFrom('none', 'before', 'after'),
     fc.nat(3),
   )
-  const [model, found, expected] = [new Map(), [], []]
+  const model = new Map()
+  const found = []
+  const expected = []
   for (const [id, value, failing, dice] of fc.sample(step, { seed: 45, numRuns: 80 })) {
     fault = failing
     await Promise.allSettled([value ? store.put(bytes(id), bytes(value)) : store.delete(bytes(id))])
@@ -60,7 +63,8 @@ t.test('it finds what the files hold, wherever a change was cut off', async (t) 
 })
 
 t.test('a build resumes, takes writes meanwhile, and gives no short answer', async (t) => {
-  const [directory, stop] = [testDirectory(t), new AbortController()]
+  const directory = testDirectory(t)
+  const stop = new AbortController()
   const ids = Array.from({ length: 300 }, (_, i) => `p${i}`).sort()
   await writeReleased(directory, ids)
   let indexed = 0
@@ -70,7 +74,8 @@ t.test('a build resumes, takes writes meanwhile, and gives no short answer', asy
   first.stop()
 
   const second = await open(directory, { onIndexed })
-  const [{ entries }, deleted] = [EncryptedFiles.prototype, []]
+  const { entries } = EncryptedFiles.prototype
+  const deleted = []
   t.capture(EncryptedFiles.prototype, 'entries', async function* (...args) {
     for await (const entry of entries.apply(this, args)) {
       if (deleted.length < 3 && deleted.push(text(entry.id))) await second.delete(entry.id)
@@ -87,7 +92,8 @@ t.test('a build resumes, takes writes meanwhile, and gives no short answer', asy
 
 t.test('it is rebuilt after an older release has run, and in a copy', async (t) => {
   const root = testDirectory(t)
-  const [directory, copy] = [join(root, 'live'), join(root, 'copy')]
+  const directory = join(root, 'live')
+  const copy = join(root, 'copy')
   const store = await open(directory)
   store.stop()
   await writeReleased(directory, ['a'])
@@ -110,7 +116,8 @@ t.test('a file that a build cannot open fails searches until it is gone', async 
     readdirSync(files, { recursive: true }).find((name) => name.length > 2),
   )
   writeFileSync(path, 'damaged')
-  const [store, errors] = [await open(directory), []]
+  const store = await open(directory)
+  const errors = []
   const rest = await idsOf(store.find(['Reyes'], (error) => errors.push(error)))
   t.same([rest.length, errors.length], [1, 1])
   await t.rejects(idsOf(store.find(['Reyes'])), { code: 'KEY_STORE_DAMAGED' })
@@ -120,7 +127,8 @@ t.test('a file that a build cannot open fails searches until it is gone', async 
 
 t.test('no name is on disk, and after a purge even a copy of its row does not open', async (t) => {
   const directory = testDirectory(t)
-  const [store, path] = [await open(directory), join(directory, 'lookups', 'store.db')]
+  const store = await open(directory)
+  const path = join(directory, 'lookups', 'store.db')
   await store.put(bytes('account'), bytes('Reyes'))
   store.stop()
   const before = readFileSync(path)

@@ -208,7 +208,8 @@ t.test('a holder that always claims a loss causes ten dealings an hour', async (
 
 t.test('dealing keeps its rate, turns to endangered packs, and shows its progress', async (t) => {
   const { listed, endangered, seen, time, repair } = scene(12, 2)
-  const [ids, sent] = [[...listed], []]
+  const ids = [...listed]
+  const sent = []
   time.ms = 100_000
   seen.onSend = (packs) => {
     sent.push({

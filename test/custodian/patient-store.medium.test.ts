@@ -8,7 +8,9 @@ import { isContradiction } from '../../custodian/patients/patient-store.ts'
 import { seed } from '../client/fake-node.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
 
-const [A, B, C] = [seed(21), seed(22), seed(23)]
+const A = seed(21)
+const B = seed(22)
+const C = seed(23)
 const mrn = (value) => ({ system: 'https://clinic.example/mrn', value })
 const policy = { system: 'https://insurer.example/family', value: 'F1' }
 const sourceIds = (id) => [{ source: 'ward', id }]

@@ -22,7 +22,9 @@ function scene() {
   const world = new ChartWorld()
   world.block([], BLOCK_MS - world.timeMs)
   world.certify(2, world.doctor.account, 'role', ROLES.physician)
-  const [record, subject, section] = [world.fresh(), world.patient.account, sectionOf('one')]
+  const record = world.fresh()
+  const subject = world.patient.account
+  const section = sectionOf('one')
   world.call(world.hospital, 'records', 'register', world.registration(subject, record, [section]))
   const consent = world.grant()
   const readerKey = createSealKeyPair(webRandom).publicKey

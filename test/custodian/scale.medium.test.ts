@@ -64,7 +64,8 @@ async function admit(keys, n) {
 }
 
 async function workAt(t, size) {
-  const [directory, work] = [join(root, String(size)), {}]
+  const directory = join(root, String(size))
+  const work = {}
   const state = { values: async (asked) => asked, absentAtMs: async () => DAY_MS }
   const parts = { state, logger, signal: new AbortController().signal }
   async function restart() {
@@ -72,13 +73,15 @@ async function workAt(t, size) {
     parts.keys = new CustodianKeys({ directory }, tagKey)
     await parts.keys.start()
     for (const store of parts.keys.stores) await store.complete()
-    const [backups, due] = [new Backups({ member: 1 }, parts), []]
+    const backups = new Backups({ member: 1 }, parts)
+    const due = []
     backups.changed = (subject) => due.push(subject)
     await backups.pass()
     return due
   }
   async function measure(name, task, into = work) {
-    const [before, from] = [reads, performance.now()]
+    const before = reads
+    const from = performance.now()
     const result = await task()
     into[name] = reads - before
     t.comment(

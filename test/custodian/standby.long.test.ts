@@ -165,7 +165,8 @@ t.test('SIGHUP renews certificates, and shuts a removed gateway out', SLOW, asyn
   await list(['gateway-2'])
   net.child(1, 'gateway').process.kill('SIGHUP')
   await logged('gateway', serialOf('remote/gateway.pem'))
-  const [cert, ca] = [read('remote/gateway.pem'), read('link/ca.pem')]
+  const cert = read('remote/gateway.pem')
+  const ca = read('link/ca.pem')
   const socket = connect({ host: '127.0.0.1', port: ports[1], cert, key: cert, ca })
   await once(socket, 'secureConnect')
   t.equal(socket.getPeerCertificate().serialNumber, serialOf('link/custodian.pem'))

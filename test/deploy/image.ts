@@ -100,7 +100,8 @@ export function runIn(image, root, [program, ...args], environment = {}) {
   const env = Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, moved(value)]))
   const options = { cwd: image.cwd, env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'pipe'] }
   const child = spawn(below(image.root, program), args.map(moved), { ...options, ...USER })
-  const [stdout, stderr] = [[], []]
+  const stdout = []
+  const stderr = []
   createInterface(child.stdout).on('line', (line) => stdout.push(line))
   createInterface(child.stderr).on('line', (line) => stderr.push(line))
   const ended = once(child, 'close').then(([code]) => ({

@@ -53,7 +53,8 @@ async function startStele(t, folder, ports) {
     .replace('8601', ports.fhir)
   const path = join(member.folder, 'gateway.yaml')
   writeFileSync(path, `version: 1\ncustodian: custodian.yaml\n${listeners}`)
-  const [config, passphrase] = [loadGatewayConfig(path), read(member.passphraseFile).trim()]
+  const config = loadGatewayConfig(path)
+  const passphrase = read(member.passphraseFile).trim()
   await Promise.all([buildPortalIfChanged(), gatewayKeyOf(config, passphrase, cost)])
   t.teardown((await startGateway(config, { passphrase, logger })).stop)
 }
@@ -77,7 +78,8 @@ async function startNginx(t, folder, ports, { certificate, key }) {
   const main = `${user} daemon off; master_process off; pid ${folder}/pid; events {}`
   const path = join(folder, 'nginx.conf')
   writeFileSync(path, `${main}\nhttp { access_log off;\n${temporary}\n${site} }`)
-  const [program, args] = [await deployTool('nginx'), ['-p', folder, '-e', 'stderr', '-c', path]]
+  const program = await deployTool('nginx')
+  const args = ['-p', folder, '-e', 'stderr', '-c', path]
   execFileSync(program, [...args, '-t', '-q'])
   const nginx = spawn(program, args, { stdio: 'ignore' })
   const ended = once(nginx, 'close')
@@ -150,7 +152,8 @@ t.test('behind nginx', { timeout: 600_000 }, async (t) => {
       const { headers } = await send(PORTAL, '/api/getWalletCopy', { body: {}, ...options })
       return headers['x-ratelimit-limit'] - headers['x-ratelimit-remaining']
     }
-    const [a, b] = [{ from: '127.0.0.7' }, { from: '127.0.0.8' }]
+    const a = { from: '127.0.0.7' }
+    const b = { from: '127.0.0.8' }
     t.same([await left(a), await left({ ...a, claims: b.from }), await left(b)], [1, 2, 1])
     t.equal(await left({ ...a, claims: '192.0.2.1', port: portal }), 3)
   })

@@ -24,10 +24,8 @@ const root = testDirectory(t)
 function generate(name, host, rpcName) {
   const folder = join(root, name)
   mkdirSync(folder)
-  const [rpc, admin] = [
-    { host, port: 8545 },
-    { host, port: 8546 },
-  ]
+  const rpc = { host, port: 8545 }
+  const admin = { host, port: 8546 }
   const plan = { member: 1, node: 1, genesis: 'genesis.json', listen: ['/ip4/127.0.0.1/tcp/1'] }
   const files = writeMemberConfigs({ ...plan, folder, rpc, rpcName, admin })
   for (const path of Object.values(files)) t.notMatch(readFileSync(path, 'utf8'), root)

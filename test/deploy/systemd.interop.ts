@@ -44,7 +44,8 @@ const skip = process.getuid() !== 0 && 'only root can give files to other users'
 
 t.test('stele run installs such units, and separates their users', { skip }, async (t) => {
   const parent = siteParent(t)
-  const [dir, root] = [join(parent, 'a 5% $HOME'), join(parent, 'root')]
+  const dir = join(parent, 'a 5% $HOME')
+  const root = join(parent, 'root')
   await loneSite(dir, { portalUrl: 'https://localhost' })
   const install = () => stele('run', '--dir', dir, '--root', root, '--json').stdout
   const first = install()

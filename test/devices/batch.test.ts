@@ -52,7 +52,8 @@ t.test('the signed bytes are those that docs/add-ons/devices.md states', async (
 
 t.test('any point is provable, and its proof holds no secret of the others', async (t) => {
   const holds = (given, pick) => {
-    const [batch, index] = [sign(given), pick % given.length]
+    const batch = sign(given)
+    const index = pick % given.length
     const text = JSON.stringify(provePoint(to, batch, index))
     const proven = JSON.stringify(verifyPointProof(JSON.parse(text)).point)
     return proven === JSON.stringify(given[index]) && !text.includes(batch.seed) && !/Zo/.test(text)

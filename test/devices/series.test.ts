@@ -60,7 +60,8 @@ t.test('any order, division and repetition gives the same series', async (t) => 
 })
 
 t.test('sources and devices stay apart, and a day has one total', async (t) => {
-  const [day, hour] = [new Date(2025, 2, 9).getTime(), 3_600_000]
+  const day = new Date(2025, 2, 9).getTime()
+  const hour = 3_600_000
   const points = [1, 20, 30].map((at) => [day + at * hour, day + (at + 1) * hour, at])
   const batches = [{}, { source: 'Phone' }, { key: '9'.repeat(64) }].map((of) => batch(points, of))
   const totals = [

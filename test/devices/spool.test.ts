@@ -12,7 +12,10 @@ const RUNS = { seed: 26, numRuns: 30 }
 
 /** Runs the flush rule once a minute. `arrivals(minute)` gives the sizes of that minute's batches. */
 function simulate(minutes, arrivals) {
-  let [spool, flushedMs, flushes, entries] = [[], 0, 0, 0]
+  let spool = []
+  let flushedMs = 0
+  let flushes = 0
+  let entries = 0
   for (let minute = 0; minute < minutes || spool.length > 0; minute++) {
     const receivedMs = 1e12 + minute * MINUTE
     for (const count of minute < minutes ? arrivals(minute) : []) spool.push({ count, receivedMs })
@@ -96,7 +99,8 @@ t.test('alerts', async (t) => {
 t.test('a restart keeps what is waiting, and deletes what is stored or erased', async (t) => {
   const folder = t.testdir()
   const open = (name) => Store.open({ directory: `${folder}/${name}` }, new Uint8Array(32))
-  const [states, batches] = [await open('states'), await open('batches')]
+  const states = await open('states')
+  const batches = await open('batches')
   const names = async (store) => (await Array.fromAsync(store.entries(), ([name]) => name)).sort()
   const batch = (signature) => ({ key: 'k', signature, points: [[1, 1, 1]] })
   const before = await Owners.open(states, batches)

@@ -181,9 +181,12 @@ const decisionsOn = async ({ client }, count) =>
   ).map(({ decision }) => decision.decision)
 
 t.test('a chart of any size takes one decision and the same requests; then pages', async (t) => {
-  const [few, lots] = [many(3), many(700)]
-  const [small, large] = [await patient(few), await patient(lots)]
-  const [a, b] = [await observedCalmly(asking(small)), await observedCalmly(asking(large))]
+  const few = many(3)
+  const lots = many(700)
+  const small = await patient(few)
+  const large = await patient(lots)
+  const a = await observedCalmly(asking(small))
+  const b = await observedCalmly(asking(large))
   t.same(contents(a.chart.resources), contents(few))
   t.same(contents(b.chart.resources), contents(lots))
   t.same(b.methods, a.methods)
@@ -242,7 +245,8 @@ t.test("the reader's view is the same whether or not anything is withheld", asyn
       ciphertext: answerTo('chart_entries').packs.map(({ length }) => length),
     }
   }
-  const [without, beside] = [await viewOf(bare), await viewOf(full)]
+  const without = await viewOf(bare)
+  const beside = await viewOf(full)
   t.same(contents(beside.resources), contents(shown))
   t.not(beside.cost, undefined)
   t.strictSame(beside, without)

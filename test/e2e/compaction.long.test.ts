@@ -135,7 +135,8 @@ async function importedChart() {
   await sdk.grantConsent(client, { grantee: { member: 1 }, ...terms }, tags)
   const route = { subject, tagKey: random.bytes(32) }
   await door.keepRelation(subject, route.tagKey)
-  const [file, labeller] = [join(dirname(path), 'write.ndjson'), createLabeller()]
+  const file = join(dirname(path), 'write.ndjson')
+  const labeller = createLabeller()
   const write = (from, length, status = 'final') => {
     const common = { resourceType: 'Observation', status, subject: { reference: 'Patient/1' } }
     common.code = { coding: [{ system: 'urn:example', code: `from${from}` }] }
@@ -347,7 +348,8 @@ t.test('a successor takes over a final compaction, and undoes an open one', asyn
     return JSON.parse(stdout.trim().split('\n').at(-1))
   }
   const govern = (member, ...args) => {
-    const [own, key] = [fileOf(member, 'custodian.yaml'), fileOf(member, 'governance.json')]
+    const own = fileOf(member, 'custodian.yaml')
+    const key = fileOf(member, 'governance.json')
     return stele(...args, '--config', own, '--governance', key)
   }
   t.equal(await compact(parts, byHand.subject, [0, 1, 2]), 3)

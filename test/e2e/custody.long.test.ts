@@ -383,7 +383,8 @@ t.test('after a node is replaced and a fifth member joins, five hold every pack'
   const second = await attempt('member', 'preflight', ...as(1), '--kind', 'remove', '--member', '4')
   t.match(second.json.warnings.join(), /packs of member 1 would have too few holders/)
 
-  const [path, usual] = [town.post(1).custodian, readFileSync(town.post(1).custodian, 'utf8')]
+  const path = town.post(1).custodian
+  const usual = readFileSync(town.post(1).custodian, 'utf8')
   writeFileSync(path, `${usual}\nrepairPacksPerSecond: 1\n`)
   await startCustodian(1)
   writeFileSync(path, usual)
@@ -477,7 +478,9 @@ t.test(
 )
 
 t.test('a change that a crash left without a backup is found, and old copies go', async (t) => {
-  const [{ client }, subject, keys] = [hospital, fromHex(cy), await keysOf(1)]
+  const { client } = hospital
+  const subject = fromHex(cy)
+  const keys = await keysOf(1)
   await killCustodian(1)
   await keys.start()
   const backups = new Backups({ member: 1, quietMs: 0 }, { client, keys, logger: silentLogger })

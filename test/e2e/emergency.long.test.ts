@@ -196,7 +196,8 @@ t.test("a review removes the opt-outs inside a thief's sharings", SLOW, async (t
   const rule = { effect: 'permit', exceptions: [{ effect: 'deny', purposes: ['BTG'] }] }
   const share = async () =>
     (await setDirective(client, compileDirective(rule, undefined, Date.now()))).consent
-  const [live, stopped] = [await share(), await share()]
+  const live = await share()
+  const stopped = await share()
   await revokeConsent(client, stopped)
   t.match(await getEmergencyChoices(client), { optedOut: true })
   const remove = (id) => stele('wallet', 'review', '--as', 'ben', '--remove', toHex(id))

@@ -105,7 +105,8 @@ const card = await readCard(join(folder, 'ana.card'))
 const { account: subject } = await enrolPatient(desk, card, ana, false)
 wallet.setAccount(0, subject, { checked: true })
 await saveWallet(join(folder, 'ana.json'), wallet, 'secret', { cost: KEYSTORE_TEST_COST })
-const [patient, tags] = [clientOf(wallet.account(0)), wallet.tags(0)]
+const patient = clientOf(wallet.account(0))
+const tags = wallet.tags(0)
 const asked = { subject, purpose: 'TREAT', details: DETAILS }
 
 const line = new CommandLine(folder, { STELE_PASSPHRASE: 'secret' })
@@ -130,7 +131,8 @@ const entryOf = (owner, content) => ({
 /** Every key that was ever made, by record. */
 const made = new Map()
 // The custodian may store packs of its own, which the counts leave out.
-const [madePacks, madeBlobs] = [new Set(), new Set()]
+const madePacks = new Set()
+const madeBlobs = new Set()
 const note = (record, key) => made.set(toHex(record), [...(made.get(toHex(record)) ?? []), key])
 
 async function store(owner, entries) {
@@ -231,7 +233,8 @@ const stranger = await enrol(1, 'patient')
 const strangers = entryOf(stranger.id, random(50))
 await store(stranger.id, [strangers])
 const strangersBlobs = await blobs()
-const [secret, kept] = [entryOf(subject, random(200)), entryOf(subject, random(300))]
+const secret = entryOf(subject, random(200))
+const kept = entryOf(subject, random(300))
 const scan = entryOf(subject, random(1_100_000))
 await store(subject, [secret, kept, scan])
 await store(subject, [{ ...secret, version: 2, content: random(210) }])

@@ -151,7 +151,8 @@ t.test('packed records that turn out to be sensitive are closed at once', async 
 })
 
 t.test("another person's data is refused, unless the operator confirms it", async (t) => {
-  const [ines, fresh] = [await scene.newPatient(), await scene.newPatient()]
+  const ines = await scene.newPatient()
+  const fresh = await scene.newPatient()
   const own = bundle(patient('c'), pulse('1', 'c'))
   t.match(await put(ines, own), OK)
   const other = patient('d', 'Tomas Wrenfield', '1951-06-20')

@@ -66,7 +66,8 @@ const logOf = (subject) => stele.getChartLog(hospital.client, subject)
 
 /** Imports in this process, and lists the RPC methods that it called. */
 async function run(paths, options = {}) {
-  const [calls, stored] = [[], []]
+  const calls = []
+  const stored = []
   const watched = (transport) => ({
     ...transport,
     name: transport.name,
@@ -200,7 +201,8 @@ t.test('practitioners go to the directory, unless they are labelled', async (t) 
   })
   t.match(await put({ id: toHex(directory) }, bundle(seen)), { code: 2, stderr: /USAGE_SUBJECT/ })
 
-  const [ben, cem] = [await scene.newPatient(), await scene.newPatient()]
+  const ben = await scene.newPatient()
+  const cem = await scene.newPatient()
   await put(ben, bundle({ resourceType: 'Patient', id: 'd2' }))
   await put(cem, bundle({ resourceType: 'Patient', id: 'd3' }))
   const his = { ...seen, subject: { reference: 'Patient/d2' } }
@@ -474,7 +476,8 @@ async function keysMissing(subject) {
 
 t.test('an import goes on from its pending pack after kill -9 of the importer', async (t) => {
   const ana = await scene.newPatient()
-  const [earlier, resources] = [pulse('k', 'earlier'), pulses('k', 1600)]
+  const earlier = pulse('k', 'earlier')
+  const resources = pulses('k', 1600)
   await put(ana, bundle(earlier))
   const file = bundle(...resources)
   const script = join(import.meta.dirname, '../helpers/dying-importer.ts')
@@ -508,7 +511,8 @@ t.test('an import outlasts kill -9 of the custodian', async (t) => {
 
 t.test('imports into one chart at the same time store each resource once', async (t) => {
   const ana = await scene.newPatient()
-  const [one, two] = [pulses('m', 3), pulses('m', 5)]
+  const one = pulses('m', 3)
+  const two = pulses('m', 5)
   const both = await Promise.all(
     [one, two].map((each) => run([bundle(...each)], { subject: ana.account })),
   )

@@ -132,7 +132,8 @@ t.test(
         call: 'requestChart',
         args: { ...args, detailsHash: random(32) },
       })
-      const [request, recipients] = [toHex(receipt.id), recipientsOf(openedOf(receipt).recipients)]
+      const request = toHex(receipt.id)
+      const recipients = recipientsOf(openedOf(receipt).recipients)
       if (recipients.length > 0) {
         const context = {
           chain: chain.id,

@@ -63,7 +63,8 @@ async function json(...args) {
 }
 
 const beforeFirstBlock = await getPolicy(institutions[0])
-const [patient, doctor] = [await enrol(1, 'patient'), await enrol(2, 'clinician')]
+const patient = await enrol(1, 'patient')
+const doctor = await enrol(2, 'clinician')
 await storeResources(institutions[0], 1, patient, [
   observation('718-7', '2024-01-01'),
   observation('44261-6', '2024-02-01', { confidentiality: 'R' }),

@@ -41,7 +41,8 @@ const config = loadCustodianConfig(scene.config)
 const passphrase = readFileSync(join(scene.network.nodes[0].folder, 'passphrase'), 'utf8').trim()
 const master = await openMasterKey(config.keystore, passphrase)
 const group = await loadGroup()
-const [ana, ben] = [await scene.newPatient(), await scene.newPatient()]
+const ana = await scene.newPatient()
+const ben = await scene.newPatient()
 
 const published = () =>
   remoteState(client).read((reader) => {

@@ -28,7 +28,9 @@ t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }
 
 const SYSTEM = 'urn:test:analytes'
-const [SUGAR, IRON, LONG] = ['sugar-QX71', 'iron-ZK42', 'series-WV93']
+const SUGAR = 'sugar-QX71'
+const IRON = 'iron-ZK42'
+const LONG = 'series-WV93'
 const CODE = { sugar: `${SYSTEM}|${SUGAR}`, iron: `${SYSTEM}|${IRON}` }
 const NUMBER = { system: 'urn:test:national', value: 'NH77310552K' }
 const details = { who: 'Dr Osei', device: 'desk 2', reason: 'a study' }
@@ -157,7 +159,8 @@ t.test('pages cover the hits once, and a cursor promises a permitted hit', SLOW,
     ana,
     Array.from({ length: 300 }, (_, i) => observation(`s${i}`, LONG, '2025-01-01')),
   )
-  const [before, after] = [pages[2].hits, (await search(sugar, { after: pages[1].next })).hits]
+  const before = pages[2].hits
+  const after = (await search(sugar, { after: pages[1].next })).hits
   t.same(named(after), named(before), 'also after the index has changed')
   const { hits } = await search([{ code: LONG }], { limit: 300, descriptors: false })
   t.equal(new Set(named(hits)).size, 300)

@@ -12,7 +12,8 @@ t.test("a client's reference means its own alias, not another's", async (t) => {
   const clients = [{ id: 'a' }, { id: 'b' }, { id: 'b2', idSpace: 'b' }, { id: 'old' }]
   const config = { clients, dataDir: t.testdir(), file: (path) => path }
   const context = new GatewayContext(config, { masterKey: new Uint8Array(32) })
-  const [aliases, callers] = [context.service(Aliases), await callersOf(context)]
+  const aliases = context.service(Aliases)
+  const callers = await callersOf(context)
   for (const { id } of clients) await callers.put(`client ${id}`, { account: `account of ${id}` })
   await (await context.store('id-spaces')).put('older', ['old'])
   const older = { [`Medication/${recordOf('0')}`]: 'shared' }

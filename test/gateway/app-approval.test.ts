@@ -102,7 +102,8 @@ t.test("a patient's approval holds on protocol 2, chart by chart", async (t) => 
 
 t.test('an approval ends when its consent no longer refuses all else', async (t) => {
   const world = new ContractWorld(4, parameters, 3)
-  const [{ account }, nowMs] = [world.enroll(1, 'service', 'app'), Number(world.timeMs)]
+  const { account } = world.enroll(1, 'service', 'app')
+  const nowMs = Number(world.timeMs)
   const whole = compileSharing({ ...PLAIN, grantee: { account } }, undefined, nowMs)
   const reader = { account: toHex(account), profile: { kind: 'service' } }
   const changes = [{ days: 2 }, { levels: ['N'] }, { actions: ['query'] }, { from: '2089-01-01' }]

@@ -150,7 +150,8 @@ t.test(
   'an assertion works once, also across a restart, and a removed client loses its token',
   async (t) => {
     const folder = testDirectory(t)
-    const [{ ask }, once] = [await gatewayIn(t, folder), await assertion()]
+    const { ask } = await gatewayIn(t, folder)
+    const once = await assertion()
     const tokens = (await Promise.all([ask(once), ask(once)])).flatMap(
       (each) => each.access_token ?? [],
     )
@@ -196,7 +197,8 @@ async function serveKeys(t, tls) {
 }
 
 t.test('an assertion with another jku or client_id is refused', async (t) => {
-  const [own, other] = [await serveKeys(t), await serveKeys(t)]
+  const own = await serveKeys(t)
+  const other = await serveKeys(t)
   const withJku = (jku) => assertion({}, { ...lab, header: { jku } })
   const refused = (cause) => ({ error: 'invalid_client', error_description: cause })
   const { ask } = await gatewayIn(t, testDirectory(t), { clients: [{ ...LAB, keys: own.url }] })
@@ -356,7 +358,8 @@ t.test('narrowing gives exactly what both lists of scopes allow', async (t) => {
     .array(fc.tuple(fc.constantFrom('*', 'Patient', 'Observation'), letters), { maxLength: 4 })
     .map((list) => list.map(([type, allowed]) => `system/${type}.${allowed}`).join(' '))
   const holds = (a, b) => {
-    const [first, second] = [new Scopes(a), new Scopes(b)]
+    const first = new Scopes(a)
+    const second = new Scopes(b)
     const both = new Scopes(first.narrow(b))
     return types.every((type) =>
       [...'cruds'].every(

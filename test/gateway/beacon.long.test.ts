@@ -409,7 +409,8 @@ t.test('a refusal, a withdrawal and an erasure each take a patient out', WAIT, a
 })
 
 t.test('merged accounts count once, and a "no" at one holds for both', WAIT, async (t) => {
-  const [old, kept] = [await scene.enrol(), await scene.enrol()]
+  const old = await scene.enrol()
+  const kept = await scene.enrol()
   const header = '#CHROM POS ID REF ALT QUAL FILTER INFO FORMAT twice'
   const lines = [...SMALL.split('\n', 2), header, 'chr3 500 . G C . PASS . GT 1/1', '']
   const vcf = fileWith('one.vcf', lines.join('\n').replaceAll(' ', '\t'))
@@ -487,10 +488,8 @@ t.test("responses fit Beacon's schemas", WITH_CORPUS, async (t) => {
   const post = (query) =>
     scene.http('/g_variants', 'company', JSON.stringify({ meta: { apiVersion: 'v2.0.0' }, query }))
   const query = { requestParameters: { g_variant }, filters: [{ id: HMB }] }
-  const [boolean, counted] = [
-    await post(query),
-    await post({ ...query, requestedGranularity: 'record' }),
-  ]
+  const boolean = await post(query)
+  const counted = await post({ ...query, requestedGranularity: 'record' })
   t.strictSame(boolean.json.responseSummary, { exists: true })
   t.strictSame(counted.json.responseSummary, { exists: true, numTotalResults: 1 })
   for (const [schema, status, answer] of [

@@ -38,7 +38,8 @@ const read = async (headers) =>
   (await net.fhir(1, 'GET', `Patient/${patient.id}`, undefined, headers)).status
 
 await t.test('only the governance key gives read-back, or new keys for it', LONG, async (t) => {
-  const [first, second] = [await newClientKeys(), await newClientKeys()]
+  const first = await newClientKeys()
+  const second = await newClientKeys()
   writeFileSync(join(folder, 'first.json'), JSON.stringify(first.keys))
   writeFileSync(join(folder, 'second.json'), JSON.stringify(second.keys))
   const signIn = (keys) => signInSystem(net.gateway(1), 'archive', keys)

@@ -28,7 +28,8 @@ import { newClientKeys } from '../helpers/fhir-clients.ts'
 
 t.setTimeout(120_000)
 const ORIGIN = 'http://127.0.0.1:8600'
-const [first, second] = [await newClientKeys(), await newClientKeys()]
+const first = await newClientKeys()
+const second = await newClientKeys()
 const EHR = { id: 'ehr', name: 'Records', scopes: 'system/*.rs', idSpace: 'shared' }
 const LAB = { id: 'lab', name: 'Laboratory', scopes: 'system/*.rs', keys: first.keys }
 const APP = { id: 'app', name: 'Diary', scopes: 'user/*.rs', redirectUris: ['https://a.example/b'] }
@@ -231,7 +232,8 @@ t.test('internal addresses are recognised in every spelling', async (t) => {
     )
     .map((parts) => parts.flat())
   const isRefused = (bytes) => {
-    const [dotted, number] = [bytes.join('.'), Buffer.from(bytes).readUInt32BE()]
+    const dotted = bytes.join('.')
+    const number = Buffer.from(bytes).readUInt32BE()
     const hosts = [
       dotted,
       number,

@@ -27,7 +27,8 @@ import { startPostgres } from '../helpers/postgres.ts'
 
 t.setTimeout(300_000)
 const postgres = await startPostgres(t)
-const [PASSPHRASE, HOST] = ['a passphrase for the test', '127.0.0.1']
+const PASSPHRASE = 'a passphrase for the test'
+const HOST = '127.0.0.1'
 const FENCED = { code: 'GATEWAY_INTERRUPTED' }
 const misplaced = (message) => ({ code: 'GATEWAY_DATA_MISPLACED', message })
 const contentOf = async (store) => Object.fromEntries(await Array.fromAsync(store.entries()))
@@ -35,9 +36,11 @@ const until = (ask) => poll(async () => ask(), { until: Boolean, pauseMs: 20 })
 let databases = 0
 
 async function newSite(t) {
-  const [directory, database] = [t.testdir(), await postgres.createDatabase(`d${databases++}`)]
+  const directory = t.testdir()
+  const database = await postgres.createDatabase(`d${databases++}`)
   const alone = { dataDir: 'gateway', file: (path) => resolve(directory, path) }
-  const [config, pool] = [{ ...alone, database }, await openPool(database)]
+  const config = { ...alone, database }
+  const pool = await openPool(database)
   t.teardown(() => pool.end())
   const contextOf = (masterKey, term) =>
     new GatewayContext(config, { masterKey, term, storage: databaseStorage(pool, term) })
@@ -148,7 +151,9 @@ t.test('a move can be interrupted, and never leaves two usable copies', async (t
 
 t.test('the lease outlasts a busy thread, leaves an unhealthy gateway, and fences', async (t) => {
   const { database, contextOf } = await newSite(t)
-  const [terms, [port], key] = [[], await freePorts(1), randomBytes(32)]
+  const terms = []
+  const [port] = await freePorts(1)
+  const key = randomBytes(32)
   const join = async () => {
     const options = { database, host: HOST, port, leaseMs: 3_000 }
     const lease = new Lease(options, (term) => terms.push(term))
@@ -156,7 +161,8 @@ t.test('the lease outlasts a busy thread, leaves an unhealthy gateway, and fence
     await until(() => lease.view.holder)
     return lease
   }
-  const [first, second] = [await join(), await join()]
+  const first = await join()
+  const second = await join()
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 4_000)
   await (await contextOf(key, terms[0]).store('things')).put('a', 'first')
   t.equal(terms.length, 1)
@@ -213,7 +219,8 @@ t.test('after its deadline, a term reaches neither a node nor the custodian', as
 })
 
 t.test('the relay keeps the request, waits for a successor, and repeats no work', async (t) => {
-  const [psk, listener] = [randomBytes(32), { host: HOST, url: `http://${HOST}` }]
+  const psk = randomBytes(32)
+  const listener = { host: HOST, url: `http://${HOST}` }
   const seen = { begun: 0, refused: 0 }
   const inner = createRelayedApp(listener, {})
   inner.all('/echo', async ({ ip, body }) => ({ ip, body }))
@@ -230,14 +237,13 @@ t.test('the relay keeps the request, waits for a successor, and repeats no work'
     const app = createListener({}, { ...listener, trustedProxies })
     forwardHttp(app, 'portal', new Relay(psk, lease), { logger: silentLogger })
     t.teardown(() => app.close())
-    const [url, headers] = [
-      await app.listen({ host: HOST, port: 0 }),
-      { 'x-forwarded-for': '192.0.2.7' },
-    ]
+    const url = await app.listen({ host: HOST, port: 0 })
+    const headers = { 'x-forwarded-for': '192.0.2.7' }
     return (path, body) =>
       fetch(url + path, { method: 'POST', body, headers }).then((r) => r.json())
   }
-  const [post, postByProxy] = [await open(), await open([HOST])]
+  const post = await open()
+  const postByProxy = await open([HOST])
   const waiting = post('/echo', 'text')
   await until(() => seen.refused > 1)
   lease.view = { holder }

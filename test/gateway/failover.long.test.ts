@@ -34,12 +34,15 @@ const LEASE_SECONDS = bySize({ usual: 7, full: 3 })
 const HOST = '127.0.0.1'
 const directory = mkdtempSync(join(tmpdir(), 'stele-'))
 process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
-const [postgres, receiver] = [await startPostgres(t), await startReceiver(t)]
+const postgres = await startPostgres(t)
+const receiver = await startReceiver(t)
 
 /** The second gateway reaches the custodian over mutual TLS. */
 async function configure({ configOf, folderOf }) {
-  const [{ ca, issue }, [port]] = [createAuthority(directory, 'link'), await freePorts(1)]
-  const [own, remote] = [configOf(1, 'custodian'), join(folderOf(1), 'remote.yaml')]
+  const { ca, issue } = createAuthority(directory, 'link')
+  const [port] = await freePorts(1)
+  const own = configOf(1, 'custodian')
+  const remote = join(folderOf(1), 'remote.yaml')
   copyFileSync(own, remote)
   const tls = { ...issue('custodian'), clientCa: ca }
   await setYamlValue(own, ['listen'], { host: HOST, port, tls, gateways: ['second'] })
@@ -55,7 +58,8 @@ async function configure({ configOf, folderOf }) {
   )
 }
 const net = await startProduction(t, directory, { members: 1, configure })
-const [site, { client: operator }] = [net.site(1), net.institution(1)]
+const site = net.site(1)
+const { client: operator } = net.institution(1)
 
 const gateways = []
 t.teardown(() => Promise.all(gateways.map((each) => stop(each))))
@@ -116,7 +120,8 @@ async function signIn(gateway) {
 }
 const portalOf = ({ portal }) => ({ member: 1, portal: `https://localhost:${portal}` })
 
-const [keys, tagKey] = [keysFromSeeds(randomBytes(32), randomBytes(32)), randomBytes(32)]
+const keys = keysFromSeeds(randomBytes(32), randomBytes(32))
+const tagKey = randomBytes(32)
 const card = { signKey: ed25519KeyId(keys.signer.publicKey), sealKey: keys.sealKeys.publicKey }
 const { account } = await enrol(net.institution(1), 'patient', { ...card, tagKey })
 await grantConsent(
@@ -166,7 +171,8 @@ t.test(
 
     for (const name of ['first', 'second']) {
       const [portal, fhir, mllp, admin] = await freePorts(4)
-      const [config, ports] = [join(site.folder, `${name}.yaml`), { portal, fhir, mllp, admin }]
+      const config = join(site.folder, `${name}.yaml`)
+      const ports = { portal, fhir, mllp, admin }
       copyFileSync(net.configOf(1, 'gateway'), config)
       await setYamlValue(config, ['database'], {
         ...postgres.database,
@@ -198,7 +204,8 @@ t.test(
 for (const round of [1, 2])
   t.test(`the active gateway is killed, round ${round}`, LONG, async (t) => {
     const [active, standby] = await roles()
-    const [used, before] = [await signIn(active), written.toSorted()]
+    const used = await signIn(active)
+    const before = written.toSorted()
     const page = await succeed(standby, `${SEARCH}&_count=2`)
     const headers = operator.signedHeaders(signedMethod(1, 'feed.held'), {})
     const signedCall = (gateway) => callPortal(portalOf(gateway), 'feed.held', {}, { headers })

@@ -191,7 +191,8 @@ t.test(
     const all = messagesOf(readFileSync(HOSPITAL, 'utf8'))
     t.equal(all.flatMap((message) => segmentsOf(message, 'OBX')).length, 2316)
     const merge = all.find((message) => numberOf(message, 'MRG', 1))
-    const [retired, survivor] = [numberOf(merge, 'MRG', 1), numberOf(merge, 'PID', 3)]
+    const retired = numberOf(merge, 'MRG', 1)
+    const survivor = numberOf(merge, 'PID', 3)
     const ownerOf = (message) =>
       numberOf(message, 'PID', 3) === retired ? survivor : numberOf(message, 'PID', 3)
     const step = bySize({ usual: 16, full: 1 })

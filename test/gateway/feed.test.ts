@@ -26,7 +26,8 @@ t.test('a message is first exactly when no earlier one shares a key', async (t) 
     { size: 'medium' },
   )
   const holds = (list) => {
-    const [lines, model] = [new Lines(), []]
+    const lines = new Lines()
+    const model = []
     const shares = (items, keys) =>
       items.some((each) => each.keys.some((key) => keys.includes(key)))
     return list.every((step, id) => {
@@ -42,7 +43,9 @@ t.test('a message is first exactly when no earlier one shares a key', async (t) 
 })
 
 t.test('a drain is bounded, and further tries leave room for others', async (t) => {
-  const [context, gate, started] = [new GatewayContext({}, {}), Promise.withResolvers(), []]
+  const context = new GatewayContext({}, {})
+  const gate = Promise.withResolvers()
+  const started = []
   const drain = new Drain(context, (item) => (started.push(item), gate.promise))
   for (const failure of [true, false]) drain.add(Array.from({ length: 20 }, () => ({ failure })))
   t.same([started.length, started.filter(({ failure }) => failure).length], [AT_ONCE, AT_ONCE / 2])
@@ -55,7 +58,9 @@ t.test('a stuck message and a long backlog delay no other patient', async (t) =>
   const institution = { client: { signer: () => ({}) } }
   const context = new GatewayContext({}, { institution, logger: silentLogger })
   const backlog = Array.from({ length: 30 }, (_, n) => `b${n}`)
-  const [ids, stuck, erased] = [['a0', 'a1', ...backlog, 'c0', 'd0'], Promise.withResolvers(), []]
+  const ids = ['a0', 'a1', ...backlog, 'c0', 'd0']
+  const stuck = Promise.withResolvers()
+  const erased = []
   const stored = {
     held: (id) => ({ keys: [id[0]], accounts: [] }),
     seen: (id) => (id === 'a0' ? { choice: 'patient', account: 'aa' } : { choice: 'discard' }),
@@ -80,7 +85,8 @@ t.test('a stuck message and a long backlog delay no other patient', async (t) =>
 
 t.test('a message that an old copy of the custodian lacks waits for the recovery', async (t) => {
   const context = new GatewayContext({}, { institution: { client: { signer: () => ({}) } } })
-  const [opened, methods] = [{ held: new Map(), seen: new Map() }, {}]
+  const opened = { held: new Map(), seen: new Map() }
+  const methods = {}
   Object.assign(context.service(HeldStore), {
     list: async () => [{ id: 'a' }],
     describe: async (prefix) => opened[prefix],
@@ -120,10 +126,8 @@ t.test('silence is measured across a restart, and no label comes from a message'
       { dataDir, file: (path) => path },
       { institution, masterKey: new Uint8Array(32) },
     )
-    const [statistics, register] = [
-      context.service(SenderStatistics),
-      new PrometheusRegister({ processMetrics: false }),
-    ]
+    const statistics = context.service(SenderStatistics)
+    const register = new PrometheusRegister({ processMetrics: false })
     await statistics.start(register, minute * MINUTE_MS)
     const metricsAt = (at) => statistics.publish(at * MINUTE_MS).then(() => register.text())
     return { statistics, metricsAt }

@@ -30,7 +30,8 @@ const ASYNC = { prefer: 'respond-async' }
 const RESTRICTED = {
   security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
 }
-const [WEIGHT, HEIGHT] = ['29463-7', '8302-2']
+const WEIGHT = '29463-7'
+const HEIGHT = '8302-2'
 
 const { chain, transport, fhir, folderOf, gateway, institution, restartGateway } =
   await startSampleNetwork(t, { members: 2 })
@@ -48,7 +49,8 @@ const other = {
 await restartGateway(2, { clients: [development, other] })
 
 async function newPatient() {
-  const [keys, tagKey] = [keysFromSeeds(randomBytes(32), randomBytes(32)), randomBytes(32)]
+  const keys = keysFromSeeds(randomBytes(32), randomBytes(32))
+  const tagKey = randomBytes(32)
   const signKey = ed25519KeyId(keys.signer.publicKey)
   const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey }
   const { account } = await enrol(institution(1), 'patient', card)
@@ -100,7 +102,8 @@ function isOnDisk(member, text) {
 }
 
 t.test('an export holds what the caller may read when it downloads', LONG, async (t) => {
-  const [willing, unwilling] = [await newPatient(), await newPatient()]
+  const willing = await newPatient()
+  const unwilling = await newPatient()
   const [erased] = await Promise.all([
     observe(willing, 'mark erased', { code: HEIGHT }),
     observe(willing, 'mark open'),
@@ -165,7 +168,8 @@ t.test('an export holds what the caller may read when it downloads', LONG, async
 })
 
 t.test('exports and subscriptions keep nothing of what is erased', LONG, async (t) => {
-  const [ana, bo] = [await newPatient(), await newPatient()]
+  const ana = await newPatient()
+  const bo = await newPatient()
   const number = randomUUID()
   const identity = toIdentity({ identifiers: [{ system: 'urn:mrn', value: number }] })
   await institution(1).door.claimIdentity(fromHex(ana.id), identity, 'add')
@@ -212,7 +216,8 @@ t.test('exports and subscriptions keep nothing of what is erased', LONG, async (
 
 t.test('a subscriber hears of each permitted match, in order, and of no other', LONG, async (t) => {
   const receiver = await startReceiver(t)
-  const [willing, unwilling] = [await newPatient(), await newPatient()]
+  const willing = await newPatient()
+  const unwilling = await newPatient()
   await observe(willing, 'before')
   const consent = await willing.consent()
   const subscribe = (criteria, path, channel = {}, headers = {}) => {

@@ -186,7 +186,9 @@ t.test('_summary keeps what R4 marks, at every depth', async (t) => {
   const least = { resourceType: 'DocumentReference', id: 'a', status: 'current' }
   const attachment = { contentType: 'text/plain' }
   const content = [{ attachment: { ...attachment, data: 'QQ==' } }]
-  const [text, custodian, description] = [{ div: 'x' }, { display: 'y' }, 'z']
+  const text = { div: 'x' }
+  const custodian = { display: 'y' }
+  const description = 'z'
   const whole = { ...least, text, custodian, description, content }
   for (const [mode, kept] of Object.entries({
     true: { description, content: [{ attachment }] },

@@ -34,7 +34,8 @@ t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
 const SOURCE = { system: 'urn:example:source', value: 'ehr' }
 const RUN = randomUUID()
-const [MRN, CODES] = ['urn:example:mrn', `urn:example:codes:${RUN}`]
+const MRN = 'urn:example:mrn'
+const CODES = `urn:example:codes:${RUN}`
 const RESTRICTED = {
   security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
 }

@@ -48,9 +48,11 @@ const person = () => ({
 
 // Member 2 may read this patient's records up to level N.
 const me = await create(person())
-const [subject, account] = [{ reference: me }, stele.fromHex(me.slice(-64))]
+const subject = { reference: me }
+const account = stele.fromHex(me.slice(-64))
 const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
-const [signKey, sealKey] = [ed25519KeyId(keys.signer.publicKey), keys.sealKeys.publicKey]
+const signKey = ed25519KeyId(keys.signer.publicKey)
+const sealKey = keys.sealKeys.publicKey
 await claimAccount(client, { account, signKey, sealKey })
 const { chain, transport } = net
 const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
@@ -116,7 +118,8 @@ await t.test('patches', LONG, async (t) => {
 })
 
 await t.test('a patch keeps the level, names and tags of an imported record', LONG, async (t) => {
-  const [visit, pulse] = [randomUUID(), randomUUID()]
+  const visit = randomUUID()
+  const pulse = randomUUID()
   const resources = [
     { resourceType: 'Encounter', id: visit, status: 'arrived', class: { code: 'AMB' }, subject },
     // With a time and a value, its fingerprint does not depend on its status.
@@ -200,7 +203,8 @@ await t.test('an upload follows the document that cites it', LONG, async (t) => 
     content: [{ attachment: { url } }],
     ...more,
   })
-  const [open, closed] = [await upload('Walks well.'), await upload('Sleeps well.')]
+  const open = await upload('Walks well.')
+  const closed = await upload('Sleeps well.')
   t.equal((await download(1, open)).text, 'Walks well.')
   const photo = { resourceType: 'Practitioner', photo: [{ url: open }] }
   t.equal(await statusAt(1, 'POST', 'Practitioner', photo), 422)
@@ -215,7 +219,8 @@ await t.test('an upload follows the document that cites it', LONG, async (t) => 
   t.equal((await download(1, filed)).text, 'Eats well.')
   t.equal(await statusAt(2, 'GET', filed), 404, 'no record cites it yet')
   const telling = await upload('Takes dolutegravir for HIV.', { 'x-security-context': me })
-  const [plain, sensitive] = [await create(citing(filed)), await create(citing(telling))]
+  const plain = await create(citing(filed))
+  const sensitive = await create(citing(telling))
   t.same([await statusAt(2, 'GET', plain), await statusAt(2, 'GET', sensitive)], [200, 404])
   t.equal((await download(2, filed)).headers.get('x-security-context'), note)
 
@@ -251,10 +256,12 @@ await t.test('the catalogue', LONG, async (t) => {
       subject: to,
       medicationReference: { reference },
     })
-  const [id, other] = [`drug-${randomUUID()}`, await create(person())]
+  const id = `drug-${randomUUID()}`
+  const other = await create(person())
   const mild = nameOf(await ok('PUT', `Medication/${id}`, drug('Paracetamol', { id })))
   const telling = await create(drug('Dolutegravir'))
-  const [open, closed] = [await prescribe(mild), await prescribe(telling)]
+  const open = await prescribe(mild)
+  const closed = await prescribe(telling)
   t.same([await statusAt(2, 'GET', open), await statusAt(2, 'GET', closed)], [200, 404])
   const second = await prescribe(mild, { reference: other })
   const include = '_include=MedicationRequest:medication'

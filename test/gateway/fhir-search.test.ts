@@ -249,7 +249,8 @@ t.test('a descriptor decides a parameter only with the values of the body', asyn
   const agrees = (rest, when) => {
     const resourceType = 'Observation'
     const json = { resourceType, ...rest, ...when }
-    const [codes, date] = [mainCodings(resourceType, json), recordDate(resourceType, json)]
+    const codes = mainCodings(resourceType, json)
+    const date = recordDate(resourceType, json)
     const described = { resourceType, id: 'x', codes, date }
     const resource = { ...described, sensitivities: [], bytes: bytes(JSON.stringify(json)) }
     const { elements } = facetsOf(resource, () => undefined)

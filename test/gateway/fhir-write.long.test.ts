@@ -210,7 +210,8 @@ await t.test('a bundle that is sent again does not undo a later update', LONG, a
 })
 
 await t.test('ids that the client chooses, and conditions', LONG, async (t) => {
-  const [id, visit] = [`p-${randomBytes(6).toString('hex')}`, mrn()]
+  const id = `p-${randomBytes(6).toString('hex')}`
+  const visit = mrn()
   const person = patient({ id })
   t.match(await send('PUT', `Patient/${id}`, person), { status: 201, json: { id } })
   const me = `Patient/${id}`
@@ -233,7 +234,8 @@ await t.test('ids that the client chooses, and conditions', LONG, async (t) => {
   const several = await send('PUT', 'Observation?code=8867-4', body)
   t.equal(several.status, 412)
 
-  const [npi, unknown] = [mrn(), mrn()]
+  const npi = mrn()
+  const unknown = mrn()
   const doctor = await create({ resourceType: 'Practitioner', identifier: npi })
   const again = { resourceType: 'Practitioner', identifier: [...mrn(), ...npi] }
   t.match(await send('POST', 'Practitioner', again), { status: 200, json: { id: doctor.id } })
@@ -293,7 +295,9 @@ await t.test('labels follow references, however the target was stored', LONG, as
 
 await t.test('a transaction is stored whole or not at all', LONG, async (t) => {
   const { account, me } = await newPatient()
-  const [newcomer, url, drug] = [patient(), urn(), urn()]
+  const newcomer = patient()
+  const url = urn()
+  const drug = urn()
   const request = (reference) => ({
     resourceType: 'MedicationRequest',
     status: 'active',
@@ -346,7 +350,8 @@ await t.test('what a patient forbids to collect refuses the transaction', LONG, 
   const rule = { effect: 'deny', actions: ['collect'], codes: [code] }
   const { consent } = await setDirective(ben.client, compileDirective(rule, tags, Date.now()))
   t.teardown(() => revokeConsent(ben.client, consent))
-  const [newcomer, me] = [patient(), `Patient/${toHex(ben.id)}`]
+  const newcomer = patient()
+  const me = `Patient/${toHex(ben.id)}`
   const before = (await versionsIn(toHex(ben.id))).length
   const entries = [newcomer, observation(me), observation(me, { code: { coding: [code] } })]
   const answer = await send('POST', '', bundle(entries.map((each) => post(each))))
@@ -477,12 +482,14 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
 await t.test('threads store an import as the main thread does', LONG, async (t) => {
   async function outcomeWith(filling) {
     const [a, b, c, hiv, drug, weight] = Array.from({ length: 6 }, () => randomUUID())
-    const [known, doctor] = [patient(), { resourceType: 'Practitioner', identifier: mrn() }]
+    const known = patient()
+    const doctor = { resourceType: 'Practitioner', identifier: mrn() }
     await create(known)
     const { id: doctorId } = await create({ ...doctor, name: [{ family: `Rao${a.slice(0, 8)}` }] })
     await send('PUT', `Medication/${drug}`, { resourceType: 'Medication', id: drug, code: HIV })
     const performer = [{ reference: `Practitioner?family=Rao${a.slice(0, 8)}` }]
-    const [ada, bea] = [patient({ id: a }), patient({ id: b })]
+    const ada = patient({ id: a })
+    const bea = patient({ id: b })
     const lines = [
       ada,
       condition(`Patient/${a}`, { id: hiv }),
@@ -586,7 +593,9 @@ await t.test('documents', LONG, async (t) => {
   }
   const levelsOf = async ({ identifier }) =>
     (await versionsIn(toHex((await accountsWith(identifier))[0]))).map(levelOf).sort().join('')
-  const [one, two, stranger] = [patient(), patient(), await newPatient()]
+  const one = patient()
+  const two = patient()
+  const stranger = await newPatient()
   const summary = documentOf(one, [
     observation('Patient/1', { issued: 'noon' }),
     observation(stranger.me),
@@ -640,7 +649,8 @@ await t.test('several systems write to one gateway', LONG, async (t) => {
   const as = {}
   const systems = [{ id: 'a' }, { id: 'b' }, { id: 'b2', idSpace: 'b' }, { id: 'old' }]
   const clients = systems.map((system) => {
-    const [token, tokenFile] = [randomUUID(), join(net.folderOf(1), `${system.id}-token`)]
+    const token = randomUUID()
+    const tokenFile = join(net.folderOf(1), `${system.id}-token`)
     writeFileSync(tokenFile, token)
     as[system.id] = (...args) =>
       send(args[0], args[1], args[2], { authorization: `Bearer ${token}`, ...args[3] })
@@ -660,14 +670,16 @@ await t.test('several systems write to one gateway', LONG, async (t) => {
   const other = (id) => patient({ id, name: [{ family: 'Berg' }], birthDate: '1955-05-05' })
 
   await t.test('each has its own ids, unless they are set to share them', async (t) => {
-    const [ada, berg] = [patient({ id: '1' }), other('1')]
+    const ada = patient({ id: '1' })
+    const berg = other('1')
     t.equal((await put('a', ada)).status, 201)
     const result = observation('Patient/1', { id: '1' })
     t.equal((await put('b', result)).status, 422, "not into the chart of A's patient")
     t.equal((await put('b', berg)).status, 201)
     t.equal((await put('b', result)).status, 201)
     t.equal((await put('b2', { ...result, status: 'amended' })).status, 200)
-    const [first, second] = [await accountOf(ada), await accountOf(berg)]
+    const first = await accountOf(ada)
+    const second = await accountOf(berg)
     t.same([await count(first), await count(second)], [1, 3])
     const alike = await put('a', observation(`Patient/${second}`, { id: '1' }))
     t.match(alike, { status: 201, json: { id: '1' } }, "the same id does not replace B's result")
@@ -753,7 +765,8 @@ await t.test('several systems write to one gateway', LONG, async (t) => {
 })
 
 await t.test('a killed gateway loses nothing, and scopes apply to each entry', LONG, async (t) => {
-  const [one, two] = [await newPatient(), await newPatient()]
+  const one = await newPatient()
+  const two = await newPatient()
   const acknowledged = await create(observation(one.me))
   await net.restartGateway(1)
   t.equal((await send('GET', `Observation/${acknowledged.id}`)).status, 200)

@@ -158,7 +158,8 @@ t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) 
   }
   t.equal(await read(body, 500), '[[8],[5],[4],[2,1,3],[6]]')
   const linesIn = async (bytes, size) => {
-    const [found, options] = [[], { lineBytesMax: 200, labeller: createLabeller() }]
+    const found = []
+    const options = { lineBytesMax: 200, labeller: createLabeller() }
     const note = (...args) => void found.push(args)
     await readLines(chunks(bytes, size), { add: note }, options, (n) => note(n))
     return JSON.stringify(found)
@@ -189,7 +190,8 @@ t.test("a record id stands for its sender's names, but not for an identifier", a
 })
 
 t.test('requests that name locks in opposite orders take turns', async (t) => {
-  const [locks, steps] = [new KeyedLock(), []]
+  const locks = new KeyedLock()
+  const steps = []
   const run = (keys) =>
     withLocks(locks, keys, async () => {
       steps.push('start')

@@ -56,7 +56,8 @@ t.test('the index finds every birth date that a search matches', async (t) => {
 })
 
 t.test('the index follows corrections and erasure, and is rebuilt from the files', async (t) => {
-  const [directory, ida] = [testDirectory(t), fromHex(idOf(1))]
+  const directory = testDirectory(t)
+  const ida = fromHex(idOf(1))
   const store = new PatientStore({ directory }, ida)
   await store.start()
   const identifiers = [{ system: 'urn:example:mrn', value: 'A-1' }]
@@ -97,7 +98,8 @@ function register(people, isOldNode = false) {
     caller: { grant: { profile: { id: 'desk' } }, client, recheck() {} },
     chartsOf: async (subject) => [{ hex: toHex(subject) }],
     async patient(subject) {
-      const [id, kind] = [toHex(subject), kinds.get(toHex(subject))]
+      const id = toHex(subject)
+      const kind = kinds.get(toHex(subject))
       opened.add(id)
       const json = { name: [{ family: kind === 'renamed' ? 'Jones' : 'Smith' }], gender: kind }
       return ['chart', 'record'].includes(kind) ? undefined : { id, subject, json }
@@ -123,7 +125,8 @@ t.test('pages, totals and errors are those of a register without the withheld', 
   const property = fc.asyncProperty(kinds, size, fc.boolean(), async (list, count, isOldNode) => {
     const people = [...list.entries()]
     const only = (...wanted) => people.filter(([, each]) => wanted.includes(each))
-    const [real, bare] = [register(people, isOldNode), register(only('male', 'female'))]
+    const real = register(people, isOldNode)
+    const bare = register(only('male', 'female'))
     const answers = async ({ pages, search }) =>
       JSON.stringify([await pages(count), await search().then(({ total }) => total, String)])
     const listed = (await real.pages(count)).flatMap(({ ids }) => ids)
@@ -138,7 +141,8 @@ t.test('pages, totals and errors are those of a register without the withheld', 
 
 t.test('a common name opens one page of patients', async (t) => {
   const all = (kind) => register(Array.from({ length: 2000 }, (_, n) => [n, kind]))
-  const [women, men] = [all('female'), all('male')]
+  const women = all('female')
+  const men = all('male')
   t.same([(await women.search({})).page.length, women.opened.size], [20, 21])
   t.same([(await men.search({})).next, men.opened.size], [[idOf(99)], 101])
   await t.rejects(women.search(), { status: 400, message: /more than 100 patients/ })

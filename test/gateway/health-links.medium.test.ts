@@ -37,7 +37,8 @@ async function setUp(t) {
         : Promise.reject(new Error('no quorum')),
     nowMs: () => world.ms,
   }
-  const [links, app] = [new HealthLinks(parts), Fastify()]
+  const links = new HealthLinks(parts)
+  const app = Fastify()
   serveManifests(app, links, PORTAL)
   app.post('/api/healthLink_create', ({ body }) =>
     links.create({ account: 'ana', key: 'phone' }, body),
@@ -118,7 +119,8 @@ t.test('a location works once, and ends with its link', SLOW, async (t) => {
   const { make, app, links } = await setUp(t)
   const { id, post, payload } = await make()
   const entry = async () => (await post({ embeddedLengthMax: 0 })).json().files[0]
-  const [first, second] = [await entry(), await entry()]
+  const first = await entry()
+  const second = await entry()
   t.equal(first.embedded, undefined)
   await t.rejects(links.revoke('ben', id), { status: 404 })
   const { body } = await app.inject(first.location)
@@ -213,7 +215,8 @@ t.test('links and openings are bounded, and no opening is pushed out', SLOW, asy
 t.test('links of other makers, and broken ones', SLOW, async (t) => {
   const key = randomBytes(32)
   const payload = { url: `${PORTAL}/m?a=1`, key: key.toString('base64url') }
-  const [text, link] = [linkOf(payload), sdk.parseHealthLink(linkOf(payload))]
+  const text = linkOf(payload)
+  const link = sdk.parseHealthLink(linkOf(payload))
   for (const form of [
     `<${PORTAL}/#${text}>.`,
     text.replaceAll(/.{40}/g, '$&\r\n'),

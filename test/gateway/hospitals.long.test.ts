@@ -319,7 +319,8 @@ await t.test('a system gets all hospitals if it asks, and never her twin', LONG,
 })
 
 await t.test('a hospital without a consent leaves no trace', LONG, async (t) => {
-  const [url, own] = [`${alone.patient}/$everything`, sorted(alone.patient, alone.records)]
+  const url = `${alone.patient}/$everything`
+  const own = sorted(alone.patient, alone.records)
   t.same(await backend.names(`${url}?hospitals=all`), own)
   for (const id of [silent.id, 'ab'.repeat(32)])
     t.same(await backend.names(`${url}?patient=${id}`), sorted(own, 'not-found'))
@@ -336,9 +337,11 @@ await t.test('his notes lead to a hospital that shares no number', LONG, async (
 })
 
 await t.test("an imported attachment leads to its own hospital's Binary", LONG, async (t) => {
-  const [file, labeller] = [join(testDirectory(t), 'export.ndjson'), createLabeller()]
+  const file = join(testDirectory(t), 'export.ndjson')
+  const labeller = createLabeller()
   for (const [at, { id, patient: reference, subject }] of [home, away].entries()) {
-    const [content, data] = [[{ attachment: { url: 'Binary/1' } }], btoa(`Letter ${at}`)]
+    const content = [{ attachment: { url: 'Binary/1' } }]
+    const data = btoa(`Letter ${at}`)
     const resources = [
       { resourceType: 'DocumentReference', id, status: 'current', subject: { reference }, content },
       { resourceType: 'Binary', id: '1', contentType: 'text/plain', data },

@@ -10,7 +10,8 @@ const result = (lastUpdated) => ['Observation/1', { meta: { lastUpdated } }]
 const patient = (family, birthDate) => ['Patient/1', { name: [{ family }], birthDate }]
 
 t.test('the newest version wins, in any order', async (t) => {
-  const [older, newer] = [result('2024-01-01T12:00:00+05:00'), result('2024-01-01T08:00:00Z')]
+  const older = result('2024-01-01T12:00:00+05:00')
+  const newer = result('2024-01-01T08:00:00Z')
   t.same(refused(older, newer), [1])
   t.same(refused(newer, older), [2])
   t.same(refused(result(), result()), [])

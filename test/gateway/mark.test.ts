@@ -18,7 +18,8 @@ import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(120_000)
-const [LOST, WAITING] = [{ code: 'GATEWAY_DATA_LOST' }, { code: 'GATEWAY_UNAVAILABLE' }]
+const LOST = { code: 'GATEWAY_DATA_LOST' }
+const WAITING = { code: 'GATEWAY_UNAVAILABLE' }
 const root = testDirectory(t)
 const file = (name) => join(root, name)
 const keys = new CustodianKeys({ directory: file('custodian') }, randomBytes(32))
@@ -33,7 +34,8 @@ async function gatewayIn(t, dataDir, masterKey = randomBytes(32)) {
     { institution: { door }, masterKey, logger },
   )
   t.teardown(() => context.stop().then(() => door.close()))
-  const [clients, mark] = [context.service(Clients), context.service(GatewayMark)]
+  const clients = context.service(Clients)
+  const mark = context.service(GatewayMark)
   return { context, clients, mark, masterKey }
 }
 

@@ -66,7 +66,8 @@ async function newPatient(number, family) {
   return { id, subject, reference, client, number, result, grant, consent: await grant() }
 }
 
-const [kept, old] = [await newPatient('K4471', 'Marchetti'), await newPatient('T9032', 'Trauma')]
+const kept = await newPatient('K4471', 'Marchetti')
+const old = await newPatient('T9032', 'Trauma')
 const visit = await send(1, 'POST', 'Encounter', {
   resourceType: 'Encounter',
   status: 'finished',
@@ -238,10 +239,8 @@ await t.test('a write reaches the record in the other account', LONG, async (t) 
   })
   await send(2, 'DELETE', `Subscription/${subscription.id}`)
 
-  const [again, condition] = [
-    pulse(kept, `of-${old.number}`),
-    `identifier=${system}|of-${old.number}`,
-  ]
+  const again = pulse(kept, `of-${old.number}`)
+  const condition = `identifier=${system}|of-${old.number}`
   await send(1, 'POST', 'Observation', again, { 'if-none-exist': condition })
   await send(1, 'PUT', `Observation?${condition}`, { ...again, status: 'corrected' })
   t.same(await results(1, kept), both)

@@ -30,8 +30,9 @@ t.test('frames come out the same however packets cut them', async (t) => {
     fc.integer({ min: 1, max: 12 }),
     (sent, sizes, bytesMax) => {
       const stream = Buffer.concat(sent.flatMap(([each, gap]) => [frameOf(each), Buffer.from(gap)]))
-      const [reader, frames] = [new FrameReader(bytesMax), []]
-      for (let [at, n] = [0, 0]; at < stream.length; n++)
+      const reader = new FrameReader(bytesMax)
+      const frames = []
+      for (let at = 0, n = 0; at < stream.length; n++)
         frames.push(...reader.read(stream.subarray(at, (at += sizes[n % sizes.length]))))
       const expected = sent.map(([each]) => [[...each.slice(0, bytesMax)], each.length > bytesMax])
       const got = frames.map(({ bytes, isTooLarge }) => [[...bytes], isTooLarge])
@@ -131,7 +132,8 @@ t.test('a listener that would be open to strangers does not start', async (t) =>
 t.test("with TLS, only a sender with the authority's certificate is heard", SLOW, async (t) => {
   const folder = testDirectory(t)
   const { ca, issue } = createAuthority(folder)
-  const [own, stranger] = [issue('own'), createAuthority(folder, 'other').issue('stranger')]
+  const own = issue('own')
+  const stranger = createAuthority(folder, 'other').issue('stranger')
   const port = await listen(t, { clientCa: ca }, { tls: issue('gateway') })
   const heard = (pair) => {
     const shown = pair && { cert: readFileSync(pair.certificate), key: readFileSync(pair.key) }

@@ -148,7 +148,8 @@ export class OAuthWorld {
   }
 
   approve = async ({ patient = 'ana', approved, ...changes } = {}) => {
-    const [started, connection] = [await this.start(changes), randomUUID()]
+    const started = await this.start(changes)
+    const connection = randomUUID()
     this.connections.set(connection, patient)
     const approval = { connection, scope: approved ?? started.asked.scope }
     return { ...started, connection, next: await this.authorizations.finish(started.uid, approval) }

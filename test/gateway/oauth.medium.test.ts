@@ -19,7 +19,8 @@ const INVALID_GRANT = { status: 400, error: 'invalid_grant' }
 const INVALID_CLIENT = { status: 401, error: 'invalid_client' }
 const INVALID_REQUEST = { status: 400, error: 'invalid_request' }
 const ENDED = { status: 401 }
-const [HOUR_S, DAY_S] = [3600, 86_400]
+const HOUR_S = 3600
+const DAY_S = 86_400
 
 const test = (name, body) => t.test(name, (t) => world.restart().then(() => body(t)))
 const rows = async () =>
@@ -145,7 +146,8 @@ test('a request is answered once, and a browser remembers nobody', async (t) => 
 })
 
 test('an approval in another browser gives neither browser a code', async (t) => {
-  const [mailed, own] = [await approve(), await approve({ patient: 'ben' })]
+  const mailed = await approve()
+  const own = await approve({ patient: 'ben' })
   const [path] = mailed.next.split('?')
   for (const url of [path, path + new URL(own.next).search, own.next])
     t.equal((await get(url, { cookie: mailed.cookie })).statusCode, 400)
@@ -203,7 +205,8 @@ test('any earlier refresh token ends the grant, whose row stays small and holds 
       for (const other of [code, access_token, `${refresh_token}x`])
         t.has(await refresh({ refresh_token: other }), INVALID_GRANT, 'this ends nothing')
       while (chain.length <= turns) chain.push(await refresh(chain.at(-1)))
-      const [last, row] = [chain.at(-1), (await rows()).get(rowIdOf(code))]
+      const last = chain.at(-1)
+      const row = (await rows()).get(rowIdOf(code))
       await verify(last)
       t.equal(row.tokens.length, 3 + Math.min(8, chain.length))
       for (const token of [code, last.access_token, last.refresh_token])
@@ -249,7 +252,8 @@ test('no client gets the scopes of a person without one', async (t) => {
 })
 
 test('introspection answers the own client and systems, and revocation only the own', async (t) => {
-  const [tokens, system] = [await connect(), await systemToken('lab', 'system/*.rs')]
+  const tokens = await connect()
+  const system = await systemToken('lab', 'system/*.rs')
   const token = tokens.access_token
   const bearer = { authorization: `Bearer ${system.access_token}` }
   const ask = async (fields, sent) => {
@@ -284,7 +288,9 @@ test('introspection answers the own client and systems, and revocation only the 
 })
 
 test('an outage and a restart use up nothing, and a stop or a removal ends all', async (t) => {
-  const [coded, tokens, keys] = [await codeFor(), await connect(), (await get('/auth/jwks')).body]
+  const coded = await codeFor()
+  const tokens = await connect()
+  const keys = (await get('/auth/jwks')).body
   world.isLedgerDown = true
   const asked = [redeem(coded), refresh(tokens), post('introspect', { token: tokens.access_token })]
   for (const answer of await Promise.all(asked))
@@ -297,7 +303,8 @@ test('an outage and a restart use up nothing, and a stop or a removal ends all',
   world.isLedgerDown = false
   await world.restart()
   t.equal((await get('/auth/jwks')).body, keys)
-  const [kept, stopped] = [await redeem(coded), await refresh(tokens)]
+  const kept = await redeem(coded)
+  const stopped = await refresh(tokens)
   t.has([kept, stopped], [OK, OK])
   world.connections.delete(tokens.connection)
   await t.rejects(verify(stopped), ENDED)
@@ -331,8 +338,10 @@ test('a backup has the signing key, and nothing that could revive a token', asyn
 
 test('everything expires, and the sweep ends its connection', async (t) => {
   const sweep = () => expireValues(world.context)
-  const [{ uid }, abandoned] = [await start(), await approve()]
-  let [offline, online] = [await connect(), await connect({ scope: 'online_access patient/*.rs' })]
+  const { uid } = await start()
+  const abandoned = await approve()
+  let offline = await connect()
+  let online = await connect({ scope: 'online_access patient/*.rs' })
   await later(11 * HOUR_S, async () => {
     t.throws(() => world.authorizations.describe(uid), { status: 404 })
     await sweep()

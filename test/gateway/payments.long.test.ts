@@ -37,7 +37,8 @@ for (const [title, step] of STEPS)
   await t.test(title, LONG, (t) => t.resolves(step(scene, (line) => t.comment(line))))
 
 await t.test('a voucher pays once, also in a race and after a crash', LONG, async (t) => {
-  const [[{ code, amount }], own] = [await vouchersAt(2), newAddress()]
+  const [{ code, amount }] = await vouchersAt(2)
+  const own = newAddress()
   const redeem = (member, changes) =>
     api.redeemVoucher(at(member), { code, address: own.address, ...changes })
   t.same(await vouchersAt(3), [], 'a patient of another hospital has none')
@@ -57,7 +58,8 @@ await t.test('a voucher pays once, also in a race and after a crash', LONG, asyn
 })
 
 await t.test('a statement is complete, and only for its own account', LONG, async (t) => {
-  const [own, other] = [newAddress(), newAddress()]
+  const own = newAddress()
+  const other = newAddress()
   const month = new Date().toISOString().slice(0, 7)
   await Promise.all(
     [own, other].map(({ address }) => api.confirmFee(office(1), { address, month })),

@@ -314,10 +314,8 @@ t.test(
 )
 
 t.test('the administrator is warned before a certification ends', LONG, async (t) => {
-  const [ending, renewed] = [
-    await newStaff('Zoe Zorn', 'nurse'),
-    await newStaff('Abe Abel', 'nurse'),
-  ]
+  const ending = await newStaff('Zoe Zorn', 'nurse')
+  const renewed = await newStaff('Abe Abel', 'nurse')
   const untilMs = Date.now() + 40 * DAY_MS
   for (const [attribute, value] of Object.entries({ role: 'nurse', licence: 'active' }))
     await stele.certifyAttribute(operator, { account: renewed.account, attribute, value, untilMs })

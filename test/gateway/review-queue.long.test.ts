@@ -73,7 +73,9 @@ async function erase(account) {
   )
 }
 
-const [north, south, other] = [newNumber(), newNumber('South'), newNumber()]
+const north = newNumber()
+const south = newNumber('South')
+const other = newNumber()
 const ida = (numbers) => pid(numbers, 'Marlowe^Ida', '19610203')
 const uma = pid(other, 'Petrakis^Uma', '19750607')
 const doubtful = resultOf(pid(north, 'Okonkwo^Rita', '19990909'), 2)
@@ -213,10 +215,8 @@ t.test('a message that fails stays visible, until its patient is erased', LONG, 
 
 t.test("a doubtful message outlasts the erasure of its number's owner", LONG, async (t) => {
   const number = newNumber()
-  const [owner, stranger] = [
-    pid(number, 'Sayer^Vic', '19440404'),
-    pid(number, 'Lund^Yara', '20010101'),
-  ]
+  const owner = pid(number, 'Sayer^Vic', '19440404')
+  const stranger = pid(number, 'Lund^Yara', '20010101')
   t.same(await send(resultOf(owner, 40), resultOf(stranger, 41), resultOf(stranger, 42)), [
     'AA',
     HELD,
@@ -313,7 +313,8 @@ t.test('a message has the rights that its sender had and still has', LONG, async
       merge: `MSH|^~\\&|LAB|North|||20260101||ADT^A40|${id}|P|2.5.1\r${kept}\rMRG|${numbers[1]}`,
     }
   }
-  const [early, late] = [pair('Aldous^Zoe', 53), pair('Birch^Noa', 54)]
+  const early = pair('Aldous^Zoe', 53)
+  const late = pair('Birch^Noa', 54)
   t.same(await send(...early.both, early.wrong, early.merge), ['AA', 'AA', HELD, HELD])
   await restartGateway(1, { clients: [{ ...clients[0], scopes: 'system/*.c' }] })
   await decide('discard')

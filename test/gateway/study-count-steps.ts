@@ -78,7 +78,8 @@ export async function countSteps(t, { net, scene, at, researcher, step, table })
       const [report, manifest] = files.map(({ bytes }) => Buffer.from(bytes).toString())
       return { report, findings: JSON.parse(manifest).findings }
     }
-    const [first, second] = [await fetch(1), await fetch(2)]
+    const first = await fetch(1)
+    const second = await fetch(2)
     t.strictSame(second.findings, first.findings, 'although a patient withdrew in between')
     t.strictSame(first.findings.warnings, [])
     t.equal(first.findings.matches.length, 2)

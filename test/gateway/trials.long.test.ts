@@ -27,7 +27,9 @@ import { startServingNodes } from '../helpers/serving-nodes.ts'
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
 const DAY_MS = 86_400_000
-const [SITE, SECOND_SITE, SPONSOR] = [1, 2, 3]
+const SITE = 1
+const SECOND_SITE = 2
+const SPONSOR = 3
 const trial = 'sleep-2'
 const example = (name) =>
   parseTrialFile(readFileSync(new URL(`../../examples/trial/${name}.yaml`, import.meta.url)))
@@ -58,7 +60,8 @@ async function startGateways(t) {
     const institution = { member, client: network.institutions[at], door }
     const parts = { institution, rpc: node, masterKey: bytes32(url), logger }
     const start = async () => {
-      const [context, app] = [new GatewayContext(config, parts), createListener(config, portal)]
+      const context = new GatewayContext(config, parts)
+      const app = createListener(config, portal)
       await servePortal(app, context)
       await listen(app, portal)
       const stop = () => app.close().then(() => context.stop())

@@ -109,7 +109,8 @@ await t.test(
 )
 
 await t.test('an overtaken transaction is stored whole or not at all', LONG, async (t) => {
-  const [patient, other] = [await newPatient(), await newPatient()]
+  const patient = await newPatient()
+  const other = await newPatient()
   const observation = ({ id }, value, more = {}) => ({
     resourceType: 'Observation',
     status: 'final',

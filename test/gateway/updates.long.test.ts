@@ -96,7 +96,8 @@ t.test('no stored content comes back over the socket', LONG, async (t) => {
   const options = { subject: account }
   await put(JSON.stringify({ ...note, status: 'final', valueString: 'Quince' }), options)
 
-  const [operations, responses] = [new Set(), []]
+  const operations = new Set()
+  const responses = []
   const watched = withDoor({
     async update(subject, request) {
       operations.add(JSON.parse(Buffer.from(request)).operation)
@@ -217,7 +218,8 @@ t.test("the writer's labeller counts, and a lost key lowers no level", LONG, asy
 })
 
 t.test('the part that is split off a long report stays in its account', LONG, async (t) => {
-  const [old, number] = [newNumber(), newNumber()]
+  const old = newNumber()
+  const number = newNumber()
   const many = Array.from({ length: 200 }, (_, at) => obx('NM', '1', { 3: `T${at}^Test^L` }))
   const { account: from } = await send(message('ORU^R01', old, obr('F'), ...many))
   await send(message('ADT^A04', number))
@@ -263,7 +265,8 @@ t.test(
   'a record without key tags is found under a new number, and stays closed',
   LONG,
   async (t) => {
-    const [old, number] = [newNumber(), newNumber()]
+    const old = newNumber()
+    const number = newNumber()
     const conversion = convert(result(old, 'F', '6.9'))
     const { account } = await resolvePatient(hospital, conversion)
     const strict = { subject: account, labeller: createLabeller({ minimum: 'R' }) }
@@ -277,7 +280,8 @@ t.test(
 )
 
 t.test('a correction reaches a merged account, also if it is cut short', LONG, async (t) => {
-  const [old, number] = [newNumber(), newNumber()]
+  const old = newNumber()
+  const number = newNumber()
   const { account: from } = await send(result(old, 'F', '6.9'), withOldCustodian())
   const { account } = await send(message('ADT^A04', number))
   const [{ id }] = await search(from, 'Observation')
@@ -293,7 +297,9 @@ t.test('a correction reaches a merged account, also if it is cut short', LONG, a
 })
 
 t.test('a claimed account gets the labels of a merged one, and no content', LONG, async (t) => {
-  const [own, number, here] = [newNumber(), newNumber(), withOldCustodian()]
+  const own = newNumber()
+  const number = newNumber()
+  const here = withOldCustodian()
   const culture = [obr('F'), obx('ST', 'Quince', { 3: 'ORG', 4: '1' }), 'NTE|1||HIV positive']
   const { account } = await send(message('ORU^R01', number, ...culture), here)
   const glucose = () => result(number, 'F', '6.9').replace('|F1|', '|G1|')
@@ -316,7 +322,8 @@ t.test('a claimed account gets the labels of a merged one, and no content', LONG
 })
 
 t.test('labels follow references between merged accounts, also later', LONG, async (t) => {
-  const [old, number] = [newNumber(), newNumber()]
+  const old = newNumber()
+  const number = newNumber()
   const { account: from } = await send(message('ADT^A04', old))
   const { account: into } = await send(message('ADT^A04', number))
   const write = async (account, resourceType, more) => {
@@ -339,7 +346,8 @@ t.test('labels follow references between merged accounts, also later', LONG, asy
   await write(from, 'Condition', { id, code: { text: 'HIV positive' } })
   t.same(await levels(), ['N', 'V'], 'raised later')
 
-  const [another, labelled] = [randomUUID(), { code: { text: 'HIV positive' } }]
+  const another = randomUUID()
+  const labelled = { code: { text: 'HIV positive' } }
   const [{ record }] = await put(
     JSON.stringify({ resourceType: 'Condition', id: another, ...labelled }),
     { subject: from },
@@ -353,7 +361,8 @@ t.test('labels follow references between merged accounts, also later', LONG, asy
 })
 
 t.test('a version opens only in its own chart', LONG, async (t) => {
-  const [number, kept] = [newNumber(), new Map()]
+  const number = newNumber()
+  const kept = new Map()
   const here = withOldCustodian((keys) => kept.set(toHex(keys.pack), keys))
   const { account } = await send(result(number, 'P', '1'), here)
   const [{ id }] = await search(account, 'Observation')

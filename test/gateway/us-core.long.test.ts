@@ -145,7 +145,8 @@ await t.test('a chart with restricted records', LONG, async (t) => {
     transport: net.transport,
     account: wallet.account(0),
   })
-  const [patient, run] = [toHex(account), randomUUID()]
+  const patient = toHex(account)
+  const run = randomUUID()
   const subject = { reference: `Patient/${patient}` }
   const system = 'http://loinc.org'
   const coded = (codes) => ({ coding: codes.split(' ').map((code) => ({ system, code })) })
@@ -169,13 +170,11 @@ await t.test('a chart with restricted records', LONG, async (t) => {
       content: [{ attachment: { contentType: 'text/plain', data: btoa(name) } }],
       ...more,
     })
-  const [WEIGHT, MEASURED, PULSE, CCD, PROGRESS] = [
-    '29463-7',
-    '3141-9',
-    '8867-4',
-    '34133-9',
-    '11506-3',
-  ]
+  const WEIGHT = '29463-7'
+  const MEASURED = '3141-9'
+  const PULSE = '8867-4'
+  const CCD = '34133-9'
+  const PROGRESS = '11506-3'
   const cite = (...names) => ({
     resourceType: 'Provenance',
     id: `${run}-${names.join('-')}`,
@@ -289,7 +288,8 @@ await t.test('a chart with restricted records', LONG, async (t) => {
         'include',
       )
     const isDerived = ({ contained }) => contained !== undefined
-    const [atHome, away] = [await about('w2'), await about('w2', AWAY)]
+    const atHome = await about('w2')
+    const away = await about('w2', AWAY)
     t.equal(atHome.length, 3)
     t.strictSame(
       away.map(({ target }) => target.length),

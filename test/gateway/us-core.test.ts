@@ -114,7 +114,8 @@ t.test("`stop` for `end` is a warning only in an Observation's period", async (t
     validator
       .validate({ resourceType, status: 'final', code: { text: 'Sleep' }, effectivePeriod })
       .map(({ severity }) => severity)
-  const [start, stop] = ['2020', '2021']
+  const start = '2020'
+  const stop = '2021'
   t.same(severities('Observation', { start, stop }), ['warning'])
   t.same(severities('DiagnosticReport', { start, stop }), ['error'])
   for (const period of [{ stop }, { start, until: stop }, { start, stop: { start } }])

@@ -128,7 +128,8 @@ async function newPatient() {
 
 await t.test('a visit follows every change, and is for one caller and purpose', LONG, async (t) => {
   const ida = await newPatient()
-  const [first, second] = [await ida.add(1), await ida.add(2)]
+  const first = await ida.add(1)
+  const second = await ida.add(2)
   await ida.grant()
   const seen = async () => values(await visitor(ida.search))
   const counted = await visitor(`${ida.search}&code=pulse&date=gt2020-01-01T01:30:00Z&_count=0`)

@@ -59,7 +59,8 @@ t.test('a watch tells every change of the permitted records, and no other', asyn
       role: () =>
         world.certify(2, world.doctor.account, 'role', ROLES.physician, world.timeMs + 1500n),
     }
-    let [watch, kept] = [undefined, new Map()]
+    let watch = undefined
+    let kept = new Map()
     for (const [kind, each, confidentiality] of list) {
       moves[kind]({ name: each, confidentiality })
       const { entries } = world.ask()
@@ -222,7 +223,8 @@ t.test('what stays reachable never exceeds the memory limit', async (t) => {
   const step = fc.tuple(fc.nat(4), fc.nat(9), fc.nat((1.2 * MIB) | 0), fc.boolean())
   let most = 0
   const play = (limit, steps) => {
-    const [visits, all] = [visitsOf(limit), new Map()]
+    const visits = visitsOf(limit)
+    const all = new Map()
     return steps.every(([name, id, size, isListing]) => {
       const visit = visits.resume(name, unchanged('v'))
       all.set(name, visit)

@@ -15,7 +15,10 @@ import { SearchWorld, seededBytes } from './search-world.ts'
 
 export const KEYS = issuerKeys(bytes32('issuer'))
 export const DEALT = dealOpeningKey([1, 2, 3, 4], 3, seededBytes('ceremony'))
-export const [ROLE, SPECIALTY, LICENCE, FIRST_DECLARED] = [0, 1, 3, 4]
+export const ROLE = 0
+export const SPECIALTY = 1
+export const LICENCE = 3
+export const FIRST_DECLARED = 4
 export const SEARCH = { kind: 'search', purpose: 'HRESCH', target: new Uint8Array(32) }
 
 export class CredentialWorld extends SearchWorld {
@@ -45,7 +48,8 @@ export class CredentialWorld extends SearchWorld {
 
   /** Today's credential. `others` are further values, by slot. */
   issue(name, role = 'researcher', others = {}) {
-    const [account, secret] = [bytes32(`account ${name}`), scalarOf(bytes32(`secret ${name}`))]
+    const account = bytes32(`account ${name}`)
+    const secret = scalarOf(bytes32(`secret ${name}`))
     const bySlot = { [ROLE]: ROLES[role], [LICENCE]: LICENCES.active, ...others }
     const values = Array.from({ length: SLOTS }, (_, slot) => bySlot[slot] ?? 0)
     const certified = { account, day: Number(this.timeMs / DAY_MS), values }

@@ -16,7 +16,10 @@ import { NEWEST_PROTOCOL } from '../../primitives/protocol.ts'
 import { bytes32, ContractWorld, signerOf } from './contract-world.ts'
 import { setFeature } from './features.ts'
 
-export const [PHARMACY, CLINIC, WHOLESALER, MAKER] = [1, 2, 3, 4]
+export const PHARMACY = 1
+export const CLINIC = 2
+export const WHOLESALER = 3
+export const MAKER = 4
 export const DAY_MS = 86_400_000n
 
 const checked = (digits) => digits + checkDigit(digits)

@@ -19,7 +19,9 @@ export async function enrolPatient(net, member, volumeBytes) {
     tagKey: wallet.relations[0].tagKey,
   })
   wallet.setAccount(0, subject)
-  const [account, tags, id] = [wallet.account(0), wallet.tags(0), toHex(subject)]
+  const account = wallet.account(0)
+  const tags = wallet.tags(0)
+  const id = toHex(subject)
   const client = createClient({ chain: net.chain, transport: net.transport, account })
   await grantConsent(client, { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 }, tags)
   const answer = await net.fhir(member, 'PUT', `Patient/${id}`, { resourceType: 'Patient', id })

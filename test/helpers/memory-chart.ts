@@ -22,7 +22,8 @@ export class MemoryChart implements ChartView {
 
   store(resources: readonly Resource[]): void {
     for (const each of resources) {
-      const [type, text] = [String(each.resourceType), JSON.stringify(each)]
+      const type = String(each.resourceType)
+      const text = JSON.stringify(each)
       const last = this.records.get(`${type}/${each.id}`)
       const now = JSON.parse(text)
       const keys = [

@@ -76,7 +76,8 @@ function someNames({ model }, d, fits = () => true) {
 /** An import with a pack for each of `sizes`. One that is not complete must never show. */
 export function store(w, d, sizes, isComplete = true) {
   if (w.model.isClosed) return
-  const [id, first] = [w.fresh(16), w.revision]
+  const id = w.fresh(16)
+  const first = w.revision
   const parts = sizes.map((size, part) => {
     const corrected = d.chance(0.4) ? someNames(w, d, ({ name }) => !w.model.isWaiting(name)) : []
     const names = [...corrected, ...times(size, (i) => `${w.height}.${i}`)]
@@ -196,7 +197,8 @@ export const CHANGES = {
   grant(w, d) {
     const { grants } = w.model
     if (grants.length > d.below(4)) return assert.equal(w.revoke(grants.shift().id), 'OK')
-    const [level, tag] = [d.of('N', 'R'), d.of(undefined, ...TAGS)]
+    const level = d.of('N', 'R')
+    const tag = d.of(undefined, ...TAGS)
     const id = w.grant({ confidentialityMax: level, requires: tag ? [[tagOf(tag)]] : [] })
     grants.push({ id, level, tag })
   },

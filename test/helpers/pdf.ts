@@ -22,7 +22,8 @@ export function pdfOf(
       stream(content, filter),
     ]),
   ]
-  let [body, table] = ['%PDF-1.7\n', `xref\n0 ${all.length + 1}\n0000000000 65535 f \n`]
+  let body = '%PDF-1.7\n'
+  let table = `xref\n0 ${all.length + 1}\n0000000000 65535 f \n`
   for (const [at, each] of all.entries()) {
     table += `${String(body.length).padStart(10, '0')} 00000 n \n`
     body += `${at + 1} 0 obj\n${each}\nendobj\n`

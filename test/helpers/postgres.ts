@@ -25,7 +25,9 @@ function program(name) {
 export async function startPostgres(t) {
   const folder = mkdtempSync(join(tmpdir(), 'stele-postgres-'))
   const [passwordFile, ca, key] = ['password', 'ca.pem', 'key.pem'].map((at) => join(folder, at))
-  const [host, [port], password] = ['127.0.0.1', await freePorts(1), randomBytes(9).toString('hex')]
+  const host = '127.0.0.1'
+  const [port] = await freePorts(1)
+  const password = randomBytes(9).toString('hex')
   const options = { ...OWNER, cwd: folder, env: { PATH: process.env.PATH, LC_ALL: 'C' } }
   let server, exited
 

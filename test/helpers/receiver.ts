@@ -17,7 +17,8 @@ export async function startReceiver(t) {
   }
   const server = createServer(async (request, response) => {
     const { method, url, headers } = request
-    const [body, { status }] = [await text(request), receiver]
+    const body = await text(request)
+    const { status } = receiver
     receiver.requests.push({ method, url, headers, body, status })
     response.writeHead(status, { location: '/elsewhere' }).end()
     events.emit('request')

@@ -35,7 +35,9 @@ function recordTraffic(t, ports) {
   const flows = []
   const onSocket = ({ socket }) => {
     if (!ports.includes(socket.localPort)) return
-    const [received, sent, { write }] = [[], [], socket]
+    const received = []
+    const sent = []
+    const { write } = socket
     flows.push(received, sent)
     socket.on('data', (data) => received.push(data))
     socket.write = (data, ...rest) => {

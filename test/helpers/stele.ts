@@ -15,7 +15,8 @@ export interface SpawnOptions {
 export function spawnStele(args: readonly string[], options: SpawnOptions = {}): Promise<Outcome> {
   const env = { ...process.env, NO_COLOR: '1', ...options.env }
   const child = spawn(STELE, args, { cwd: options.cwd, env })
-  let [stdout, stderr] = ['', '']
+  let stdout = ''
+  let stderr = ''
   child.stdout.setEncoding('utf8').on('data', (part: string) => (stdout += part))
   child.stderr.setEncoding('utf8').on('data', (part: string) => (stderr += part))
   child.stdin.on('error', () => (stderr += '(input refused)'))

@@ -32,7 +32,8 @@ function wholeNumber(name, text, min, max) {
 }
 
 function readOptions() {
-  const [text, flag] = [{ type: 'string' }, { type: 'boolean' }]
+  const text = { type: 'string' }
+  const flag = { type: 'boolean' }
   const { values } = parseArgs({
     options: {
       seed: text,

@@ -96,7 +96,9 @@ async function patientsEnrolled() {
   return count
 }
 
-let [printed, sending, held] = []
+let printed
+let sending
+let held
 /** The next printed command, which must be this one. */
 function next(start) {
   assert.ok(printed[0].startsWith(`stele ${start} `), printed[0])
@@ -227,7 +229,8 @@ t.test('a clerk lists and merges the duplicates of an earlier restore', SLOW, as
     const known = { identifiers: [{ system, value }], names: [name], birthDates: ['1980-01-02'] }
     return { account: toHex(await enrolUnclaimed(hospital, toIdentity(known), true)) }
   }
-  const [into, from] = [await enrol('d1', 'Ida Roe'), await enrol('d1', 'IDA ROE')]
+  const into = await enrol('d1', 'Ida Roe')
+  const from = await enrol('d1', 'IDA ROE')
   const strangers = { into: await enrol('d2', 'Tom Hartog'), from: await enrol('d2', 'Eve Marlow') }
   const patient = { resourceType: 'Patient', identifier: [{ system, value: 'd1' }] }
   const write = () => net.fhir(1, 'POST', 'Patient', patient)

@@ -26,7 +26,8 @@ import { clock, fakePorts } from '../rpc/support.ts'
 t.setTimeout(300_000)
 const folder = testDirectory(t)
 const { ca, issue } = createAuthority(folder)
-const [server, client] = [issue('server'), issue('client')]
+const server = issue('server')
+const client = issue('client')
 const stranger = createAuthority(folder, 'other').issue('stranger')
 const text = (path) => readFileSync(path, 'utf8')
 const written = (name, content) => (writeFileSync(join(folder, name), content), join(folder, name))

@@ -16,7 +16,9 @@ import { FakeNode, refused, seed } from '../client/fake-node.ts'
 import { ccda, problem, section } from '../helpers/ccda.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
 
-const [A, B, TAG_KEY] = [seed(3), seed(4), seed(9)]
+const A = seed(3)
+const B = seed(4)
+const TAG_KEY = seed(9)
 const SOURCE = { system: 'urn:test', value: 'ward' }
 const mrn = (value) => ({ system: 'urn:test:mrn', value })
 const about = (resourceType, id, more = {}, patient = '1') => ({

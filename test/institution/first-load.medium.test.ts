@@ -95,10 +95,8 @@ function worldOf(draws, world) {
         ],
       },
     }
-  const [idOf, numberOf] = [
-    (n) => `${world}-${n}`,
-    (n) => ({ system: 'urn:mrn', value: `M${world}-${n}` }),
-  ]
+  const idOf = (n) => `${world}-${n}`
+  const numberOf = (n) => ({ system: 'urn:mrn', value: `M${world}-${n}` })
   const patients = [0, 1, 2, 3].map((n) => ({
     resourceType: 'Patient',
     id: idOf(n),
@@ -142,7 +140,8 @@ t.test('the parts of an export give the charts and labels of the whole', async (
   })
   const all = worlds.flatMap(worldOf).sort((a, b) => a.resourceType.localeCompare(b.resourceType))
   const files = [fileOf('all.ndjson', () => all.map(lineOf))]
-  const [first, second] = [await compare(t, files), await sort(t, files)]
+  const first = await compare(t, files)
+  const second = await sort(t, files)
   const partsOf = async ({ sorted, size }) =>
     JSON.stringify([
       size,
@@ -213,7 +212,8 @@ t.test('a part has a limit, and one that fails names each of its patients', asyn
 })
 
 t.test('a resume stores what is missing, and all again after a rollback', async (t) => {
-  let [hash, saved] = ['a', undefined]
+  let hash = 'a'
+  let saved = undefined
   const call = async () => ({ committed: { height: 1, hash }, summary: { hash } })
   const institution = {
     client: { call, signer: () => ({}), nowMs: Date.now },

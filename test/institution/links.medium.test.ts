@@ -217,10 +217,8 @@ t.test('what goes with erased records is withheld, and stays out when sent again
     assert.deepEqual(world.withheldIds, expected)
     assert.deepEqual(await world.import(bundleOf(STYLES[style])), expected)
   }
-  const [styles, sets] = [
-    fc.constantFrom(...Object.keys(STYLES)),
-    fc.subarray(erasable, { minLength: 1, maxLength: 3 }),
-  ]
+  const styles = fc.constantFrom(...Object.keys(STYLES))
+  const sets = fc.subarray(erasable, { minLength: 1, maxLength: 3 })
   const examples = [
     ['uuid', ['first', 'second']],
     ['relative', ['zinc']],

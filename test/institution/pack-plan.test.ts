@@ -24,7 +24,8 @@ import { LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 
 const filled = (byte) => new Uint8Array(32).fill(byte)
-const [SUBJECT, SELF] = [filled(1), filled(2)]
+const SUBJECT = filled(1)
+const SELF = filled(2)
 const tags = createTagDictionary(filled(3))
 const scope = { subject: SUBJECT, tags, source: { system: 'urn:test', value: 'ward' } }
 const NOW = Date.parse('2026-01-01')

@@ -197,7 +197,8 @@ t.test('an entry for all senders can rule out registration', async (t) => {
 
 t.test('a decision is remembered, and is safe to repeat', async (t) => {
   const { who, send, door } = await open(t)
-  const [ida, tom] = [await who('A04', own(1), IDA), await who('A04', own(2), TOM)]
+  const ida = await who('A04', own(1), IDA)
+  const tom = await who('A04', own(2), TOM)
   t.same(await who('R01', own(1), TOM, { decision: { account: tom } }), tom)
   const next = await send('R01', own(1), TOM)
   t.same([next.account, patientOf(next.conversion).identifier], [tom, undefined])

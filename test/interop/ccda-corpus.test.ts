@@ -14,7 +14,8 @@ const codeOf = (concept) => concept?.coding?.[0].code
 /** Type, code, status, time and value, where the resource has them. */
 function line(resource) {
   const choice = (pattern) => Object.entries(resource).find(([name]) => pattern.test(name))?.[1]
-  const [time, value] = [choice(/^(effective|onset|performed|occurrence|period)/), choice(/^value/)]
+  const time = choice(/^(effective|onset|performed|occurrence|period)/)
+  const value = choice(/^value/)
   const parts = [
     resource.resourceType,
     codeOf(choice(/^(code|vaccineCode|medicationCodeableConcept|relationship)$/) ?? resource.type),

@@ -19,7 +19,8 @@ import {
 } from '../helpers/ccda.ts'
 import { fileOf, planOf, readAll } from '../helpers/fhir-files.ts'
 
-const [ASTHMA, HIV] = ['195967001', '86406008']
+const ASTHMA = '195967001'
+const HIV = '86406008'
 const problems = (...entries) => section('11450-4', entries)
 const PLAIN = ccda(problems(problem(ASTHMA)))
 const declared = (encoding) => `<?xml version="1.0" encoding="${encoding}"?>${PLAIN}`
@@ -126,7 +127,8 @@ t.test('a damaged document gives valid FHIR or a typed error', async (t) => {
   })
   fc.assert(
     fc.property(edits, (list) => {
-      const [changes, counter] = [new Map(list), { at: 0 }]
+      const changes = new Map(list)
+      const counter = { at: 0 }
       const text = EDGE_CASES.replace(/(?<!xmlns\S*)="[^"]*"/g, (old) => {
         const value = changes.get(counter.at++ % 41)
         return value === undefined ? old : `="${value}"`

@@ -2,7 +2,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { findConflicts } from '../../interop/validation/conflicts.ts'
 
-const [LOINC, SNOMED] = ['http://loinc.org', 'http://snomed.info/sct']
+const LOINC = 'http://loinc.org'
+const SNOMED = 'http://snomed.info/sct'
 const concept = (system: string, code: string, text?: string) => ({
   coding: [{ system, code }],
   text,
@@ -31,7 +32,10 @@ const allergy = (code: string, rest: object = {}) => ({
   ...rest,
 })
 const status = (code: string) => concept('http://example.org', code)
-const [PEANUT, EGG, NONE, NO_DRUG] = ['762952008', '102263004', '716186003', '409137002']
+const PEANUT = '762952008'
+const EGG = '102263004'
+const NONE = '716186003'
+const NO_DRUG = '409137002'
 const refuted = { verificationStatus: status('refuted') }
 const visit = (identifier: object) => ({ resourceType: 'Encounter', identifier: [identifier] })
 const born = (birthDate: string) => patient({ birthDate })

@@ -8,7 +8,8 @@ import { groupBy } from '../../primitives/group-by.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 const options = { labeller: createLabeller() }
-const [bulk, synthea] = [corpusPath('fhir-bulk'), corpusPath('fhir/synthea')]
+const bulk = corpusPath('fhir-bulk')
+const synthea = corpusPath('fhir/synthea')
 const countTypes = (resources: Iterable<{ resourceType: string }>) =>
   Object.fromEntries(
     [...groupBy(resources, ({ resourceType }) => resourceType)].map(([type, all]) => [

@@ -386,10 +386,8 @@ t.test('names last across exports, and stay as stored where they were right', as
         request: { method: 'PUT', url },
       },
     ])
-  const [plain, encoded] = [
-    'Observation?identifier=urn:lab|5',
-    'Observation?identifier=urn%3Alab%7C5',
-  ]
+  const plain = 'Observation?identifier=urn:lab|5'
+  const encoded = 'Observation?identifier=urn%3Alab%7C5'
   const [first, again, corrected] = [
     update(1, 'a', plain),
     update(3, 'a', plain),

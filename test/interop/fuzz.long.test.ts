@@ -66,7 +66,8 @@ t.test('four times the input takes less than five times the function calls', asy
   }
   for (const [format, convert] of Object.entries({ hl7v2: convertMessage, ccda: convertCcda })) {
     for (const [name, input] of Object.entries(PAIRS[format])) {
-      const [small, large] = [await callsOf(convert, input(50)), await callsOf(convert, input(200))]
+      const small = await callsOf(convert, input(50))
+      const large = await callsOf(convert, input(200))
       t.ok(small < large && large < 5 * small, `${name}: ${small} and ${large}`)
     }
   }

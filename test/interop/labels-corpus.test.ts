@@ -6,7 +6,8 @@ import t from 'tap'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
-const [bulk, synthea] = [corpusPath('fhir-bulk'), corpusPath('fhir/synthea')]
+const bulk = corpusPath('fhir-bulk')
+const synthea = corpusPath('fhir/synthea')
 const skip = bulk && synthea ? false : CORPUS_ABSENT
 const labeller = createLabeller()
 const isClosed = (resource) =>

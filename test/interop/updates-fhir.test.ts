@@ -113,7 +113,8 @@ t.test('a visit that a FHIR write ended stays ended', async (t) => {
 })
 
 t.test("a record that is changed without its bundle keeps its author's tag", async (t) => {
-  const [id, tags] = [crypto.randomUUID(), createTagDictionary(new Uint8Array(32))]
+  const id = crypto.randomUUID()
+  const tags = createTagDictionary(new Uint8Array(32))
   const stored = observation('a', { performer: [{ reference: `urn:uuid:${id}` }] })
   const [planned] = plan([stored], () => 'Observation/a', 'Patient/p', createLabeller())
   const tagsWith = (resolve) => resourceEntry(planned, { tagOf: taggerOf(tags), resolve }).tags

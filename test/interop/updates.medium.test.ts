@@ -567,7 +567,9 @@ t.test('each field of a visit ends as its last writer left it', async (t) => {
 })
 
 t.test('OUL gives each order its results and its specimen', async (t) => {
-  const [spm, orc, obr] = ['SPM|1|S1', 'ORC|SC||F9', order('F', { 3: '' })]
+  const spm = 'SPM|1|S1'
+  const orc = 'ORC|SC||F9'
+  const obr = order('F', { 3: '' })
   const obx = [result('1'), 'TCD|CA', 'NTE|1||Diluted']
   const layouts = {
     R21: ['SAC|1', orc, obr, ...obx],
@@ -712,7 +714,8 @@ t.test('a move between patients is reported as not charted, and copies no visit'
     ['A50', 'B-7', 0],
     ['A50', PID.split('|')[3], 1],
   ]) {
-    const [input, chart] = [adt(event, 2, {}, `MRG|${from}||||V0`), new MemoryChart()]
+    const input = adt(event, 2, {}, `MRG|${from}||||V0`)
+    const chart = new MemoryChart()
     await chart.send(input)
     t.same([conversionOf(input).isCharted, chart.list('Encounter').length], [visits > 0, visits])
   }

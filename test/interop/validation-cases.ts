@@ -25,7 +25,8 @@ const allergy = (rest: object) => ({
 const bundle = (type: string, ...entry: object[]) => ({ resourceType: 'Bundle', type, entry })
 const kg = (value: number) => ({ value, system: UCUM, code: 'kg' })
 const during = (start: string, end: string) => observation({ effectivePeriod: { start, end } })
-const [EARLY, LATE] = ['2024-03-01T10:00:00+02:00', '2024-03-01T09:00:00Z']
+const EARLY = '2024-03-01T10:00:00+02:00'
+const LATE = '2024-03-01T09:00:00Z'
 const task = (authoredOn: string, lastModified: string) => ({
   resourceType: 'Task',
   status: 'draft',

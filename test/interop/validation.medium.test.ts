@@ -126,7 +126,8 @@ t.test('properties', async (t) => {
   })
 })
 
-const [synthea, bulk] = [corpusPath('fhir/synthea'), corpusPath('fhir-bulk')]
+const synthea = corpusPath('fhir/synthea')
+const bulk = corpusPath('fhir-bulk')
 t.test('the corpus has no issues', { skip: !(synthea && bulk) && CORPUS_ABSENT }, async (t) => {
   const read = (folder: string, ending: string) =>
     readdirSync(folder)

@@ -54,7 +54,8 @@ export function enterNamespace() {
 
 /** Runs each process under a group id of its own, by which its packets are known: its health port. */
 export function startInGroups(net) {
-  const [start, own] = [net.start.bind(net), process.getgid()]
+  const start = net.start.bind(net)
+  const own = process.getgid()
   net.start = (member, role) => {
     process.setgid(net.site(member).ports[role])
     const starting = start(member, role)

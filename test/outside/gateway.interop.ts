@@ -125,7 +125,8 @@ t.test('the gateway', LONG, async (t) => {
 
         const account = stele.fromHex(id)
         const keys = stele.keysFromSeeds(randomBytes(32), randomBytes(32))
-        const [signKey, sealKey] = [ed25519KeyId(keys.signer.publicKey), keys.sealKeys.publicKey]
+        const signKey = ed25519KeyId(keys.signer.publicKey)
+        const sealKey = keys.sealKeys.publicKey
         await claimAccount(net.institution(1).client, { account, signKey, sealKey })
         const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
         const tags = stele.createTagDictionary(await net.institution(1).door.tagKey(account))

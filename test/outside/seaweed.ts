@@ -52,7 +52,8 @@ export async function startSeaweed(): Promise<Seaweed> {
   const folder = mkdtempSync(join(tmpdir(), 'stele-s3-'))
   const path = (name: string) => join(folder, name)
   const ports = await freePorts(8)
-  const [accessKey, secretKey] = [randomBytes(8).toString('hex'), randomBytes(16).toString('hex')]
+  const accessKey = randomBytes(8).toString('hex')
+  const secretKey = randomBytes(16).toString('hex')
   const actions = ['Admin', 'Read', 'Write', 'List']
   const identities = [{ name: 'stele', credentials: [{ accessKey, secretKey }], actions }]
   writeFileSync(path('s3.json'), JSON.stringify({ identities }))

@@ -54,7 +54,8 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     t.match(await outcomeOn(page), /^Done for .*Voss: Sodium 1,Sodium 2$/)
     const { scope } = await page.evaluate(async () => (await window.smart.refresh()).tokenResponse)
     t.same(scope.split(' ').sort(), ASKED.split(' ').sort(), 'without what she unticked')
-    const [app, state] = [page.url(), await page.evaluate(() => window.smart.state)]
+    const app = page.url()
+    const state = await page.evaluate(() => window.smart.state)
 
     await page.goto(`${portal}/#/activity`)
     await unlockWithPasskey(page)

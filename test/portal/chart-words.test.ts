@@ -50,7 +50,9 @@ const trends = (...list) => trendsOf(itemsOf(list.map((json) => stored(json))))
 const synthea = corpusPath('fhir/synthea')
 t.test('every Synthea resource reads as words', { skip: !synthea && CORPUS_ABSENT }, async (t) => {
   const raw = /urn:|https?:|[\da-f]{8}-[\da-f]{4}-|\[object|undefined|NaN|\d{4}-\d\d-\d\dT|\{"/
-  const [faults, kinds, drawn] = [[], new Set(), []]
+  const faults = []
+  const kinds = new Set()
+  const drawn = []
   for (const name of readdirSync(synthea).filter((each) => each.endsWith('.json'))) {
     const { entry } = JSON.parse(readFileSync(join(synthea, name), 'utf8'))
     const items = itemsOf(entry.map(({ resource, fullUrl }) => stored(resource, { fullUrl })))
@@ -77,7 +79,8 @@ t.test('every Synthea resource reads as words', { skip: !synthea && CORPUS_ABSEN
 
 t.test('a status that negates a record is beside its name', async (t) => {
   const status = (code) => ({ coding: [{ code }] })
-  const [active, refuted] = [status('active'), status('refuted')]
+  const active = status('active')
+  const refuted = status('refuted')
   for (const [json, words] of [
     [{ resourceType: 'Condition', clinicalStatus: active }, ['Active']],
     [

@@ -14,7 +14,8 @@ await t.test('an administrator manages a client', { timeout: 900_000 }, async (t
   const page = await (await startBrowser(t))(at.portal, DESKTOP)
   await signInAs(page, 'Kim Adler')
   await goTo(page, '/clients')
-  const [id, pair] = ['ward-board', await newClientKeys()]
+  const id = 'ward-board'
+  const pair = await newClientKeys()
   const click = (name, within = page) => within.getByRole('button', { name, exact: true }).click()
   const field = (label) => page.getByLabel(label, { exact: true })
   const row = page.getByRole('button', { name: id })

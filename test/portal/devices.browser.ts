@@ -40,7 +40,8 @@ t.test('the network starts', { ...LONG }, async (inner) => {
 })
 
 async function newPatient() {
-  const [keys, tagKey] = [keysFromSeeds(random(), random()), random()]
+  const keys = keysFromSeeds(random(), random())
+  const tagKey = random()
   const card = { signKey: ed25519KeyId(keys.signer.publicKey), sealKey: keys.sealKeys.publicKey }
   const { account: id } = await enrol(net.institution(), 'patient', { ...card, tagKey })
   const { chain, transport } = net
@@ -83,7 +84,9 @@ async function stele(name, ...args) {
 }
 
 t.test('a batch needs a registered key, sound points and a consent', { ...LONG }, async (t) => {
-  const [patient, other, device] = [await newPatient(), await newPatient(), newDevice()]
+  const patient = await newPatient()
+  const other = await newPatient()
+  const device = newDevice()
   const { client } = patient
   const points = beats(1e12, 60, 61)
   await t.rejects(device.send(points), { code: 'DEVICE_UNKNOWN' })
@@ -227,7 +230,8 @@ t.test(
     t.strictSame([points.map(([, , value]) => value), suspect], [[70, 71], 4])
 
     // Two more watches have their decision, and ask for the entries or the keys too late.
-    const [waiting, revoked] = [new Set(), Promise.withResolvers()]
+    const waiting = new Set()
+    const revoked = Promise.withResolvers()
     const late = ['chart_entries', 'chart_shares'].map((delayed) => {
       const callSigned = async (method, ...rest) => {
         if (method === delayed) {
@@ -253,7 +257,8 @@ t.test(
   { ...LONG, skip: !corpus && CORPUS_ABSENT },
   async (t) => {
     const expected = JSON.parse(readFileSync(`${corpus}/expected.json`, 'utf8'))
-    const [apple, fitbit] = [expected['apple-export.xml'], expected['fitbit-export.csv']]
+    const apple = expected['apple-export.xml']
+    const fitbit = expected['fitbit-export.csv']
     const files = ['apple-export.xml', 'fitbit-export.csv'].map((name) => `${corpus}/${name}`)
     await stele('ben', 'import', ...files, '--portal', at.portal)
     await stele('ben', 'import', files[1], '--portal', at.portal)
@@ -271,7 +276,8 @@ t.test(
 )
 
 t.test('a patient and a carer use the portal and the commands', { ...LONG }, async (t) => {
-  const [ben, rao] = [await net.person('ben'), await net.person('rao')]
+  const ben = await net.person('ben')
+  const rao = await net.person('rao')
   const { consent } = await share({ ...ben, tags: ben.wallet.tags(0) }, rao, {
     classes: ['device'],
   })
@@ -320,10 +326,8 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   await goTo(carer, '/device-alerts')
   await shows('Ben Okafor', carer)
 
-  const [value, time] = [
-    160 + (randomBytes(1)[0] % 90),
-    new Date(Date.now() - MINUTE).toISOString(),
-  ]
+  const value = 160 + (randomBytes(1)[0] % 90)
+  const time = new Date(Date.now() - MINUTE).toISOString()
   const body = {
     heart_rate: { value, unit: 'beats/min' },
     effective_time_frame: { date_time: time },

@@ -35,7 +35,9 @@ import { shutOutSteps } from './chart/shut-out-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const [NAME, BORN, PASSPHRASE] = ['Eva Lind', '1990-04-12', 'plum ladder quiet ocean']
+const NAME = 'Eva Lind'
+const BORN = '1990-04-12'
+const PASSPHRASE = 'plum ladder quiet ocean'
 
 let net, openDevice
 t.test('the network starts', LONG, async () => {
@@ -285,7 +287,8 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
     ['hex', 'base64', 'base64url'].map((as) => Buffer.from(value).toString(as).replaceAll('=', ''))
   const secrets = [...words, ...[...bytes, ...words].flatMap(encoded)]
   for (const page of [phone, laptop, fresh]) {
-    const [sent, stored] = [page.sent.join('\n'), await storedIn(page)]
+    const sent = page.sent.join('\n')
+    const stored = await storedIn(page)
     t.match(sent, 'WalletCopy')
     t.match(stored, 'passkeys')
     t.strictSame(

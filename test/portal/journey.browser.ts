@@ -7,7 +7,10 @@ import { addPasskeyDevice, joinWithPasskey, press } from '../helpers/portal-join
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
-const [NAME, BORN, SYSTEM, NUMBER] = ['Eva Lind', '1990-04-12', 'urn:example:mrn', '4711']
+const NAME = 'Eva Lind'
+const BORN = '1990-04-12'
+const SYSTEM = 'urn:example:mrn'
+const NUMBER = '4711'
 
 const follow = (page, name) => page.getByRole('link', { name }).first().click()
 const arrive = (page, name) => page.getByRole('heading', { name }).waitFor()

@@ -13,7 +13,8 @@ const BORN = '1977-09-30'
 
 t.test('a second file', { timeout: 600_000 }, async (t) => {
   const net = await startSampleNetwork(t, { members: 2 })
-  const [{ client }, { portal }] = [net.institution(), net.gateway()]
+  const { client } = net.institution()
+  const { portal } = net.gateway()
   const invite = (known) =>
     createInvitation(
       client,
@@ -21,7 +22,8 @@ t.test('a second file', { timeout: 600_000 }, async (t) => {
       { kind: 'patient', name: 'Ida Brandt', birthDate: BORN, ...known },
     )
   const register = () => invite({ identifier: { system: 'urn:example:mrn', value: randomUUID() } })
-  const [first, second] = [await register(), await register()]
+  const first = await register()
+  const second = await register()
   const [from, into] = [first, second].map(({ account }) => fromHex(account))
   const page = await (await startBrowser(t))(portal)
   await addPasskeyDevice(page)

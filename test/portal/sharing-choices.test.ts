@@ -17,7 +17,8 @@ const RUNS = { seed: 25, numRuns: 150 }
 const account = new Uint8Array(32).fill(7)
 const grantee = { account }
 const dictionary = (byte) => withCommonMeanings(createTagDictionary(new Uint8Array(32).fill(byte)))
-const [tags, otherTags] = [dictionary(1), dictionary(2)]
+const tags = dictionary(1)
+const otherTags = dictionary(2)
 const PLAIN = { grantee, topics: [], withUnsorted: false, purpose: 'TREAT', until: '2030-01-08' }
 
 const someTopics = fc.subarray([...SHARING_TOPICS])

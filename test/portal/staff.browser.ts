@@ -83,7 +83,8 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
   const family = `Quill${Date.now()
     .toString(36)
     .replaceAll(/\d/g, (digit) => 'ghijklmnop'[digit])}`
-  const [fullName, number] = [`Zoë ${family}`, String(Date.now())]
+  const fullName = `Zoë ${family}`
+  const number = String(Date.now())
   const desk = await open('Kim Adler', '/import', DESKTOP)
 
   await t.test('an administrator imports a file after its preview', LONG, async (t) => {

@@ -49,7 +49,8 @@ t.test('a link is found in pasted text, but not if it is cut or too long', async
 })
 
 t.test('a box opens only unchanged, and with its key', async (t) => {
-  const [key, content] = [new Uint8Array(32).fill(1), Uint8Array.of(1, 2, 3)]
+  const key = new Uint8Array(32).fill(1)
+  const content = Uint8Array.of(1, 2, 3)
   const box = await lockBox(key, content)
   t.strictSame(await openBox(key, box), content)
   t.equal(await openBox(chain, box), undefined)

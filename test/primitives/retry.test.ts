@@ -34,7 +34,8 @@ t.test('retry throws other errors at once, unless `when` accepts them', async (t
 })
 
 t.test('an abort ends the pause with its reason, and no attempt follows', async (t) => {
-  const [stop, step] = [new AbortController(), failing(busy(1))]
+  const stop = new AbortController()
+  const step = failing(busy(1))
   const running = retry(step, { pauseMs: 3_600_000, signal: stop.signal })
   setImmediate(() => stop.abort(new Error('stopped')))
   await t.rejects(running, { message: 'stopped' })

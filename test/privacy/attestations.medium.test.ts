@@ -32,7 +32,8 @@ const filled = (byte) => new Uint8Array(32).fill(byte)
 const day = dayOf(Date.parse('2026-03-10'))
 const issue = { chain: filled(1), member: 2, day }
 const { secretKey, publicKey } = issuerKeys(filled(3)).attestation
-const [secret, account] = [holderSecret(filled(4)), filled(5)]
+const secret = holderSecret(filled(4))
+const account = filled(5)
 const request = blindRequest(secret, account)
 const HBA1C = 'HbA1c under 6.5 % in the last 90 days'
 
@@ -63,7 +64,8 @@ t.test('a range compares as the numbers do', async (t) => {
   t.ok(meets(HBA1C, fixedPoint(6.499999)))
   const near = fc.constantFrom(0, 1e-7, -1e-7, 5e-5, -5e-5, 1e-4, -1e-4, 3, -3)
   const property = fc.property(fc.integer({ min: -1e8, max: 1e8 }), near, (whole, offset) => {
-    const [limit, value] = [whole / 1e4, whole / 1e4 + offset]
+    const limit = whole / 1e4
+    const value = whole / 1e4 + offset
     const holds = (range) => meets(`1-8 ${range} g in 9 days`, fixedPoint(value))
     return (
       holds(`under ${limit}`) === value < limit &&

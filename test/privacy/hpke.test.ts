@@ -29,7 +29,8 @@ for (const [name, sender, recipient] of [
         )
       },
     )
-    const [secret, empty] = [new Uint8Array(32).fill(7), new Uint8Array(0)]
+    const secret = new Uint8Array(32).fill(7)
+    const empty = new Uint8Array(0)
     await fc.assert(property, { seed: 1, numRuns: 40, examples: [[secret, empty, empty, 0]] })
     t.equal(await recipient.sealBase(new Uint8Array(32), empty, empty), undefined, 'small order')
     t.equal(await recipient.openBase(secret, empty, new Uint8Array(48)), undefined, 'small order')

@@ -103,7 +103,8 @@ t.test(
       bytes('seed'),
       [3, 200].map((slot) => entryAt(slot)),
     )
-    const [stored, opened] = [loadPack(PACK, blob), { pack: PACK, root, slots: [3] }]
+    const stored = loadPack(PACK, blob)
+    const opened = { pack: PACK, root, slots: [3] }
     const served = stored.serve([3], 'body')
     const codeOf = (data) => {
       try {

@@ -15,7 +15,8 @@ export async function clientCases(t: Test, seaweed: Seaweed): Promise<void> {
   const client = new S3Client(config)
 
   await t.test('put, get, range, head and delete', async (t) => {
-    const [key, bytes] = ['a b/ü+&<?#%.bin', randomBytes(1000)]
+    const key = 'a b/ü+&<?#%.bin'
+    const bytes = randomBytes(1000)
     await client.put(key, bytes)
     t.ok(bytes.equals(await client.get(key)))
     t.ok(bytes.subarray(10, 30).equals(await client.range(key, 10, 20)))

@@ -40,7 +40,8 @@ export async function archivedTrail(t, { site, seaweed, commands, config }) {
     transport,
     account: site.physicianWallet.account(0),
   })
-  const [subject, grantee] = [patient.signer().id, { account: physician.signer().id }]
+  const subject = patient.signer().id
+  const grantee = { account: physician.signer().id }
   await stele.grantConsent(patient, { grantee, purposes: ['TREAT'], days: 1 }, tags)
   await run(
     'record',

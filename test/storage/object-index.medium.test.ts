@@ -44,13 +44,16 @@ t.test('a start reads a bounded amount at two sizes', { timeout: 1_800_000 }, as
     full: { batch: 1024, batches: 200, options: {} },
   })
   const directory = testDirectory(t)
-  let [log, count] = [await open(directory, undefined, options), 0]
+  let log = await open(directory, undefined, options)
+  let count = 0
   const reads = []
   for (const size of [batch * batches, 10 * batch * batches]) {
-    const [began, added] = [performance.now(), size - count]
+    const began = performance.now()
+    const added = size - count
     for (; count < size; count += batch)
       await Promise.all(range(batch, count).map((n) => put(log, n)))
-    const [before, stopped] = [bytesRead(), performance.now()]
+    const before = bytesRead()
+    const stopped = performance.now()
     log = await open(directory, undefined, options)
     const started = performance.now()
     const reader = new ObjectLog({ directory })
@@ -82,7 +85,8 @@ t.test(
       minLength: 1,
       maxLength: 4,
     })
-    let [kills, marks] = [0, 100]
+    let kills = 0
+    let marks = 100
     for (const [round, group] of fc
       .sample(changes, { seed: 93, numRuns: 60, unbiased: true })
       .entries()) {

@@ -167,7 +167,8 @@ function crashingDisk(directory, seed, onImage) {
   let draws = 0
   const draw = (bound) => hash(`${seed} ${draws++}`).readUInt32BE() % bound
   function torn(path) {
-    const [now, old = Buffer.alloc(0)] = [readFileSync(path), synced.get(basename(path))]
+    const now = readFileSync(path)
+    const old = synced.get(basename(path)) ?? Buffer.alloc(0)
     const bytes = Buffer.alloc(
       draw(2) ? now.length : old.length + draw(now.length - old.length + 1),
     )
@@ -227,7 +228,8 @@ t.test(
     const root = testDirectory(t)
     const change = fc.tuple(fc.nat(5), fc.option(fc.integer({ min: 20, max: 1_500 }), { freq: 3 }))
     const group = fc.uniqueArray(change, { selector: ([n]) => n, minLength: 1, maxLength: 5 })
-    let [runs, checked] = [0, 0]
+    let runs = 0
+    let checked = 0
     const property = fc.asyncProperty(
       fc.array(group, { minLength: 4, maxLength: 8 }),
       fc.nat(),
@@ -235,7 +237,8 @@ t.test(
         const directory = join(root, String(runs++))
         const images = []
         let before = Array.from({ length: 6 })
-        let [after, marks] = [before, 0]
+        let after = before
+        let marks = 0
         const disk = crashingDisk(directory, seed, (files) => images.push({ files, before, after }))
         const log = await open(directory, disk, { segmentBytes: 2_500 })
         for (const changes of groups) {

@@ -34,7 +34,8 @@ export async function openVault(t: Test, place: VaultPlace, options = {}, clock 
 /** The stored bytes of a blob, without the driver. */
 export function storedFile({ driver, directory, s3 }: VaultPlace, blob: Uint8Array) {
   const key = `blobs/${toHex(blob).slice(0, 2)}/${toHex(blob)}`
-  const [path, client] = [join(directory, key), driver === 's3' ? new S3Client(s3!) : undefined]
+  const path = join(directory, key)
+  const client = driver === 's3' ? new S3Client(s3!) : undefined
   const file = {
     async get() {
       if (client) return unlessAbsent(client.get(key))
@@ -58,7 +59,8 @@ export function storedFile({ driver, directory, s3 }: VaultPlace, blob: Uint8Arr
 export const listed = async (store, from?) => (await Array.fromAsync(store.list(from))).map(toHex)
 
 export async function driverCases(t: Test, newPlace: (t: Test) => VaultPlace): Promise<void> {
-  const [small, large] = [makeBlob(0, 300), makeBlob(2, 500)]
+  const small = makeBlob(0, 300)
+  const large = makeBlob(2, 500)
   const { blob } = large.ref
   const test = (name: string, run: (t: Test, place: VaultPlace) => Promise<void>) =>
     t.test(name, { timeout: 300_000 }, (t) => run(t, newPlace(t)))

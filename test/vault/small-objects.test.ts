@@ -27,7 +27,8 @@ const holds = (folder, bytes) =>
   filesBelow(folder).some((path) => readFileSync(path).includes(bytes))
 
 t.test('secrets are replaced and destroyed in a file, in the log, and in both', async (t) => {
-  const [directory, key] = [testDirectory(t), random.bytes(32)]
+  const directory = testDirectory(t)
+  const key = random.bytes(32)
   const [earlier, store] = [false, true].map(
     (appended) => new EncryptedFiles({ directory, appended }, key),
   )
@@ -82,7 +83,8 @@ t.test('details in a file of release 0.2.0 are served and deleted', async (t) =>
 })
 
 t.test('small blobs are listed, backed up, verified, repaired and erased like files', async (t) => {
-  const [dataDir, clock] = [testDirectory(t), createClock()]
+  const dataDir = testDirectory(t)
+  const clock = createClock()
   const directory = join(dataDir, 'vault')
   const first = await createStore(directory, {}, clock)
   const blobs = Array.from({ length: 12 }, () => makeBlob(0, 100))

@@ -26,7 +26,8 @@ t.test('packs load side by side, bounded in number and bytes, and come in order'
     [1n << 20n, 4],
   ]) {
     const cache = new PackCache({})
-    let [running, most] = [0, 0]
+    let running = 0
+    let most = 0
     cache.load = async (pack) => {
       most = Math.max(most, ++running)
       await new Promise((resolve) => setTimeout(resolve, (pack * 7) % 5))

@@ -148,8 +148,11 @@ t.test('any records come back, in any encoding and chunks', async (t) => {
 })
 
 t.test('a large export is never held whole', async (t) => {
-  const [chunkCount, perChunk] = [300, 400]
-  let [written, received, heldMax] = [0, 0, 0]
+  const chunkCount = 300
+  const perChunk = 400
+  let written = 0
+  let received = 0
+  let heldMax = 0
   async function* open() {
     yield Buffer.from('<HealthData>')
     for (let chunk = 0; chunk < chunkCount; chunk++) {

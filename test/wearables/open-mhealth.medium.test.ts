@@ -24,7 +24,8 @@ function samples() {
   return globSync('**/*.json', { cwd }).map((path) => {
     const [namespace = '', name = '', version = '', verdict] = path.split('/')
     const text = readFileSync(`${cwd}/${path}`, 'utf8')
-    const [id, schema] = [{ namespace, name, version }, `${namespace}:${name}:${version}`]
+    const id = { namespace, name, version }
+    const schema = `${namespace}:${name}:${version}`
     return { path, id, schema, text, isValid: verdict === 'shouldPass' }
   })
 }
@@ -38,7 +39,8 @@ const accepts = (reading: Promise<unknown>) =>
 
 t.test('with the published schemas, every sample gets its verdict', withCorpus, async (t) => {
   const schemas = await loadSchemas([`${corpus}/openmhealth/schema`, `${corpus}/ieee-1752`])
-  const [all, wrong] = [samples(), [] as string[]]
+  const all = samples()
+  const wrong = [] as string[]
   for (const { path, schema, text, isValid } of all) {
     if ((await accepts(readWearable(text, { schemas, bodySchema: schema }))) !== isValid)
       wrong.push(path)
@@ -100,7 +102,8 @@ t.test('an array and NDJSON give the same points', async (t) => {
 })
 
 t.test('an IEEE data series, with each kind of interval', async (t) => {
-  const [time, duration] = ['2025-03-03T06:00:00Z', { value: 2, unit: 'h' }]
+  const time = '2025-03-03T06:00:00Z'
+  const duration = { value: 2, unit: 'h' }
   const header = {
     uuid: '123e4567-e89b-12d3-a456-426655440000',
     source_creation_date_time: time,

@@ -164,7 +164,8 @@ export class S3Driver implements BlobDriver {
     const { index } = this.groups
     for (;;) {
       const { blobs, next } = await this.#bucket.page(from)
-      const [first, end] = [toHex(from), next ? toHex(next) : 'g']
+      const first = toHex(from)
+      const end = next ? toHex(next) : 'g'
       const lengths = new Map(blobs.map(({ blob, bytes }) => [toHex(blob), bytes]))
       for (const [id, { length }] of await this.groups.unindexed())
         if (id >= first && id < end) lengths.set(id, BigInt(length))

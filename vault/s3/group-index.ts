@@ -45,7 +45,8 @@ export class GroupIndex {
     if (value === undefined) return undefined
     const bytes = Buffer.from(value)
     if (bytes.readUInt32BE(24) !== crc32(bytes.subarray(0, 24))) return null
-    const [offset, length] = [bytes.readUInt32BE(10), bytes.readUInt32BE(14)]
+    const offset = bytes.readUInt32BE(10)
+    const length = bytes.readUInt32BE(14)
     return { group: bytes.toString('hex', 0, 10), offset, length, timeMs: bytes.readUIntBE(18, 6) }
   }
 

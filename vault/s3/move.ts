@@ -62,7 +62,8 @@ export async function moveVault(
     task: (blob: Uint8Array) => Promise<boolean>,
   ): Promise<void> {
     const damaged: string[] = []
-    let [done, count] = [0, 0]
+    let done = 0
+    let count = 0
     const run = (page: Uint8Array[]): Promise<void> =>
       forEachBounded(page, AT_ONCE, async (blob) => {
         if (!(await task(blob)) && ++count <= DAMAGED_SHOWN) damaged.push(toHex(blob))

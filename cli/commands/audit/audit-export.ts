@@ -101,7 +101,8 @@ async function run(options: ExportCommandOptions, command: Command): Promise<voi
   if (isChosen === undefined) await refuseAuditor(person)
 
   const said = new Set<string>()
-  let [count, complete] = [0, true]
+  let count = 0
+  let complete = true
   const warn = (text: string, isIncomplete: boolean): void => {
     if (!said.has(text)) say(text)
     said.add(text)

@@ -37,7 +37,8 @@ export async function restoreGateway(
   const assign = async (path: string) => process.getuid?.() === 0 && chown(path, uid, gid)
   const unlock = await takeLock(join(folder, 'lock'))
   for (const name of ['lock', 'lock.pid']) await assign(join(folder, name))
-  const [rows, stage] = [await openRows(config), join(folder, '.unpacked')]
+  const rows = await openRows(config)
+  const stage = join(folder, '.unpacked')
   const clearStage = () => rm(stage, { recursive: true, force: true })
   try {
     if (rows instanceof DatabaseRows) await requireStopped(rows)
@@ -93,7 +94,8 @@ async function unpack(
 
 /** Store by store, because the folder may be a mount point. Returns where the old data is. */
 async function intoFolder(stage: string, folder: string): Promise<string | null> {
-  const [names, aside] = [await namesIn(stage), join(folder, `.replaced-${Date.now()}`)]
+  const names = await namesIn(stage)
+  const aside = join(folder, `.replaced-${Date.now()}`)
   await writeDurably(join(folder, RESTORING), '')
   const old = (await namesIn(folder)).filter(
     (name) => names.includes(name) || existsSync(join(folder, name, 'check')),

@@ -44,7 +44,8 @@ export function registerPatient(claim: Command): void {
     .requiredOption('--payer <member>', 'by name or number', memberNumber)
     .action((options: PortalOptions & { payer: number }) =>
       withPortal(options, async (portal) => {
-        const [{ payer }, at] = [options, accountOf(portal)]
+        const { payer } = options
+        const at = accountOf(portal)
         await allowPayer(portal.client, at, payer, () => portal.remember(at.tags?.meanings() ?? []))
         if (options.json === true) return printJson({ payer })
         print(`${await hospitalName(portal.client, payer)} may check your bills for a year`)
@@ -63,7 +64,8 @@ export function registerPatient(claim: Command): void {
     )
     .action((id: string, options: PortalOptions & { reason: DisputeReason }) =>
       withPortal(options, async (portal) => {
-        const [{ client, portals }, at] = [portal, accountOf(portal)]
+        const { client, portals } = portal
+        const at = accountOf(portal)
         const { bills } = await listOwnBills(client, at, portals)
         const [bill, other] = bills.filter((each) => each.id.startsWith(id))
         if (!bill || other) throw usage('no single bill has this id; see `stele claim bills`')

@@ -36,7 +36,8 @@ export async function resolveActors(
   mappings: readonly ActorMapping[],
   options: PersonOptions,
 ): Promise<Map<string, ActorChoice>> {
-  const [wanted, given] = [actorReferences(consent), new Map(mappings)]
+  const wanted = actorReferences(consent)
+  const given = new Map(mappings)
   const unused = [...given.keys()].find(
     (each) => !wanted.some(({ reference }) => reference === each),
   )
@@ -84,7 +85,8 @@ async function named(actor: ActorReference, text: string, lookup: Lookup): Promi
  */
 async function guess(actor: ActorReference, lookup: Lookup): Promise<ActorChoice | undefined> {
   const { reference, display = '' } = actor
-  const [kind, id] = [kindOf(actor), reference.split('/').at(-1)!]
+  const kind = kindOf(actor)
+  const id = reference.split('/').at(-1)!
   if (kind === 'group') return undefined
   if (kind === 'person' && ACCOUNT_ID.test(id)) return { account: fromHex(id) }
   const names =

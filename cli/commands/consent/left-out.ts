@@ -22,7 +22,8 @@ export async function noteLeftOut(
   at: PatientAccount,
   terms: DirectiveTerms,
 ): Promise<void> {
-  const [{ tags, account }, { effect, purposes, actions, actors, from }] = [at, terms.rules[0]!]
+  const { tags, account } = at
+  const { effect, purposes, actions, actors, from } = terms.rules[0]!
   if (!tags || effect !== 'permit' || !purposes.includes('TREAT') || !actions.includes('read'))
     return
   const read = () =>

@@ -37,7 +37,8 @@ export async function checkClock(
     'raft_voters',
   ].map((name) => metrics?.get(name))
   if (offset !== undefined && reachable > 1 && 2 * reachable > voters) {
-    const [size, text] = [Math.abs(1000 * offset), describe(1000 * offset, "the members' median")]
+    const size = Math.abs(1000 * offset)
+    const text = describe(1000 * offset, "the members' median")
     if (size <= LEADING_MS_MAX) return found.ok(text)
     return (size > CLOCK_OFFSET_MS_MAX ? found.fail : found.warn)(text, FIX)
   }

@@ -78,7 +78,8 @@ export function checkShares(answer: Answer<ReadonlyMap<string, number>>): Findin
     const reason = 'reason' in answer ? ` (${answer.reason})` : ''
     return [found.skipped(`the node does not report on key shares${reason}`, AGAIN)]
   }
-  const [packs, spare] = [count('packs'), count('packs_spare_holders')]
+  const packs = count('packs')
+  const spare = count('packs_spare_holders')
   const status = '`stele custody status` names the holders.'
   const problems = [
     [

@@ -45,7 +45,8 @@ export function registerRecalls(drug: Command): void {
 
 /** One pharmacy's failure must not hide a recall at another. */
 async function showOwn(portal: OpenPortal, options: PortalOptions): Promise<void> {
-  const [recalls, unread]: [(OwnRecall & { member: number })[], number[]] = [[], []]
+  const recalls: (OwnRecall & { member: number })[] = []
+  const unread: number[] = []
   const nameOf = await memberNames(portal).catch(() => (member: number) => `member ${member}`)
   for (const { client, at } of ownAccounts(portal)) {
     try {

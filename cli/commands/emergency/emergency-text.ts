@@ -20,8 +20,10 @@ export function spanText(ms: number): string {
 
 /** A card is not signed, so the clinician must see whose record each account holds. */
 function patientLine(resource: ChartResource): string {
-  const [{ source }, [person]] = [resource, peopleIn([resource])]
-  const [who, born] = [person?.name || 'no name', person?.birthDate || 'on an unknown date']
+  const { source } = resource
+  const [person] = peopleIn([resource])
+  const who = person?.name || 'no name'
+  const born = person?.birthDate || 'on an unknown date'
   return plain(`Record of ${who.slice(0, 200)}, born ${born.slice(0, 30)}, at ${source.name}`)
 }
 

@@ -177,7 +177,8 @@ function veto(options: PersonOptions, command: Command): Promise<void> {
 }
 
 async function attest(options: AttestOptions): Promise<void> {
-  const [subject, attested] = [options.account, options.withdraw !== true]
+  const subject = options.account
+  const attested = options.withdraw !== true
   const institution = await openDesk(options)
   try {
     const { height } = await attestIncapacity(institution.client, { subject, attested })

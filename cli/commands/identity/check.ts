@@ -38,7 +38,8 @@ export function registerCheck(identity: Command): void {
 async function run(institution: Institution, { json }: Options): Promise<void> {
   const due = await institution.door.reviews('unchecked', {})
   const causes = new Set<string>()
-  let [checked, claims] = [0, 0]
+  let checked = 0
+  let claims = 0
   for (const account of due) {
     const result = await checkElsewhere(institution, account)
     claims += result.claims

@@ -63,7 +63,8 @@ export function parseCode(pasted: string): Code {
   const host = view.toString('latin1', 39)
   if (!HOST.test(host) || body[0]! > 1)
     throw joinError('JOIN_CODE_INVALID', 'the code comes from another version of Stele')
-  const [pin, secret] = [body.slice(7, 23), body.slice(23, 39)]
+  const pin = body.slice(7, 23)
+  const secret = body.slice(23, 39)
   return {
     isFounding: body[0] === 1,
     host,

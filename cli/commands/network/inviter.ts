@@ -50,7 +50,8 @@ export class Inviter {
   }
 
   async run(options: InviterOptions): Promise<void> {
-    const [plan, progress] = [this.#plan, this.#progress]
+    const plan = this.#plan
+    const progress = this.#progress
     const code = await this.#code(options.hours)
     // One request at a time, so that no two guests get one number.
     let last: Promise<unknown> = Promise.resolve()

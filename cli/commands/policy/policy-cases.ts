@@ -97,7 +97,8 @@ function readCases(policy: ConsortiumPolicy, text: string, path: string): readon
 }
 
 function timeOf(text: string): bigint | undefined {
-  const [ms, day] = [Date.parse(text), text.slice(0, 10)]
+  const ms = Date.parse(text)
+  const day = text.slice(0, 10)
   // Date.parse takes 30 February for a day in March.
   const isValid = TIME.test(text) && ms >= 0 && new Date(day).toISOString().startsWith(day)
   return isValid ? BigInt(ms) : undefined

@@ -62,7 +62,8 @@ export async function putFirstLoad(
   const { config, rpc, threads, json, source: value = IMPORTER.value } = options
   if (options.withoutErased !== true) await requireNoneErased(desk)
   const startedMs = performance.now()
-  let [shownMs, isStoring] = [startedMs, false]
+  let shownMs = startedMs
+  let isStoring = false
   const show = (text: string, isDue = false): void => {
     if (!isDue && performance.now() < shownMs + PROGRESS_MS) return
     shownMs = performance.now()

@@ -28,9 +28,11 @@ export async function readEntries(
   paths: readonly string[],
   choose: (patients: readonly PlannedPatient[]) => readonly PlannedPatient[],
 ): Promise<Entry[]> {
-  const [files, validator] = [await listInputFiles(paths), await loadValidator()]
+  const files = await listInputFiles(paths)
+  const validator = await loadValidator()
   const areDistinct = new Set(files.map(({ name }) => basename(name))).size === files.length
-  const [spool, warnings] = [new ScratchStore(), new WarningList()]
+  const spool = new ScratchStore()
+  const warnings = new WarningList()
   const warn: Warn = (each) => warnings.add(each)
   try {
     const planner = new Planner({ labeller: createLabeller({}), spool, warn, isCohort: true })
@@ -69,7 +71,8 @@ export async function readEntries(
 function newestOf(chosen: number[], decisions: Decisions, origins: Origin[]): Entry[] {
   const { store, versions, repeats, owners } = decisions
   const replaces = (newest: number, row: number): boolean => {
-    const [a, b] = [store.head(newest), store.head(row)]
+    const a = store.head(newest)
+    const b = store.head(row)
     const isLater = a.changedMs! > b.changedMs! || Number(a.versionId) > Number(b.versionId)
     return a.order === 'newest-first' || (isLater && (a.gist === b.gist || a.file === b.file))
   }
@@ -79,7 +82,8 @@ function newestOf(chosen: number[], decisions: Decisions, origins: Origin[]): En
     if (origin.conversion || ![...chosen, OWNER.directory].includes(owners[row]!)) return []
     const { type, id, key } = store.head(row)
     if (old.has(row) || (repeats[row] === 1 && changed.has(key))) return []
-    const [json, fullUrl] = [resourceOf(store.bytes(row)), store.body(row).description.reference]
+    const json = resourceOf(store.bytes(row))
+    const fullUrl = store.body(row).description.reference
     const source = textAt(json, 'meta.source').replace(/#.*/, '') || origin.source
     const isReplaced = textAt(json, 'link.type') === 'replaced-by'
     const record = id ? `${type}/${id}` : fullUrl

@@ -126,7 +126,8 @@ async function termsOf(file: string, { study, site, window }: FileOptions): Prom
 async function check(file: string, { study, json }: FileOptions): Promise<void> {
   const { readTrialFile, protocolOf, reportedOf } = await import('./file.ts')
   const draft = await readTrialFile(file, study)
-  const [protocol, { sites, windowDays }] = [protocolOf(draft), draft]
+  const protocol = protocolOf(draft)
+  const { sites, windowDays } = draft
   // In Stele's own format, one list serves as registered or as reported outcomes.
   const hasResults = draft.reported !== undefined && draft.reported !== draft.protocol.outcomes
   const changes = hasResults ? outcomeChanges(protocol.outcomes, reportedOf(draft)) : undefined

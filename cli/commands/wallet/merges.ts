@@ -45,7 +45,8 @@ export function registerMerges(wallet: Command): void {
 async function run(patient: Patient, options: Options): Promise<void> {
   const { client, wallet } = patient.person
   const sharer = { client, wallet, relations: patient.accounts.map(({ relation }) => relation) }
-  const [before, named] = [await listOwnMerges(sharer), options.agree ?? options.decline]
+  const before = await listOwnMerges(sharer)
+  const named = options.agree ?? options.decline
   if (named !== undefined) {
     const asked = before
       .flatMap(({ at, questions }) => questions.map(({ other }) => ({ ...at, other })))

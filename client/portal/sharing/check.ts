@@ -30,7 +30,8 @@ export async function checkSharing(
   choices: SharingChoices,
   resources: readonly ChartResource[],
 ): Promise<SharingCheck> {
-  const [{ client }, own] = [sharer, accountsOf(sharer)]
+  const { client } = sharer
+  const own = accountsOf(sharer)
   const versions = new Map(resources.map(({ record, version }) => [toHex(record), version]))
   const read = async (at: SharerAccount) => {
     const signed = { account: at.account }

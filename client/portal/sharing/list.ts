@@ -93,7 +93,8 @@ export async function listSharing(
     )
     const tags = current.length > 0 ? at.tags && withCommonMeanings(at.tags) : undefined
     return current.map((consent) => {
-      const [{ base, tags: own }, grantee] = [splitIncluded(consent.terms), granteeOf(consent)]
+      const { base, tags: own } = splitIncluded(consent.terms)
+      const grantee = granteeOf(consent)
       const choices = grantee && choicesOf(base, grantee, tags, nowMs)
       // Each hospital has other records to include, and it is still one sharing.
       const rules = plainRules(choices ? base : consent.terms, tags, nowMs)

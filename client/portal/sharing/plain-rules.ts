@@ -96,7 +96,8 @@ export function choicesOf(
   nowMs: number,
 ): SharingChoices | undefined {
   const rules = plainRules(terms, tags, nowMs)
-  const [root, isApplication] = [rules[0]!, isApplicationConsent(terms)]
+  const root = rules[0]!
+  const isApplication = isApplicationConsent(terms)
   const [chosen, first] = rules.slice(isApplication ? 2 : 0)
   const valuesOf = (kind: string, rule: PlainRule | undefined): string[] =>
     (rule?.conditions ?? [])
@@ -107,7 +108,8 @@ export function choicesOf(
     : SHARING_PURPOSES.find((each) => each === root.purposes[0])
   if (purpose === undefined || root.untilMs === undefined || root.untilMs % DAY_MS !== 0) return
   const withUnsorted = !chosen?.conditions.some(({ levels }) => levels[0] && !levels.includes('V'))
-  const [types, named] = [valuesOf('type', chosen), valuesOf('topic', first)]
+  const types = valuesOf('type', chosen)
+  const named = valuesOf('topic', first)
   const topics = SHARING_TOPICS.filter((each) => named.includes(TOPIC_CODES[each]) !== withUnsorted)
   const until = new Date(root.untilMs - 1).toISOString().slice(0, 10)
   const choices = { grantee, topics, withUnsorted, purpose, until }

@@ -38,7 +38,8 @@ interface Axis {
  */
 export function roundRanges({ column, low, high }: Ranges, k: number): Ranges {
   const { units } = column
-  const [min, max] = [units[0]!, units.at(-1)!]
+  const min = units[0]!
+  const max = units.at(-1)!
   const axis = column.type === 'date' ? dateAxis(min, max) : numberAxis(min, max, column.scale)
   const outer = axis.grids[0]!
   const { counts, bottom, top } = outerRanks(column, k)
@@ -82,7 +83,8 @@ function outerRanks(
 ): { readonly counts: Int32Array; readonly bottom: number; readonly top: number } {
   const counts = new Int32Array(units.length)
   for (const rank of codes) counts[rank]!++
-  let [bottom, top] = [0, units.length - 1]
+  let bottom = 0
+  let top = units.length - 1
   for (let rows = counts[bottom]!; rows < k; rows += counts[bottom]!) bottom++
   for (let rows = counts[top]!; rows < k; rows += counts[top]!) top--
   return { counts, bottom, top }

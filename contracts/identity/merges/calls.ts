@@ -89,7 +89,8 @@ const unmerge = call({
 
 /** The merge that waits for these two accounts to agree, if there is one. */
 function questionFor(reader: Reader, own: Uint8Array, other: Uint8Array): MergePair | undefined {
-  const [group, pair] = [groupOf(reader, own), { from: own, into: other }]
+  const group = groupOf(reader, own)
+  const pair = { from: own, into: other }
   if (!isClaimed(reader, other)) return undefined
   if (!memberOf(group, other)) return requestBetween(reader, pair)
   if (memberOf(group, other)!.waiting) return { from: other, into: own }
@@ -136,7 +137,8 @@ const restateRefusals = call({
     const { account } = context.caller
     const group = groupOf(context, account)
     const targets = items.flatMap((item) => {
-      const [refusal, copy] = [liveVersion(context, item.refusal), liveVersion(context, item.copy)]
+      const refusal = liveVersion(context, item.refusal)
+      const copy = liveVersion(context, item.copy)
       if (!refusal || !copy || !equalBytes(refusal.patient, account)) return []
       const isSignedAgain = isRefusal(copy.terms) && equalBytes(copy.author, copy.patient)
       return isSignedAgain && memberOf(group, copy.patient) ? [copy.patient] : []

@@ -75,7 +75,9 @@ function spreadRows(
     changes[to + 1]! -= each
   }
   for (const [index, size] of classSizes.entries()) {
-    const [from, to, set] = [low[index]!, high[index]!, sets[index]]
+    const from = low[index]!
+    const to = high[index]!
+    const set = sets[index]
     if (set === undefined) add(from, to, size / (usedBelow[to + 1]! - usedBelow[from]!))
     else for (const rank of set) add(rank, rank, size / set.length)
   }
@@ -118,7 +120,9 @@ function bandBins(column: CodedColumn, rows: readonly number[], k: number): Bin[
     values[list.find((rank) => (seen += rows[rank]!) >= k)!]!
   const step = stepFor(type, (kthValue(ranks.toReversed()) - kthValue(ranks)) / BINS_MAX)
   const bands: { readonly band: number; readonly ranks: number[] }[] = []
-  let [left, inBand, last] = [sum(rows), Infinity, Number.NaN]
+  let left = sum(rows)
+  let inBand = Infinity
+  let last = Number.NaN
   for (const rank of ranks) {
     const band = Math.floor(values[rank]! / step + 1e-9)
     if (band !== last && inBand >= k && left >= k) {
@@ -131,10 +135,8 @@ function bandBins(column: CodedColumn, rows: readonly number[], k: number): Bin[
   const bounds = bands.map(({ band }) => boundText(type, band * step))
   const under = type === 'date' ? 'before' : 'under'
   return bands.map(({ ranks: members }, at) => {
-    const [from, to] = [
-      at > 0 && `from ${bounds[at]}`,
-      bounds[at + 1] && `${under} ${bounds[at + 1]}`,
-    ]
+    const from = at > 0 && `from ${bounds[at]}`
+    const to = bounds[at + 1] && `${under} ${bounds[at + 1]}`
     return { label: [from, to].filter(Boolean).join(', ') || 'all values', ranks: members }
   })
 }

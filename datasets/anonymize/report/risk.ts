@@ -70,7 +70,9 @@ function profile(
 function combine(a: SortKey, b: SortKey): SortKey {
   const order = sortRows(allRows(a.codes.length), [a, b])
   const codes = new Int32Array(order.length)
-  let [distinct, lastA, lastB] = [0, -1, -1]
+  let distinct = 0
+  let lastA = -1
+  let lastB = -1
   for (let at = 0; at < order.length; at++) {
     const row = order[at]!
     if (a.codes[row] !== lastA || b.codes[row] !== lastB) distinct++

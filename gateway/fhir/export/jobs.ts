@@ -77,7 +77,8 @@ export class ExportJobs {
     // Versions carry their block's time. Whatever this export misses is in a later block.
     const { committed } = await institution.client.call('chain_head', {}, { signal })
     const transactionTime = new Date(committed.timeMs + 1).toISOString()
-    const [owner, purpose] = [caller.grant.profile.id, caller.purpose]
+    const owner = caller.grant.profile.id
+    const purpose = caller.purpose
     this.#checkLimits(owner)
     const job: Job = {
       id: randomUUID(),
@@ -124,7 +125,8 @@ export class ExportJobs {
   }
 
   #restart(job: Job): boolean {
-    const [context, { restart }] = [this.#context, job]
+    const context = this.#context
+    const { restart } = job
     const grant = restart && context.service(Tokens).renewGrant(restart.grant)
     if (!restart || !grant || ++restart.count > RESTARTS_MAX) return false
     this.#launch(job, async (signal) => {
@@ -148,7 +150,8 @@ export class ExportJobs {
     const kept = [...this.#jobs.values()].filter((job) => !isExpired(job))
     const lists = { kept, running: kept.filter(({ expiresMs }) => expiresMs === undefined) }
     for (const state of ['running', 'kept'] as const) {
-      const [jobs, { caller, gateway }] = [lists[state], LIMITS[state]]
+      const jobs = lists[state]
+      const { caller, gateway } = LIMITS[state]
       if (jobs.length < gateway && jobs.filter((job) => job.owner === owner).length < caller)
         continue
       const limit = `a caller may have ${caller} exports ${state}, and the gateway ${gateway}`

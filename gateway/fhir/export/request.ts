@@ -34,7 +34,8 @@ export function postedParameters(bytes: Uint8Array | undefined): [string, string
   return asList(body['parameter']).map((each) => {
     const parameter = asObject(each) ?? {}
     const [, value] = Object.entries(parameter).find(([key]) => key.startsWith('value')) ?? []
-    const [name, text] = [asText(parameter['name']), asObject(value)?.['reference'] ?? value]
+    const name = asText(parameter['name'])
+    const text = asObject(value)?.['reference'] ?? value
     if (name === undefined || text === undefined || typeof text === 'object')
       throw badRequest('each parameter needs a name, and a primitive value or a reference')
     return [name, String(text)]

@@ -96,7 +96,9 @@ class BulkImport {
 
   /** Returns the report. */
   async store(): Promise<object> {
-    const [{ institution }, sorted, job] = [this.#context, this.#sorted, this.#job]
+    const { institution } = this.#context
+    const sorted = this.#sorted
+    const job = this.#job
     const size = await sorted.finish()
     const checkpoints = await this.#context.service(ImportJobs).checkpoints()
     const key = JSON.stringify([job.owner, this.#caller.grant.scope, size])

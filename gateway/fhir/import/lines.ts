@@ -36,7 +36,8 @@ export async function readLines(
   { labeller, lineBytesMax }: { readonly labeller: Labeller; readonly lineBytesMax: number },
   onRefused: (line: number, refusal: Refusal) => void,
 ): Promise<number> {
-  let [number, added] = [0, 0]
+  let number = 0
+  let added = 0
   for await (const bytes of split(gunzipped(body, 'the body'), lineBytesMax)) {
     // Otherwise a small gzip file could keep the gateway busy for days, and never fill its disk.
     if (++number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
@@ -57,7 +58,8 @@ async function* split(
   chunks: AsyncIterable<Uint8Array>,
   lineBytesMax: number,
 ): AsyncGenerator<Uint8Array> {
-  let [parts, length] = [[] as Uint8Array[], 0]
+  let parts = [] as Uint8Array[]
+  let length = 0
   const add = (part: Uint8Array): void => {
     parts.push(part)
     if ((length += part.length) > lineBytesMax)
@@ -80,7 +82,8 @@ function describe(
   json: JsonObject,
   labeller: Labeller,
 ): Omit<LineNote, 'number'> & { readonly ties: Ties } {
-  const [type = '', id] = [asText(json['resourceType']), asText(json['id'])]
+  const type = asText(json['resourceType']) ?? ''
+  const id = asText(json['id'])
   const name = id && `${type}/${id}`
   const references = linksOf(json).flatMap(({ target }) => asText(target['reference']) ?? [])
   const [subject] = subjectsOf(json)
@@ -97,7 +100,8 @@ function describe(
     patient === undefined &&
     DIRECTORY_TYPES.has(type) &&
     labeller.judge(type, json).confidentiality === 'U'
-  const [own, cited] = [name ? [plainName(name)] : [], [...new Set(references.map(plainName))]]
+  const own = name ? [plainName(name)] : []
+  const cited = [...new Set(references.map(plainName))]
   const note = { name, patient, cites: cited.map(hashText) }
   if (isForDirectory) {
     // Its page of the directory brings what it refers to there. No chart does.

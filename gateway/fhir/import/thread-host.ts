@@ -115,7 +115,8 @@ export class ThreadHost {
   #enter(around: (task: () => Promise<void>) => Promise<void>): Promise<number> {
     const inside = Promise.withResolvers<number>()
     const over = around(async () => {
-      const [section, left] = [this.#entered++, Promise.withResolvers<boolean>()]
+      const section = this.#entered++
+      const left = Promise.withResolvers<boolean>()
       if (this.#isAbandoned) left.resolve(false)
       else this.#sections.set(section, (isDone) => (left.resolve(isDone), over))
       inside.resolve(section)

@@ -61,7 +61,8 @@ const storer = {
         return needMainThread()
       },
     }
-    const [client, scopes] = [context.clientOf(account), new Scopes(known.grant.scope)]
+    const client = context.clientOf(account)
+    const scopes = new Scopes(known.grant.scope)
     opened = { context, caller: { ...known, client, scopes, recheck: needMainThread } }
   },
 

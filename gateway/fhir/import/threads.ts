@@ -57,7 +57,8 @@ export class ImportThreads {
     isOfPatient: boolean,
     onEnrolled: (count: number) => void,
   ): Promise<LineResult[]> {
-    const [context, caller] = [this.#context, this.#caller]
+    const context = this.#context
+    const caller = this.#caller
     const [idlest] = [...this.#ready].sort((a, b) => a.load - b.load)
     // A single write joins those that wait for its chart on the main thread.
     if (idlest !== undefined && isOfPatient && lines.length > 1) {

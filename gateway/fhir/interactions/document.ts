@@ -9,7 +9,8 @@ import { urlOf } from '../search/bundle.ts'
 const LEVELS_MAX = 8
 
 export async function documentOf(reading: Reading, composition: Served): Promise<Served> {
-  const [all, seen] = [[composition], new Set([`Composition/${composition.id}`])]
+  const all = [composition]
+  const seen = new Set([`Composition/${composition.id}`])
   await reading.link(all)
   for (let level = 0; level < LEVELS_MAX; level++) {
     const names = all
@@ -26,7 +27,8 @@ export async function documentOf(reading: Reading, composition: Served): Promise
     code,
     display: diagnostics,
   }))
-  const [{ id, version }, lastUpdated] = [composition, lastUpdatedOf(composition)]
+  const { id, version } = composition
+  const lastUpdated = lastUpdatedOf(composition)
   const json = {
     resourceType: 'Bundle',
     id,

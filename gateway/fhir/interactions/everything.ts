@@ -218,7 +218,8 @@ export async function everything(
   }
   const hits = inPageOrder(selection.hits, after)
   const own = await openPage(hits, [], count, after)
-  let [page, next] = [await selection.finish(own.page), own.next]
+  let page = await selection.finish(own.page)
+  let next = own.next
   const cited = next === undefined || selection.isSmall ? await selection.cited() : undefined
   if (next === undefined && count > 0 && cited?.length) {
     const rest = cited.map((served) => ({ key: [CITED, served.type, served.id], served }))

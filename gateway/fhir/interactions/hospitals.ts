@@ -70,7 +70,8 @@ const survivorOf = async (reading: Reading, account: Uint8Array): Promise<Served
 
 /** Her Patients, by the sealed notes that came with her consents to the caller. */
 async function notedWith(reading: Reading, { subject }: Served): Promise<Served[]> {
-  const [{ client }, { signal }] = [reading.caller, reading.context]
+  const { client } = reading.caller
+  const { signal } = reading.context
   const lists = (await reading.chartsOf(subject)).map(({ hex }) =>
     listPatients(client, { match: hex, signal }).catch((error: unknown) => {
       if (signal.aborted || !(error instanceof SteleError)) throw error

@@ -48,7 +48,8 @@ export async function findResources(
   query: URLSearchParams,
   options: FindOptions = { isLocal: true },
 ): Promise<readonly Served[]> {
-  const [reading, known] = [new Reading(context, caller, VISIT), await parametersOf(type)]
+  const reading = new Reading(context, caller, VISIT)
+  const known = await parametersOf(type)
   const found = await findMatches(reading, parseQuery(type, query, known), known, options)
   await reading.link(found)
   reading.requireSettled()

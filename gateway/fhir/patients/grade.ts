@@ -31,7 +31,8 @@ const contactsOf = (patient: FhirJson): string[] =>
     .filter((each) => /[1-9]/.test(each) || each.length > 'unknown'.length)
 
 export function scoreOf(wanted: FhirJson, stored: FhirJson): number {
-  const [a, b] = [personOf(wanted), personOf(stored)]
+  const a = personOf(wanted)
+  const b = personOf(stored)
   const isContradicted = contradictions(comparePersons(a, b)).length > 0
   const shared = a.identifiers.filter(({ system, value }) =>
     b.identifiers.some((own) => own.value === value && ['', own.system].includes(system)),

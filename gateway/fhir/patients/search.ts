@@ -72,7 +72,8 @@ export async function findPatients(
 ): Promise<NamePage> {
   const open = await namesakes(reading, nameQueryOf(query), paging?.after?.at(-1)?.toString())
   const count = paging === undefined ? OPENED.max : (paging.count ?? OPENED.usual)
-  const [opened, matches]: [Served[], Served[]] = [[], []]
+  const opened: Served[] = []
+  const matches: Served[] = []
   // One patient beyond either limit shows that there is a next page.
   while (matches.length <= count && opened.length <= OPENED.max) {
     const some = await open(1 + Math.min(count - matches.length, OPENED.max - opened.length))

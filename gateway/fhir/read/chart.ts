@@ -345,7 +345,8 @@ export class Chart implements UnlinkedChart {
     extent: Extent,
     bodies: number,
   ): Promise<{ readonly listing: Listing; readonly permit?: Uint8Array } | undefined> {
-    const [listed, asOf] = [visit?.[extent], visit?.seen ?? 0]
+    const listed = visit?.[extent]
+    const asOf = visit?.seen ?? 0
     // What was only out of reach is tried again by each request.
     const gaps = [...(listed?.listing.gaps ?? [])]
     const awaited = gaps.filter(([, code]) => code !== RECORD_LOST).map(([id]) => id)

@@ -125,7 +125,8 @@ export class Permits {
     return unlessDenied(async () => {
       const pages: Promise<Permitted>[] = []
       const settled: Promise<unknown>[] = []
-      let [entries, bytes] = [0, 0]
+      let entries = 0
+      let bytes = 0
       let after: ChartDecision['next'] = null
       try {
         do {
@@ -223,7 +224,8 @@ export class Permits {
     const proven = added || entries.length === 0 ? undefined : await this.#provenTimes(entries)
     const packName = memoize(toHex)
     const items = entries.map((entry): Opened => {
-      const [id, { version, descriptor }] = [toHex(entry.record), entry]
+      const id = toHex(entry.record)
+      const { version, descriptor } = entry
       const timeMs = told.get(versionKey(id, version))?.timeMs ?? proven?.(entry.record, version)
       if (added !== undefined && timeMs === undefined)
         throw new SteleError({ code: REFUSED, message: 'the node did not check this entry' })

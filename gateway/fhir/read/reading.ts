@@ -158,7 +158,8 @@ export class Reading {
 
   /** Not linked yet. */
   async patient(subject: Uint8Array): Promise<Served | undefined> {
-    const [chart, charts] = [this.chart(subject), await this.chartsOf(subject)]
+    const chart = this.chart(subject)
+    const charts = await this.chartsOf(subject)
     if (!this.#joined.has(chart)) return patientAt(chart, charts)
     if (chart !== charts[0]) return undefined
     // The id stays through a merge, but the survivor has the right details.

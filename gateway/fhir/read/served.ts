@@ -84,7 +84,8 @@ export function fromLedger(
   built: FhirJson,
   { subject, id: record, version, timeMs }: LedgerItem,
 ): Served {
-  const [type, id] = [built['resourceType'] as string, toHex(record)]
+  const type = built['resourceType'] as string
+  const id = toHex(record)
   const date = timeMs === undefined ? undefined : new Date(timeMs).toISOString()
   const json = { ...built, id, meta: { versionId: String(version), lastUpdated: date } }
   return { type, id, subject, record, version, json, target: { type, id }, date }

@@ -14,7 +14,8 @@ class Sources {
 
 /** Of an account that exists. */
 export async function sourceOf(context: GatewayContext, account: Uint8Array): Promise<ChartSource> {
-  const [{ byMember }, { institution, signal }] = [context.service(Sources), context]
+  const { byMember } = context.service(Sources)
+  const { institution, signal } = context
   const member = await enrollerOf(context, account)
   if (!byMember.has(member))
     byMember.set(member, await sourceFinder(institution.client, { signal })(member))
@@ -23,7 +24,8 @@ export async function sourceOf(context: GatewayContext, account: Uint8Array): Pr
 
 /** A writer's own `meta.source` stays. Its tags of this system do not, so it cannot forge one. */
 export function markSource(json: FhirJson, { member, name }: ChartSource): void {
-  const [meta, system] = [asObject(json['meta']), CHART_URLS.member]
+  const meta = asObject(json['meta'])
+  const system = CHART_URLS.member
   const others = asList(meta?.['tag']).filter((each) => asObject(each)?.['system'] !== system)
   json['meta'] = {
     source: `${CHART_URLS.source}:${encodeURIComponent(name)}`,

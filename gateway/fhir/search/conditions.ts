@@ -130,7 +130,8 @@ export const reverseIncludesOf = ({ type, referrers }: TypeParameters): string[]
 
 /** `name` is `_include` or `_revinclude`, with or without `:iterate`. */
 export function parseInclude(known: TypeParameters, name: string, value: string): Include[] {
-  const [isReverse, iterates] = [name.startsWith('_rev'), name.endsWith(':iterate')]
+  const isReverse = name.startsWith('_rev')
+  const iterates = name.endsWith(':iterate')
   const [source = '', key, ...rest] = value.split(':')
   const target = rest.join(':') || undefined
   const owner = iterates && value !== '*' ? known.of(source) : known

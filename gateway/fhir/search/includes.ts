@@ -59,7 +59,8 @@ export async function includedBy(
   }
 
   let included: Served[] = []
-  let [last, rules] = [page, includes]
+  let last = page
+  let rules = includes
   for (let round = 0; last.length > 0 && rules.length > 0; round++) {
     const found = await collect(neighbours(last, rules))
     last = found.filter((each) => !seen.has(nameOf(each)) && seen.add(nameOf(each)))

@@ -76,7 +76,8 @@ export function rangeOf(value: unknown, asWritten = false): Range | undefined {
   if (typeof value === 'string') return parseRange(asWritten ? value.replace(ZONE, '') : value)
   const { start, end, event, repeat } = asObject(value) ?? {}
   if (start !== undefined || end !== undefined) {
-    const [first, last] = [rangeOf(start, asWritten), rangeOf(end, asWritten)]
+    const first = rangeOf(start, asWritten)
+    const last = rangeOf(end, asWritten)
     return (first ?? last) && { start: first?.start ?? -Infinity, end: last?.end ?? Infinity }
   }
   return [...asList(event), ...asList(asObject(repeat)?.['boundsPeriod'])]
@@ -116,7 +117,8 @@ export const parseWantedRange = (text: string): Range | undefined =>
  */
 export function dateTest(text: string): ((value: unknown) => boolean) | undefined {
   const [, prefix = 'eq', date] = /^([a-z]{2})?(.*)$/s.exec(text)!
-  const [compare, wanted] = [DATE_PREFIXES[prefix], parseWantedRange(date!)]
+  const compare = DATE_PREFIXES[prefix]
+  const wanted = parseWantedRange(date!)
   if (compare === undefined || wanted === undefined) return undefined
   const isLocal = !ZONE.test(text)
   return (value) => {

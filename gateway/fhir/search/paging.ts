@@ -12,7 +12,8 @@ export interface Position {
 }
 
 const CIPHER = 'aes-256-gcm'
-const [NONCE_BYTES, TAG_BYTES] = [12, 16]
+const NONCE_BYTES = 12
+const TAG_BYTES = 16
 
 /** `audience` names the caller and the path. The cursor opens for no other. */
 export function sealCursor(key: Uint8Array, audience: string, position: Position): string {
@@ -39,7 +40,8 @@ export function openCursor(key: Uint8Array, audience: string, cursor: string): P
 
 function compareKeys(a: SortKey, b: SortKey, descending: readonly boolean[]): number {
   for (let at = 0; at < a.length; at++) {
-    const [x = null, y = null] = [a[at], b[at]]
+    const x = a[at] ?? null
+    const y = b[at] ?? null
     if (x === y) continue
     if (x === null || y === null) return x === null ? 1 : -1
     return x < y === (descending[at] === true) ? 1 : -1

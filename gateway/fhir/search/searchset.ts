@@ -237,7 +237,8 @@ export async function searchset(
   await reading.link(page)
   const included = await includedBy(reading, page, query.includes, known)
   const { summary, elements, hasTotal } = query
-  const [ofMatch, ofIncluded] = [await subsetter(summary, elements), await subsetter(summary)]
+  const ofMatch = await subsetter(summary, elements)
+  const ofIncluded = await subsetter(summary)
   const entries = [
     ...page.map((each) =>
       entryOf(reading, each, MATCH, ofMatch(asIheServes(reading, query, each.json))),

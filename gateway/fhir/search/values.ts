@@ -42,7 +42,8 @@ const asWords = (text: string): string => ` ${folded(text.replaceAll(/[-/,()[\]]
 function stringTest(name: string, modifier: string | undefined, text: string): Test {
   if (modifier === 'exact')
     return (value) => stringsOf(value).some((each) => each.normalize() === text.normalize())
-  const [wanted, words] = [folded(text), asWords(text)]
+  const wanted = folded(text)
+  const words = asWords(text)
   if (wanted === '') throw badRequest(`${name} has an empty value`)
   if (modifier === 'contains')
     return (value) => stringsOf(value).some((each) => folded(each).includes(wanted))
@@ -51,7 +52,8 @@ function stringTest(name: string, modifier: string | undefined, text: string): T
     return (value) =>
       textsAt(value, ['text', 'display', 'coding.display', 'type.text']).some(startsWord)
   const fullNamesOf = (value: unknown): string[] => {
-    const [given, family] = [textsAt(value, ['given']), textsAt(value, ['family'])]
+    const given = textsAt(value, ['given'])
+    const family = textsAt(value, ['family'])
     const orders = [given.concat(family), given.slice(0, 1).concat(family), family.concat(given)]
     return orders.map((parts) => parts.join(' '))
   }
@@ -86,7 +88,9 @@ function numberTest(text: string): Test | undefined {
   if (whole === undefined) return undefined
   const shifted = (by: bigint): number =>
     Number(`${BigInt(whole + fraction) * 10n + by}e${Number(power) - fraction.length - 1}`)
-  const [from, wanted, to] = [shifted(-5n), shifted(0n), shifted(5n)]
+  const from = shifted(-5n)
+  const wanted = shifted(0n)
+  const to = shifted(5n)
   const margin = Math.max(Math.abs(wanted) / 10, to - wanted)
   const comparisons: Record<string, (low: number, high: number) => boolean> = {
     eq: (low, high) => low >= from && high < to,
@@ -109,7 +113,8 @@ function numberTest(text: string): Test | undefined {
 
 function quantityTest(text: string): Test | undefined {
   const [number, ...unit] = splitAt(text, '|').map(unescaped)
-  const [test, [system, code]] = [numberTest(number!), unit]
+  const test = numberTest(number!)
+  const [system, code] = unit
   if (test === undefined || ![0, 2].includes(unit.length)) return undefined
   return (value) => {
     const { low, high, currency } = asObject(value) ?? {}

@@ -66,7 +66,8 @@ export class Delivery {
     const permitted = async (): Promise<ReadonlySet<string>> => {
       const atMs = performance.now()
       if (atMs - known.atMs > PERMISSION_AGE_MS_MAX) {
-        const [caller, { subject, height }] = [await this.#caller(), change]
+        const caller = await this.#caller()
+        const { subject, height } = change
         const versions = await permittedVersions(this.#context, caller, subject, height - 1)
         known = { versions, atMs }
       }

@@ -38,7 +38,8 @@ export async function serveSubscriptions(
   checkAllowLists(context)
   const subscriptions = context.service(Subscriptions)
   await subscriptions.load()
-  const [path, base] = ['/fhir/Subscription', `${baseUrlOf(context)}/Subscription`]
+  const path = '/fhir/Subscription'
+  const base = `${baseUrlOf(context)}/Subscription`
   const onRequest = async (request: FastifyRequest) => void (await authenticate(context, request))
   const options = { onRequest, bodyLimit: BODY_BYTES_MAX }
   const callerWith = async (request: FastifyRequest, permission: Permission): Promise<Caller> => {
@@ -88,7 +89,8 @@ export async function serveSubscriptions(
   )
 
   app.put<One>(`${path}/:id`, options, async (request, reply) => {
-    const [caller, { id }] = [await callerWith(request, 'u'), request.params]
+    const caller = await callerWith(request, 'u')
+    const { id } = request.params
     const json = parseFhirJson(request.body as Buffer | undefined)
     if (json['id'] !== id) throw badRequest('the id of the resource must be that in the URL')
     const ifMatch = request.headers['if-match']

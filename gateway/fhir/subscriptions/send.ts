@@ -17,7 +17,8 @@ export async function send(
   { type, json }: Pick<Served, 'type' | 'json'>,
   stop: AbortSignal,
 ): Promise<void> {
-  const [url, headers] = [new URL(endpoint), new Headers(headersOf(header))]
+  const url = new URL(endpoint)
+  const headers = new Headers(headersOf(header))
   if (payload !== undefined) {
     url.pathname = `${url.pathname.replace(/\/$/, '')}/${type}/${json['id'] as string}`
     headers.set('content-type', payload)

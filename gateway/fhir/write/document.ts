@@ -119,7 +119,8 @@ async function entriesOf(
   json: JsonObject,
   warn: Warn,
 ): Promise<Entry[]> {
-  const [validator, digest] = [await loadValidator(), uuidFrom(body)]
+  const validator = await loadValidator()
+  const digest = uuidFrom(body)
   const value = { text: new TextDecoder().decode(body), json, index: 0 }
   const resources = unpack(value, warn, BUNDLE_LIMITS, { keepsInvalid: true })
   if (resources.length > ENTRIES_MAX) throw tooLarge(`a bundle has at most ${ENTRIES_MAX} entries`)

@@ -41,13 +41,15 @@ async function findExisting(
   reading: Reading,
   { method, url, ifMatch }: WriteRequest,
 ): Promise<Served | undefined> {
-  const [{ context, caller }, isDelete] = [reading, method === 'DELETE']
+  const { context, caller } = reading
+  const isDelete = method === 'DELETE'
   const { type, inUrl, query } = readUrl(url)
   for (const each of isDelete ? (['d'] as const) : (['u', 'r'] as const))
     requireScope(caller, type, each)
   if (isDelete && type === 'Patient')
     throw notWritable('a Patient cannot be withdrawn; merge a duplicate, or erase the chart')
-  const [lookups, condition] = [new Lookups(context, caller), conditionOf(query)]
+  const lookups = new Lookups(context, caller)
+  const condition = conditionOf(query)
   if (inUrl === undefined ? condition === undefined : !isFhirId(inUrl))
     throw badRequest('the URL needs an id or search parameters')
   const id = inUrl ?? (await lookups.match(type, condition!))

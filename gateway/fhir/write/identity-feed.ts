@@ -55,7 +55,8 @@ async function doubtAbout(
   if (last === 'unmerged' || last === 'declined')
     return 'a merge of this patient was undone or declined; use $merge'
   const detailsOf = async (account: string) => (await door.patient(fromHex(account))).identity
-  const [a, b] = [await detailsOf(from), await detailsOf(into)]
+  const a = await detailsOf(from)
+  const b = await detailsOf(into)
   // As in a revision, either the name or the birth date may differ.
   if (a.birthDates.some((date) => b.birthDates.includes(date)) || mayBeOnePerson([a], [b]))
     return undefined
@@ -73,7 +74,8 @@ async function resolveDuplicate(
     .flatMap((link) => identifiersOf(valuesAt(link, 'other.identifier')))
   if (survivors.length === 0 || write.resource['active'] === true) return undefined
   if (!mayMerge(context, caller)) return 'this client may not merge'
-  const [from, into] = [await accountOf(context, write), await accountWith(context, survivors)]
+  const from = await accountOf(context, write)
+  const into = await accountWith(context, survivors)
   if (!from || !into) return 'each identifier must name exactly one patient here'
   const merged = await allAccountsOf(context, from)
   if (merged.includes(into)) return undefined

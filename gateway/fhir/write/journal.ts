@@ -37,7 +37,8 @@ export class Journal {
 
   /** If `task` fails or the process ends, `finish` stores the changes later. */
   async cover<T>(changes: readonly ChartChange[], task: () => Promise<T>): Promise<T> {
-    const [store, key] = [await this.#open(), randomUUID()]
+    const store = await this.#open()
+    const key = randomUUID()
     const charts = changes.map(({ resources, ...chart }) => ({
       ...chart,
       resources: resources.map(({ bytes, ...rest }) => {

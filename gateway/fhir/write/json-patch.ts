@@ -43,7 +43,8 @@ export function patched(resource: FhirJson, patch: Uint8Array | undefined): Uint
     const failed = (why: string): Refusal =>
       new Refusal(422, 'GATEWAY_PATCH_FAILED', `operation ${at} failed: ${why}`)
     const isCarried = op === 'move' || op === 'copy'
-    const [target, source] = [pointerOf(path), pointerOf(isCarried ? from : path)]
+    const target = pointerOf(path)
+    const source = pointerOf(isCarried ? from : path)
     const found = valueAt(document, source)
     if (found === undefined && op !== 'add') throw failed('the element does not exist')
     if (op === 'move' && String(target).startsWith(`${source}/`)) throw failed('it contains itself')
@@ -66,7 +67,8 @@ export function patched(resource: FhirJson, patch: Uint8Array | undefined): Uint
 
 /** Adds an empty place, and leaves `target` pointing at it. */
 function makeRoom(document: object, target: Pointer): boolean {
-  const [parent, isEnd] = [target.parent(), target.tokens.at(-1) === '-']
+  const parent = target.parent()
+  const isEnd = target.tokens.at(-1) === '-'
   if (isEnd && valueAt(document, parent) === undefined && makeRoom(document, parent))
     parent.set(document, [])
   const holder = valueAt(document, target.parent())

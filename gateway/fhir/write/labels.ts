@@ -49,7 +49,8 @@ export function labelDrafts(
         const text = JSON.stringify(resource)
         const json = JSON.parse(text) as JsonObject
         judged.set(json, judgedFiles)
-        const [bytes, fullUrl] = [Buffer.from(text), write.patches?.source?.fullUrl]
+        const bytes = Buffer.from(text)
+        const fullUrl = write.patches?.source?.fullUrl
         return { resourceType: write.type, json, bytes, entry, bundle, ...(fullUrl && { fullUrl }) }
       }),
     )

@@ -98,7 +98,8 @@ export async function countMismatch(
 ): Promise<void> {
   const callerAccount = typeof caller === 'string' ? caller : toHex(caller.client.signer().id)
   const who = { caller: callerAccount, patient: toHex(account) }
-  const [store, key] = [await mismatchStore(context), `${who.caller} ${who.patient}`]
+  const store = await mismatchStore(context)
+  const key = `${who.caller} ${who.patient}`
   const digest = createHmac('sha256', context.secret('mismatches'))
     .update(JSON.stringify([key, splitNotes(identity).identity]))
     .digest('hex')
@@ -106,7 +107,8 @@ export async function countMismatch(
     const { byKey } = context.service(Cached)
     const known = recent(byKey.get(key) ?? (await store.get(key)))
     byKey.set(key, known)
-    const [count, isNew] = [Object.keys(known).length, !(digest in known)]
+    const count = Object.keys(known).length
+    const isNew = !(digest in known)
     if (isNew && count >= MISMATCHES_MAX) throw limited(known)
     const record = async (): Promise<void> => {
       if (!isNew) return

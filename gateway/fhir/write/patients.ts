@@ -112,7 +112,8 @@ async function meansAnother(
   write: Write,
 ): Promise<boolean> {
   if (write.id === undefined || !(await lookups.isShared('Patient', write.id))) return false
-  const [account, identity] = [await lookups.patient(write.id), await identityOf(lookups, write)]
+  const account = await lookups.patient(write.id)
+  const identity = await identityOf(lookups, write)
   if (account === undefined || identity.identifiers.length === 0) return false
   const owners = await retry(client, () => door.findAccounts(identity))
   if (owners.some((each) => toHex(each) === account)) return false

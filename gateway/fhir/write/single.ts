@@ -29,7 +29,8 @@ export async function writeOne(
   reply: FastifyReply,
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
-  const [{ type }, body] = [request.params as { type: string }, request.body as Uint8Array]
+  const { type } = request.params as { type: string }
+  const body = request.body as Uint8Array
   const { json, plain } = type === 'Binary' ? parseUpload(request) : parseBody(body)
   if (request.method === 'POST' && type === 'Bundle' && isDocument(plain)) {
     const { outcome, composition } = await fileDocument(context, caller, body, plain)
@@ -51,7 +52,8 @@ export async function changeOne(
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
-  const [caller, asked] = [await authenticate(context, request), askedBy(request)]
+  const caller = await authenticate(context, request)
+  const asked = askedBy(request)
   for (let attempt = 1; ; attempt++) {
     const [write, written] = await context.locks.run(`change ${asked.url}`, async () => {
       const change = await changeOf(context, caller, asked, request.body as Uint8Array | undefined)
@@ -72,7 +74,8 @@ async function send(
   result: Written,
   outcome = outcomeOfWritten(result),
 ): Promise<FastifyReply> {
-  const [{ status, type, id, lastUpdated }, { headers }] = [result, reply.request]
+  const { status, type, id, lastUpdated } = result
+  const { headers } = reply.request
   const location = `${baseUrlOf(context)}/${locationOf(result)}`
   reply.headers({ location, 'content-location': location, etag: etagOf(result) })
   if (lastUpdated !== undefined) reply.header('last-modified', new Date(lastUpdated).toUTCString())

@@ -24,8 +24,10 @@ export async function withCopies(
   writes: readonly Write[],
   onlyType?: string,
 ): Promise<Write[]> {
-  const [unfiled, siblings] = [context.service(Unfiled), new Siblings(writes, baseUrlOf(context))]
-  const [all, seen] = [[...writes], new Set<string>()]
+  const unfiled = context.service(Unfiled)
+  const siblings = new Siblings(writes, baseUrlOf(context))
+  const all = [...writes]
+  const seen = new Set<string>()
   for (const write of all) {
     if (write.refusal !== undefined) continue
     if (write.id !== undefined) write.unfiled = await unfiled.find(caller, write.type, write.id)
@@ -67,7 +69,8 @@ export async function placeAlone(
   lookups: Lookups,
   write: Write,
 ): Promise<void> {
-  const [unfiled, { type, id: alias, condition, ifMatch }] = [context.service(Unfiled), write]
+  const unfiled = context.service(Unfiled)
+  const { type, id: alias, condition, ifMatch } = write
   const isSearched = condition !== undefined && (await unfiled.list(caller, type))?.length
   const match = isSearched ? await lookups.match(type, condition) : undefined
   const name = match ?? alias ?? uuidOf(write) ?? randomUUID()
@@ -83,8 +86,11 @@ export async function draftAlone(
   write: Write,
   parts: Pick<ReferenceParts, 'siblings' | 'lookups' | 'targets'>,
 ): Promise<{ readonly entry: UnfiledEntry | undefined; readonly written: Written }> {
-  const [unfiled, before, { type }] = [context.service(Unfiled), write.unfiled!, write]
-  const [replaced, references] = [new Map(), {} as Record<string, string>]
+  const unfiled = context.service(Unfiled)
+  const before = write.unfiled!
+  const { type } = write
+  const replaced = new Map()
+  const references = {} as Record<string, string>
   for (const { target } of linksIn(write)) {
     const given = parts.siblings.relative(asText(target['reference']) ?? '')
     const [, to = '', name] = LITERAL.exec(given) ?? []
@@ -96,7 +102,8 @@ export async function draftAlone(
       : await parts.lookups.alias(to, name)
     references[String(target['reference'])] = `${to}/${id ?? unfiled.idFor(caller, to, name)}`
   }
-  const [id, timeMs] = [unfiled.shownId(caller, before), Date.now()]
+  const id = unfiled.shownId(caller, before)
+  const timeMs = Date.now()
   const stamp = { id: before.id, lastUpdated: new Date(timeMs).toISOString() }
   const replacements = { references: replaced, url: () => undefined }
   const { resource: draft, digest } = rewrite(write.resource, stamp, replacements)

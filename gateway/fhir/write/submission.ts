@@ -36,7 +36,8 @@ function checkContent(documents: readonly FhirJson[], entries: readonly FhirJson
     return { size: bytes.length, digest: createHash('sha1').update(bytes).digest() }
   }
   for (const entry of entries) {
-    const [url, id] = [textAt(entry, 'fullUrl'), textAt(entry, 'resource.id')]
+    const url = textAt(entry, 'fullUrl')
+    const id = textAt(entry, 'resource.id')
     if (textAt(entry, 'resource.resourceType') === 'Binary') {
       const content = measure(entry['resource'])
       for (const name of [
@@ -49,7 +50,8 @@ function checkContent(documents: readonly FhirJson[], entries: readonly FhirJson
     } else contents.set(url, null)
   }
   for (const attachment of documents.flatMap((each) => objectsAt(each, 'content.attachment'))) {
-    const [url, hash] = [textAt(attachment, 'url'), textAt(attachment, 'hash')]
+    const url = textAt(attachment, 'url')
+    const hash = textAt(attachment, 'hash')
     const content = 'data' in attachment ? measure(attachment) : url && contents.get(url)
     if (content === undefined && url.startsWith('urn:uuid:'))
       throw refused('XDSMissingDocument', 'an attachment names a document that the bundle lacks')
@@ -151,7 +153,8 @@ export async function prepareSubmission(
   )
   if (replacements.length > REPLACED_MAX)
     throw tooLarge(`a submission replaces at most ${REPLACED_MAX} documents`)
-  const [stored, checked] = [bundle['entry'] as unknown[], plain['entry'] as unknown[]]
+  const stored = bundle['entry'] as unknown[]
+  const checked = plain['entry'] as unknown[]
   const sent = stored.length
   for (const { successor, name } of replacements) {
     const id = /^DocumentReference\/([^/]+)$/.exec(name)?.[1]

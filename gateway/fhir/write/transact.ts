@@ -102,7 +102,9 @@ class Run {
 
   async #attempt(open: readonly Write[]): Promise<Map<Write, Written> | undefined> {
     const writes = open.filter(({ deletes }) => deletes === undefined)
-    const [context, lookups, siblings] = [this.#context, this.#lookups, this.#siblings]
+    const context = this.#context
+    const lookups = this.#lookups
+    const siblings = this.#siblings
     const { security = [], isImport: takesAnyId = false } = this.#options
     const isClean = (): boolean => open.every(({ refusal }) => refusal === undefined)
     const patients = new Map<Write, PatientTarget>()
@@ -185,7 +187,8 @@ class Run {
       }
       return undefined
     }
-    const [caller, unfiled] = [this.#caller, context.service(Unfiled)]
+    const caller = this.#caller
+    const unfiled = context.service(Unfiled)
     const deleted = open.flatMap(({ deletes }) => deletes?.served ?? [])
     // The directory's lock also guards what is in no chart.
     const locked = [...homes, ...deleted.map(({ subject }) => toHex(subject))]

@@ -28,7 +28,8 @@ export async function withdraw(
   caller: Caller,
   list: readonly Served[],
 ): Promise<void> {
-  const [{ institution, signal, logger }, unfiled] = [context, context.service(Unfiled)]
+  const { institution, signal, logger } = context
+  const unfiled = context.service(Unfiled)
   for (const { type, id } of list) {
     const entry = await unfiled.find(caller, type, id)
     await (entry ? unfiled.delete(entry) : noteDeletion(context, caller, type, id))

@@ -74,7 +74,10 @@ async function store(
   if (matched.some(({ match }) => match === 'mismatch'))
     throw new Refusal(422, 'PATIENT_MISMATCH', 'a patient differs from the owner of the account')
   const names = new Map<string, string | undefined>()
-  let [enrolled, stored, sent, offered] = [0, 0, 0, 0]
+  let enrolled = 0
+  let stored = 0
+  let sent = 0
+  let offered = 0
   for (const { match, identity, patient, account: found } of matched) {
     signal.throwIfAborted()
     if (found !== undefined) names.set(toHex(found), identity.names[0])

@@ -36,8 +36,10 @@ async function describe(context: GatewayContext, pair: Uint8Array[]): Promise<Du
   const rows = await provenAccounts(client, pair, {})
   const age = (account: Uint8Array): number => Number(rows.get(toHex(account))?.createdHeight)
   const [older, newer] = pair.toSorted((a, b) => age(a) - age(b)) as [Uint8Array, Uint8Array]
-  const [into, from] = [toHex(older), toHex(newer)]
-  const [{ identity: a }, { identity: b }] = [await door.patient(older), await door.patient(newer)]
+  const into = toHex(older)
+  const from = toHex(newer)
+  const { identity: a } = await door.patient(older)
+  const { identity: b } = await door.patient(newer)
   const history = await listMergeHistory(client, older)
   const wasDecided =
     notesOf(b).decided.length > 0 || history.some((each) => [each.from, each.into].includes(from))

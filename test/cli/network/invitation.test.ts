@@ -55,7 +55,8 @@ t.test('a cut or mistyped code is refused', async (t) => {
 })
 
 t.test('the channel needs the secret and the pinned key', async (t) => {
-  const [inviter, guest] = [createSigner(newSeed()), createSigner(newSeed())]
+  const inviter = createSigner(newSeed())
+  const guest = createSigner(newSeed())
   const code = {
     ...newCode({ isFounding: true, host: '127.0.0.1', port: 0 }, inviter.publicKey, 1),
   }
@@ -94,7 +95,8 @@ t.test('a founder refuses a genesis file that differs from what it is shown', as
       { sign: newSeed(), seal: newSeed() },
       { transport: newSeed(), attestation: newSeed() },
     )
-  const [first, own] = [card(1), card(2)]
+  const first = card(1)
+  const own = card(2)
   const { genesis } = composeGenesis('north', 'production', Date.now(), [first, own])
   t.doesNotThrow(() => checkOffer({ genesis, roster: null }, own, true))
   for (const change of [

@@ -8,7 +8,9 @@ const handleOf = (n) => ({
   flagged: false,
 })
 const page = (...hits) => ({ handles: hits.map(handleOf), next: null, skipped: [] })
-const [BOTH, ONE, MORE] = [page(1, 2), page(1), page(1, 2, 3)]
+const BOTH = page(1, 2)
+const ONE = page(1)
+const MORE = page(1, 2, 3)
 
 /** Each round lists a page and a height for the nodes from 1 on. */
 function after(...rounds) {

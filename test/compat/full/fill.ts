@@ -148,7 +148,8 @@ async function trial(f: Fixture, examples: string): Promise<void> {
   await f.as('lindqvist', 'trial register', join(examples, 'trial/protocol.yaml'))
   await f.as('castellano', 'trial invite SLEEP-2 MRN-1002')
   const { wallet } = await f.person('ana')
-  const [client, at] = [f.clientOf(wallet.account(1)), f.gateway(3)]
+  const client = f.clientOf(wallet.account(1))
+  const at = f.gateway(3)
   await f.portal.consentToTrial(client, at, (await f.portal.listOwnTrials(client, at))[0])
   const { call } = await f.person('castellano')
   const entry = { form: 'week-1', visitMs: Date.now(), values: { hours: '6.125' } }

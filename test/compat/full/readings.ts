@@ -227,7 +227,8 @@ export const ONLINE: Readings = {
     await call(f, 'adler', 'drug_recalls'),
   ]),
   credential: reading(['CREDENTIAL_REFUSED', 'issuerKey', '"hits":1'], async (f) => {
-    const [{ client, at, wallet }, rao] = [await f.person('lindqvist'), await f.person('rao')]
+    const { client, at, wallet } = await f.person('lindqvist')
+    const rao = await f.person('rao')
     const { sealKeys } = rao.wallet.account(0)
     const withOtherSecret = f.clientOf({ ...wallet.account(0), sealKeys })
     const second = await codeOf(f.credentials.renewCredentials(withOtherSecret, at))

@@ -21,7 +21,9 @@ const WRITING = ['write', 'append']
 const PERMIT_ALL = 'permit (principal, action, resource);'
 const SETUP_MS = 60_000n
 /** A case has one requester, so all organisations but these two can share a member. */
-const [CUSTODIAN, VISITOR, BYSTANDER] = [1, 2, 3]
+const CUSTODIAN = 1
+const VISITOR = 2
+const BYSTANDER = 3
 
 const unsupported = (reason) => ({ decision: 'unsupported', reason })
 

@@ -42,7 +42,8 @@ function scene(...packs) {
 
 t.test('readers get the new pack from its activation until an undo', async (t) => {
   const { world, subject, send } = scene(['a', { name: 'closed', confidentiality: 'R' }], ['b'])
-  const [head, before] = [world.reader.get(heads, subject), world.ask().opened.packs]
+  const head = world.reader.get(heads, subject)
+  const before = world.ask().opened.packs
   const plan = world.planArgs()
   const { pack } = plan
   t.equal(send('planCompaction', plan), 'OK')
@@ -145,7 +146,9 @@ t.test('every copy of an entry is kept until its erasure, and no longer', async 
     const { world, subject, send, erase, proven } = scene(['r0', 'r1'], ['r2'])
     send('advanceIndex', { subject, volumeBytes: 4096 })
     const chain = followedChain(world)
-    const [inventory, late, fresh] = [chain.open(), chain.open(), chain.open()]
+    const inventory = chain.open()
+    const late = chain.open()
+    const fresh = chain.open()
     const { signal } = new AbortController()
     await inventory.complete(signal)
     await late.complete(signal)
@@ -175,7 +178,8 @@ t.test('every copy of an entry is kept until its erasure, and no longer', async 
 
       // Here the key of an entry is its number in the chart.
       const { entries } = readChart(world.reader, subject)
-      const [logged, held] = [new Map(), new Map()]
+      const logged = new Map()
+      const held = new Map()
       const add = (map, pack, slot, key) =>
         map.set(
           toHex(pack),

@@ -33,7 +33,8 @@ const factsOf = (entry) => ({
 })
 
 function compare(world, why) {
-  const [{ reader }, subject] = [world, world.patient.account]
+  const { reader } = world
+  const subject = world.patient.account
   const folded = readChart(reader, subject)
   const expected = folded.entries.map(factsOf)
   const keys = folded.entries.map(({ key }) => key)
@@ -47,7 +48,9 @@ function compare(world, why) {
 
 function randomMoves(world, choose) {
   const subject = world.patient.account
-  const [withdrawals, erasures, copies] = [[], [], []]
+  const withdrawals = []
+  const erasures = []
+  const copies = []
   const take = (list) => list.splice(choose(list.length), 1)[0] ?? world.fresh()
   const some = () => [...new Set(Array.from({ length: 1 + choose(3) }, () => `r${choose(10)}`))]
   const entries = () =>
@@ -98,7 +101,8 @@ function randomMoves(world, choose) {
 t.test('the index agrees with the folded log after every change', async (t) => {
   const succeeded = new Set()
   for (let seed = 1; seed <= bySize({ usual: 4, full: 300 }); seed++) {
-    const [world, choose] = [new ChartWorld(), chooser(seed)]
+    const world = new ChartWorld()
+    const choose = chooser(seed)
     const moves = Object.entries(randomMoves(world, choose))
     const dividedAt = choose(50)
     for (let step = 0; step < 90; step++) {
@@ -126,7 +130,8 @@ function costOf(world, by, contract, call, args) {
 
 function costsOf(world, number) {
   const { hospital, doctor, patient } = world
-  const [subject, record] = [patient.account, world.recordId(`${number}-7`)]
+  const subject = patient.account
+  const record = world.recordId(`${number}-7`)
   const named = world.requestArgs({ selection: { keys: [firstHalf(record)] } })
   return {
     write: costOf(world, hospital, 'charts', 'registerPack', world.packArgs([`new ${number}`])),

@@ -17,7 +17,8 @@ const recheck = (world, { decision, opened }) =>
 const names = (count, prefix = 'r') => Array.from({ length: count }, (_, i) => `${prefix}${i}`)
 
 t.test('a network of protocol 1 knows neither packs nor chart requests', async (t) => {
-  const [old, current] = [new ContractWorld(), new ChartWorld()]
+  const old = new ContractWorld()
+  const current = new ChartWorld()
   const receipt = old.call(old.institution(1), 'charts', 'registerPack', current.packArgs(['a']))
   t.equal(receipt.code, 'CONTRACT_UNKNOWN')
   const change = { kind: 'activate', value: { contract: 'charts', version: 2, height: 500n } }
@@ -57,7 +58,8 @@ t.test('an import of several packs becomes visible at once, or never', async (t)
   const world = new ChartWorld()
   world.grant()
   const part = (id, number, last) => ({ import: { id, part: number, last } })
-  const [abandoned, id] = [world.fresh(16), world.fresh(16)]
+  const abandoned = world.fresh(16)
+  const id = world.fresh(16)
   const seen = (selection) =>
     world.named(world.ask(world.doctor, { selection }), ['lost', 'a', 'b'])
   t.equal(world.store(['lost'], part(abandoned, 0, false)), 'OK')
@@ -74,10 +76,8 @@ t.test('an import of several packs becomes visible at once, or never', async (t)
 
 t.test('a decision opens exactly the entries that some consent covers', async (t) => {
   const tag = fc.constantFrom('t1', 't2', 't3', 't4', 't5')
-  const [coarse, level] = [
-    fc.constantFrom(...COARSE_CLASSES.slice(0, 3)),
-    fc.constantFrom(...CONFIDENTIALITIES),
-  ]
+  const coarse = fc.constantFrom(...COARSE_CLASSES.slice(0, 3))
+  const level = fc.constantFrom(...CONFIDENTIALITIES)
   const entry = fc.record({ tags: fc.uniqueArray(tag), class: coarse, confidentiality: level })
   const consent = fc.record({
     requires: fc.array(
@@ -128,10 +128,8 @@ t.test('a receipt does not show whether anything was withheld', async (t) => {
     'an empty chart',
   )
   const stranger = world.enroll(2, 'clinician', 'stranger')
-  const [denied, unknown] = [
-    world.ask(stranger),
-    world.ask(world.doctor, { subject: bytes32('nobody') }),
-  ]
+  const denied = world.ask(stranger)
+  const unknown = world.ask(world.doctor, { subject: bytes32('nobody') })
   t.same([denied.decision.decision, unknown.decision.decision], ['deny', 'deny'])
   t.equal(
     encode(receiptSchema, denied.receipt).length,
@@ -213,7 +211,8 @@ t.test('a large chart is paged, and the largest page fits in an event', async (t
 t.test('a full chart of protocol 2 is read in the cheapest block, and erased', async (t) => {
   const world = new ChartWorld({ v: 2 })
   world.grant()
-  let [packs, code] = [0, 'OK']
+  let packs = 0
+  let code = 'OK'
   for (; code === 'OK'; packs++) {
     code = world.store(
       names(500, `p${packs}-`).map((name) => ({
@@ -318,10 +317,8 @@ t.test(
     world.grant()
     const recipients = () => world.ask().opened.recipients.map(toHex)
     const keysOf = (...labels) => labels.map((label) => toHex(bytes32(`seal ${label}`)))
-    const [own, foreign] = [
-      world.enroll(1, 'auditor', 'own'),
-      world.enroll(2, 'auditor', 'foreign'),
-    ]
+    const own = world.enroll(1, 'auditor', 'own')
+    const foreign = world.enroll(2, 'auditor', 'foreign')
     t.same(recipients(), keysOf('patient', 'own'))
     t.equal(
       world.call(world.hospital, 'charts', 'setAuditors', { auditors: [foreign.account] }).code,

@@ -67,7 +67,8 @@ function checkSelection(w, d, reader) {
 /** A record that is open all the time is not missed, whatever happens between two pages. */
 function checkMovingChart(w, d, reader) {
   const open = () => new Set(w.model.read(reader).map(({ name }) => name))
-  let [owed, left] = [open(), 4]
+  let owed = open()
+  let left = 4
   const pages = read(w, reader, { byVolumes: d.chance(0.7) }, () => {
     if (left-- <= 0) return
     anyOf(d, CHANGES)(w, d)
@@ -122,7 +123,8 @@ function checkProbes(w, d, reader) {
 }
 
 function play(seed) {
-  const [w, d] = [new ModelledChart(), new Draw(`readers ${seed}`)]
+  const w = new ModelledChart()
+  const d = new Draw(`readers ${seed}`)
   const check = (checks) => {
     const reader = d.of('doctor', 'doctor', 'rescuer', ...Object.keys(w.readers))
     for (const each of checks) each(w, d, reader)

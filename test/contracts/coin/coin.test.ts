@@ -40,7 +40,8 @@ t.test('a fee earns coins once for each month, whichever confirmer sends it', as
 
 t.test('the confirmer that opened an account cannot take it over', async (t) => {
   const world = new CoinWorld()
-  const [{ account, keys }, other] = [world.join('ana'), world.open('other').keys]
+  const { account, keys } = world.join('ana')
+  const other = world.open('other').keys
   const send = (call, args) =>
     world.call(world.hospital, 'identity', call, { account, ...args }).code
   t.equal(send('suspend'), 'OK')
@@ -100,7 +101,8 @@ t.test('a payment is made once, and never to a clinical account', async (t) => {
 
 t.test('the payer releases an escrow; the provider or the timeout refunds it', async (t) => {
   const world = new CoinWorld()
-  const [ana, ben] = [world.join('ana'), world.join('ben')]
+  const ana = world.join('ana')
+  const ben = world.join('ben')
   const end = (who, call, { escrow }) => world.send(who, call, { escrow })
   for (const days of [0, 367])
     t.equal(world.hold(ana, 2, 1n, { days }).code, 'COIN_TIMEOUT_INVALID')
@@ -127,7 +129,9 @@ t.test("another contract's escrow ends only by that contract or its timeout", as
   const world = new CoinWorld()
   world.buy(3, 50n)
   const context = () => ({ ...writerOf(world.state), block: { timeMs: world.timeMs } })
-  const [escrow, from, to] = [world.fresh(), world.members[2].account, world.members[3].account]
+  const escrow = world.fresh()
+  const from = world.members[2].account
+  const to = world.members[3].account
   const terms = { from, to, amount: 50n, untilMs: world.timeMs + DAY_MS }
   t.equal(ledger.lockFault(context(), escrow, terms), undefined)
   ledger.lock(context(), escrow, terms)
@@ -141,7 +145,8 @@ t.test("another contract's escrow ends only by that contract or its timeout", as
 
 t.test('the pool pays a cost once, within its limits, for a member who pays', async (t) => {
   const world = new CoinWorld()
-  const [ana, ben] = [world.join('ana'), world.open('ben')]
+  const ana = world.join('ana')
+  const ben = world.open('ben')
   const args = { account: ana.account, provider: 3, amount: 200n, cost: world.fresh() }
   const share = (changes, who = 1) =>
     world.send(who, 'payFromPool', { ...args, cost: world.fresh(), ...changes })
@@ -279,7 +284,8 @@ t.test('protocol 2 keeps its results, and what it stored works after the vote', 
   world.wait(400)
   t.equal(settle(), 'COIN_NOT_DUE')
   world.buy(1, 15n)
-  const [both, held] = [underOneReference(world), underOneReference(world)]
+  const both = underOneReference(world)
+  const held = underOneReference(world)
   t.same([both('hold'), both('transfer'), held('hold')], ['OK', 'OK', 'OK'])
   const bill = { account: world.join('ana').account, amount: 50n, cost: world.fresh() }
   const pay = (provider) => world.send(1, 'payFromPool', { ...bill, provider })
@@ -300,7 +306,8 @@ t.test('a network that has not voted refuses, and stores nothing', async (t) => 
 
 t.test('only its parties and institutions can have a row proven', async (t) => {
   const world = new CoinWorld()
-  const [ana, ben] = [world.join('ana'), world.join('ben')]
+  const ana = world.join('ana')
+  const ben = world.join('ben')
   const reference = world.fresh()
   world.send(ana, 'transfer', { to: world.hospital.account, amount: 1n, reference })
   const may = (key, { account }, kind) =>

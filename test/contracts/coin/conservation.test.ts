@@ -23,7 +23,8 @@ function operationsOn(world) {
   const people = [world.join('a'), world.join('b'), world.open('c')]
   const holders = [...people, ...world.members]
   const study = world.startStudy()
-  const [held, requests] = [[], []]
+  const held = []
+  const requests = []
   const pick = (list, n) => list[n % list.length]
   const member = (n) => 1 + (n % 4)
   world.buy(1, 2000n)
@@ -38,7 +39,8 @@ function operationsOn(world) {
       world.send(pick(holders, a), 'transfer', { to: pick(holders, b).account, amount, reference }),
     burn: ({ a, amount, reference }) => world.send(member(a), 'burn', { amount, reference }),
     hold: ({ a, b, amount, reference }) => {
-      const [payer, provider] = [pick(holders, a), member(b)]
+      const payer = pick(holders, a)
+      const provider = member(b)
       const { code, escrow } = world.hold(payer, provider, amount, { reference })
       if (code === 'OK') held.push({ payer, provider, escrow })
       return code
@@ -98,7 +100,8 @@ const step = fc.record({
 })
 
 t.test('no operation makes or loses a coin', { timeout: 600_000 }, async (t) => {
-  const [succeeded, reasons] = [new Set(), new Set()]
+  const succeeded = new Set()
+  const reasons = new Set()
   let fullPages = 0
   const holds = (steps) => {
     const world = new CoinWorld()

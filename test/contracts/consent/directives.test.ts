@@ -49,11 +49,13 @@ t.test('an exception closes what it names, also against another consent', async 
 
 t.test('a refused person gets the same receipt as one without a consent', async (t) => {
   const world = scene()
-  const [colleague, stranger] = [world.staff('colleague'), world.staff('stranger', 'physician', 3)]
+  const colleague = world.staff('colleague')
+  const stranger = world.staff('stranger', 'physician', 3)
   world.grant({ grantee: { kind: 'member', value: 2 } })
   const { id } = world.direct([ruleOf('deny', { actors: [person(world.doctor)] })])
   t.same(world.reads(colleague), ['lab', 'note'])
-  const [refused, unknown] = [world.ask(), world.ask(stranger)]
+  const refused = world.ask()
+  const unknown = world.ask(stranger)
   const shape = ({ receipt }) => [receipt.cost, encode(receiptSchema, receipt).length]
   t.same([refused.decision.decision, shape(refused)], ['deny', shape(unknown)])
   t.match(world.explain(refused).findings, [
@@ -130,7 +132,8 @@ t.test('groups, roles and periods decide who is an actor, and when', async (t) =
     ruleOf('permit', { actors: [{ kind: 'group', value: { member: 2, group } }], until }),
     ruleOf('deny', { actors: [{ kind: 'role', value: ROLES.nurse }] }),
   ])
-  const [nurse, outsider] = [world.staff('nurse', 'nurse'), world.staff('outsider', 'physician', 3)]
+  const nurse = world.staff('nurse', 'nurse')
+  const outsider = world.staff('outsider', 'physician', 3)
   const join = (member, { account }) =>
     world.send(world.institution(member), 'identity', 'setGroup', {
       account,
@@ -212,7 +215,8 @@ t.test('malformed, excessive and foreign directives are refused', async (t) => {
 
 t.test('a suspended account can end a permit, but not a refusal', async (t) => {
   const world = scene()
-  const [permit, refusal] = [world.direct([ruleOf('permit')]), world.direct([ruleOf('deny')])]
+  const permit = world.direct([ruleOf('permit')])
+  const refusal = world.direct([ruleOf('deny')])
   world.call(world.hospital, 'identity', 'suspend', { account: world.patient.account })
   t.same([world.revoke(permit.id), world.revoke(refusal.id)], ['OK', 'REFUSAL_WHILE_SUSPENDED'])
 })

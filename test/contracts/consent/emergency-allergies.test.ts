@@ -15,12 +15,14 @@ const REFUSAL = ruleOf('deny', {
   actions: ['query', 'read'],
   filters: [levels('R')],
 })
-const [CLOSED, OPEN] = ['lab,topic', 'lab,topic,R']
+const CLOSED = 'lab,topic'
+const OPEN = 'lab,topic,R'
 
 function scene() {
   const s = mergeScene()
   const { world } = s
-  const [own, other] = [s.claimed('a'), s.unclaimed('b')]
+  const own = s.claimed('a')
+  const other = s.unclaimed('b')
   const [labels] = [own, other].map(({ account: subject }) => {
     const entries = ['R', 'V'].map((confidentiality) => ({
       record: world.recordId(confidentiality, subject),

@@ -99,7 +99,8 @@ t.test('a dissent that lets one person break the glass keeps the others out', as
 t.test('an overdue review blocks the next use until a privacy officer reviews', async (t) => {
   const { world, declare, review } = scene()
   const { id } = declare()
-  const [own, other] = [world.enroll(1, 'auditor', 'own'), world.enroll(3, 'auditor', 'other')]
+  const own = world.enroll(1, 'auditor', 'own')
+  const other = world.enroll(3, 'auditor', 'other')
   world.wait(EMERGENCY_LIMITS.reviewMs)
   t.equal(declare().code, 'REVIEW_OVERDUE')
   t.equal(declare(world.staff('colleague')).code, 'OK')

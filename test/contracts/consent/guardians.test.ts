@@ -152,7 +152,8 @@ t.test('a recovery by officers needs two of the institution, and no guardians', 
 t.test('all members together cannot complete a recovery after a veto', async (t) => {
   const { world, subject, officers, send, petition, complete } = scene()
   const keys = world.reader.get(accounts, subject).signKeys
-  const [first, second] = [petition(officers, RECOVERY), petition([officers[0]], RECOVERY)]
+  const first = petition(officers, RECOVERY)
+  const second = petition([officers[0]], RECOVERY)
   world.call(world.hospital, 'identity', 'suspend', { account: subject })
   t.equal(send(world.patient, 'veto').code, 'OK', 'suspension does not stop the veto')
   t.equal(send(officers[1], 'approve', { petition: second.id }).code, 'PETITION_CLOSED')

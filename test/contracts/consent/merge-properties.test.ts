@@ -28,7 +28,9 @@ function play(steps, counts) {
   const s = mergeScene()
   const { world } = s
   const patients = [s.claimed('a'), s.claimed('b'), s.unclaimed('c'), s.unclaimed('d')]
-  const [wallets, agreed, authors] = [new Set('ab'), new Set(), new Map()]
+  const wallets = new Set('ab')
+  const agreed = new Set()
+  const authors = new Map()
   const readers = [world.doctor, world.staff('other')]
   for (const each of patients) s.declare(each)
   const uses = readers.flatMap(({ account }) =>
@@ -71,7 +73,8 @@ function play(steps, counts) {
       wallets.has(a.name) && authors.set(toHex(s.direct(a, rules.map(ruleFor(a))).id), a.name),
   }
   return steps.flatMap(({ act, pair, rules }) => {
-    const [[a, b], before] = [pair.map((at) => patients[at]), verdicts()]
+    const [a, b] = pair.map((at) => patients[at])
+    const before = verdicts()
     acts[act](a, b, rules)
     const after = verdicts()
     const othersOf = (name) => [...s.group(patients['abcd'.indexOf(name)]).replace(name, '')]

@@ -35,7 +35,8 @@ function scene(second = 'unclaimed') {
     told: async (of, by, purpose = 'TREAT') =>
       (await port.accounts(toHex(of.account), purpose, caller(by, 'clinician'))).merged,
     loseKey(by) {
-      const [{ account }, key] = [by, { kind: 'sign', value: keysOf('stolen').signKey }]
+      const { account } = by
+      const key = { kind: 'sign', value: keysOf('stolen').signKey }
       s.send(by, 'addKey', { seq: ++by.seq, key })
       s.send(world.hospital, 'suspend', { account })
       s.send(world.hospital, 'resume', { account, without: [key] })
@@ -82,7 +83,9 @@ t.test('neither a grant nor the patient herself reaches the other account', asyn
 for (const order of ['before', 'after']) {
   t.test(`a refusal made ${order} the merge closes every way in`, async (t) => {
     const { world, a, b, merge, refuseTopic, reads, declare } = scene()
-    const [subject, older, { doctor }] = [b.account, world.fresh(), world]
+    const subject = b.account
+    const older = world.fresh()
+    const { doctor } = world
     world.send(
       world.hospital,
       'records',
@@ -93,7 +96,8 @@ for (const order of ['before', 'after']) {
     const steps = [() => refuseTopic(a), () => merge(a, b)]
     if (order === 'after') steps.reverse()
     steps[0]()
-    const [permit, olderPermit] = [world.ask(doctor, { subject }), world.askOne(older, { subject })]
+    const permit = world.ask(doctor, { subject })
+    const olderPermit = world.askOne(older, { subject })
     const use = { ...world.requestArgs({ subject }), requester: doctor.account }
     const visit = VisitWatch.start(world.state, use, world.timeMs)
     const finds = (asked, names) => {
@@ -342,7 +346,8 @@ t.test("an unmerge ends a stranger's opt-out of break-glass, and never her own",
 
 t.test('an unmerge keeps the present refusals until they are released or revoked', async (t) => {
   const { world, a, b, send, merge, unmerge, refuseTopic, revoke, reads } = scene()
-  const [later, { account }] = [world.staff('later'), b]
+  const later = world.staff('later')
+  const { account } = b
   const refusal = refuseTopic(a)
   const release = (approval) =>
     send(world.hospital, 'releaseRefusals', { account, revision: 1, approval })
@@ -361,7 +366,8 @@ t.test('an unmerge keeps the present refusals until they are released or revoked
 
 t.test('suspension and erasure of one account lift nothing at the other', async (t) => {
   const { world, a, b, send, unclaimed, merge, refuseTopic, reads, group } = scene()
-  const [colleague, { account }] = [world.staff('colleague'), a]
+  const colleague = world.staff('colleague')
+  const { account } = a
   refuseTopic(a)
   merge(b, a)
   send(world.hospital, 'suspend', { account })
@@ -375,7 +381,8 @@ t.test('suspension and erasure of one account lift nothing at the other', async 
 
 t.test('a reader learns only of the accounts that it may open', async (t) => {
   const { world, a, b, merge, direct, refuseTopic, declare, told, status } = scene()
-  const [{ doctor }, both] = [world, [b, a].map(({ account }) => toHex(account))]
+  const { doctor } = world
+  const both = [b, a].map(({ account }) => toHex(account))
   merge(a, b)
   t.same(await told(a, doctor), both)
   t.equal(await told(a, world.patient), undefined)

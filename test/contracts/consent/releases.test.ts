@@ -86,7 +86,8 @@ t.test('a directive carries a person only if it permits the whole row', async (t
 t.test('a release is judged by the directives at its height', async (t) => {
   const { world, now, select } = scene()
   const { id } = world.direct([ruleOf('permit', RESEARCH)])
-  const [selected, use] = [await select(), now()]
+  const selected = await select()
+  const use = now()
   const judge = (changes) => mayBeReleased(world.reader, selected, { ...use, ...changes })
   world.direct([ruleOf('deny')], { replaces: { consent: id, version: 1 } })
   world.direct([ruleOf('deny')])
@@ -101,7 +102,8 @@ t.test('a refusal of a linked account counts from the link on', async (t) => {
   const other = world.staff('her other account')
   world.direct([ruleOf('permit', RESEARCH)])
   world.direct([ruleOf('deny', { actors: [person(other)] })])
-  const [selected, before] = [await select(), now()]
+  const selected = await select()
+  const before = now()
   const link = { account: world.doctor.account, other: other.account, approval: null }
   world.call(world.institution(2), 'identity', 'link', link)
   t.notOk(mayBeReleased(world.reader, selected, now()))

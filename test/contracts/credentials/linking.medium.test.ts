@@ -75,7 +75,8 @@ function links(first, second, strangers) {
   )
 }
 
-const [lee, max] = [world.issue('lee'), world.issue('max')]
+const lee = world.issue('lee')
+const max = world.issue('max')
 const today = { search: search(lee), again: search(lee), read: read(lee) }
 const strangers = [search(max), read(max)]
 world.wait(DAY_MS)

@@ -13,7 +13,8 @@ import { seededBytes } from '../../helpers/search-world.ts'
 
 const world = new CredentialWorld()
 const held = world.issue('lee')
-const [first, second] = [world.anonymous(held), world.anonymous(held)]
+const first = world.anonymous(held)
+const second = world.anonymous(held)
 const sealed = first.args.claim.holder
 const parts = [...DEALT.shares].map(([member, share]) => ({
   member,

@@ -174,7 +174,8 @@ t.test('a damaged proof never throws, and does not change later verdicts', async
 })
 
 t.test("the issuer accepts only a commitment to a secret that is the holder's", async (t) => {
-  const [secret, account] = [new Uint8Array(32).fill(3), bytes32('account')]
+  const secret = new Uint8Array(32).fill(3)
+  const account = bytes32('account')
   const own = commitToSecret(secret, account)
   t.ok(knowsSecret(own, account))
   t.notOk(knowsSecret(own, bytes32('colleague')))

@@ -50,7 +50,8 @@ t.test('the ledger discloses only consented hits, each as an audit entry', async
 t.test('a handle serves one open search of one account, for patients of that index', async (t) => {
   const { world, disclose } = scene()
   world.grant({ grantee: { kind: 'member', value: 2 } })
-  const [first, second] = [world.search(), world.search()]
+  const first = world.search()
+  const second = world.search()
   const hit = world.handle(first, ['lab'])
   t.equal(disclose({ ...hit, search: second.search }), 'HIT_INVALID')
   t.equal(disclose({ ...hit, handle: hit.handle.toReversed() }), 'HIT_INVALID')
@@ -136,7 +137,9 @@ t.test('parts need receipts and new ids, and belong to one segment', async (t) =
   const world = new SearchWorld()
   const send = (call, args) =>
     world.send(world.hospital, 'search', call, { revision: world.index.revision, ...args }).code
-  const [segment, part, other] = [world.stored(), world.stored(), world.index.segments[0]]
+  const segment = world.stored()
+  const part = world.stored()
+  const other = world.index.segments[0]
   const unstored = world.stored(undefined, { nodes: [1] })
   const assemble = (asOf) => send('assemble', { segment, retires: [], asOf })
   t.equal(assemble(0), 'INDEX_CHANGED', 'no draft')

@@ -8,7 +8,10 @@ import { encode } from '../../../primitives/codec.ts'
 import { bytes32, ContractWorld } from '../../helpers/contract-world.ts'
 import { voteForProtocol3 } from '../../helpers/protocol-vote.ts'
 
-const [SPONSOR, SITE, OTHER_SITE, OUTSIDER] = [4, 1, 2, 3]
+const SPONSOR = 4
+const SITE = 1
+const OTHER_SITE = 2
+const OUTSIDER = 3
 const [seed, participant, slot] = ['seed', 'participant', 'slot'].map(bytes32)
 const trial = trialId(SPONSOR, seed)
 const hashes = { protocol: bytes32('p'), primary: bytes32('1'), secondary: bytes32('2') }

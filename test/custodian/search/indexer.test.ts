@@ -20,7 +20,8 @@ const FEEDS = {
 
 for (const [name, feed] of Object.entries(FEEDS)) {
   t.test(`a flush covers a write with ${name}`, async (t) => {
-    const [subject, asked] = [new Uint8Array(32).fill(7), []]
+    const subject = new Uint8Array(32).fill(7)
+    const asked = []
     const node = {
       index_changes: feed,
       index_state: () => ({ row: null }),

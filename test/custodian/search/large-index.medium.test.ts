@@ -57,7 +57,8 @@ async function check(rig, patients) {
 
 /** Also that the vault and the folder keep nothing but the published index. */
 async function checkAll(rig) {
-  let [count, last] = [0, new Uint8Array(32)]
+  let count = 0
+  let last = new Uint8Array(32)
   for await (const { p, records } of rig.matches([['date', 'any']])) {
     const { records: length, gone } = rig.charts[p]
     assert.deepEqual(

@@ -7,7 +7,8 @@ const sum = (segments) => segments.reduce((total, { weight }) => total + weight,
 
 /** Adds segments one by one and merges after each. Throws if a plan breaks a rule. */
 function grow(added) {
-  let [segments, rewritten] = [[], 0]
+  let segments = []
+  let rewritten = 0
   for (const segment of added) {
     segments.push({ ...segment })
     for (let plan = planMerge(segments); plan.length > 0; plan = planMerge(segments)) {

@@ -11,7 +11,9 @@ import { PATIENT_KEY } from '../../../privacy/search/segment.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
 const filled = (length, value) => new Uint8Array(length).fill(value)
-const [ana, ben, id] = [filled(32, 1), filled(32, 2), filled(16, 9)]
+const ana = filled(32, 1)
+const ben = filled(32, 2)
+const id = filled(16, 9)
 const item = (subject, key, value) => ({
   subject,
   key,
@@ -20,8 +22,10 @@ const item = (subject, key, value) => ({
   flagged: false,
   terms: [{ field: 'code', value }],
 })
-const [first, second] = [item(ana, filled(16, 3), '|é1'), item(ana, filled(16, 4), '|a2')]
-const [patient, other] = [item(ana, PATIENT_KEY, 'mrn|1'), item(ben, filled(16, 3), '|b1')]
+const first = item(ana, filled(16, 3), '|é1')
+const second = item(ana, filled(16, 4), '|a2')
+const patient = item(ana, PATIENT_KEY, 'mrn|1')
+const other = item(ben, filled(16, 3), '|b1')
 const blocks = () => [blockOf(ana, 1, [patient, first, second]), blockOf(ben, 1, [other])]
 const ofFirst = { subject: ana, all: false, records: [concatBytes(first.key, filled(16, 1))] }
 
@@ -84,7 +88,8 @@ t.test('a record has the terms of its type, codes, components, drug and category
 
 t.test('a start reads only the files that its catalog does not know as they are', async (t) => {
   const directory = testDirectory(t)
-  const [catalog, copy] = [join(directory, 'terms.db'), join(directory, 'copy')]
+  const catalog = join(directory, 'terms.db')
+  const copy = join(directory, 'copy')
   let store = await open(directory)
   await store.add(id, blocks())
   await store.add(filled(16, 8), [blockOf(ben, 1, [other])])

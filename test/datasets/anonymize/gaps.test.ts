@@ -38,7 +38,8 @@ const csvOf = (gapEvery) =>
 
 async function make(csv, options, more = {}) {
   const own = mkdtempSync(join(folder, 'run'))
-  const [input, out] = [join(own, 'in.csv'), join(own, 'out.csv')]
+  const input = join(own, 'in.csv')
+  const out = join(own, 'out.csv')
   writeFileSync(input, csv)
   const spec = specFrom(undefined, {
     k: 5,

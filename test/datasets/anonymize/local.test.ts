@@ -42,7 +42,8 @@ async function make(options, definition) {
 }
 
 t.test('local publishes ranges, sets and prefixes, and loses less than the default', async (t) => {
-  const [local, usual] = [await make({ algorithm: 'local' }), await make({})]
+  const local = await make({ algorithm: 'local' })
+  const usual = await make({})
   t.same(
     local.summary.columns.slice(0, 3).map(({ hierarchy }) => hierarchy),
     ['automatic: rounded ranges', 'automatic: sets of values', 'automatic: shrinking prefixes'],

@@ -52,7 +52,8 @@ async function prepare(columns, options, { definition, hierarchies = {} } = {}) 
 
 async function make(columns, options, more = {}) {
   const { folder, ...source } = await prepare(columns, options, more)
-  const [out, report] = [join(folder, more.out ?? 'out.csv'), join(folder, 'report.html')]
+  const out = join(folder, more.out ?? 'out.csv')
+  const report = join(folder, 'report.html')
   const files = { out, report, manifest: manifestPath(out) }
   const summary = await publish({ ...source, ...files, utility: true, at: '', onProgress })
   const rows = readFileSync(out, 'utf8').trim().split('\r\n').slice(1)

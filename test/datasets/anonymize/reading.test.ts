@@ -270,7 +270,8 @@ t.test('deidentify writes the same bytes, and stops at a cell that it cannot rea
   const folder = t.testdir({ mapping: JSON.stringify({ version: 1, rows: 'Row', columns }) })
   let runs = 0
   const run = async (content, ...options) => {
-    const [input, out] = [join(folder, `in${++runs}`), join(folder, `out${runs}`)]
+    const input = join(folder, `in${++runs}`)
+    const out = join(folder, `out${runs}`)
     writeFileSync(input, content)
     const args = [
       input,

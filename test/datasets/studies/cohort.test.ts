@@ -135,7 +135,8 @@ t.test('counts are of days, and groups combine criteria', async (t) => {
   const onlyOne = await presence({
     all: [{ any: [diabetes, stroke] }, { none: [{ all: [diabetes, stroke] }] }],
   })
-  const [a, b] = [diagnosis('2020'), diagnosis('2021', STROKE)]
+  const a = diagnosis('2020')
+  const b = diagnosis('2021', STROKE)
   t.strictSame([onlyOne(), onlyOne(a), onlyOne(b), onlyOne(a, b)], ['no', 'yes', 'yes', 'no'])
 })
 
@@ -268,7 +269,8 @@ t.test('an event is dated by when it began, not by when it was written down', as
 
 t.test('a result without a value is not passed over for an older one', async (t) => {
   const bare = result('2026-01-01', 0, '%', { valueQuantity: undefined })
-  const [cell, old] = [await cells(VALUE), result('2019-01-07', 12.4)]
+  const cell = await cells(VALUE)
+  const old = result('2019-01-07', 12.4)
   t.equal(cell(old, bare), 'not-a-number')
   t.equal(cell(old, { ...bare, hasMember: [{ reference: 'Observation/r0' }] }), '12.4', 'a panel')
   t.equal((await presence({ event: 'result', codes: [HBA1C] }))(bare), 'no')

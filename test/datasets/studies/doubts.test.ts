@@ -42,7 +42,8 @@ t.test('a record that a later one contradicts is reported', async (t) => {
 })
 
 t.test("a result outside the column's range is reported", async (t) => {
-  const [warning, cell] = [await warnings(VALUE), await cells(VALUE)]
+  const warning = await warnings(VALUE)
+  const cell = await cells(VALUE)
   t.match(warning(result('2024-01-01', 53)), /cell shows its min or max/)
   t.equal(warning(result('2024-01-01', 15)), '')
   t.equal(cell(result('2024-01-01', 53)), '15.0')

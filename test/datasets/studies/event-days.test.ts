@@ -51,7 +51,8 @@ t.test('a medicine lasts as long as its course or its supply', async (t) => {
   const week = { value: 1, code: 'wk' }
   const step = { timing: { repeat: { boundsDuration: week } } }
   const dispenseRequest = { expectedSupplyDuration: week, numberOfRepeatsAllowed: 1 }
-  const [last, next] = [await on('2026-03-14', drug), await on('2026-03-15', drug)]
+  const last = await on('2026-03-14', drug)
+  const next = await on('2026-03-15', drug)
   const current = await presence({ ...drug, when: 'current' })
   for (const each of [
     order('2026-03-01', { dosageInstruction: [step, step] }),
@@ -118,7 +119,8 @@ t.test('a discharge as expired is a death', async (t) => {
 
 t.test('an impossible age leaves the diagnosis without a day', async (t) => {
   const strokes = { event: 'diagnosis', codes: [STROKE] }
-  const [ever, indexed] = [await presence(strokes), await presence(strokes, { index: strokes })]
+  const ever = await presence(strokes)
+  const indexed = await presence(strokes, { index: strokes })
   for (const value of [-1e20, 50, 57, 2015]) {
     const noted = stroke({ recordedDate: '2019-12-01', onsetAge: { value, code: 'a' } })
     t.strictSame([ever(noted), indexed(noted)], ['yes', 'cohort.index'])

@@ -95,10 +95,8 @@ export function generatedBundle(number, id = `generated-${number}`) {
 
   for (let count = below(4), day = onset; count > 0; count--) {
     day += 1 + below(300)
-    const [percent, ifcc] = [
-      { value: (45 + below(120)) / 10, code: '%' },
-      { value: 30 + below(90), code: 'mmol/mol' },
-    ]
+    const percent = { value: (45 + below(120)) / 10, code: '%' }
+    const ifcc = { value: 30 + below(90), code: 'mmol/mol' }
     const odd = [
       { value: 14, code: '%', comparator: '>' },
       { value: 9, code: 'g/dL' },

@@ -70,7 +70,8 @@ t.test('age, sex and region', async (t) => {
   const old = { use: 'old', postalCode: '02139' }
   t.equal(row({ address: [old, { state: 'new york' }] })[2], 'New York')
   t.equal(row({ address: [{ postalCode: '02139' }] })[2], '021')
-  const [here, there] = [{ postalCode: '02139' }, { state: 'New York' }]
+  const here = { postalCode: '02139' }
+  const there = { state: 'New York' }
   for (const address of [
     [{ ...here, period: { end: '9999-12-31' } }],
     [{ ...there, period: { end: '2020' } }, here],

@@ -6,7 +6,9 @@ import { attributeOf, isInGroup } from './identity.ts'
 import { inheritedBy } from './merges.ts'
 import { couldBe, lendersOf, ofPerson } from './persons.ts'
 
-const [NO, MAYBE, YES] = [0, 1, 2]
+const NO = 0
+const MAYBE = 1
+const YES = 2
 
 /** The purposes that the generators use, each with its parent in HL7 PurposeOfUse. */
 export const PARENTS = {

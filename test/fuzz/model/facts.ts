@@ -79,7 +79,8 @@ const GOVERNANCE_EFFECTS = {
   'membership.propose': propose,
   'policy.propose': propose,
   'charts.endRecoveryDelay'(facts, { member, args }) {
-    const [recovery, proposal] = [facts.recoveries.get(member), facts.proposals.get(args.proposal)]
+    const recovery = facts.recoveries.get(member)
+    const proposal = facts.proposals.get(args.proposal)
     const { change, ballots = [] } = proposal ?? {}
     const numbers = [member, recovery?.number ?? 0].map((n) => n.toString(16).padStart(8, '0'))
     const statement = Buffer.from([facts.chain, ...numbers, recovery?.key].join(''), 'hex')

@@ -7,7 +7,8 @@ import { lendersOf } from './persons.ts'
 
 const ROLES = [undefined, 'physician', 'nurse', 'pharmacist', 'clerk', 'researcher']
 const CLINICAL_ROLES = [1, 2, 3, 6, 7, 8, 10]
-const [ACTIVE, LAPSED] = [1, 3]
+const ACTIVE = 1
+const LAPSED = 3
 
 /** The Cedar policies that the members vote on, and what each means. */
 export const POLICIES = {

@@ -27,7 +27,8 @@ export const paying = {
     s.send({ call, by: s.institution(d.of(1, 2)), args: { ...terms, ...args } })
   },
   'a bill comes to the pool again'(s, d) {
-    const [by, account] = [s.institution(1), d.pick(s.accounts('coin')).id]
+    const by = s.institution(1)
+    const account = d.pick(s.accounts('coin')).id
     s.send({ call: 'coin.confirmFee', by, args: { account, month: monthAt(s.now) } })
     const args = { account, provider: d.of(2, 3), amount: 5n, cost: oneOfFew(d, 'bill') }
     s.send({ call: 'coin.payFromPool', by, args })
@@ -73,7 +74,8 @@ export const researching = {
   'a site has entered many forms'(s, d) {
     const { id, name } = d.pick(s.all('trial').slice(-2))
     const row = s.reader.get(trialRows, id)
-    const [site, { protocol }] = [d.of(...row.sites), s.facts]
+    const site = d.of(...row.sites)
+    const { protocol } = s.facts
     const own = s.reader.get(siteEntries, id, site) ?? 0
     const count = d.of(49_999 - row.entries, 24_999 - own)
     if (count <= 0) return

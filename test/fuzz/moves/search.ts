@@ -77,7 +77,8 @@ export const search = {
   'search.amend'(s, d) {
     const by = s.custodian(patient(s, d))
     const { revision = 0, segments = [] } = indexOf(s, by) ?? {}
-    const [segment, part] = [stored(s, d, by, segments.at(-1)), d.of(null, stored(s, d, by))]
+    const segment = stored(s, d, by, segments.at(-1))
+    const part = d.of(null, stored(s, d, by))
     return {
       by,
       args: { revision, segment, former: d.bytes(16), part, drops: firstPartOf(segment.id) },

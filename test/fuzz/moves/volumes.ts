@@ -28,7 +28,8 @@ export const volumes = {
   ...erasing,
   'tiny volumes': divide,
   'an import that leaves a backlog': often(0.15, (s, d) => {
-    const [subject, id] = [patient(s, d), d.bytes(16)]
+    const subject = patient(s, d)
+    const id = d.bytes(16)
     for (const part of [0, 1, 2]) {
       const changes = { import: { id, part, last: part === 2 } }
       s.send(packOf(s, d, subject, newEntries(d, subject, 400), changes))

@@ -108,7 +108,8 @@ t.test(
 )
 
 t.test('a refusal does not tell a restricted visit from no visit', async (t) => {
-  const [open, secret] = [{ date: '2026-03-02' }, { date: '2026-03-09' }]
+  const open = { date: '2026-03-02' }
+  const secret = { date: '2026-03-09' }
   const without = CHART.filter(({ id }) => id !== 'stay')
   for (const lines of [[secret], [open, secret], [secret, { date: '2026-03-10' }]]) {
     const claim = claimOf(...lines)

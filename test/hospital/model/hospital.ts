@@ -54,7 +54,8 @@ export function simulate(seed, messages) {
   const deck = deal(Object.keys(EPISODES), random)
   const plots = Object.keys(PLOTS)
   const length = Math.min(STORY_MESSAGES_MAX, Math.ceil(messages / plots.length / 2))
-  const [stories, seen] = [[], new Set()]
+  const stories = []
+  const seen = new Set()
   for (let count = 0; count < messages || seen.size < EVENTS.length;) {
     const plot = plots[stories.length % plots.length]
     const story = new Story(stories.length + 1, random)

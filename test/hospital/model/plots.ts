@@ -87,7 +87,8 @@ export const PLOTS = {
     const known = story.register()
     care.give(0.5, known)
     const unknown = story.register(unnamed(story, known.sex))
-    const [happen, report] = [visitOf(story, unknown), reported(story, unknown)]
+    const happen = visitOf(story, unknown)
+    const report = reported(story, unknown)
     story.send(happen('A01'))
     merge(story, unknown, known)
     story.send(report.correct())
@@ -108,7 +109,8 @@ export const PLOTS = {
   'number change'(story, care) {
     const patient = story.register()
     care.give(0.5, patient)
-    const [report, old] = [reported(story, patient), { ...patient }]
+    const report = reported(story, patient)
+    const old = { ...patient }
     patient.retired.push(old.number)
     patient.number = story.id('MAIN')
     story.send(story.adt(patient, 'A47', segment('MRG', { 1: cx(old.number) })))
@@ -118,7 +120,8 @@ export const PLOTS = {
   },
   merge(story, care) {
     const person = story.person()
-    const [first, second] = [story.register(person), story.register(person)]
+    const first = story.register(person)
+    const second = story.register(person)
     care.give(0.6, first, second)
     const report = reported(story, second)
     merge(story, second, first)
@@ -132,7 +135,8 @@ export const PLOTS = {
     const namesake = story.register({ ...story.person(), name, born, sex })
     care.give(0.5, first, namesake)
     care.finish()
-    const [during, after] = [reported(story, namesake), reported(story, namesake)]
+    const during = reported(story, namesake)
+    const after = reported(story, namesake)
     const mistake = merge(story, namesake, first)
     story.send(during.correct())
     const own = reported(story, first)

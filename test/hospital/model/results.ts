@@ -167,7 +167,8 @@ const overtaken = (steps) =>
 
 /** A bedside meter writes FHIR. */
 function* glucose(story, patient) {
-  const [id, taken] = [story.id('POC'), iso(story.tick())]
+  const id = story.id('POC')
+  const taken = iso(story.tick())
   for (const status of ['final', 'corrected']) {
     const { number } = patient.mergedInto ?? patient
     const value = 60 + story.random.below(200)

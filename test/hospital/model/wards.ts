@@ -67,8 +67,10 @@ const allergy = (...actions) =>
 /** Each control is ORC-1: new, changed or discontinued, or `RE` for a dose that a nurse gave. */
 const medicine = (...controls) =>
   function* (story, patient) {
-    const [id, drug] = [story.id('RX'), story.random.pick(DRUGS)]
-    let [dose, given] = [20, 0]
+    const id = story.id('RX')
+    const drug = story.random.pick(DRUGS)
+    let dose = 20
+    let given = 0
     for (const control of controls) {
       const time = story.tick()
       const orc = segment('ORC', { 1: control, 2: `${id}^EHR`, 9: stamp(time) })
@@ -102,7 +104,8 @@ export const WARDS = {
   'cancelled transfer': stay('A01', 'A02', 'A12'),
   'cancelled discharge': stay('A01', 'A03', 'A13'),
   *'diagnosis after discharge'(story, patient) {
-    const [happen, code] = [visitOf(story, patient), story.random.pick(DIAGNOSES)]
+    const happen = visitOf(story, patient)
+    const code = story.random.pick(DIAGNOSES)
     yield story.send(happen('A01', segment('DG1', { 1: 1, 3: code, 6: 'W' })))
     yield story.send(happen('A03'))
     story.send(happen('A08', segment('DG1', { 1: 1, 3: code, 6: 'F' })))

@@ -84,7 +84,8 @@ t.test('hours of anaesthesia in FHIR are minutes too', async (t) => {
 })
 
 t.test('a range of days is priced day by day', async (t) => {
-  const [range, inside] = [line('99231*300*UN*3', 2, 4), line('99231*100*UN*1', 3)]
+  const range = line('99231*300*UN*3', 2, 4)
+  const inside = line('99231*100*UN*1', 3)
   t.equal(decide(bill(range), bill(inside)), '120, 0 OA-18:100')
   t.equal(decide(bill(inside), bill(range)), '40, 80 OA-18:100')
   t.equal(decide(bill(range, line('99231*300*UN*3', 4, 6))), '120, 80 OA-18:100')

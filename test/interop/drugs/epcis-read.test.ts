@@ -10,8 +10,10 @@ import { CONTEXT, epcisDocument, jsonBytes, objectEvent } from '../../helpers/ep
 
 const items = [{ gtin: '09506000134352', serial: 'S1' }]
 const UNIT = 'https://a.example/01/09506000134352/21/S1'
-const [PALLET, container] = ['urn:epc:id:sscc:0614141.1234567890', { sscc: '106141412345678908' }]
-const [SITE, GLN] = ['urn:epc:id:sgln:9506000.00001.7', '9506000000015']
+const PALLET = 'urn:epc:id:sscc:0614141.1234567890'
+const container = { sscc: '106141412345678908' }
+const SITE = 'urn:epc:id:sgln:9506000.00001.7'
+const GLN = '9506000000015'
 const ilmd = { 'cbvmda:lotNumber': '007', 'mda:itemExpirationDate': '2027-12-31' }
 const COMMISSION = { action: 'ADD', bizStep: 'commissioning', ilmd }
 const PACK = {

@@ -11,7 +11,8 @@ import { errorCode } from '../../../primitives/error.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 import { keyOf, lotOrSerial, percentEncode, SET_82 } from '../../helpers/epcis.ts'
 
-const [GTIN, GS] = ['09506000134352', '\u001d']
+const GTIN = '09506000134352'
+const GS = '\u001d'
 const PACK = { gtin: GTIN, serial: 'S1', lot: 'AB1', expiry: '2027-12-31' }
 const parse = (text: string) => parseGs1Code(text, Date.UTC(2026, 5, 1))
 

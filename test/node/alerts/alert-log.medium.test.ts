@@ -142,7 +142,9 @@ t.test('a node that follows and one that restarts agree with the rules', async (
     fc.nat(5 * DAY_MS),
     async (bursts, offsetMs) => {
       const { source, block, restart } = chain()
-      const [log, history, followed] = [restart(), [], []]
+      const log = restart()
+      const history = []
+      const followed = []
       let timeMs = START
       for (const { gapMs, shape, requester, first } of bursts) {
         timeMs += gapMs
@@ -160,7 +162,8 @@ t.test('a node that follows and one that restarts agree with the rules', async (
         timeMs,
       }))
       deepStrictEqual(brief, expected(history))
-      const [fresh, sinceMs] = [restart(), START + offsetMs]
+      const fresh = restart()
+      const sinceMs = START + offsetMs
       deepStrictEqual(
         await listed(fresh, await fresh.heightBefore(1, sinceMs)),
         followed.filter((each) => each.timeMs >= sinceMs),

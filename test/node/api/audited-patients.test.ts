@@ -16,11 +16,9 @@ const enrol = (member, kind, count) =>
     { length: count },
     (_, i) => assembly.enroll(member, kind, `${kind}${member}${i}`).account,
   )
-const [ours, theirs, staff] = [
-  enrol(1, 'patient', 7),
-  enrol(2, 'patient', 5),
-  enrol(1, 'auditor', 1),
-]
+const ours = enrol(1, 'patient', 7)
+const theirs = enrol(2, 'patient', 5)
+const staff = enrol(1, 'auditor', 1)
 const db = memoryDatabase()
 const world = { view: () => assembly.state, rows: () => db.view() }
 const { rows } = liveTrail({ world })

@@ -52,7 +52,8 @@ await grow(2)
 await putBlob(1)
 
 t.test('later backups write what changed, and restore the newest state', LONG, async (t) => {
-  const [folder, invitations] = [placeOf('weeks'), await store('invitations')]
+  const folder = placeOf('weeks')
+  const invitations = await store('invitations')
   for (const key of ['kept', 'changed', 'erased']) await invitations.put(key, 1)
   const full = await backUp(folder, 0)
   await Promise.all([grow(2), putBlob(), invitations.put('changed', 2)])

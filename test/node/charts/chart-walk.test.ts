@@ -23,7 +23,8 @@ function scene() {
   const world = new ChartWorld()
   world.divide()
   world.grant()
-  const [subject, requester] = [world.patient.account, world.doctor.account]
+  const subject = world.patient.account
+  const requester = world.doctor.account
   const spent = { reads: 0, pauses: 0 }
   const reader = { get: (...args) => (spent.reads++, world.reader.get(...args)) }
   const pause = async () => void spent.pauses++
@@ -36,7 +37,8 @@ function scene() {
     purpose: 'TREAT',
     capacity: 'self',
   }
-  const [lists, followed] = [new RecordLists(pause), new PermittedSet(use)]
+  const lists = new RecordLists(pause)
+  const followed = new PermittedSet(use)
   return {
     world,
     subject,
@@ -61,7 +63,10 @@ async function play(moves, reached) {
     world.call(by, 'charts', call, { subject, ...args })
   const idOf = (each) => toHex(each.record ?? recordIdOf({ subject }, each))
   const nameOf = (each) => `${idOf(each)}/${each.version ?? each.current}`
-  const [listed, withdrawals, digests, decisions] = [new Map(), [], new Map(), []]
+  const listed = new Map()
+  const withdrawals = []
+  const digests = new Map()
+  const decisions = []
   const makes = {
     store: (entry) => world.store([entry, `new ${world.height}`]),
     import(entry) {
@@ -120,7 +125,8 @@ async function play(moves, reached) {
       open.filter((each) => idOf(each) === id).map(nameOf),
     )
 
-    const [set, found] = [open.map(nameOf).join(), await digest()]
+    const set = open.map(nameOf).join()
+    const found = await digest()
     assert.equal(found, await digest(new PermittedSet(use)))
     for (const [other, itsDigest] of digests) assert.equal(found === itsDigest, set === other)
     digests.set(set, found)

@@ -24,7 +24,9 @@ import { flipByte, objectsIn } from '../../vault/object-files.ts'
 import { makeBlob, putAll, random } from '../../vault/fixtures.ts'
 
 async function scene(t) {
-  const [world, folder, logger] = [new ChartWorld(), testDirectory(t), silentLogger]
+  const world = new ChartWorld()
+  const folder = testDirectory(t)
+  const logger = silentLogger
   const subject = world.patient.account
   const clock = { aheadMs: 0n, nowMs: () => Number(world.timeMs + clock.aheadMs) }
   const directory = join(folder, 'shares', '0'.repeat(16))
@@ -151,7 +153,8 @@ t.test('a version stored after the erasure keeps its shares', async (t) => {
 
 t.test('format 1 loses its blobs and sealed keys, but not what another record names', async (t) => {
   const { worker, blob, formatOne, erase, store, mailbox, clock, withCopies } = await scene(t)
-  const [own, shared] = [await blob(), await blob()]
+  const own = await blob()
+  const shared = await blob()
   const records = [formatOne('a', own), formatOne('b', shared), formatOne('c', shared)]
   const addresses = records.map((request) => ({ request, section: 0, kind: 'key' }))
   for (const address of addresses) {
@@ -263,7 +266,8 @@ t.test('a replaced dealing goes when its permits have ended, an attempt after a 
 
 t.test('both copies of a compaction are kept and repaired until it is final', async (t) => {
   const { world, worker, pack, hold, erase, erasedSlots, store, withCopies, check } = await scene(t)
-  const [old] = [await pack(['a']), await pack(['b'])]
+  const old = await pack(['a'])
+  await pack(['b'])
   const id = world.compact()
   await hold(id, 2, 1, world.reader.get(dealings, id).current.holders[0].root)
   await store.delete(old.blob)

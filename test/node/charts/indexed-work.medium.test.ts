@@ -180,7 +180,8 @@ t.test(
     await site.add({ blob: second.blob })
     const staged = await site.stage(first.subject)
     await site.restart(() => ['packs.db', 'shares.db'].forEach((name) => rmSync(site.path(name))))
-    const [erasure] = [site.erase(first), site.erase(second)]
+    const erasure = site.erase(first)
+    site.erase(second)
     let kills = 0
     for (; ; kills++) {
       await site.inventory

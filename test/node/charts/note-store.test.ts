@@ -37,7 +37,8 @@ t.test('a start reads the notes only if the folder has changed', async (t) => {
   await Promise.all(Array.from({ length: 210 }, (_, i) => store.put(noteOf(i), 'doctor')))
   await store.put(noteOf(0, 2), 'doctor')
   await store.delete([...store.index.heads('', { account: noteOf(1).body.account })][0])
-  const [names, digests] = [readdirSync(folder).sort(), store.index.digests()]
+  const names = readdirSync(folder).sort()
+  const digests = store.index.digests()
   t.equal(await readsOfStart(), 0)
   t.same([listed('', { grantee: 'doctor' }), listed('', { grantee: 'nurse' })], [names, []])
   t.same(listed(names[3], {}, names[6]), names.slice(4, 7))

@@ -10,7 +10,8 @@ import { bytes32, ContractWorld } from '../../helpers/contract-world.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
 t.test('a holder waits for an enrolment that it has not executed yet', async (t) => {
-  const [ahead, behind] = [new ContractWorld(4), new ContractWorld(4)]
+  const ahead = new ContractWorld(4)
+  const behind = new ContractWorld(4)
   const { account: subject } = ahead.enroll(1, 'patient', 'ana')
   const store = new ShareStore({ directory: testDirectory(t) }, bytes32('store'))
   await store.start()

@@ -44,7 +44,8 @@ function staffOf(world) {
   assert.equal(world.call(world.institution(2), 'identity', 'link', link).code, 'OK')
   const confirm = { other: linked.account, confirmed: true }
   assert.equal(world.call(doctor, 'identity', 'confirmLink', confirm).code, 'OK')
-  const [specialty, until] = [Object.values(SPECIALTIES)[0], world.timeMs + 365n * DAY_MS]
+  const specialty = Object.values(SPECIALTIES)[0]
+  const until = world.timeMs + 365n * DAY_MS
   world.certify(2, linked.account, 'specialty', specialty, until)
   const ward = { account: nurse.account, group: groupId('Group/ward'), until }
   assert.equal(world.call(world.institution(2), 'identity', 'setGroup', ward).code, 'OK')
@@ -63,7 +64,8 @@ function staffOf(world) {
 
 for (let seed = 1; seed <= bySize({ usual: 4, full: 100 }); seed++)
   t.test(`no permitted patient is passed over (seed ${seed})`, async (t) => {
-    const [world, random] = [new ConsentWorld(), new SeededRandom(seed)]
+    const world = new ConsentWorld()
+    const random = new SeededRandom(seed)
     const { staff, grantees, actors } = staffOf(world)
     const patients = range(24).map((n) => world.enroll(1, 'patient', `patient ${n}`))
     const chain = followedChain(world)

@@ -122,7 +122,8 @@ t.test('a cursor serves only its requester and its query', async (t) => {
     const tokenIn = (id) => ({ key: sha256(termInput(id, code)), dates: null })
     return { terms: [{ field: 'code', clause: 0 }], tokens: [[segments.map(tokenIn)]] }
   }
-  const [node, otherNode] = [new SearchCursors(), new SearchCursors()]
+  const node = new SearchCursors()
+  const otherNode = new SearchCursors()
   const resume = (at, permit, code, cursor) =>
     at.resume(sources(), permit, queryOf(permit, code), cursor)
   const first = permitOf()

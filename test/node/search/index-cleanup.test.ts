@@ -29,7 +29,8 @@ t.test('a retired segment goes after its last permit, and a live one stays', asy
   const parameters = readParameters(chain.reader)
   writer.put(parametersTable, [], parameters)
   writer.put(indexes, [1], chain.index)
-  const [live, retired] = [makeBlob(0, 100), makeBlob(0, 200)]
+  const live = makeBlob(0, 100)
+  const retired = makeBlob(0, 200)
   const now = BigInt(clock.nowMs())
   // The last row names a blob that is still in use.
   for (const [blob, retiredMs] of [
@@ -56,7 +57,8 @@ t.test('a retired segment goes after its last permit, and a live one stays', asy
     keys: { dropBefore: async (...args) => dropped.push(args) },
   })
   const held = () => Promise.all([live, retired].map(({ ref }) => store.has(ref.blob)))
-  const [signal, pause] = [new AbortController().signal, async () => {}]
+  const signal = new AbortController().signal
+  const pause = async () => {}
 
   t.same(await blobs.complete(signal, pause), { fetched: 2, missing: 0 })
   clock.advance(Number(SEARCH_LIMITS.retiredMs) + parameters.permitMsMax - 30_000)

@@ -17,7 +17,8 @@ import { ChartWorld } from '../../helpers/chart-world.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
 const group = await loadGroup()
-const [seed, chain] = [random.bytes(32), random.bytes(32)]
+const seed = random.bytes(32)
+const chain = random.bytes(32)
 
 function split(number, nodes = [1]) {
   const splits = SEARCH_FIELDS.map(() => splitKey(group, randomScalar(random), 2, nodes, random))

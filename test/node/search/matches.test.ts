@@ -9,7 +9,8 @@ t.test('it pauses between parts that all claim the same accounts', async (t) => 
     find: () => new Map([[0, false]]),
     item: () => ({ subject: new Uint8Array(32), key: PATIENT_KEY, version: 0 }),
   })
-  let [read, most] = [0, 0]
+  let read = 0
+  let most = 0
   const [part] = asOnePart({ has: () => void (most = Math.max(most, ++read)) }).parts
   const newer = { parts: Array(100).fill(part), mayHave: async () => [] }
   const segments = [older, newer].map((segment, revision) => ({ segment, revision, tokens: [{}] }))
@@ -24,7 +25,8 @@ t.test('it pauses while it tests accounts that come in the wrong order', async (
     find: () => new Map(positions.map((position) => [position, false])),
     item: (position) => ({ subject: new Uint8Array(32).fill(255 - position), key: PATIENT_KEY }),
   })
-  let [tested, most] = [0, 0]
+  let tested = 0
+  let most = 0
   const hasCandidate = (first, last) => ((most = Math.max(most, ++tested)), first !== last)
   const matches = matchesIn(
     [{ segment, revision: 0, tokens: [{}] }],

@@ -18,7 +18,9 @@ t.test('a larger state uses fewer of the same heights', async (t) => {
   const rhythm = { snapshotBlocks: 100, snapshotBytes: 670_000 }
   for (const blockBytesMax of [2_000, 50_000, 1_000_000]) {
     const heightsAt = (lastBytes) => {
-      const [choose, schedule, heights] = [chooser(45), new SnapshotSchedule(), new Set()]
+      const choose = chooser(45)
+      const schedule = new SnapshotSchedule()
+      const heights = new Set()
       for (let height = 1; height <= 128_000; height++)
         if (schedule.ends(height, choose(blockBytesMax), rhythm, 0, lastBytes)) heights.add(height)
       return heights

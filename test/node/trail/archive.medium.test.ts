@@ -67,7 +67,8 @@ for (const seed of times(bySize({ usual: 2, full: 30 }), String))
         made.flatMap(({ rows }) => rows),
         {},
       )
-    const [found, wanted] = [[], []]
+    const found = []
+    const wanted = []
     for (let period = 0; period < 5; period++) {
       for (let i = below(6); i > 0; i--)
         await note(await block(times(below(12), () => below(1 + below(8)))))
@@ -324,7 +325,8 @@ for (const patients of bySize({ usual: [100, 1_000], full: [20_000, 200_000] }))
           (sum, { key, value }) => sum + key.length + value.length,
           0,
         )
-      const [before, startMs] = [await bytes(), performance.now()]
+      const before = await bytes()
+      const startMs = performance.now()
       await node.trail.archiver.run()
       const rate = Math.round((1000 * patients) / (performance.now() - startMs))
       t.comment(

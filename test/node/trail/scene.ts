@@ -77,10 +77,12 @@ export async function openScene(
     for (const { trail, world } of nodes) await trail.stop().then(() => world.close())
     await cluster.stop()
   })
-  let [height, periods] = [1, 0n]
+  let height = 1
+  let periods = 0n
 
   function decision(subject, position) {
-    const [place, request] = [{ height, position, ordinal: 0 }, bytes32(`${height} ${position}`)]
+    const place = { height, position, ordinal: 0 }
+    const request = bytes32(`${height} ${position}`)
     const ids = { request, subject, requester: request, record: request, basis: request }
     const value = encode(decisionEvent, {
       ...ids,
@@ -94,7 +96,8 @@ export async function openScene(
       detailsHash: request,
     })
     const row = { key: placedKey('auditBySubject', subject, place), value }
-    const [proof, sealed] = [bytes32(`proof ${toHex(request)}`), bytes32(`why ${toHex(request)}`)]
+    const proof = bytes32(`proof ${toHex(request)}`)
+    const sealed = bytes32(`why ${toHex(request)}`)
     const rows = [
       row,
       { key: placedKey('explanationByRequest', request, place), value: subject },

@@ -12,7 +12,8 @@ t.test('a flood of bad proofs holds up neither signatures nor the proofs in a bl
   const [{ args }, other] = ['lee', 'max'].map((name) => world.prove(world.issue(name)))
   const good = presentationItem(world.anchors, args)
   const bad = { ...good, signature: other.args.proof }
-  const [signer, message] = [signerOf('anyone'), bytes32('message')]
+  const signer = signerOf('anyone')
+  const message = bytes32('message')
   const signed = { publicKey: signer.publicKey, message, signature: signer.sign(message) }
   const pool = new VerifierPool()
   t.teardown(() => pool.stop())

@@ -16,13 +16,15 @@ import { HOME, newPerson, SCOPES } from './scene.ts'
 const LONG = { timeout: 600_000 }
 const BACK = 'http://127.0.0.1/never-opened'
 const scope = 'patient/*.rs'
-const [FORBIDDEN, NOT_FOUND] = [{ code: 'GATEWAY_FORBIDDEN' }, { code: 'GATEWAY_NOT_FOUND' }]
+const FORBIDDEN = { code: 'GATEWAY_FORBIDDEN' }
+const NOT_FOUND = { code: 'GATEWAY_NOT_FOUND' }
 const direct = (client, rule) =>
   stele.setDirective(client, compileDirective(rule, undefined, Date.now()))
 
 export async function approvalRules(t, net) {
   const gateway = net.gateway(HOME)
-  const [at, office] = [{ member: HOME, portal: gateway.portal }, net.institution(HOME).client]
+  const at = { member: HOME, portal: gateway.portal }
+  const office = net.institution(HOME).client
   const tokenUrl = new URL('/auth/token', gateway.fhir).href
   const pair = await newClientKeys()
   const settings = {
@@ -31,7 +33,8 @@ export async function approvalRules(t, net) {
     launchUrl: BACK,
   }
   const register = () => registerClient(net, HOME, { ...settings, keys: pair.keys, role: 'nurse' })
-  const [app, otherApp] = [await register(), await register()]
+  const app = await register()
+  const otherApp = await register()
   const [eva, zoe, nurse] = await Promise.all([
     newPerson(net, 'patient', [HOME, 1]),
     newPerson(net, 'patient', [HOME]),
@@ -102,7 +105,8 @@ export async function approvalRules(t, net) {
     t.same((await patientOf(eva)).json, { resourceType: 'Patient', id: eva.ids[0] })
     t.equal((await patientOf(zoe)).json.resourceType, 'OperationOutcome')
 
-    const [group, { request }] = [await sharingOf(eva), await begin()]
+    const group = await sharingOf(eva)
+    const { request } = await begin()
     const consent = stele.toHex(group.terms[0].copies[0].consent.id)
     const claim = ({ client, ids }) => {
       const signed = { request, owner: ids[0], consent }

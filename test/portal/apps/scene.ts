@@ -32,7 +32,8 @@ const pageOf = (clientId) => `<!doctype html><script src="/client.js"></script><
 
 /** Returns the address that starts a standalone launch for a scope. */
 export async function startApp(t, net) {
-  const [id, script] = [`diary-${randomUUID()}`, readFileSync(await installSmartClient())]
+  const id = `diary-${randomUUID()}`
+  const script = readFileSync(await installSmartClient())
   const server = createServer(({ url }, response) => {
     const isScript = url === '/client.js'
     response.setHeader('content-type', `text/${isScript ? 'javascript' : 'html'}; charset=utf-8`)

@@ -13,7 +13,8 @@ const RUNS = 3
 
 /** One in ten is a prescription, and the others are results of 40 tests. */
 function resourceAt(n) {
-  const [id, date] = [`r${n}`, new Date(Date.UTC(2015, 0, 1, 4 * n)).toISOString()]
+  const id = `r${n}`
+  const date = new Date(Date.UTC(2015, 0, 1, 4 * n)).toISOString()
   if (n % 10 === 0) {
     const order = { status: 'active', intent: 'order', authoredOn: date }
     const medicationCodeableConcept = { text: `Medicine ${'ABCDEFG'[n % 7]}` }

@@ -71,7 +71,8 @@ export async function visitRules(t, network, { withSynthea }) {
     ['20250316', "her twin's visit"],
   ])
     t.equal((await submit(visitOn(day))).error?.code, 'CLAIM_NO_SERVICE_RECORD', why)
-  const [secret, none] = [await submit(visitOn('20250323')), await submit(visitOn('20250324'))]
+  const secret = await submit(visitOn('20250323'))
+  const none = await submit(visitOn('20250324'))
   t.strictSame(secret.error, none.error, 'a restricted visit is refused as no visit is')
   const citing = 'SV1*HC:99213*125*UN*1~PWK*OZ*EL***AC*Encounter/secret~DTP*472*D8*20250323'
   t.equal((await submit(uncited837('P', [citing]))).isNew, true, 'a citation bills it')

@@ -71,7 +71,8 @@ t.test('a wrong evaluation fails its proof, and the identity is refused', async 
   const key = randomScalar(random)
   const elements = [1, 2].map((n) => oprf.blind(group, Uint8Array.of(n), random).element)
   const good = oprf.evaluateBlinded(group, key, elements, random)
-  const [identity, invalid] = [new Uint8Array(32), new Uint8Array(32).fill(0xff)]
+  const identity = new Uint8Array(32)
+  const invalid = new Uint8Array(32).fill(0xff)
   for (const bad of [
     oprf.evaluateBlinded(group, key + 1n, elements, random),
     { ...good, elements: good.elements.toReversed() },

@@ -63,7 +63,8 @@ t.test('a token finds what a plaintext search finds', async (t) => {
 t.test(
   'a token opens no other segment or field, and the bytes show no term or count',
   async (t) => {
-    const [first, second] = [random.bytes(16), random.bytes(16)]
+    const first = random.bytes(16)
+    const second = random.bytes(16)
     const many = (valueOf) => Array.from({ length: 40 }, (_, n) => itemOf(n, [valueOf(n)]))
     const bytes = await build(
       first,

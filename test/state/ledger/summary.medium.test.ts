@@ -78,7 +78,9 @@ function randomStep(ledger, disk, below) {
 }
 
 t.test('summaries equal the full read across truncations, prunes and crashes', async (t) => {
-  let [saved, crashes, pruned] = [0, 0, 0]
+  let saved = 0
+  let crashes = 0
+  let pruned = 0
   for (let seed = 1; seed <= bySize({ usual: 20, full: 1000 }); seed++) {
     const random = randomFrom(seed)
     const below = (bound) => Math.floor(random() * bound)
@@ -161,7 +163,8 @@ t.test('the scrub finds damage, and the next start sees it', async (t) => {
     missing: [true, (disk) => disk.lose(third)],
   }
   for (const [name, [seenAtStart, harm]] of Object.entries(harms)) {
-    const [disk, restarted] = [sample.copy(), sample.copy()]
+    const disk = sample.copy()
+    const restarted = sample.copy()
     for (const each of [disk, restarted]) harm(each)
     if (seenAtStart) t.equal((await openQuick(restarted)).status, 'repair', name)
     await t.rejects(scrubAll(disk), { code: 'LEDGER_DAMAGED' }, name)

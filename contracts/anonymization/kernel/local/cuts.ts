@@ -55,7 +55,8 @@ interface Values {
 /** Cuts the list of values in two. */
 function prefixCuts({ scale, ranks, rows, size, k }: Values, wanted: number): Cut[] {
   const count = ranks.length
-  const [first, last] = [ranks[0]!, ranks[count - 1]!]
+  const first = ranks[0]!
+  const last = ranks[count - 1]!
   const whole = size * scale.cost(first, last, count)
   const best: { taken: number; left: number; gain: number }[] = []
   for (let taken = 1, left = rows[0]!; size - left >= k; left += rows[taken++]!) {

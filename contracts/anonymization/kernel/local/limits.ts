@@ -43,7 +43,7 @@ export function limitedGroups(prepared: Prepared, scales: readonly Scale[]): Lim
   })
   let order = sortRows(allRows(rowCount), keys)
   let groups: Group[] = []
-  for (let [start, at] = [0, 1]; at <= rowCount; at++) {
+  for (let start = 0, at = 1; at <= rowCount; at++) {
     if (at < rowCount && keys.every(({ codes }) => codes[order[at]!] === codes[order[start]!]))
       continue
     groups.push({ start, end: at })
@@ -114,7 +114,8 @@ function bands({ ranks, rows, distinct }: Scale, k: number, fits: WidthTest): Ba
   const starts = [-1]
   // Possible starts of a band that ends here, by ascending cost.
   const queue: number[] = []
-  let [head, next] = [0, 0]
+  let head = 0
+  let next = 0
   for (let end = 1; end <= distinct; end++) {
     for (; before[end]! - before[next]! >= k; next++) {
       while (queue.length > head && costs[queue.at(-1)!]! > costs[next]!) queue.pop()

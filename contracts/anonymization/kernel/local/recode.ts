@@ -35,7 +35,8 @@ export function localRecoding(
     const rows = limited.order.slice()
     const sweep = swept && new Sweep(scales, { ...limited, order: rows }, policy.k, judge)
     const splitter = new Splitter(scales, rows, policy.k, judge)
-    const [order, starts] = [new Int32Array(rows.length), [0]]
+    const order = new Int32Array(rows.length)
+    const starts = [0]
     for (const part of sweep ? kept.flatMap((group) => sweep.parts(group)) : kept) {
       for (const { start, end } of splitter.classes(part)) {
         let to = starts.at(-1)!
@@ -126,7 +127,9 @@ interface ClassValues {
 function classValues(scale: Scale, order: Int32Array, starts: readonly number[]): ClassValues {
   const { column, ranks } = scale
   const count = starts.length - 1
-  const [low, high, level] = [new Int32Array(count), new Int32Array(count), new Int32Array(count)]
+  const low = new Int32Array(count)
+  const high = new Int32Array(count)
+  const level = new Int32Array(count)
   const sets: number[][] | undefined = column.coding === 'ordered' ? [] : undefined
   for (let index = 0; index < count; index++) {
     scale.count(order, starts[index]!, starts[index + 1]!)

@@ -86,7 +86,8 @@ export class Splitter {
   /** A part that has rows for more classes will keep less of its loss, so it counts for less. */
   private lossAfter(group: Group, cut: Cut, scales: readonly Scale[]): number {
     this.arrange(group, cut)
-    let [loss, from] = [0, 0]
+    let loss = 0
+    let from = 0
     for (const size of cut.sizes) {
       let own = 0
       for (const scale of scales) own += scale.loss(this.arranged, from, from + size)

@@ -12,7 +12,8 @@ t.test('the numbers are those of a map of joined cells', async (t) => {
   })
   fc.assert(
     fc.property(tables, ([all, rows]) => {
-      const [dense, keys] = [new DenseKeys(rows.length), new Int32Array(rows.length)]
+      const dense = new DenseKeys(rows.length)
+      const keys = new Int32Array(rows.length)
       let range = 1
       for (const [at, base] of all.entries())
         range = dense.append(

@@ -196,7 +196,8 @@ t.test('policy and limits hold, each row is in its class, and order changes noth
   fc.assert(
     fc.property(anyRows, anySettings, anyPolicy, (rows, settings, policy) => {
       const definition = define(policy, settings)
-      let [release, places] = []
+      let release
+      let places
       try {
         release = anonymize(tableOf(rows), definition, { onPlaced: (all) => (places = all) })
       } catch (error) {
