@@ -12,12 +12,7 @@ import { Overtaken } from '../../institution/writes/pack-import.ts'
 import { instanceOf } from '../../institution/charts/resource-entry.ts'
 import { findBar } from '../../institution/charts/version-rules.ts'
 import { openChart, untilStored, type Update } from './apply-updates.ts'
-import {
-  atLeast,
-  jsonOf,
-  keyTagsOf,
-  type CurrentChart,
-} from '../../institution/charts/current-chart.ts'
+import { atLeast, jsonOf, keyTagsOf, type CurrentChart } from './current-chart.ts'
 import type { Draft } from './working-view.ts'
 
 /** For each result, whether it would replace a newer one. */

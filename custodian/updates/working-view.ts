@@ -5,7 +5,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { WrittenResource } from '../../institution/writes/pack-import.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import type { Current, CurrentChart } from '../../institution/charts/current-chart.ts'
+import type { Current, CurrentChart } from './current-chart.ts'
 
 export type Draft = PlannedResource & WrittenResource
 

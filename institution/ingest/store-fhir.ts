@@ -11,7 +11,7 @@ import { ImportRun } from '../writes/import-run.ts'
 import { Overtaken } from '../writes/pack-import.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { forgetStoredChart, readStoredChart, type ChartRecord } from '../charts/stored-chart.ts'
-import { CurrentChart, jsonOf } from '../charts/current-chart.ts'
+import { CurrentChart, jsonOf } from '../../custodian/updates/current-chart.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
 import type { Draft } from '../../custodian/updates/working-view.ts'
 

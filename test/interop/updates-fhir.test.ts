@@ -1,7 +1,7 @@
 // Goal: a FHIR write reaches what depends on it, and messages go on with a record that it replaced.
 import t from 'tap'
 import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry.ts'
-import { CurrentChart } from '../../institution/charts/current-chart.ts'
+import { CurrentChart } from '../../custodian/updates/current-chart.ts'
 import { plan } from '../../custodian/updates/drafts.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { resume } from '../../interop/updates/resume.ts'

@@ -13,11 +13,16 @@ import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.
 import { newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
-import { everTagged } from './log-index.ts'
-import type { RecordScope } from './record-lookup.ts'
-import { instanceOf, taggerOf, typeAndCodes, type Tagger } from './resource-entry.ts'
-import { levelOf, type StoredChart } from './stored-chart.ts'
-import { readBodies, type BodyParts } from '../../custodian/updates/bodies.ts'
+import { everTagged } from '../../institution/charts/log-index.ts'
+import type { RecordScope } from '../../institution/charts/record-lookup.ts'
+import {
+  instanceOf,
+  taggerOf,
+  typeAndCodes,
+  type Tagger,
+} from '../../institution/charts/resource-entry.ts'
+import { levelOf, type StoredChart } from '../../institution/charts/stored-chart.ts'
+import { readBodies, type BodyParts } from './bodies.ts'
 
 const READ_AT_ONCE = 512
 const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Device', 'RelatedPerson']
