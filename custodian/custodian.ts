@@ -38,14 +38,13 @@ import type { HealthCheck } from '../institution/core/health-checks.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
-import type { PlanLinks } from './links/link-patient.ts'
 import { Linker } from './links/linker.ts'
 import { buildLookups, builtPart } from './lookup/build.ts'
 import { CustodianDoor } from './server/socket-server.ts'
 import { CustodianFollower } from './release/permit-follower.ts'
 import { nodeTransports } from '../institution/core/node-transports.ts'
 import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
-import { Updates, type ServeUpdate } from './updates/updates.ts'
+import { Updates } from './updates/updates.ts'
 import { PackRepair } from './repair/pack-repair.ts'
 import type { VisitsAnswer, VisitsRequest } from '../custodian-api/messages/claims.ts'
 import type { FactAnswer, FactRequest } from '../custodian-api/messages/record-proofs.ts'
@@ -110,7 +109,7 @@ export class Custodian {
   #building: Promise<void> | undefined
   #unlock: (() => Promise<void>) | undefined
 
-  constructor(settings: CustodianSettings, { logger, serveUpdate, planLinks, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly serveUpdate: ServeUpdate; readonly planLinks: PlanLinks; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
+  constructor(settings: CustodianSettings, { logger, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
     const { config, genesis, operator, masterKey } = settings
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
@@ -142,11 +141,11 @@ export class Custodian {
       this.#updates.requireRunning()
       return this.#door.respond(request)
     })
-    this.#updates = new Updates({ client, door, member: config.member, packs: this.#keys.packs }, serveUpdate)
+    this.#updates = new Updates({ client, door, member: config.member, packs: this.#keys.packs })
     this.#repair = new PackRepair({ directory: config.dataDir, member: config.member, packsPerSecond: config.repairPacksPerSecond }, { client, changes, packs: this.#keys.packs, erasuresApplied, logger })
     this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, changes, logger })
     this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
-    this.#linker = new Linker({ directory: config.dataDir, masterKey }, { client, changes, keys: this.#keys, planLinks, erasuresApplied, logger })
+    this.#linker = new Linker({ directory: config.dataDir, masterKey }, { client, changes, keys: this.#keys, erasuresApplied, logger })
     this.#announcer = new Announcer(config, { client, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, changes, keys: this.#keys, erasuresApplied, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {

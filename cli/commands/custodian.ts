@@ -41,7 +41,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const running = await startMonitored({ name: 'custodian', admin, path, statusTokenFile, logger, standby }, async (metrics) => {
         let custodian: InstanceType<typeof Custodian> | undefined
         const start = async (): Promise<InstanceType<typeof Custodian>> => {
-          custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics, serveUpdate: async (...asked) => (await import('../../custodian/updates/serve.ts')).serveUpdate(...asked), planLinks: async (...asked) => (await import('../../custodian/links/link-stored.ts')).planLinks(...asked) })
+          custodian ??= new Custodian({ config: { ...config, ...(listen && { listen }) }, genesis, operator, masterKey: await masterKeyOf(config, passphrase) }, { logger, metrics })
           await custodian.start()
           return custodian
         }

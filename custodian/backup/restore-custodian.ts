@@ -1,5 +1,4 @@
 /** Restores every chart that an institution keeps, and finds the format 1 records that are lost. */
-import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
 import { heads, marks } from '../../contracts/charts/tables.ts'
@@ -12,10 +11,10 @@ import {
 } from '../../contracts/records/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
+import { subjectPages } from '../../institution/charts/subject-pages.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { restoreChart } from './restore-chart.ts'
 import type { RestoreParts } from './restore-chart.ts'
 
@@ -83,16 +82,6 @@ async function restoreSubject(
     if ((await keys.sections.find(record, version, [commitment])) === undefined)
       report.lostRecords.push({ subject, record: toHex(record) })
   }
-}
-
-export async function* subjectPages(client: Client): AsyncGenerator<RpcCustodySubjects> {
-  let from: RpcCustodySubjects['next'] = null
-  do {
-    const params = { consistency: 'linearizable', ...(from && { from }) } as const
-    const page: RpcCustodySubjects = await client.callSigned('custody_subjects', params)
-    yield page
-    from = page.next
-  } while (from !== null)
 }
 
 /** The live records in `member`'s custody that exist only in format 1. Absent rows are skipped. */

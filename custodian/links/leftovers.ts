@@ -3,12 +3,12 @@
  * It works from the logs alone and remembers nothing, so it can be repeated at any time.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { mergedLogs } from '../../institution/charts/merged-charts.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
-import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { causeOf } from '../../client/failed-call.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
-import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
+import { bytesToText, toHex } from '../../primitives/bytes.ts'
 import { announcedBy, undoneIn } from '../../primitives/calls/announcements.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { leftoverOf, linkedFold, type Leftover } from '../../primitives/calls/record-links.ts'
@@ -33,23 +33,6 @@ export interface Leftovers {
   readonly subject: Uint8Array
   readonly link: Leftover
   readonly records: Uint8Array[]
-}
-
-/** The log of an account, then those of the accounts merged with it. Empty for another member's. */
-export async function mergedLogs(
-  { client, signal }: Omit<LeftoverParts, 'logger'>,
-  subject: Uint8Array,
-): Promise<ChartLog[]> {
-  const own = await followChartLog(client, subject, { signal }).catch((error: unknown) => {
-    if (errorCode(error) !== 'RPC_NOT_FOUND') throw error
-  })
-  if (own === undefined) return []
-  const logs = [own]
-  for (const account of own.merged ?? []) {
-    if (account === toHex(subject)) continue
-    logs.push(await followChartLog(client, fromHex(account), { signal }))
-  }
-  return logs
 }
 
 export const hasErasure = ({ head, chart }: ChartLog): boolean =>

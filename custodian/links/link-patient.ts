@@ -4,59 +4,24 @@ import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { resultOf } from '../../client/failed-call.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
-import { parseDescriptor, type Descriptor } from '../../client/packs/descriptor.ts'
+import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
-import { packLabelsOf, type EntryLabels } from '../../client/packs/plan-packs.ts'
+import { packLabelsOf } from '../../client/packs/plan-packs.ts'
 import { BUNDLE_LIMITS } from '../../interop/fhir/source.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
 import { retry } from '../../primitives/retry.ts'
 import { BACKUP_TIMES } from '../backup/backups.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { findEntries, unlessDamaged } from '../keys/read-entries.ts'
 import type { LeftoverParts } from './leftovers.ts'
+import type { AccountToLink, LinkCall, OpenedRecord } from './link-plan.ts'
 
 /** How often a call is sent while other writers get ahead of it. */
 const ATTEMPTS = 5
 
-export interface OpenedRecord {
-  readonly entry: ChartEntry
-  readonly descriptor: Descriptor
-  /** Downloads a large one. Undefined if it is damaged. */
-  content(): Promise<Uint8Array | undefined>
-}
-
-export interface AccountToLink {
-  readonly log: ChartLog
-  readonly tagKey: Uint8Array
-  /** Leaves out the entries whose key or blob is missing. */
-  open(entries: readonly ChartEntry[]): AsyncIterable<OpenedRecord>
-}
-
-/** One `relabel` call. Each record has the version and height at which its labels were read. */
-export interface LinkCall {
-  readonly subject: Uint8Array
-  readonly kinds: readonly LabelKind[]
-  readonly records: readonly (EntryLabels & Pick<ChartEntry, 'version' | 'changedAt'>)[]
-}
-
-export interface LinkPlan {
-  /** In the order in which they must be sent. */
-  readonly calls: readonly LinkCall[]
-  /** False if a record did not open, so that links are still missing after the calls. */
-  readonly isComplete: boolean
-}
-
-/**
- * The importer's code, which lies above this folder. It takes all accounts of a merged patient,
- * and the height up to which their entries have been linked.
- */
-export type PlanLinks = (accounts: readonly AccountToLink[], since: bigint) => Promise<LinkPlan>
-
 export interface LinkParts extends LeftoverParts {
   readonly keys: Pick<CustodianKeys, 'packs' | 'tagKey'>
-  readonly planLinks: PlanLinks
 }
 
 /** False if it must be tried again, because a record did not open or the chart is being written. */
@@ -76,7 +41,8 @@ export async function linkPatient(
     accounts.push({ log, tagKey, open: (wanted) => openRecords(parts, subject, wanted) })
   }
   if (accounts.length === 0) return true
-  const { calls, isComplete } = await parts.planLinks(accounts, since)
+  const { planLinks } = await import('./link-stored.ts')
+  const { calls, isComplete } = await planLinks(accounts, since)
   const when = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
   for (const call of calls)
     if (!(await retry(() => relabel(parts, call), { when, attempts: ATTEMPTS }))) return false

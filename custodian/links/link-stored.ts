@@ -7,7 +7,7 @@
  * only in part is completed by the next.
  */
 import { divideLabels } from '../../client/packs/plan-packs.ts'
-import type { AccountToLink, LinkCall, LinkPlan } from './link-patient.ts'
+import type { AccountToLink, LinkCall, LinkPlan } from './link-plan.ts'
 import { CITED_TYPES, ORIGINAL_TYPES } from '../../interop/fhir/originals.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
@@ -37,6 +37,7 @@ const madeCountIn = (tags: Tags): number => marksIn(tags)?.madeCount ?? 0
 const isFile = (tags: Tags): boolean => (marksIn(tags)?.citedBy.length ?? 0) > 0
 const isErased = ({ state }: ChartEntry): boolean => state === 'erased'
 
+/** Takes all accounts of a merged patient, and the height up to which they have been linked. */
 export const planLinks = (accounts: readonly AccountToLink[], since: bigint): Promise<LinkPlan> =>
   new Planning(accounts).run(since)
 

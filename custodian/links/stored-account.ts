@@ -1,6 +1,6 @@
 /** Finds the stored resources of one account that may lack links, and reads them as inputs again. */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import type { AccountToLink, OpenedRecord } from './link-patient.ts'
+import type { AccountToLink, OpenedRecord } from './link-plan.ts'
 import { findCitations } from '../../interop/fhir/citations.ts'
 import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs'
 import { mkdir, rename } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { equalBytes, maybeFromHex, toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { syncDirectory } from '../../host/durable-file.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
@@ -14,28 +14,12 @@ import { PACK_FILES, PackKeyStore } from '../keys/pack-key-store.ts'
 import { PatientStore } from '../patients/patient-store.ts'
 import { ReviewStore } from '../patients/review-store.ts'
 import type { CustodianConfig } from '../../custodian-api/config/config.ts'
-import { newSeed } from '../../keystore/keys.ts'
-import { openKeystoreFile, sealJson, writeKeystore } from '../../keystore/keystore.ts'
 import type { KdfParameters } from '../../keystore/format.ts'
 import { ownMasterPassphrase, type MasterPassphraseSettings } from '../../keystore/key-passphrase.ts'
 import { TombstoneStore } from '../patients/tombstone-store.ts'
+import { openMasterKey } from '../../keystore/master-key-file.ts'
 
-const KIND = 'stele-custodian'
-
-/** The 32-byte master key of a custodian's data folder, from its keystore file; made with a fresh one when there is no file. Throws KEYSTORE_*. */
-export async function openMasterKey(path: string, passphrase: string, cost?: KdfParameters): Promise<Uint8Array> {
-  if (!existsSync(path)) await writeKeystore(path, await sealNewMasterKey(passphrase, cost))
-  return masterKeyIn((await openKeystoreFile(path, KIND, passphrase)).secret, path)
-}
-
-export const sealNewMasterKey = (passphrase: string, cost?: KdfParameters): Promise<string> => sealJson(KIND, {}, { master: toHex(newSeed()) }, passphrase, cost)
-
-export function masterKeyIn(secret: unknown, path: string): Uint8Array {
-  const hex = typeof secret === 'object' && secret !== null && 'master' in secret ? secret.master : undefined
-  const master = typeof hex === 'string' ? maybeFromHex(hex) : undefined
-  if (master?.length !== 32) throw new SteleError({ code: 'KEYSTORE_MALFORMED', message: 'the key file does not hold the keys of its kind', details: { path, kind: 'custodian', key: 'master' } })
-  return master
-}
+export * from '../../keystore/master-key-file.ts'
 
 /**
  * The master key of a configured custodian; the first time it is made together with the key store, so that one without the other is a fault: a volume that is not mounted would be taken for an empty

@@ -17,7 +17,8 @@ import { keepBody, pending } from './bodies.ts'
 import { CurrentChart } from './current-chart.ts'
 import type { Drafted } from './drafts.ts'
 import type { SentConversion } from '../../institution/updates/messages.ts'
-import { WorkingView, type Draft } from './working-view.ts'
+import { WorkingView } from './working-view.ts'
+import { type Draft } from '../../institution/writes/pack-import.ts'
 
 export interface Update {
   readonly run: ImportRun

@@ -13,10 +13,12 @@ import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { latestVersion } from '../../institution/charts/stored-chart.ts'
-import { atLeast, keyTagsOf, type CurrentChart } from './current-chart.ts'
+import { type CurrentChart } from './current-chart.ts'
+import { atLeast, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
 import { linkDrafts } from './link-drafts.ts'
 import type { SentConversion } from '../../institution/updates/messages.ts'
-import { nameOf, type Draft, type Known, type WorkingView } from './working-view.ts'
+import { nameOf, type Known, type WorkingView } from './working-view.ts'
+import { type Draft } from '../../institution/writes/pack-import.ts'
 
 export interface Drafted {
   readonly changed: readonly (Known & { readonly draft: Draft })[]

@@ -12,8 +12,9 @@ import { Overtaken } from '../../institution/writes/pack-import.ts'
 import { instanceOf } from '../../institution/charts/resource-entry.ts'
 import { findBar } from '../../institution/charts/version-rules.ts'
 import { openChart, untilStored, type Update } from './apply-updates.ts'
-import { atLeast, jsonOf, keyTagsOf, type CurrentChart } from './current-chart.ts'
-import type { Draft } from './working-view.ts'
+import { type CurrentChart } from './current-chart.ts'
+import { atLeast, jsonOf, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
+import type { Draft } from '../../institution/writes/pack-import.ts'
 
 /** For each result, whether it would replace a newer one. */
 export async function findLate(

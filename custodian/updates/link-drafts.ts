@@ -4,7 +4,8 @@ import { citedIds, textAt } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { InputLinks } from '../../institution/links/input-links.ts'
-import type { Draft, Known, WorkingView } from './working-view.ts'
+import type { Known, WorkingView } from './working-view.ts'
+import type { Draft } from '../../institution/writes/pack-import.ts'
 
 type Changed = Omit<Known, 'draft'> & { draft: Draft }
 

@@ -12,27 +12,18 @@ export interface UpdateParts extends Pick<ReadParts, 'packs'> {
   readonly member: number
 }
 
-/** The importer's code, which lies above this folder. Its response holds no stored content. */
-export type ServeUpdate = (
-  parts: UpdateParts,
-  subject: Uint8Array,
-  request: Uint8Array,
-) => Promise<Uint8Array>
-
 /** Callers take this code for a custodian that is not running, and try again. */
 const stopping = (): SteleError =>
   new SteleError({ code: 'CUSTODIAN_CATCHING_UP', message: 'the custodian is stopping' })
 
 export class Updates {
   readonly #parts: UpdateParts
-  readonly #serve: ServeUpdate
   readonly #locks = new KeyedLock()
   readonly #running = new Set<(error: unknown) => void>()
   #isStopped = false
 
-  constructor(parts: UpdateParts, serve: ServeUpdate) {
+  constructor(parts: UpdateParts) {
     this.#parts = parts
-    this.#serve = serve
   }
 
   /** The updates of one account take turns, so a repeated request waits for the first. */
@@ -41,7 +32,9 @@ export class Updates {
       this.requireRunning()
       this.#running.add(reject)
       void this.#locks
-        .run(toHex(subject), () => this.#serve(this.#parts, subject, request))
+        .run(toHex(subject), async () =>
+          (await import('./serve.ts')).serveUpdate(this.#parts, subject, request),
+        )
         .then(resolve, reject)
         .finally(() => this.#running.delete(reject))
     })

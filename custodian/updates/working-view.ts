@@ -3,11 +3,8 @@ import { keysOf, stillHasKey } from '../../interop/updates/keys.ts'
 import type { ChartView, Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { WrittenResource } from '../../institution/writes/pack-import.ts'
-import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import type { Draft } from '../../institution/writes/pack-import.ts'
 import type { Current, CurrentChart } from './current-chart.ts'
-
-export type Draft = PlannedResource & WrittenResource
 
 /** A record as it is stored, as it is about to be, or both. */
 export interface Known extends Partial<Current> {

@@ -2,7 +2,7 @@
 import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { masterKeyIn, openMasterKey, sealNewMasterKey } from '../../custodian/stores/master-key.ts'
+import { masterKeyIn, openMasterKey, sealNewMasterKey } from '../../keystore/master-key-file.ts'
 import { decodeText } from '../../host/text.ts'
 import type { KdfParameters } from '../../keystore/format.ts'
 import { openJson } from '../../keystore/keystore.ts'

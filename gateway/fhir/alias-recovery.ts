@@ -8,7 +8,7 @@
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { isRetryable } from '../../client/errors.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { subjectPages } from '../../custodian/backup/restore-custodian.ts'
+import { subjectPages } from '../../institution/charts/subject-pages.ts'
 import { awaitsRecovery } from '../../institution/core/retry.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'

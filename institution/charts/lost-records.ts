@@ -25,7 +25,7 @@ import type { Institution } from '../core/institution.ts'
 import { IMPORTER } from './record-lookup.ts'
 import { typeAndCodes, writtenBy } from './resource-entry.ts'
 import { retry } from '../core/retry.ts'
-import { HAS_KEYS } from '../../custodian/updates/current-chart.ts'
+import { HAS_KEYS } from './tagged-chart.ts'
 
 export type DamagedPack = RpcDamagedPacks['items'][number]
 

@@ -11,9 +11,9 @@ import { ImportRun } from '../writes/import-run.ts'
 import { Overtaken } from '../writes/pack-import.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { forgetStoredChart, readStoredChart, type ChartRecord } from '../charts/stored-chart.ts'
-import { CurrentChart, jsonOf } from '../../custodian/updates/current-chart.ts'
+import { TaggedChart, jsonOf } from '../charts/tagged-chart.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
-import type { Draft } from '../../custodian/updates/working-view.ts'
+import type { Draft } from '../writes/pack-import.ts'
 
 const RESULTS: readonly unknown[] = ['Observation', 'DiagnosticReport']
 const UNFINISHED: readonly unknown[] = ['registered', 'partial', 'preliminary']
@@ -85,7 +85,7 @@ export async function storeExport(
   const done = new Set(late)
 
   const [patient, ...others] = given.filter(({ resourceType }) => resourceType === 'Patient')
-  const hasPatient = new CurrentChart(parts, stored, scope).ofType('Patient').length > 0
+  const hasPatient = new TaggedChart(stored, scope).ofType('Patient').length > 0
   // A history of the Patient, or patients that the file links, stay as the file has them.
   if (patient !== undefined && others.length === 0 && hasPatient) {
     if (await inCustodian({ run, subject, sentAs: () => patient }, 'joinPatient', patient)) {

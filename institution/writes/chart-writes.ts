@@ -19,7 +19,6 @@ import {
   leavesBacklog,
   requireRoom,
 } from '../charts/chart-room.ts'
-import type { StoredRecord } from './record-import.ts'
 import { IMPORT_DEFAULTS, retry } from '../core/retry.ts'
 import {
   forgetStoredChart,
@@ -27,6 +26,13 @@ import {
   type PackParts,
   type StoredChart,
 } from '../charts/stored-chart.ts'
+
+export interface StoredRecord {
+  readonly record: Uint8Array
+  readonly version: number
+  readonly transaction: Uint8Array
+  readonly height: number
+}
 
 /** Results after which a new attempt from the current state can succeed. */
 const OUTDATED: ReadonlySet<unknown> = new Set([

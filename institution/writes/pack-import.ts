@@ -2,6 +2,7 @@
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import type { FhirResource } from '../../interop/fhir/bundle.ts'
 import { fullUrlOf, resolverOf, type Resolver } from '../../interop/fhir/facets.ts'
 import type { Naming } from '../../interop/fhir/names.ts'
@@ -15,12 +16,11 @@ import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from '../core/answers.ts'
 import { hasProtocol } from '../charts/chart-room.ts'
-import { appendEntries, changeChart } from './chart-writes.ts'
+import { appendEntries, changeChart, type StoredRecord } from './chart-writes.ts'
 import { encodeNote } from '../charts/entry-note.ts'
 import type { ChartLinks } from '../links/chart-links.ts'
 import type { Linkable } from '../links/input-links.ts'
 import { applyLinks } from '../links/left-out.ts'
-import type { StoredRecord } from './record-import.ts'
 import { secretOf, type RecordScope } from '../charts/record-lookup.ts'
 import { recordIdIn } from '../charts/record-names.ts'
 import { instanceOf, resourceEntry, taggerOf } from '../charts/resource-entry.ts'
@@ -73,6 +73,8 @@ export interface WrittenResource extends FhirResource, Pick<Linkable, 'madeInto'
   readonly aliasMemo?: string
   readonly moreTags?: readonly TagMeaning[]
 }
+
+export type Draft = PlannedResource & WrittenResource
 
 interface EntryMaker {
   readonly tagOf: Tagger

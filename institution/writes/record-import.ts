@@ -20,6 +20,9 @@ import { contentOf, findRecord, hasContent, isOwn, recordIdOf, versionsOf } from
 import { IMPORT_DEFAULTS, retry } from '../core/retry.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import { hasPlace, versionsByName } from '../charts/version-rules.ts'
+import type { StoredRecord } from './chart-writes.ts'
+
+export type { StoredRecord }
 
 export { IMPORT_DEFAULTS }
 
@@ -29,8 +32,6 @@ export interface ImportParts {
   readonly client: Client
   readonly keyStore: SectionKeyStore
 }
-
-export interface StoredRecord { readonly record: Uint8Array; readonly version: number; readonly transaction: Uint8Array; readonly height: number }
 
 /**
  * Stores one record version and waits until it is committed: encrypt, keep keys, upload, register. Every step is safe to repeat and is repeated while the

@@ -15,8 +15,6 @@ import { getGenomeUse, setGenomeLimits } from '../../client/genomics/genomics.ts
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
 import { Sweeper } from '../../gateway/core/sweeper.ts'
-import { planLinks } from '../../custodian/links/link-stored.ts'
-import { serveUpdate } from '../../custodian/updates/serve.ts'
 import { masterKeyOf } from '../../custodian/stores/master-key.ts'
 import { BeaconBudget } from '../../gateway/genomics/budget.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -128,7 +126,7 @@ async function startScene(t) {
   })
   scene.restart = async (beacon) => {
     await stop()
-    scene.custodian = new Custodian(settings, { logger, serveUpdate, planLinks })
+    scene.custodian = new Custodian(settings, { logger })
     await scene.custodian.start()
     const path = join(folder, 'gateway.yaml')
     writeFileSync(

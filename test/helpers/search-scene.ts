@@ -6,8 +6,6 @@ import { inspect } from 'node:util'
 import * as stele from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
-import { planLinks } from '../../custodian/links/link-stored.ts'
-import { serveUpdate } from '../../custodian/updates/serve.ts'
 import { masterKeyOf } from '../../custodian/stores/master-key.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
@@ -76,8 +74,6 @@ export async function startSearchScene(t) {
       }
       const custodian = new Custodian(settings, {
         logger: fileLogger(folder),
-        serveUpdate,
-        planLinks,
       })
       custodians.push(custodian)
       await custodian.start()

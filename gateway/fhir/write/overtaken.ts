@@ -2,7 +2,7 @@
 import { isStored, type WrittenResource } from '../../../institution/writes/pack-import.ts'
 import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import { findBarred } from '../../../institution/tombstones/consult.ts'
-import { jsonOf } from '../../../custodian/updates/current-chart.ts'
+import { jsonOf } from '../../../institution/charts/tagged-chart.ts'
 import { lateAmong } from '../../../institution/ingest/store-fhir.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'

@@ -4,7 +4,7 @@ import { isForDirectory } from '../../../institution/writes/directory.ts'
 import { previewChart } from '../../../institution/ingest/import-preview.ts'
 import type { WrittenResource } from '../../../institution/writes/pack-import.ts'
 import { latestVersion } from '../../../institution/charts/stored-chart.ts'
-import { atLeast, CurrentChart } from '../../../custodian/updates/current-chart.ts'
+import { atLeast, TaggedChart } from '../../../institution/charts/tagged-chart.ts'
 import { AFFECTED_TYPES, lateAmong } from '../../../institution/ingest/store-fhir.ts'
 import type { StoredVersion } from '../../../institution/charts/version-rules.ts'
 import type { FhirResource } from '../../../interop/fhir/bundle.ts'
@@ -182,10 +182,9 @@ export class Preparation {
     const { write } = target.homed
     const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
     // A level may have come from a bundle or an importer's option, which the content does not show.
-    const { institution, stored, scope } = target.chart
+    const { stored, scope } = target.chart
     const floor =
-      (write.patches || write.isCopy) &&
-      new CurrentChart(institution, stored, scope).levelUnder(resource.name)
+      (write.patches || write.isCopy) && new TaggedChart(stored, scope).levelUnder(resource.name)
     return {
       ...(floor ? atLeast(resource, floor) : resource),
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),

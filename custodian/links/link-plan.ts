@@ -1,0 +1,34 @@
+/** What the planner of missing links takes, and what it returns. */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import type { Descriptor } from '../../client/packs/descriptor.ts'
+import type { EntryLabels } from '../../client/packs/plan-packs.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
+
+export interface OpenedRecord {
+  readonly entry: ChartEntry
+  readonly descriptor: Descriptor
+  /** Downloads a large one. Undefined if it is damaged. */
+  content(): Promise<Uint8Array | undefined>
+}
+
+export interface AccountToLink {
+  readonly log: ChartLog
+  readonly tagKey: Uint8Array
+  /** Leaves out the entries whose key or blob is missing. */
+  open(entries: readonly ChartEntry[]): AsyncIterable<OpenedRecord>
+}
+
+/** One `relabel` call. Each record has the version and height at which its labels were read. */
+export interface LinkCall {
+  readonly subject: Uint8Array
+  readonly kinds: readonly LabelKind[]
+  readonly records: readonly (EntryLabels & Pick<ChartEntry, 'version' | 'changedAt'>)[]
+}
+
+export interface LinkPlan {
+  /** In the order in which they must be sent. */
+  readonly calls: readonly LinkCall[]
+  /** False if a record did not open, so that links are still missing after the calls. */
+  readonly isComplete: boolean
+}

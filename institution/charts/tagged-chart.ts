@@ -1,0 +1,137 @@
+/** Finds the current records of one account by the tags in its log. It opens no record. */
+import { topicFacets } from '../../interop/fhir/facets.ts'
+import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
+import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
+import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
+import { topicsOf } from '../../interop/labels/verdict.ts'
+import { keysOf } from '../../interop/updates/keys.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { equalBytes, fromHex } from '../../primitives/bytes.ts'
+import { newestOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { TagMeaning } from '../../privacy/tags.ts'
+import { everTagged } from './log-index.ts'
+import type { RecordScope } from './record-lookup.ts'
+import { instanceOf, taggerOf, typeAndCodes, type Tagger } from './resource-entry.ts'
+import { levelOf, type StoredChart } from './stored-chart.ts'
+
+const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Device', 'RelatedPerson']
+
+/** Part of the format. If `keysOf` changes, so must the version: older entries are then opened. */
+export const keyed = (value: string): TagMeaning => ({
+  kind: 'source',
+  system: 'urn:stele:key:1',
+  value,
+})
+export const HAS_KEYS = keyed('all')
+export const typed = (type: string): TagMeaning => typeAndCodes(type, [])[0]!
+
+/** What lets a later message find the resource without opening any other. */
+export const keyTagsOf = (resource: Resource): TagMeaning[] => [
+  HAS_KEYS,
+  ...keysOf(resource).map((key) => keyed(`${resource['resourceType']} ${key}`)),
+]
+
+export class TaggedChart {
+  readonly stored: StoredChart
+  readonly scope: RecordScope
+  protected readonly tagOf: Tagger
+
+  constructor(stored: StoredChart, scope: RecordScope) {
+    this.stored = stored
+    this.scope = scope
+    this.tagOf = taggerOf(scope.tags)
+  }
+
+  /** The live records that were stored as `Type/id`, or that the gateway shows so. */
+  named(reference: string): ChartEntry[] {
+    const [, type, id] = /^(\w+)\/([\da-f]{64})$/.exec(reference) ?? []
+    const byId = id === undefined ? [] : this.stored.byId(fromHex(id)).packed.slice(-1)
+    const own = byId.filter((entry) => this.has(entry, typed(type!)))
+    return newest([this.tagged(instanceOf(reference)), own], 1)
+  }
+
+  /** The tags of a closed record still tell whether it had one of the keys. */
+  isRetired(reference: string, keys: readonly string[]): boolean {
+    const versions = this.tagged(instanceOf(reference))
+    if (!versions.some((each) => newestOf(each).state !== 'live' && this.isMerged(each)))
+      return false
+    const meanings = keys.map((key) => keyed(`${reference.split('/')[0]} ${key}`))
+    return !versions.some((entry) => meanings.some((each) => this.has(entry, each)))
+  }
+
+  /** `Type/id` of an author whom a stored record cites by UUID. A refusal may name that tag. */
+  authorOf(reference: string): string | undefined {
+    if (!reference.startsWith('urn:uuid:')) return undefined
+    return AUTHOR_TYPES.map((type) => reference.replace('urn:uuid:', `${type}/`)).find(
+      (value) => this.tagged({ kind: 'author', system: REFERENCE_SYSTEM, value }).length > 0,
+    )
+  }
+
+  ofType(type: string): ChartEntry[] {
+    return newest([this.tagged(typed(type))], type === 'Patient' ? 1 : Infinity)
+  }
+
+  /** Also if it was closed since. If its key is lost, it should be stored again. */
+  async wasStored(reference: string): Promise<boolean> {
+    const entry = this.tagged(instanceOf(reference)).at(-1)
+    if (entry?.state !== 'live') return entry !== undefined
+    return (await this.stored.noteOf(entry)) !== undefined
+  }
+
+  /** The level and topics that the ledger shows now, packed. */
+  levelOf(entry: ChartEntry): number {
+    const sensitivities = (Object.keys(LEVEL_BY_SENSITIVITY) as Sensitivity[]).filter((each) =>
+      this.has(entry, topicFacets([each])[0]!),
+    )
+    return packLevel({ confidentiality: levelOf(entry), sensitivities })
+  }
+
+  /** The level of the live record that a name leads to, also if that cannot be opened. */
+  levelUnder(name: string): number {
+    const { packed, original } = this.stored.byName(this.scope, name)
+    const entry = packed.at(-1)
+    if (entry !== undefined) return entry.state === 'live' ? this.levelOf(entry) : 0
+    if (original?.state !== 'live') return 0
+    return packLevel({ ...original.versions.at(-1)!, sensitivities: [] })
+  }
+
+  /** Whether the update rules made this version. */
+  isMerged(entry: ChartEntry): boolean {
+    return this.has(entry, HAS_KEYS)
+  }
+
+  protected has(entry: ChartEntry, meaning: TagMeaning): boolean {
+    const tag = this.tagOf(meaning)
+    return tagsOf(entry).some((each) => equalBytes(each, tag))
+  }
+
+  protected tagged(meaning: TagMeaning): readonly ChartEntry[] {
+    return everTagged(this.stored.log, this.tagOf(meaning))
+  }
+}
+
+/** The current versions of the last so many live records, oldest first. */
+export function newest(lists: readonly (readonly ChartEntry[])[], limit: number): ChartEntry[] {
+  const found = new Set<ChartEntry>()
+  for (const list of lists) {
+    for (let at = list.length - 1; at >= 0 && found.size < limit; at--)
+      if (newestOf(list[at]!).state === 'live') found.add(newestOf(list[at]!))
+  }
+  return [...found].reverse()
+}
+
+export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
+  parseWithDecimals(Buffer.from(bytes).toString()) as Resource
+
+/** Raises a resource to a packed level, and through the custodian all that cites it. */
+export function atLeast<T extends PlannedResource>(resource: T, floor: number): T {
+  const bits = packLevel(resource) | floor
+  if (bits === packLevel(resource)) return resource
+  const level = unpackLevel(bits)
+  const leaves = isClosed(bits) ? resource.citedAs.map((name) => ({ name, ...level })) : []
+  const topics = topicsOf(level.sensitivities)
+  return { ...resource, ...level, topics, leaves: [...resource.leaves, ...leaves] }
+}
