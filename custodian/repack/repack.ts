@@ -2,7 +2,7 @@
 import { fetchChunkHashes, fetchChunks } from '../../client/blob-fetch.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { collectPages } from '../../client/pages.ts'
-import type { KeyReader } from '../../custodian/stores/read-keys.ts'
+import type { KeyReader } from '../stores/read-keys.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import { highest } from '../../interop/labels/verdict.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
@@ -13,23 +13,23 @@ import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
 import { collectBytes, openSection } from '../../privacy/decrypt-section.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { appendEntries, changeChart } from '../writes/chart-writes.ts'
-import { closeEntries } from '../writes/close-entries.ts'
-import { EarlierLabels } from '../writes/earlier-labels.ts'
-import { encodeNote } from '../charts/entry-note.ts'
-import { requireTagKey } from '../enrolment/identity-check.ts'
-import type { Institution } from '../core/institution.ts'
-import type { StoredRecord } from '../writes/record-import.ts'
-import { IMPORTER } from '../charts/record-lookup.ts'
+import { appendEntries, changeChart } from '../../institution/writes/chart-writes.ts'
+import { closeEntries } from '../../institution/writes/close-entries.ts'
+import { EarlierLabels } from '../../institution/writes/earlier-labels.ts'
+import { encodeNote } from '../../institution/charts/entry-note.ts'
+import { requireTagKey } from '../../institution/enrolment/identity-check.ts'
+import type { Institution } from '../../institution/core/institution.ts'
+import type { StoredRecord } from '../../institution/writes/record-import.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 import { labelRecords, type OpenedRecord } from './repack-labels.ts'
-import { IMPORT_DEFAULTS, retry } from '../core/retry.ts'
-import { withScratchSpools } from '../writes/scratch-spool.ts'
+import { IMPORT_DEFAULTS, retry } from '../../institution/core/retry.ts'
+import { withScratchSpools } from '../../institution/writes/scratch-spool.ts'
 import {
   latestVersion,
   readStoredChart,
   type Original,
   type StoredChart,
-} from '../charts/stored-chart.ts'
+} from '../../institution/charts/stored-chart.ts'
 
 /** Larger content is streamed, and so is not read as a FHIR resource. */
 const READ_BYTES_MAX = 16n * 1024n * 1024n

@@ -16,7 +16,7 @@ import {
   taggerOf,
   typeAndCodes,
   type EntryContent,
-} from '../charts/resource-entry.ts'
+} from '../../institution/charts/resource-entry.ts'
 
 /** Format 1 does not keep the name of the source system. */
 const FHIR_KINDS = LABEL_KINDS.filter((kind) => kind !== 'source')
