@@ -5,7 +5,7 @@ import { posix } from 'node:path'
 import t from 'tap'
 import { readSources, ROOT } from '../docs/generate/sources.ts'
 import { importsOf } from './imports.ts'
-import { gatewayRowOf, keepsAddOnsApart, keepsGatewayOrder, mayImport } from './layout.ts'
+import { isUpdateFallback, keepsAddOnsApart, keepsRowOrder, mayImport, rowOf } from './layout.ts'
 
 const sources = (await readSources()).filter(({ room }) => !['examples', 'bench'].includes(room))
 const codeOf = new Map(sources.map(({ path, code }) => [path, code]))
@@ -81,7 +81,7 @@ const addOnFaults = (list) =>
   )
 
 const orderFaults = (list) =>
-  list.filter(({ from, target }) => !keepsGatewayOrder(from, target)).map(place)
+  list.filter(({ from, target }) => !keepsRowOrder(from, target)).map(place)
 
 /** `start` and all that it leads to. */
 function reach(start, next) {
@@ -90,10 +90,11 @@ function reach(start, next) {
   return reached
 }
 
-/** The folders of the gateway that lie on a cycle. A subfolder is a folder of its own. */
+/** The folders that lie on a cycle. A subfolder is a folder of its own. */
 function cyclicFolders(list) {
   const arrows = list
-    .filter(({ from }) => from.startsWith('gateway/'))
+    .filter(({ from }) => /^(gateway|custodian|custodian-api|institution)\//.test(from))
+    .filter(({ from, target }) => !isUpdateFallback(from, target))
     .map(({ from, target }) => [posix.dirname(from), posix.dirname(target)])
     .filter(([own, other]) => own !== other)
   const next = (folder) => arrows.filter(([own]) => own === folder).map(([, other]) => other)
@@ -166,23 +167,29 @@ t.test('an entry of the package hides no add-on', async (t) => {
   t.strictSame(addOnFaults(byPath), ['cli/support/x.ts imports client/studies/anonymous.ts'])
 })
 
-t.test('each row of the gateway imports only rows below it', async (t) => {
-  t.strictSame(
-    paths.filter((path) => path.startsWith('gateway/') && gatewayRowOf(path) < 0),
-    [],
-  )
-  t.strictSame(orderFaults(links), [])
-  t.equal(gatewayRowOf('gateway/new/x.ts'), -1)
-  for (const [from, target] of [
-    ['gateway/core/x.ts', 'gateway/auth/tokens.ts'],
-    ['gateway/config/x.ts', 'gateway/core/schemas.ts'],
-    ['gateway/portal/x.ts', 'gateway/fhir/http.ts'],
-    ['gateway/drugs/x.ts', 'gateway/portal-routes.ts'],
-  ])
-    t.strictSame(orderFaults(link(from, target)), [place({ from, target })])
-})
+t.test(
+  'each row of gateway/, custodian/ and institution/ imports only rows below it',
+  async (t) => {
+    t.strictSame(
+      paths.filter((path) => rowOf(path) === -1),
+      [],
+    )
+    t.strictSame(orderFaults(links), [])
+    t.equal(rowOf('gateway/new/x.ts'), -1)
+    for (const [from, target] of [
+      ['gateway/core/x.ts', 'gateway/auth/tokens.ts'],
+      ['gateway/config/x.ts', 'gateway/core/schemas.ts'],
+      ['gateway/portal/x.ts', 'gateway/fhir/http.ts'],
+      ['gateway/drugs/x.ts', 'gateway/portal-routes.ts'],
+      ['custodian/keys/x.ts', 'custodian/stores/master-key.ts'],
+      ['custodian/search/x.ts', 'custodian/updates/serve.ts'],
+      ['institution/writes/x.ts', 'institution/ingest/fhir-import.ts'],
+    ])
+      t.strictSame(orderFaults(link(from, target)), [place({ from, target })])
+  },
+)
 
-t.test('the folders of the gateway form no cycle', async (t) => {
+t.test('the folders inside the gateway, the custodian and its clients form no cycle', async (t) => {
   t.strictSame(cyclicFolders(links), [])
   const back = link('gateway/fhir/read/x.ts', 'gateway/fhir/search/query.ts')
   t.strictSame(cyclicFolders([...links, ...back]), [

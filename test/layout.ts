@@ -3,7 +3,8 @@
 const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* storage rpc'
 const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
   divergence replication verify repair`
-const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop custodian institution datasets gateway node/*`
+const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop custodian custodian-api
+  institution datasets gateway node/*`
 
 /** A folder of `node/` may import everything below the node, and these folders of `node/`. */
 const inNode = (folders = '') => `${BELOW_NODE} ${folders.replaceAll(/\w+/g, 'node/$&')}`
@@ -21,13 +22,16 @@ const ALLOWED: Record<string, string> = {
   interop: '',
   host: '',
   cedar: '',
+  storage: '',
   contracts: 'privacy cedar',
   client: 'privacy',
   keystore: 'host privacy client',
-  custodian: 'host keystore contracts datasets privacy client interop vault storage',
-  institution: 'custodian keystore host client interop privacy',
+  'custodian-api': 'keystore host client contracts interop privacy',
+  institution: 'custodian-api keystore host client contracts interop privacy storage',
+  custodian:
+    'institution custodian-api host keystore contracts datasets privacy client interop vault storage',
   gateway:
-    'institution custodian datasets contracts keystore host client interop privacy cedar storage',
+    'institution custodian-api datasets contracts keystore host client interop privacy cedar storage',
   // It imports the SDK by the package's name, like any other application.
   portal: '',
   datasets: 'host contracts client interop privacy storage',
@@ -40,7 +44,6 @@ const ALLOWED: Record<string, string> = {
   'state/snapshot': 'state/fs state/db state/tree state/world',
 
   vault: 'privacy',
-  storage: '',
   'vault/blobs': 'vault storage privacy',
   'vault/s3': 'vault storage vault/blobs host privacy',
   'vault/mailbox': 'vault storage',
@@ -91,6 +94,13 @@ const ALLOWED_TYPES: Record<string, string> = {
 /** Any folder that stores files may use the durable writes. */
 const DURABLE_WRITES = 'host/durable-file.ts'
 
+/**
+ * The one import that runs upwards. A custodian of release 0.2.0 applies no updates, so its writers
+ * load that code themselves (ADR 0111).
+ */
+export const isUpdateFallback = (from: string, target: string): boolean =>
+  from === 'institution/updates/in-custodian.ts' && target === 'custodian/updates/serve.ts'
+
 /** The entry `stele/node` and the paths that programs for 0.1.0 import. They only re-export. */
 export const PUBLIC_PATHS = [
   'custodian-config',
@@ -116,9 +126,10 @@ export function mayImport(from: string, target: string, typeOnly: boolean): bool
   const own = folderOf(from)
   const other = folderOf(target)
   if (PUBLIC_PATHS.includes(target)) return false
+  if (isUpdateFallback(from, target)) return true
   if (own === 'portal') return other === own
   if (own === other || other === 'primitives' || PUBLIC_PATHS.includes(from)) return true
-  if (target === DURABLE_WRITES && /^(state|vault)\//.test(own)) return true
+  if (target === DURABLE_WRITES && /^(state\/|vault\/|storage$)/.test(own)) return true
   const allowed = `${ALLOWED[own] ?? ''} ${typeOnly ? (ALLOWED_TYPES[own] ?? '') : ''}`.split(/\s+/)
   return allowed.includes(other) || allowed.includes(`${target.split('/')[0]}/*`)
 }
@@ -165,7 +176,6 @@ export function keepsAddOnsApart(from: string, target: string, typeOnly: boolean
   return LISTS_OF_ADD_ONS.includes(from) || (target === STUDY_FORMAT && typeOnly)
 }
 
-/** Each row may import only the rows below it. */
 const GATEWAY_ROWS = [
   ['gateway.ts'],
   ['shared.ts'],
@@ -183,14 +193,49 @@ const GATEWAY_ROWS = [
   ['config'],
 ]
 
-/** -1 for a file of `gateway/` that lies in no row. */
-export const gatewayRowOf = (path: string): number =>
-  GATEWAY_ROWS.findIndex((row) => row.includes(path.split('/')[1]!))
+const CUSTODIAN_ROWS = [
+  ['custodian.ts'],
+  ['server'],
+  ['health'],
+  ['claims', 'record-proofs', 'studies'],
+  ['genomics'],
+  ['search', 'updates', 'links', 'compaction', 'erasure', 'release', 'tombstones', 'repack'],
+  ['backup', 'repair'],
+  ['stores'],
+  ['patients'],
+  ['labels', 'keys'],
+  ['lookup'],
+]
 
-/** Imports between two add-ons are left to `keepsAddOnsApart`. */
-export function keepsGatewayOrder(from: string, target: string): boolean {
-  if (!from.startsWith('gateway/') || !target.startsWith('gateway/')) return true
-  if (from.split('/')[1] === target.split('/')[1]) return true
-  if (addOnOf(from) !== undefined && addOnOf(target) !== undefined) return true
-  return gatewayRowOf(from) < gatewayRowOf(target)
+const INSTITUTION_ROWS = [
+  ['load', 'genomics', 'claims'],
+  ['ingest'],
+  ['identity'],
+  ['updates'],
+  ['writes'],
+  ['links', 'tombstones', 'enrolment'],
+  ['charts'],
+  ['core'],
+]
+
+/** Inside these folders, each row may import only the rows below it. So they have no cycle. */
+const ROWS: Record<string, string[][]> = {
+  gateway: GATEWAY_ROWS,
+  custodian: CUSTODIAN_ROWS,
+  institution: INSTITUTION_ROWS,
+}
+
+/** Undefined if the file's top-level folder has no rows, and -1 if the file lies in none of them. */
+export function rowOf(path: string): number | undefined {
+  const [top, second] = path.split('/')
+  return ROWS[top!]?.findIndex((row) => row.includes(second!))
+}
+
+/** Imports between two add-ons of the gateway are left to `keepsAddOnsApart`. */
+export function keepsRowOrder(from: string, target: string): boolean {
+  const [top, own] = from.split('/')
+  const [otherTop, other] = target.split('/')
+  if (top !== otherTop || own === other || rowOf(from) === undefined) return true
+  if (top === 'gateway' && addOnOf(from) && addOnOf(target)) return true
+  return rowOf(from)! < rowOf(target)!
 }
