@@ -32,7 +32,8 @@ export async function validate(
     Object.entries(parameters.find((each) => each?.['name'] === name) ?? {}).find(([key]) =>
       /^(?:value|resource)/.test(key),
     )?.[1] ?? (request.query as Record<string, unknown>)[name]
-  const [mode = 'profile', profile] = [valueOf('mode'), valueOf('profile')]
+  const mode = valueOf('mode') ?? 'profile'
+  const profile = valueOf('profile')
   const method = METHODS.get(mode as string)
   if (!method && mode !== 'profile') throw badRequest('mode is create, update, delete or profile')
   const base = `http://hl7.org/fhir/StructureDefinition/${type}`
