@@ -1,4 +1,4 @@
-/** The folders of the project and the imports allowed between them (docs/contributors/architecture.md). */
+/** The folders of the project and the imports allowed between them (docs/contributors/source-layout.md). */
 
 const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* storage rpc'
 const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
