@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { certifyAttribute, enrolAccount, sendAndWait } from '../../client/actions/index.ts'
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 import { importResources } from '../../institution/writes/record-import.ts'

@@ -7,7 +7,7 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { counted } from './chart-text.ts'
 import type { Person, PersonOptions } from './command-options.ts'
-import { selectedContext } from './context-options.ts'
+import { selectedContext } from './context-selection.ts'
 import { plain, say } from './output.ts'
 import { hospitalName, patientsTable } from './patient-accounts.ts'
 

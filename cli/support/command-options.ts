@@ -1,6 +1,4 @@
-import { join } from 'node:path'
-import { InvalidArgumentError, Option } from 'commander'
-import type { Command } from 'commander'
+import { InvalidArgumentError } from 'commander'
 import { equalBytes, maybeFromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { checkAccount } from '../../client/actions/check-account.ts'
@@ -16,10 +14,7 @@ import { readGenesis } from '../../host/genesis-file.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import { fillAddressBook, newAddressBook } from './announced.ts'
-import { contextOptions } from './context-options.ts'
-import type { ContextNeeds } from './context-options.ts'
 import { say } from './output.ts'
-import { relationNumber } from './references.ts'
 import { keyPassphrase, type PassphraseSettings } from '../../keystore/key-passphrase.ts'
 import { readPassphrase } from '../../keystore/passphrase.ts'
 import { changeWallet, openWallet } from '../../keystore/wallet-store.ts'
@@ -31,41 +26,12 @@ export interface NodeOptions { readonly rpc: readonly string[]; readonly genesis
 /** Options of a command that a person gives. */
 export interface PersonOptions extends NodeOptions { readonly wallet: string; readonly passphraseFile?: string; readonly relation: number; readonly addsAnnounced?: boolean; readonly anonymous?: boolean }
 
-export function nodeOptions(command: Command, needs: Omit<ContextNeeds, 'nodes'> = {}): Command {
-  return contextOptions(command, { ...needs, nodes: 'all' })
-    .addOption(new Option('--rpc <url...>', 'node URLs, tried in order; name nodes of several institutions, because a single node could withhold a revocation or omit audit entries').default([DEFAULT_RPC], `the context's, or ${DEFAULT_RPC}`))
-    .option('--genesis <file>', 'the network\'s genesis file, from a source you trust (default: the context\'s, or trust the node\'s copy)')
-    .option('--json', 'print JSON')
-}
-
 /** Options of a command on a wallet that works without nodes and does more with them. */
 export interface OptionalNodeOptions { readonly rpc?: readonly string[]; readonly genesis?: string }
-
-export function optionalNodeOptions(command: Command, what: string, needs: Omit<ContextNeeds, 'nodes'> = {}): Command {
-  return contextOptions(command, { ...needs, nodes: 'if named' })
-    .option('--rpc <url...>', `node URLs, tried in order; when given, ${what}`)
-    .option('--genesis <file>', 'the network\'s genesis file, from a source you trust (default: the context\'s, or trust the node\'s copy)')
-}
 
 /** A client that signs nothing, when any of the options was given. */
 export async function openNodesIfNamed({ rpc, genesis }: OptionalNodeOptions): Promise<Client | undefined> {
   return rpc === undefined && genesis === undefined ? undefined : openNodes({ rpc: rpc ?? [DEFAULT_RPC], ...(genesis !== undefined && { genesis }) })
-}
-
-export function personOptions(command: Command): Command {
-  return nodeOptions(command, { actor: 'person' })
-    .option('--wallet <file>', 'encrypted wallet file (default: from the context)')
-    .option('--passphrase-file <file>', 'file containing the wallet\'s passphrase (default: STELE_PASSPHRASE, or a prompt)')
-    .addOption(new Option('--relation <n>', 'which of the wallet\'s accounts to use, by its institution\'s name or its number in the RELATION column of `stele wallet show`').argParser(relationNumber).default(0))
-}
-
-export function institutionOptions(command: Command): Command {
-  return contextOptions(command, { actor: 'institution', nodes: 'all' })
-    .option('--config <file>', 'the institution\'s custodian configuration, custodian.yaml (default: from the context)')
-    .addOption(new Option('--dir <folder>', 'the folder from `stele setup`, instead of --config').conflicts('as'))
-    .on('option:dir', (dir: string) => command.setOptionValueWithSource('config', command.getOptionValue('config') ?? join(dir, 'custodian.yaml'), 'cli'))
-    .option('--rpc <url...>', 'fallback node URLs, used when the institution\'s own node is down', [])
-    .option('--json', 'print JSON')
 }
 
 export function integer(min: number, max: number): (value: string) => number {

@@ -16,33 +16,11 @@ import { PASSPHRASE_VARIABLE } from '../../keystore/passphrase.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { chainIdOf } from '../../primitives/genesis.ts'
-import { findContext, readContexts } from './context-file.ts'
 import type { Context } from './context-file.ts'
-import { explain, say } from './output.ts'
+import { say } from './output.ts'
+import { type ContextNeeds, type Target, selectedContext } from './context-selection.ts'
 
 export const RPC_VARIABLE = 'STELE_RPC'
-
-export interface ContextNeeds {
-  /** Who signs. `either` has no default: the user must say who acts. `anyone` has one. */
-  readonly actor?: 'person' | 'institution' | 'either' | 'anyone'
-  /** For a command that needs its actor only with some options. */
-  readonly isActorNeeded?: (options: Readonly<Record<string, unknown>>) => boolean
-  /** `one`: `--rpc` is one URL. `if named`: the command also works without nodes. */
-  readonly nodes: 'all' | 'one' | 'if named'
-}
-
-/** The options that say which network a command talks to, and as whom. */
-export interface Target {
-  readonly context?: string
-  readonly as?: string
-  readonly rpc?: string | readonly string[]
-  /** Set with a context's `rpc`. Nodes that `--rpc` names stay the only ones. */
-  readonly addsAnnounced?: boolean
-  readonly genesis?: string
-  readonly wallet?: string
-  readonly config?: string
-  readonly passphraseFile?: string
-}
 
 /** Commands that change nothing. All others say which context they used. */
 const READ_ONLY =
@@ -135,18 +113,6 @@ async function usableContext(given: Target): Promise<Context | undefined> {
     code: 'USAGE_CONTEXT',
     message: `${foreign} belongs to another network than the context "${context.name}"`,
   })
-}
-
-/** A damaged file does not stop a command line that names its own network. */
-export function selectedContext(given: Target): Context | undefined {
-  try {
-    return findContext(readContexts(), given.context)
-  } catch (error) {
-    const namesNetwork = (given.wallet ?? given.config ?? given.genesis ?? given.rpc) !== undefined
-    if (!namesNetwork || (given.context ?? given.as) !== undefined) throw error
-    say(`warning: no context is used: ${explain(error)}`)
-    return undefined
-  }
 }
 
 /** The first given option that belongs to another chain. Only the last resort asks a node. */

@@ -8,14 +8,9 @@ import { callPortalSigned, type PortalAddress } from '../../client/gateway/call.
 import type { PortalSettings } from '../../client/gateway/settings.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { fillAddressBook, newAddressBook } from './announced.ts'
-import {
-  openPerson,
-  personOptions,
-  signingAs,
-  type Person,
-  type PersonOptions,
-} from './command-options.ts'
-import { selectedContext } from './context-options.ts'
+import { openPerson, signingAs, type Person, type PersonOptions } from './command-options.ts'
+import { personOptions } from './network-options.ts'
+import { selectedContext } from './context-selection.ts'
 import { urlOf } from './rpc-connection.ts'
 import { usage } from './usage.ts'
 

@@ -2,7 +2,8 @@
 import { Option } from 'commander'
 import type { Command } from 'commander'
 import type { Client } from '../../client/create-client.ts'
-import { nodeOptions, openDesk, openPerson } from './command-options.ts'
+import { openDesk, openPerson } from './command-options.ts'
+import { nodeOptions } from './network-options.ts'
 import type { PersonOptions } from './command-options.ts'
 
 export interface ReaderOptions extends PersonOptions {

@@ -1,7 +1,7 @@
 import { bad, good, plain, print, table } from './output.ts'
 import { formatReading } from './table-options.ts'
 import type { ReleaseSummary } from '../../datasets/anonymize/summary.ts'
-import type { Warning } from '../../datasets/anonymize/warnings.ts'
+import type { Warning } from '../../datasets/anonymize/protections.ts'
 
 const percent = (share: string): string => `${(Number(share) * 100).toFixed(2)} %`
 

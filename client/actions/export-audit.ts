@@ -4,20 +4,16 @@ import { attemptInto } from '../audit/attempt.ts'
 import type { AuditGap } from '../audit/attempt.ts'
 import { mergeEventOf, type AuditEvent } from '../audit/audit-event.ts'
 import { loadRequesters } from '../audit/requesters.ts'
-import type { Requester } from '../audit/requesters.ts'
 import { accountingStart, auditedPatients, trailPages } from '../audit/trail-range.ts'
 import type { Client } from '../create-client.ts'
 import { provenPeople, withLinked } from '../staff/people.ts'
 import { describeAudit } from './describe-audit.ts'
-import type { DescribedEntry, DescribeOptions } from './describe-audit.ts'
+import type { DescribeOptions } from './describe-audit.ts'
 import type { AuditEntry, AuditWarning } from './list-audit.ts'
 import { listMergeHistory } from './merges.ts'
+import type { ExportedEntry } from '../audit/exported-entry.ts'
 
-export interface ExportedEntry extends DescribedEntry {
-  readonly chain: Uint8Array
-  /** The institution that enrolled the patient. Null if the account could not be proven. */
-  readonly source: Pick<Requester, 'member' | 'institution'> | null
-}
+export type { ExportedEntry } from '../audit/exported-entry.ts'
 
 export interface ExportOptions extends DescribeOptions {
   /** One patient, or for an auditor `all` of the institution. Default: the signing account. */

@@ -18,23 +18,11 @@ import { sleep } from '../platform.ts'
 import { getStateProofs } from './get-state-proofs.ts'
 import { openedOf, requestAccess, type AccessDecision, type AccessInput } from './request-access.ts'
 import { openChartPage } from './request-chart.ts'
-import type { SendOptions } from './send-transaction.ts'
-import type { WaitOptions } from './wait-for-receipt.ts'
+import type { ReadOptions, ReadSection } from '../packs/read-types.ts'
 
-export interface ReadOptions extends SendOptions, WaitOptions {
-  /** Longest wait for the custodian to seal a key, ms; never beyond the permit's end. */
-  readonly keyWaitMs?: number
-  /** Largest section read into memory, bytes. */
-  readonly plaintextBytesMax?: number
-}
+export type { ReadOptions, ReadSection } from '../packs/read-types.ts'
 
 export const READ_DEFAULTS = { keyWaitMs: 30_000, keyPollMs: 150, keyPollMsMax: 2_000, plaintextBytesMax: 256 * 1024 * 1024 } as const
-
-/** A section in clear, every byte checked against the commitment on the ledger. */
-export interface ReadSection {
-  readonly section: number
-  readonly plaintext: Uint8Array
-}
 
 /**
  * Reads sections of a record: asks for access, waits for the final decision, takes the keys that the custodian sealed to this request alone, fetches ciphertext

@@ -1,6 +1,6 @@
 /** Maps audit entries to the rows of an accounting of disclosures (45 CFR 164.528). */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { ExportedEntry } from '../actions/export-audit.ts'
+import type { ExportedEntry } from './exported-entry.ts'
 import { capacityOf } from './capacity.ts'
 import { descriptionOf, oneLine, proofOf, statedReasonOf } from './export-facts.ts'
 import { requesterWords } from './sentence.ts'

@@ -1,6 +1,6 @@
 /** What both formats of an export say about an entry. */
 import { printable } from '../../primitives/staff-directory.ts'
-import type { ExportedEntry } from '../actions/export-audit.ts'
+import type { ExportedEntry } from './exported-entry.ts'
 import { auditSentence } from './sentence.ts'
 
 /** One line without control characters, which neither FHIR nor a terminal should get. */

@@ -1,6 +1,6 @@
 /** Writes exported audit entries as a FHIR Bundle, as NDJSON or as CSV, piece by piece. */
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
-import type { ExportedEntry } from '../actions/export-audit.ts'
+import type { ExportedEntry } from './exported-entry.ts'
 import { auditEventOf, type AuditEvent } from './audit-event.ts'
 import { DISCLOSURE_COLUMNS, disclosureOf } from './disclosures.ts'
 

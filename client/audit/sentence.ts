@@ -2,10 +2,9 @@
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
-import type { OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import type { RpcAlert, RpcAuditEntry } from '../../primitives/rpc-types.ts'
+import type { RpcAlert } from '../../primitives/rpc-types.ts'
 import { printable } from '../../primitives/staff-directory.ts'
 import { capacityOf, FAMILY_WORDS } from './capacity.ts'
 import type { AuditCapacity } from './capacity.ts'
@@ -13,11 +12,10 @@ import type { AuditRecord } from './opened-records.ts'
 import type { Requester } from './requesters.ts'
 import { PURPOSE_WORDS, regular, typeNoun } from './words.ts'
 import type { Noun } from './words.ts'
+import type { CapacityFacts } from './capacity.ts'
 
-export interface SentenceFacts {
+export interface SentenceFacts extends CapacityFacts {
   readonly decision: DecisionEvent
-  readonly opened?: Pick<OpenedEvent, 'capacity'>
-  readonly capacity?: RpcAuditEntry['capacity']
   readonly search?: Uint8Array
   readonly requester: Requester | null
   readonly count: number | null

@@ -4,8 +4,9 @@
  */
 import { invariant } from '../../primitives/assert.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
-import { chartRow } from '../../primitives/calls/chart-log.ts'
-import type { ChartEntry, ChartRow, PackChange } from '../../primitives/calls/chart-log.ts'
+import { chartRow } from '../../primitives/calls/chart-row.ts'
+import type { ChartEntry, PackChange } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SizedCache } from './sized-cache.ts'

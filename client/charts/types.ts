@@ -1,5 +1,5 @@
 /** What a reader asks of a chart, and what it gets. */
-import type { ChartRequestInput } from '../actions/request-chart.ts'
+import type { ChartRequestInput } from '../packs/request-types.ts'
 import type { SendOptions } from '../actions/send-transaction.ts'
 import type { WaitOptions } from '../actions/wait-for-receipt.ts'
 import type { ShareFault } from '../packs/collect-keys.ts'

@@ -1,6 +1,7 @@
 /** Finds what may surprise the patient about a new consent: refusals that override it, and older records. */
 import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import type { Labelled, RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { conditionsOf } from '../../primitives/calls/directives.ts'
 import type { DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
 import { COARSE_CLASSES, CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'

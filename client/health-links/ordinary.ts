@@ -1,6 +1,6 @@
 /** Tells a patient's ordinary records from her sensitive ones, by the ledger's present labels. */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { passesWithLinks } from '../../primitives/calls/link-needs.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'

@@ -3,7 +3,8 @@
  * not name its call, so this repeats the check of `charts.eraseLinked` as of that row's block.
  */
 import { equalBytes } from '../../primitives/bytes.ts'
-import { historyOf, type ChartEntry, type ChartRow } from '../../primitives/calls/chart-log.ts'
+import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import { marksOf } from '../../primitives/calls/link-tags.ts'
 import { leftoverOf, linkedFold } from '../../primitives/calls/record-links.ts'
 import type { ChartLog } from '../actions/get-chart-log.ts'

@@ -5,7 +5,7 @@
 import { toHex } from '../../primitives/bytes.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import { genesisAccountId } from '../../primitives/genesis.ts'
-import type { ReadOptions, ReadSection } from '../actions/read-record.ts'
+import type { ReadOptions, ReadSection } from './read-types.ts'
 import type { AccessDecision, AccessInput } from '../actions/request-access.ts'
 import { openChartPage, requestChart } from '../actions/request-chart.ts'
 import type { Chain } from '../chain.ts'

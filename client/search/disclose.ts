@@ -2,7 +2,7 @@
 import { detailsHash } from '../../privacy/audit-details.ts'
 import { createSealKeyPair } from '../../privacy/seal.ts'
 import { checkAuditors, decisionOf, depositDetails, openedOf } from '../actions/request-access.ts'
-import type { ChartDecision } from '../actions/request-chart.ts'
+import type { ChartDecision } from '../packs/request-types.ts'
 import { sendAndWait } from '../actions/wait-for-receipt.ts'
 import type { Client } from '../create-client.ts'
 import { resultOf } from '../failed-call.ts'

@@ -1,7 +1,8 @@
 /** Limits the consents of a representative whom a refusal names, or whose key may be stolen. */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { directiveMatcher } from '../../primitives/calls/directive-matcher.ts'
-import type { Labelled, RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import type { Directive, DirectiveTerms } from '../../primitives/calls/directives.ts'
 import { memoize } from '../../primitives/memoize.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'

@@ -7,7 +7,8 @@ import {
 } from '../../primitives/calls/allergy-mark.ts'
 import { ROLES } from '../../primitives/calls/attributes.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
-import type { Labelled, RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
+import type { RuleUse, Ruling } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import type { Action } from '../../primitives/calls/labels.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
@@ -44,6 +45,7 @@ import { byPreference, entryMatcher } from './entry-matcher.ts'
 import { withKeptLimits } from './kept-limits.ts'
 import { NO_CONSENT } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
+import type { ConsentJudge } from './verdict.ts'
 
 /** The basis of a permit that rests on the implicit policy. */
 export const IMPLICIT_BASIS: Uint8Array = hash('implicit-basis')
@@ -63,13 +65,6 @@ export interface ConsentUse extends Pick<RuleUse, 'purpose' | 'localPurpose' | '
   readonly implicit: ImplicitPolicy
   /** The requester's open emergency for this patient, if the purpose is BTG. */
   readonly emergency: { readonly full: boolean; readonly until: bigint } | undefined
-}
-
-export interface ConsentJudge {
-  /** A refusal of everything, or else the first ground that could open something. */
-  readonly overall: Verdict
-  /** A refusal of any item, or else the first ground that covers them all. */
-  on(items: readonly Labelled[]): Verdict
 }
 
 const flagsAt = ({ labels, at }: Labelled): ReturnType<typeof decodeFlags> =>

@@ -3,7 +3,7 @@
  * bit, so the work follows the size of the chart and not the number of grants.
  */
 import { bytesToText, compareBytes } from '../../primitives/bytes.ts'
-import type { Labelled } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import type { PackLabels } from '../../primitives/calls/pack-labels.ts'

@@ -6,7 +6,7 @@ import { directives, type ListedDirective } from '../consent/directives.ts'
 import { rulingsOnAnything } from '../consent/inherited.ts'
 import { isBoundBy, isSignedByPatient } from '../consent/limits.ts'
 import { consents } from '../consent/tables.ts'
-import type { ConsentJudge } from './consent-judge.ts'
+import type { ConsentJudge } from './verdict.ts'
 import type { UseSources, Verdict } from './verdict.ts'
 
 interface Stopped {

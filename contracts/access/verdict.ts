@@ -2,6 +2,14 @@
 import type { Cause, Finding } from '../../primitives/calls/explanations.ts'
 import type { ChainParameters } from '../../primitives/genesis.ts'
 import type { Reader } from '../runtime/table.ts'
+import type { Labelled } from '../../primitives/calls/condition-bits.ts'
+
+export interface ConsentJudge {
+  /** A refusal of everything, or else the first ground that could open something. */
+  readonly overall: Verdict
+  /** A refusal of any item, or else the first ground that covers them all. */
+  on(items: readonly Labelled[]): Verdict
+}
 
 export interface UseSources {
   readonly reader: Reader

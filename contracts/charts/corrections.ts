@@ -1,7 +1,8 @@
 /** Relabels, withdraws and erases records. Withdrawal and erasure work on both formats. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
-import type { ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { ChartHead } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import { CHART_LIMITS, chartsCalls } from '../../primitives/calls/charts.ts'
 import type { ErasureRow } from '../../primitives/calls/erasures.ts'
 import { areLabelsValid } from '../../primitives/calls/pack-labels.ts'

@@ -4,7 +4,8 @@
  */
 import { bytesToText } from '../../primitives/bytes.ts'
 import { undoneBy } from '../../primitives/calls/announcements.ts'
-import type { Chart, ChartEntry, ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import type { Reader } from '../runtime/table.ts'
 import { closedBy, labelsIn } from './volumes/backlog.ts'

@@ -3,7 +3,8 @@
  */
 import { bytesToText } from '../../primitives/bytes.ts'
 import { foldChart } from '../../primitives/calls/chart-log.ts'
-import type { Chart, ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { Chart } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
 import type { Reader } from '../runtime/table.ts'
 import { readRows } from './read.ts'

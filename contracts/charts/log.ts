@@ -1,6 +1,7 @@
 /** Appends to a chart's log. */
 import { invariant } from '../../primitives/assert.ts'
-import type { ChartHead, ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { ChartHead } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import { CHART_LIMITS, chartsEvents } from '../../primitives/calls/charts.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'

@@ -1,5 +1,6 @@
 /** The state of the `charts` contract. */
-import { chartHead, chartRow } from '../../primitives/calls/chart-log.ts'
+import { chartHead } from '../../primitives/calls/chart-log.ts'
+import { chartRow } from '../../primitives/calls/chart-row.ts'
 import { CHART_LIMITS, dealing, packFile } from '../../primitives/calls/charts.ts'
 import { announcedRow, erasureRow, queueRow } from '../../primitives/calls/erasures.ts'
 import type { QueueRow } from '../../primitives/calls/erasures.ts'

@@ -1,7 +1,8 @@
 /** The refusals of other accounts that hold for a merged account (docs/reference/spec/merges.md). */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import { directiveMatcher, isInForce } from '../../primitives/calls/directive-matcher.ts'
-import type { Labelled, Ruling, RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { Ruling, RuleUse } from '../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { conditionsOf, isRefusal } from '../../primitives/calls/directives.ts'
 import type { Condition, Directive, Rule } from '../../primitives/calls/directives.ts'
 import { CONFIDENTIALITIES } from '../../primitives/calls/labels.ts'

@@ -1,6 +1,6 @@
 /** Restores one chart's keys, tag key and patient file under an open recovery. */
 import { openChartPage, requestChart } from '../../client/actions/request-chart.ts'
-import type { ChartRequestInput } from '../../client/actions/request-chart.ts'
+import type { ChartRequestInput } from '../../client/packs/request-types.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'

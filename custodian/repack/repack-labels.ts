@@ -1,7 +1,8 @@
 /** Labels and describes the decrypted format 1 records of one patient as entries of packs. */
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
-import { BUNDLE_LIMITS, readBundle, type FhirResource } from '../../interop/fhir/bundle.ts'
+import { BUNDLE_LIMITS, readBundle } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import { asObject } from '../../interop/fhir/json.ts'
 import { joinCodings } from '../../interop/fhir/medication.ts'

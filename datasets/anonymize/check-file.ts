@@ -7,7 +7,7 @@ import type { FileFinding, Manifest } from './manifest.ts'
 import type { Plan } from './plan.ts'
 import { withoutProtections } from './protections.ts'
 import { bandsIgnored, releaseWarnings } from './warnings.ts'
-import type { Warning } from './warnings.ts'
+import type { Warning } from './protections.ts'
 
 export interface FileCheck {
   readonly ok: boolean

@@ -14,7 +14,7 @@ import { needsHierarchy } from './plan.ts'
 import type { Plan } from './plan.ts'
 import { applyProtections } from './protections.ts'
 import { writeParquet } from './parquet.ts'
-import type { Warning } from './warnings.ts'
+import type { Warning } from './protections.ts'
 
 export type OnProgress = (phase: string, done: number, total: number | undefined) => void
 

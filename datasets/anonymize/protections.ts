@@ -11,7 +11,23 @@ import type {
 } from '../../contracts/anonymization/kernel/index.ts'
 import type { Plan } from './plan.ts'
 import { meansUnknown, mergeSpellings, numberKey, personKey, spellingKey } from './spellings.ts'
-import type { Warning } from './warnings.ts'
+
+export interface Warning {
+  readonly code:
+    | 'looks-like-identifier'
+    | 'homogeneous-classes'
+    | 'information-lost'
+    | 'spellings-merged'
+    | 'bands-not-used'
+    | 'hierarchy-not-found'
+    | 'exact-range-ends'
+    | 'values-counted-apart'
+  readonly column: string
+  readonly message: string
+  /** Of rows (`homogeneous-classes`) or of information (`information-lost`), such as `0.3900`. */
+  readonly share?: string
+  readonly rows?: number
+}
 
 export interface ProtectedTable {
   readonly table: Table

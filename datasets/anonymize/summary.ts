@@ -4,7 +4,7 @@ import type { TableReading } from '../../interop/table/options.ts'
 import type { Plan } from './plan.ts'
 import { compareWithOriginal } from './report/comparison.ts'
 import type { Comparison } from './report/comparison.ts'
-import type { Warning } from './warnings.ts'
+import type { Warning } from './protections.ts'
 
 /** One bound of the policy and what the release reaches. */
 export interface RuleCheck { readonly rule: string; readonly required: string; readonly measured: string; readonly ok: boolean }

@@ -10,23 +10,7 @@ import type {
 import { identifierSigns } from './identifiers.ts'
 import { hasModel, hiddenBreaches } from './protections.ts'
 import { meansUnknown, spellingKey } from './spellings.ts'
-
-export interface Warning {
-  readonly code:
-    | 'looks-like-identifier'
-    | 'homogeneous-classes'
-    | 'information-lost'
-    | 'spellings-merged'
-    | 'bands-not-used'
-    | 'hierarchy-not-found'
-    | 'exact-range-ends'
-    | 'values-counted-apart'
-  readonly column: string
-  readonly message: string
-  /** Of rows (`homogeneous-classes`) or of information (`information-lost`), such as `0.3900`. */
-  readonly share?: string
-  readonly rows?: number
-}
+import type { Warning } from './protections.ts'
 
 /** The normalised certainty penalty from which a column counts as lost. */
 const LOSS_MIN = 0.9

@@ -3,7 +3,7 @@ import { tableFromColumns } from '../../contracts/anonymization/kernel/index.ts'
 import type { DatasetDefinition } from '../../contracts/anonymization/kernel/index.ts'
 import { identifierSigns } from '../anonymize/identifiers.ts'
 import { exactRangeEnds, looksLikeIdentifier } from '../anonymize/warnings.ts'
-import type { Warning } from '../anonymize/warnings.ts'
+import type { Warning } from '../anonymize/protections.ts'
 
 /** Published columns that look like identifiers. `rows` follow the definition's columns; without any, names decide. */
 export function identifierWarnings(

@@ -1,7 +1,7 @@
 /** The payer reads a claim and its evidence from the chart, under consent and on the audit trail. */
 import { Type } from 'typebox'
 import { openChartPage, requestChart } from '../../client/actions/request-chart.ts'
-import type { ChartRequestInput } from '../../client/actions/request-chart.ts'
+import type { ChartRequestInput } from '../../client/packs/request-types.ts'
 import { parseResource } from '../../client/charts/bundle.ts'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import { entryContent, type OpenedEntry } from '../../client/packs/open-entries.ts'

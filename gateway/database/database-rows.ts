@@ -1,7 +1,7 @@
 /** Reads and writes the encrypted rows in PostgreSQL. */
 import type { Pool, PoolClient } from 'pg'
 import { databaseError, query } from './connection.ts'
-import type { Row, Rows } from './rows.ts'
+import type { Row, Rows } from './row-types.ts'
 
 export const UPSERT = 'ON CONFLICT (path) DO UPDATE SET bytes = excluded.bytes'
 /** The driver reads a value as hex text, and a large one would not fit into one string. */

@@ -12,7 +12,8 @@ import { query } from './connection.ts'
 import type { DatabaseRows } from './database-rows.ts'
 import { addFirstRow, databaseKey, deriveSecret, folderKey, KEY, misplaced } from './key.ts'
 import { MOVED, MOVING_KEY, unlock } from './key.ts'
-import { folderRows, RESTORING, withDatabase, type Row } from './rows.ts'
+import { folderRows, RESTORING, withDatabase } from './rows.ts'
+import type { Row } from './row-types.ts'
 import { databaseStorage } from './storage.ts'
 
 /** An operator's own files in `dataDir`, and the table that holds each as its name, `/`, its bytes. */

@@ -5,22 +5,10 @@ import { isMissing, namesIn } from '../../storage/disk.ts'
 import type { GatewayConfig } from '../config/config.ts'
 import { openPool, settingsOf } from './connection.ts'
 import { DatabaseRows } from './database-rows.ts'
+import type { Row, Rows } from './row-types.ts'
 
 /** A file or row that is there while a restore moves the stores into place. */
 export const RESTORING = 'restoring'
-
-export interface Row {
-  /** As in the folder: `key.json`, `STORE/check` or `STORE/files/XX/NAME`. */
-  readonly path: string
-  readonly bytes: Uint8Array
-}
-
-export interface Rows {
-  get(path: string): Promise<Uint8Array | undefined>
-  /** Without the stores in `leftOut`. Each row is whole; a database gives all as of one moment. */
-  list(leftOut?: Pick<Set<string>, 'has'>): AsyncGenerator<Row>
-  close(): Promise<void>
-}
 
 /** Gateways may be running. */
 export const openRows = async (config: GatewayConfig): Promise<Rows> =>

@@ -7,7 +7,7 @@ import {
   type EntryContent,
   type Tagger,
 } from '../../institution/charts/resource-entry.ts'
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { LABEL_KINDS, type LabelKind } from '../../primitives/calls/pack-labels.ts'
 import { sha256Hex } from '../../primitives/hash.ts'

@@ -1,6 +1,6 @@
 /** Moves spooled batches, alerts and markers into charts, and drops what an erasure covers. */
 import type { ReceivedBatch } from '../../client/devices/entries.ts'
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { BY_ACCOUNT } from '../core/lifetime.ts'

@@ -3,7 +3,8 @@
  * cannot open the summary, so every record that was open when the link was made counts.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { foldChart, isStoredAsInternal, type ChartRow } from '../../primitives/calls/chart-log.ts'
+import { foldChart, isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import { passesWithLinks } from '../../primitives/calls/link-needs.ts'
 import { linkedFold, type MergedCharts } from '../../primitives/calls/record-links.ts'
 

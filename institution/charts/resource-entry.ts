@@ -2,7 +2,7 @@
 import { withCanonicalCodes } from '../../client/canonical-codes.ts'
 import { encodeDescriptor, type Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
 import { facetsOf, fullUrlOf, type Resolver } from '../../interop/fhir/facets.ts'
 import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'

@@ -1,5 +1,5 @@
 /** Decides whether an imported resource becomes a new version. The rules hold for both formats. */
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { isWithinConfidentiality, type Confidentiality } from '../../primitives/calls/labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'

@@ -1,5 +1,5 @@
 /** The links among the resources of one input, as their content shows them. It reads no chart. */
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { referenceNames } from '../../interop/fhir/citations.ts'
 import { asObject, asText, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'

@@ -1,5 +1,5 @@
 /** Keeps an original, a file or a drug out of a chart together with the records that it goes with. */
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { linkTag } from '../../primitives/calls/link-tags.ts'

@@ -1,5 +1,5 @@
 /** A resource that is about to be stored, and what it says about its own age. */
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import { msOf, textAt, typeOf } from '../../interop/updates/elements.ts'

@@ -7,7 +7,7 @@
  */
 import { createHash } from 'node:crypto'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
-import type { FhirResource } from '../../interop/fhir/bundle.ts'
+import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { Coding } from '../../interop/fhir/codings.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import { asObject, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'

@@ -1,7 +1,7 @@
 /** Everything about the resources of one bundle that does not depend on other files. */
 import type { Labeller } from '../labels/labeller.ts'
 import { compareConfidentiality, joinVerdicts, type Verdict } from '../labels/verdict.ts'
-import type { FhirResource } from './bundle.ts'
+import type { FhirResource } from './fhir-resource.ts'
 import { DOCUMENT_TYPES, findCitations, referenceNames, type Citations } from './citations.ts'
 import { coarseClass } from './classes.ts'
 import { authorReference, mainCodings, recordDate } from './fields.ts'

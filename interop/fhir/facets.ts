@@ -1,6 +1,6 @@
 /** Reads from a resource what its entry in a pack is labelled and described by. */
 import { SENSITIVITY_BY_TOPIC, topicsOf } from '../labels/verdict.ts'
-import type { FhirResource } from './bundle.ts'
+import type { FhirResource } from './fhir-resource.ts'
 import { readCoding, SYSTEM } from './codings.ts'
 import { authorPaths, codePaths } from './fields.ts'
 import { asObject, asText, valuesAt, type JsonObject } from './json.ts'

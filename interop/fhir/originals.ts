@@ -1,7 +1,7 @@
 /** Tells which resources repeat the content of others: originals, and letters that quote a record. */
 import { decodeBase64 } from '../labels/attachment-text.ts'
 import { DIRECTORY_TYPES, SHARED_TYPES } from '../labels/elements.ts'
-import type { FhirResource } from './bundle.ts'
+import type { FhirResource } from './fhir-resource.ts'
 import { readCoding } from './codings.ts'
 import { codePaths } from './fields.ts'
 import { asObject, asText, valuesAt, type JsonObject } from './json.ts'

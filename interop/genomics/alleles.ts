@@ -1,5 +1,5 @@
 /** One spelling for each assembly, chromosome and allele, so that files and questions can be compared. */
-import type { Site } from './site.ts'
+import type { Site } from './site-types.ts'
 
 export const ASSEMBLIES = ['GRCh38', 'GRCh37'] as const
 export type Assembly = (typeof ASSEMBLIES)[number]

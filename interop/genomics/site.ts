@@ -2,26 +2,7 @@
 import { fail, quote } from './errors.ts'
 import type { FieldType, VcfHeader } from './header.ts'
 import type { Tolerate } from './warnings.ts'
-
-export interface Site {
-  readonly chrom: string
-  /** From 1. */
-  readonly pos: number
-  readonly id: string
-  readonly ref: string
-  readonly alts: readonly string[]
-  readonly filter: string
-  readonly info: ReadonlyMap<string, string>
-  readonly keys: readonly string[]
-  readonly calls: readonly Call[]
-}
-
-export interface Call {
-  /** One for each chromosome copy: 0 is the reference, 1 the first ALT, and -1 a missing call. */
-  readonly alleles: readonly number[]
-  /** As written, in the order of the site's `keys`. The last ones may be left out. */
-  readonly values: readonly string[]
-}
+import type { Call, Site } from './site-types.ts'
 
 /** VCF reserves the eight lowest 32-bit integers. */
 const INTEGER = { min: -(2 ** 31) + 8, max: 2 ** 31 - 1 } as const

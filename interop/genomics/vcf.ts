@@ -6,7 +6,8 @@ import { fail, genomicsError, LineFault, quote } from './errors.ts'
 import { beginHeader, readColumnLine, readMetaLine, type VcfHeader } from './header.ts'
 import { readLines, VCF_LIMITS, type Chunks } from './lines.ts'
 import { otherFormatOf } from './other-formats.ts'
-import { readSite, type Site } from './site.ts'
+import { readSite } from './site.ts'
+import type { Site } from './site-types.ts'
 import { tolerating, Warnings, type Tolerate } from './warnings.ts'
 
 /** How much of a file that is no VCF is read to name its format. */

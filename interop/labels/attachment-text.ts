@@ -1,5 +1,6 @@
 /** Decodes the bytes of an attachment into text, or finds that they are not text. */
 import { isPdf, readPdf } from './pdf-text.ts'
+import type { DecodedText } from './decoded-text.ts'
 
 /** Their content is compressed, encoded or a picture, even where the first bytes look like text. */
 const BINARY_TYPES =
@@ -7,12 +8,6 @@ const BINARY_TYPES =
 const BINARY_START = /^\s*(?:%PDF-|%!PS|-----BEGIN )/
 // oxlint-disable-next-line no-control-regex -- text has none of these; 0x0b and 0x1c frame HL7 v2 messages
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000e-\u0019]/
-
-export interface DecodedText {
-  readonly text: string
-  /** False if the text may hide content: it is still searched, but also counts as unreadable. */
-  readonly complete: boolean
-}
 
 export function decodeBase64(data: string, contentType: string): DecodedText {
   if (isPdf(Buffer.from(data.slice(0, 400), 'base64'))) {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { extname } from 'node:path'
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads'
 import { LRUCache } from 'lru-cache'
-import type { DecodedText } from './attachment-text.ts'
+import type { DecodedText } from './decoded-text.ts'
 
 export const PDF_BYTES_MAX = 32_000_000
 const LIMITS = { startMs: 30_000, readMs: 5000, growthBytes: 400_000_000, idleMs: 60_000 }

@@ -1,6 +1,7 @@
 /** Walks one resource, and sends its codes, words, labels and attachments to what judges them. */
 import { asList, asObject, asText, type JsonObject } from '../fhir/json.ts'
-import { decodeBase64, decodeDataUrl, type DecodedText } from './attachment-text.ts'
+import { decodeBase64, decodeDataUrl } from './attachment-text.ts'
+import type { DecodedText } from './decoded-text.ts'
 import { normaliseSystem, type CodeUse } from './code-systems.ts'
 import type { FindCode } from './codes.ts'
 import { isDrugTest } from './drug-tests.ts'

@@ -4,7 +4,7 @@ import { CSV_LIMITS } from '../csv/limits.ts'
 import { ColumnSums } from './column-sums.ts'
 import { filledCount, findHeader, HEAD_ROWS } from './header.ts'
 import type { SkippedRows } from './options.ts'
-import type { OnRecord, RecordOptions } from './records.ts'
+import type { OnRecord, RecordOptions } from './record-options.ts'
 import { isMissingMarker, isMissingWord } from './text.ts'
 import { isUnitLabel } from './units.ts'
 

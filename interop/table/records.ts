@@ -8,19 +8,11 @@ import { RecordParser } from '../csv/record-parser.ts'
 import { TableDecoder } from './encoding.ts'
 import { refuseFhir } from './fhir-file.ts'
 import { findHeader, HEAD_ROWS } from './header.ts'
-import type { FileFormat, ReadOptions } from './options.ts'
+import type { FileFormat } from './options.ts'
 import { cleanText } from './text.ts'
+import type { OnRecord, RecordOptions } from './record-options.ts'
 
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
-export type OnRecord = (cells: string[], line: number) => void
-
-export interface RecordOptions extends ReadOptions {
-  /** Column names that the file should hold. They help to find its separator or sheet. */
-  readonly names: readonly string[]
-  /** The separator that is taken whenever it splits the lines evenly. */
-  readonly usualDelimiter?: string
-}
-
 /** The format and the separator are detected from this much of the file. */
 const SAMPLE_BYTES = 64 * 1024
 

@@ -4,7 +4,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { CSV_LIMITS } from '../csv/limits.ts'
 import { findHeader, HEAD_ROWS } from './header.ts'
 import type { FileFormat } from './options.ts'
-import type { OnRecord, RecordOptions } from './records.ts'
+import type { OnRecord, RecordOptions } from './record-options.ts'
 import { cleanText, foldText } from './text.ts'
 import { checkedWorkbook, WORKBOOK_LIMITS, workbookTooLarge } from './workbook-archive.ts'
 

@@ -3,7 +3,7 @@ import { readRows } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { chartRow } from '../../primitives/calls/chart-log.ts'
+import { chartRow } from '../../primitives/calls/chart-row.ts'
 import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 

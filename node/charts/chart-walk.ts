@@ -5,7 +5,7 @@ import type { Reader } from '../../contracts/index.ts'
 import { bisect } from '../../primitives/bisect.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { announcedBy, undoneBy } from '../../primitives/calls/announcements.ts'
-import type { ChartRow } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 
 /** A step ends with the row that brings its rows and keys to this number. */

@@ -17,7 +17,8 @@ import { Empty } from '../ui/states.tsx'
 import { cardOf, checkNumber, clientOf, ownNumbers } from './accounts.ts'
 import { useNoticeWatch } from './use-notice-watch.ts'
 import { WardRecords, type WardChart } from './ward-chart.tsx'
-import { WardRow, type WardAccount } from './ward.tsx'
+import { WardRow } from './ward.tsx'
+import type { WardAccount } from './ward-chart.tsx'
 
 const WAIT_MS = { margin: 1_000, max: 3_600_000 } as const
 

@@ -12,7 +12,16 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Field, Form } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { clientOf } from './accounts.ts'
-import type { WardAccount } from './ward.tsx'
+import type { Account } from 'stele'
+import type { PetitionView, WalletWard } from 'stele/family'
+
+export interface WardAccount extends WalletWard {
+  /** The user's account that acts for it. */
+  readonly account: Account
+  /** The open request for emergency access. */
+  readonly access: PetitionView | undefined
+  readonly hasAgreed: boolean
+}
 
 export interface WardChart extends ShownChart {
   readonly name: string

@@ -1,8 +1,7 @@
 /** One person for whom the user is a contact: their name, and asking for emergency access. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import type { Account } from 'stele'
-import { startPetition, type PetitionView, type WalletWard } from 'stele/family'
+import { startPetition, type PetitionView } from 'stele/family'
 import { useNetwork, useSession } from '../app/session.ts'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/contacts.ts'
@@ -16,14 +15,7 @@ import { Note } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { checkNumber, clientOf, hospitalsOf, requireAll } from './accounts.ts'
 import { ReadForm, type WardChart } from './ward-chart.tsx'
-
-export interface WardAccount extends WalletWard {
-  /** The user's account that acts for it. */
-  readonly account: Account
-  /** The open request for emergency access. */
-  readonly access: PetitionView | undefined
-  readonly hasAgreed: boolean
-}
+import type { WardAccount } from './ward-chart.tsx'
 
 interface Props {
   readonly accounts: readonly WardAccount[]

@@ -1,7 +1,7 @@
 /** How the ledger knows a restricted allergy, and a patient's refusal to open it in an emergency. */
 import { equalBytes, utf8Bytes } from '../bytes.ts'
 import { encode } from '../codec.ts'
-import type { Labelled } from './directive-matcher.ts'
+import type { Labelled } from './condition-bits.ts'
 import { directiveTerms, type DirectiveTerms } from './directives.ts'
 import { decodeFlags } from './pack-labels.ts'
 

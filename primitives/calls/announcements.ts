@@ -4,7 +4,7 @@
  * Such a row names its own transaction first. No call can do that: the id hashes the arguments.
  */
 import { bytesToText, equalBytes } from '../bytes.ts'
-import type { ChartRow } from './chart-log.ts'
+import type { ChartRow } from './chart-row.ts'
 import { CHART_LIMITS } from './charts.ts'
 import type { WithdrawalReason } from './charts.ts'
 

@@ -3,14 +3,14 @@
  * that turns them into records and versions. Contracts, nodes, custodians and patients all use it.
  */
 import { bytesToText, equalBytes, utf8Bytes } from '../bytes.ts'
-import { array, boolean, fixedBytes, optional, struct, u32, u64, variant } from '../codec.ts'
+import { array, boolean, fixedBytes, optional, struct, u32 } from '../codec.ts'
 import type { Infer } from '../codec.ts'
-import { hash32, transactionId } from '../ids.ts'
 import { announcedBy, undoneBy, undoneIn } from './announcements.ts'
-import { CHART_LIMITS, withdrawalReason } from './charts.ts'
+import { CHART_LIMITS } from './charts.ts'
 import type { WithdrawalReason } from './charts.ts'
-import { firstHalf, idInChart, isInternal, PACK_LIMITS, packLabels } from './pack-labels.ts'
+import { firstHalf, idInChart, isInternal, PACK_LIMITS } from './pack-labels.ts'
 import type { PackLabels } from './pack-labels.ts'
+import type { ChartRow, packChange } from './chart-row.ts'
 
 export const chartHead = struct({
   /** Rows of the log that are in force. */
@@ -30,32 +30,7 @@ export const chartHead = struct({
 })
 export type ChartHead = Infer<typeof chartHead>
 
-const records = array(fixedBytes(32), { max: CHART_LIMITS.recordsPerCallMax })
-
-const packChange = struct({
-  pack: fixedBytes(32),
-  root: hash32,
-  import: fixedBytes(16),
-  slots: array(u32, { min: 1, max: PACK_LIMITS.slots }),
-  labels: packLabels,
-  /** Format 1 records that entries continue, each with its highest version in that format. */
-  originals: array(struct({ record: fixedBytes(32), latest: u32 }), { max: PACK_LIMITS.slots }),
-})
 export type PackChange = Infer<typeof packChange>
-
-export const chartRow = struct({
-  transaction: transactionId,
-  height: u64,
-  timeMs: u64,
-  change: variant({
-    pack: packChange,
-    relabel: packLabels,
-    withdrawal: struct({ records, reason: withdrawalReason }),
-    /** No records: all of them. */
-    erasure: struct({ records }),
-  }),
-})
-export type ChartRow = Infer<typeof chartRow>
 
 /** One version of a packed record. */
 export interface ChartEntry {

@@ -4,10 +4,15 @@
  */
 import { bytesToText } from '../bytes.ts'
 import { memoize } from '../memoize.ts'
-import type { Labelled } from './directive-matcher.ts'
 import type { Condition, Rule } from './directives.ts'
 import { decodeFlags, LABEL_KINDS } from './pack-labels.ts'
 import type { LabelKind, PackLabels } from './pack-labels.ts'
+
+/** The labels of one entry: item `at` of the lists in `labels`. */
+export interface Labelled {
+  readonly labels: PackLabels
+  readonly at: number
+}
 
 /** A rule's conditions fit in a byte: this bit for its labels, then one for each filter. */
 export const LABELS_BIT = 1

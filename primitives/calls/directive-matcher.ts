@@ -7,15 +7,9 @@ import { AUTHORITY_PROTOCOL } from '../protocol.ts'
 import { conditionBits, filterBits, LABELS_BIT } from './condition-bits.ts'
 import { conditionsOf } from './directives.ts'
 import type { Actor, DirectiveTerms, Rule, RuleAction } from './directives.ts'
-import type { PackLabels } from './pack-labels.ts'
 import { purposeCovers } from './purposes.ts'
 import type { Purpose } from './purposes.ts'
-
-/** The labels of one entry: item `at` of the lists in `labels`. */
-export interface Labelled {
-  readonly labels: PackLabels
-  readonly at: number
-}
+import type { Labelled } from './condition-bits.ts'
 
 export interface RuleUse {
   readonly timeMs: bigint

@@ -3,7 +3,7 @@
  * any other tag, so released readers parse a linked log. They mean something from protocol 4 on.
  */
 import { concatBytes, u32Bytes, utf8Bytes } from '../bytes.ts'
-import type { Labelled } from './directive-matcher.ts'
+import type { Labelled } from './condition-bits.ts'
 
 /** The letter that follows `stele` in each kind of link tag. */
 const LETTERS = { original: 'O', file: 'F', drug: 'D', citation: 'C' } as const

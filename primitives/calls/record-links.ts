@@ -7,7 +7,7 @@ import { bisect } from '../bisect.ts'
 import { bytesToText, equalBytes } from '../bytes.ts'
 import { flagsOf } from './chart-log.ts'
 import type { Chart, ChartEntry, PackChange } from './chart-log.ts'
-import type { Labelled } from './directive-matcher.ts'
+import type { Labelled } from './condition-bits.ts'
 import { isLinkTag, marksOf, originalMark, tagsIn } from './link-tags.ts'
 import { isInternal } from './pack-labels.ts'
 

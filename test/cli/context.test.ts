@@ -6,11 +6,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { createNetwork } from '../../cli/devnet/create-network.ts'
 import { detailsOf, detailsOptions } from '../../cli/support/audit-details-file.ts'
-import {
-  DEFAULT_RPC,
-  institutionOptions,
-  personOptions,
-} from '../../cli/support/command-options.ts'
+import { DEFAULT_RPC } from '../../cli/support/command-options.ts'
+import { institutionOptions, personOptions } from '../../cli/support/network-options.ts'
 import { changeContexts, contextsPath, readContexts } from '../../cli/support/context-file.ts'
 import { erasureOptions } from '../../cli/support/erasure-options.ts'
 import * as references from '../../cli/support/references.ts'

@@ -24,13 +24,8 @@ import { ownParts, partsOfPatient } from '../../support/chart-parts.ts'
 import type { ChartPart } from '../../support/chart-parts.ts'
 import { chartRows, chartTable, chartWarnings } from '../../support/chart-text.ts'
 import { counted, summaryPage } from '../../support/chart-text.ts'
-import {
-  collect,
-  hexBytes,
-  integer,
-  openPerson,
-  personOptions,
-} from '../../support/command-options.ts'
+import { collect, hexBytes, integer, openPerson } from '../../support/command-options.ts'
+import { personOptions } from '../../support/network-options.ts'
 import { ContentSpool } from './content-spool.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../../support/patient-accounts.ts'

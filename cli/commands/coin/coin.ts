@@ -1,7 +1,8 @@
 /** `stele coin`: fees, payments, the shared pool and vouchers. */
 import type { Command } from 'commander'
 import { coinAddress, coinClient } from '../../../client/coin/account.ts'
-import { openNodes, mustBeOf, personOptions, unlockWallet } from '../../support/command-options.ts'
+import { openNodes, mustBeOf, unlockWallet } from '../../support/command-options.ts'
+import { personOptions } from '../../support/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { addHolderCommands, commandsOf, type Holder } from './holder.ts'
 import { registerInstitution } from './institution.ts'

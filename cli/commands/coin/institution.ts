@@ -1,7 +1,8 @@
 /** `stele coin institution`: what an institution does with its own account. */
 import { Option, type Command } from 'commander'
 import * as coins from '../../../client/coin/index.ts'
-import { institutionOptions, openDesk } from '../../support/command-options.ts'
+import { openDesk } from '../../support/command-options.ts'
+import { institutionOptions } from '../../support/network-options.ts'
 import { addHolderCommands, amountOf, commandsOf, done, memberOf } from './holder.ts'
 import { referenceOption, type Holder } from './holder.ts'
 

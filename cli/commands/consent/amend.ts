@@ -7,7 +7,7 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { RULE_ACTIONS } from '../../../primitives/calls/directives.ts'
 import { CONFIDENTIALITIES } from '../../../primitives/calls/labels.ts'
 import { PURPOSES } from '../../../primitives/calls/purposes.ts'
-import { personOptions } from '../../support/command-options.ts'
+import { personOptions } from '../../support/network-options.ts'
 import {
   findConsent,
   forOption,

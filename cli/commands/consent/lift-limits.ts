@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { liftLimits } from '../../../client/actions/directives.ts'
 import { invalid } from '../../../client/consent-choices.ts'
-import { personOptions } from '../../support/command-options.ts'
+import { personOptions } from '../../support/network-options.ts'
 import { findConsent, forOption, withPatient } from '../../support/consent-accounts.ts'
 import type { AccountsOptions } from '../../support/consent-accounts.ts'
 import { print, printJson } from '../../support/output.ts'

@@ -1,7 +1,8 @@
 /** `stele credential`: anonymous credentials, and the opening of an anonymous request. */
 import { Option, type Command } from 'commander'
 import { OPENING_REASONS } from '../../../primitives/calls/credentials.ts'
-import { collect, hexBytes, institutionOptions, integer } from '../../support/command-options.ts'
+import { collect, hexBytes, integer } from '../../support/command-options.ts'
+import { institutionOptions } from '../../support/network-options.ts'
 import { portalOptions } from '../../support/open-portal.ts'
 import { voterOptions } from '../feature/voter.ts'
 

@@ -1,7 +1,8 @@
 /** `stele custody compactions` and `undo-compaction`. */
 import type { Command } from 'commander'
 import { toHex } from '../../../primitives/bytes.ts'
-import { hexBytes, institutionOptions, openDesk } from '../../support/command-options.ts'
+import { hexBytes, openDesk } from '../../support/command-options.ts'
+import { institutionOptions } from '../../support/network-options.ts'
 import { print, printJson } from '../../support/output.ts'
 import type { CustodyOptions } from './custody-recover.ts'
 

@@ -10,12 +10,8 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { GUARDIANS_MAX } from '../../../primitives/calls/guardians.ts'
 import { CONFIDENTIALITIES } from '../../../primitives/calls/labels.ts'
 import type { Confidentiality } from '../../../primitives/calls/labels.ts'
-import {
-  institutionOptions,
-  integer,
-  openDesk,
-  personOptions,
-} from '../../support/command-options.ts'
+import { integer, openDesk } from '../../support/command-options.ts'
+import { institutionOptions, personOptions } from '../../support/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { accountsOf, duration, report, withWallet } from '../../support/family-options.ts'
 import { shortId } from '../../support/family-text.ts'

@@ -8,12 +8,8 @@ import { provenPeople, sharesConsents } from '../../../client/staff/people.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { createSigner, type Signer } from '../../../primitives/signature.ts'
-import {
-  institutionOptions,
-  openDesk,
-  openPerson,
-  personOptions,
-} from '../../support/command-options.ts'
+import { openDesk, openPerson } from '../../support/command-options.ts'
+import { institutionOptions, personOptions } from '../../support/network-options.ts'
 import type { PersonOptions } from '../../support/command-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { staffId, staffPersonId } from '../../support/references.ts'

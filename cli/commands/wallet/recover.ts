@@ -15,12 +15,12 @@ import { SteleError } from '../../../primitives/error.ts'
 import {
   collect,
   mustBeOf,
-  nodeOptions,
   openNodes,
   passphraseOf,
   signingAs,
   unlockWallet,
 } from '../../support/command-options.ts'
+import { nodeOptions } from '../../support/network-options.ts'
 import type { NodeOptions } from '../../support/command-options.ts'
 import { report } from '../../support/family-options.ts'
 import { print, printJson, say, table } from '../../support/output.ts'

@@ -1,7 +1,8 @@
 /** Finds the allergies, current medicines and documents that a sharing would leave out. */
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Chart } from '../../../primitives/calls/chart-log.ts'
-import type { Labelled, RuleUse } from '../../../primitives/calls/directive-matcher.ts'
+import type { RuleUse } from '../../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../../primitives/calls/condition-bits.ts'
 import type { DirectiveTerms } from '../../../primitives/calls/directives.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { TagDictionary } from '../../../privacy/tags.ts'

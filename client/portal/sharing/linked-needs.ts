@@ -2,7 +2,7 @@
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { historyOf, newestOf, recordIdOf } from '../../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../../primitives/calls/chart-log.ts'
-import type { Labelled } from '../../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../../primitives/calls/condition-bits.ts'
 import { marksOf } from '../../../primitives/calls/link-tags.ts'
 import { citersOf, linkedFold, madeFrom } from '../../../primitives/calls/record-links.ts'
 import type { Linked } from '../../../primitives/calls/record-links.ts'

@@ -1,4 +1,3 @@
-import type { ReleaseFindingCode } from '../errors.ts'
 import { checkPolicy } from './check-definition.ts'
 import { ClassJudge } from './class-test.ts'
 import type { PayloadColumn } from './coding.ts'
@@ -18,9 +17,9 @@ import { allRows } from './row-order.ts'
 import { statisticsFindings } from './check-statistics.ts'
 import { yardstick } from './yardstick.ts'
 import type { Measured } from './yardstick.ts'
+import type { Finding } from './finding.ts'
 
-/** One thing that is wrong: which rule, and where. `classIndex` and `row` are 0-based places in canonical order. */
-export interface Finding { readonly code: ReleaseFindingCode; readonly rule: string; readonly column?: string; readonly classIndex?: number; readonly row?: number; readonly expected?: string; readonly actual?: string }
+export type { Finding } from './finding.ts'
 
 /** What the worst class of each model measures. `value.den` 0 means "without bound". */
 export interface MeasuredModel { readonly rule: string; readonly attribute: string; readonly value: Rational; readonly classIndex: number }

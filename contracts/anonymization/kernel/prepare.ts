@@ -1,27 +1,15 @@
 import { checkDefinition } from './check-definition.ts'
 import { codeTree, codeNumeric, codeOrdered, codePayload } from './coding.ts'
-import type { CodedColumn, NumericColumn, PayloadColumn } from './coding.ts'
+import type { CodedColumn } from './coding.ts'
 import { followsHierarchy, MISSING_DEFAULT } from './definition.ts'
 import type { Algorithm, AttributeDefinition, DatasetDefinition } from './definition.ts'
 import { codeWithGap } from './gaps.ts'
 import { refuse } from './refuse.ts'
 import { columnOf } from './table.ts'
 import type { Column, Table } from './table.ts'
+import type { Prepared } from './prepared.ts'
 
-/** A table ready for the algorithms: ranks instead of text. All columns have `rowCount` codes, in the order of the original rows that were kept. */
-export interface Prepared {
-  readonly rowCount: number
-  readonly droppedCount: number
-  /** Original row (0-based) of each kept row; undefined when none was dropped. */
-  readonly kept: Int32Array | undefined
-  /** Quasi-identifiers in the order of the definition. */
-  readonly quasi: readonly CodedColumn[]
-  /** Sensitive and insensitive columns in the order of the definition. */
-  readonly payload: readonly PayloadColumn[]
-  /** The columns that statistics are asked of, in that order. */
-  readonly numeric: readonly NumericColumn[]
-  readonly definition: DatasetDefinition
-}
+export type { Prepared } from './prepared.ts'
 
 /** Checks definition and cells against each other and codes every column. Refuses, in this order: definition, policy, missing cells, duplicate persons, cells of a wrong type, values no hierarchy covers. */
 export function prepare(table: Table, definition: DatasetDefinition): Prepared {

@@ -1,7 +1,8 @@
 /** Moves the first rows of a chart's backlog into its index. Each call does a bounded part. */
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
-import { chartRow, visibleHeights } from '../../../primitives/calls/chart-log.ts'
-import type { ChartRow } from '../../../primitives/calls/chart-log.ts'
+import { visibleHeights } from '../../../primitives/calls/chart-log.ts'
+import { chartRow } from '../../../primitives/calls/chart-row.ts'
+import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
 import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
 import { decodeFlags, firstHalf } from '../../../primitives/calls/pack-labels.ts'
 import { encode } from '../../../primitives/codec.ts'

@@ -1,7 +1,8 @@
 /** The rows of a chart's log that its index does not cover yet, sorted by what they name. */
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
 import { announcedBy, undoneBy } from '../../../primitives/calls/announcements.ts'
-import { COPY_KEY_PREFIX, type ChartRow } from '../../../primitives/calls/chart-log.ts'
+import { COPY_KEY_PREFIX } from '../../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
 import { isInternal, type PackLabels } from '../../../primitives/calls/pack-labels.ts'
 import type { Progress } from './tables.ts'
 

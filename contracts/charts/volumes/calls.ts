@@ -1,5 +1,5 @@
 /** The calls that advance a chart's index. */
-import type { ChartRow } from '../../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
 import { chartsCalls } from '../../../primitives/calls/charts.ts'
 import { VOLUME_LIMITS } from '../../../primitives/calls/volumes.ts'
 import { call, pass, type Call } from '../../runtime/contract.ts'

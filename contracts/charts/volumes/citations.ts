@@ -1,6 +1,7 @@
 /** Finds the entries that cite a file or a drug in a chart of any size. From protocol 4 on. */
 import { bytesToText } from '../../../primitives/bytes.ts'
-import type { ChartEntry, ChartRow } from '../../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
 import { CITATIONS_PER_ROW_MAX, isLinkTag } from '../../../primitives/calls/link-tags.ts'
 import type { PackLabels } from '../../../primitives/calls/pack-labels.ts'
 import {

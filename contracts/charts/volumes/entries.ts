@@ -2,7 +2,7 @@
 import { bytesToText, equalBytes } from '../../../primitives/bytes.ts'
 import type { ChartEntry, PackChange } from '../../../primitives/calls/chart-log.ts'
 import type { WithdrawalReason } from '../../../primitives/calls/charts.ts'
-import type { Labelled } from '../../../primitives/calls/directive-matcher.ts'
+import type { Labelled } from '../../../primitives/calls/condition-bits.ts'
 import { firstHalf, idInChart, type PackLabels } from '../../../primitives/calls/pack-labels.ts'
 import { memoize } from '../../../primitives/memoize.ts'
 import { NO_CLOSINGS, type ChartIndex, type Version } from './chart-index.ts'

@@ -1,6 +1,6 @@
 /** Divides a chart's log into volumes. Their bounds follow from the rows, indexed or not. */
 import { concatBytes, equalBytes, u32Bytes } from '../../../primitives/bytes.ts'
-import type { ChartRow } from '../../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
 import type { PackLabels } from '../../../primitives/calls/pack-labels.ts'
 import { VOLUME_LIMITS } from '../../../primitives/calls/volumes.ts'
 import { sha256 } from '../../../primitives/hash.ts'

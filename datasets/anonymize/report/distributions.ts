@@ -2,7 +2,7 @@
 import type { CodedColumn } from '../../../contracts/anonymization/kernel/coding.ts'
 import { cellText } from '../../../contracts/anonymization/kernel/index.ts'
 import type { Release } from '../../../contracts/anonymization/kernel/index.ts'
-import type { Prepared } from '../../../contracts/anonymization/kernel/prepare.ts'
+import type { Prepared } from '../../../contracts/anonymization/kernel/prepared.ts'
 import { classSpans } from '../../../contracts/anonymization/kernel/query-error.ts'
 import { shareText } from './risk.ts'
 

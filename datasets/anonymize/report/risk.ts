@@ -2,7 +2,7 @@
 import { allRows, sortRows } from '../../../contracts/anonymization/kernel/row-order.ts'
 import type { SortKey } from '../../../contracts/anonymization/kernel/row-order.ts'
 import type { Release } from '../../../contracts/anonymization/kernel/index.ts'
-import type { Prepared } from '../../../contracts/anonymization/kernel/prepare.ts'
+import type { Prepared } from '../../../contracts/anonymization/kernel/prepared.ts'
 
 /** Shares are decimal texts, such as `0.0792`. */
 export interface RiskProfile {

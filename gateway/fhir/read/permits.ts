@@ -1,8 +1,9 @@
 /** Gets the ledger's decisions on one chart under the caller's account, and opens what they permit. */
 import { readPermitted } from '../../../client/actions/read-record.ts'
 import { openedOf, requestAccess } from '../../../client/actions/request-access.ts'
-import { openChartPage, type ChartDecision } from '../../../client/actions/request-chart.ts'
-import type { ChartRequestInput } from '../../../client/actions/request-chart.ts'
+import { openChartPage } from '../../../client/actions/request-chart.ts'
+import type { ChartDecision } from '../../../client/packs/request-types.ts'
+import type { ChartRequestInput } from '../../../client/packs/request-types.ts'
 import { listOlderRecords, readOlderRecords } from '../../../client/charts/format-1.ts'
 import type { OlderRecord } from '../../../client/charts/format-1.ts'
 import { decideChart } from '../../../client/packs/decide-chart.ts'

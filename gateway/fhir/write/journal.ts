@@ -14,6 +14,9 @@ export interface ChartChange {
   readonly by?: Authorship
 }
 
+/** Stores what a chart still lacks of a change. */
+type Replay = (change: ChartChange) => Promise<void>
+
 interface Entry {
   readonly atMs: number
   readonly charts: readonly (Omit<ChartChange, 'resources'> & {
@@ -60,7 +63,7 @@ export class Journal {
   }
 
   /** Stores what is left of interrupted transactions. Throws if one must be tried again. */
-  async finish(): Promise<void> {
+  async finish(replay: Replay): Promise<void> {
     if (!this.#mayHaveWork) return
     this.#mayHaveWork = false
     const failures: unknown[] = []
@@ -68,7 +71,7 @@ export class Journal {
     try {
       const store = await this.#open()
       for await (const [key, entry] of store.entries()) {
-        if (!this.#running.has(key)) await this.#replay(store, key, entry).catch(note)
+        if (!this.#running.has(key)) await this.#replay(store, key, entry, replay).catch(note)
       }
     } catch (error) {
       note(error)
@@ -78,7 +81,12 @@ export class Journal {
     throw failures[0]
   }
 
-  async #replay(store: Store<Entry>, key: string, { atMs, charts }: Entry): Promise<void> {
+  async #replay(
+    store: Store<Entry>,
+    key: string,
+    { atMs, charts }: Entry,
+    replay: Replay,
+  ): Promise<void> {
     if (Date.now() - atMs > KEPT_MS) {
       this.#context.logger.error({}, 'an interrupted FHIR transaction was given up after a week')
       return store.delete(key)
@@ -89,10 +97,9 @@ export class Journal {
         return { ...rest, bytes: new TextEncoder().encode(text) }
       }),
     }))
-    const { replay } = await import('./commit.ts')
     const failures = new Map<number, unknown>()
     for (const [at, change] of changes.entries())
-      await replay(this.#context, [change]).catch((error: unknown) => failures.set(at, error))
+      await replay(change).catch((error: unknown) => failures.set(at, error))
     if (failures.size > 0) {
       // What is in a chart by now can be erased there, so no copy of it may stay here.
       const left = charts.filter((_, at) => failures.has(at))

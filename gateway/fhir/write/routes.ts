@@ -66,7 +66,11 @@ export async function serveWrites(
   context: GatewayContext,
   { ingest, bulkImport }: Readonly<Record<'ingest' | 'bulkImport', Handler>>,
 ): Promise<void> {
-  context.every('transactions', JOURNAL_PAUSE_MS, () => context.service(Journal).finish())
+  context.every('transactions', JOURNAL_PAUSE_MS, () =>
+    context
+      .service(Journal)
+      .finish(async (change) => (await import('./commit.ts')).replay(context, [change])),
+  )
   context.keepSwept(mismatchStore(context), context.service(Unfiled).store())
   const load = new WriteLoad()
   const route = (

@@ -1,5 +1,5 @@
 // Checks the weights and limits of a definition, and that a release keeps the limits.
-import type { Finding } from '../check-release.ts'
+import type { Finding } from '../finding.ts'
 import type { AttributeDefinition, DatasetDefinition } from '../definition.ts'
 import { toRational } from '../rational.ts'
 import { refuse } from '../refuse.ts'

@@ -2,7 +2,7 @@
 import type { CodedColumn, NumericColumn } from '../coding.ts'
 import type { AttributeDefinition } from '../definition.ts'
 import { withoutGap } from '../gaps.ts'
-import type { Prepared } from '../prepare.ts'
+import type { Prepared } from '../prepared.ts'
 import { toRational } from '../rational.ts'
 import type { Fraction } from '../rational.ts'
 import { roundRanges } from '../rounded-ranges.ts'

@@ -1,7 +1,7 @@
 // Local recoding: each class gets the narrowest label, range or set that covers its own rows.
 import type { ClassJudge } from '../class-test.ts'
 import { suppressionRows } from '../lattice-node.ts'
-import type { Prepared } from '../prepare.ts'
+import type { Prepared } from '../prepared.ts'
 import type { Recoding, Report } from '../recoding.ts'
 import { refuse } from '../refuse.ts'
 import { withPooledExtremes } from '../rounded-ranges.ts'
