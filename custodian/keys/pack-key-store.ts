@@ -1,34 +1,14 @@
 /** The custodian's entry keys: one encrypted object for each pack. */
 import type { PackKeys } from '../../client/packs/deal-keys.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
-import {
-  array,
-  bytes,
-  decode,
-  encode,
-  fixedBytes,
-  struct,
-  u32,
-  u64,
-} from '../../primitives/codec.ts'
-import type { Infer } from '../../primitives/codec.ts'
+import { decode, encode, fixedBytes, struct, u64 } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { Flags, IndexedFiles, StoreLayout } from '../lookup/indexed-files.ts'
 import type { Row } from '../lookup/lookup.ts'
+import { entryKeys } from '../../custodian-api/messages/pack-keys.ts'
 
-const note = bytes({ max: PACK_BYTES.noteMax })
-const entries = array(struct({ slot: u32, key: fixedBytes(32), note }), { max: PACK_LIMITS.slots })
-
-export const packKeysSchema = struct({ subject: fixedBytes(32), pack: fixedBytes(32), entries })
-
-/** The importer's notes on the entries of one pack, without their keys. */
-export const packNotesSchema = array(struct({ slot: u32, note }), { max: PACK_LIMITS.slots })
-export type PackNotes = Infer<typeof packNotesSchema>
-
-const fileSchema = struct({ subject: fixedBytes(32), keptAtMs: u64, entries })
+const fileSchema = struct({ subject: fixedBytes(32), keptAtMs: u64, entries: entryKeys })
 
 /** `keptAtMs` tells how long a pack that is not on the ledger has waited for its registration. */
 export type KeptPackKeys = PackKeys & { readonly keptAtMs: bigint }

@@ -7,17 +7,7 @@
 import { join } from 'node:path'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import {
-  array,
-  boolean,
-  decode,
-  encode,
-  fixedBytes,
-  oneOf,
-  struct,
-  text,
-} from '../../primitives/codec.ts'
-import type { Infer } from '../../primitives/codec.ts'
+import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
@@ -35,8 +25,6 @@ import {
   compareIdentities,
   correctIdentity,
   identifying,
-  IDENTITY_FIELDS,
-  IDENTITY_LIMITS,
   isEmptyIdentity,
   mergeIdentities,
   NO_IDENTITY,
@@ -63,50 +51,15 @@ import {
   narrow,
   type Candidate,
 } from '../../custodian-api/patients/patient-matching.ts'
+import {
+  accountList,
+  type PatientMatches,
+  type ClaimMode,
+  type ClaimResult,
+  isContradiction,
+} from '../../custodian-api/patients/identity-claims.ts'
 
 const KEYS_AT_ONCE = 32
-
-export const accountList = array(fixedBytes(32), { max: HOLDERS_MAX })
-
-export const searchText = text({ max: IDENTITY_LIMITS.charactersMax })
-export const patientMatches = array(
-  struct({ account: fixedBytes(32), name: searchText, birthDate: searchText }),
-  { max: HOLDERS_MAX },
-)
-export type PatientMatches = Infer<typeof patientMatches>
-
-/**
- * - `check`: compare only.
- * - `add`: remember the claim unless it contradicts.
- * - `confirm`: remember it even if it contradicts.
- * - `replace`: forget the account's identity and remember the claim, unless it is another account's.
- * - `alive`: as `add`, and take back that the patient is dead.
- * - `correct`: as `confirm`, and its name and birth date become the current ones.
- */
-export const claimMode = oneOf('check', 'add', 'confirm', 'replace', 'alive', 'correct')
-export type ClaimMode = Infer<typeof claimMode>
-
-const fields = array(oneOf(...IDENTITY_FIELDS), { max: IDENTITY_FIELDS.length })
-
-export const claimResult = struct({
-  /** False if the custodian knew nothing about the account's owner. */
-  wasKnown: boolean,
-  /** Fields that contradict what the custodian knew about the account. */
-  differing: fields,
-  /** Fields that agree with it. With none in either list, there was nothing to compare. */
-  agreeing: fields,
-  /** Other accounts that the claim identifies. Each is a contradiction. */
-  owners: accountList,
-  /** One of `owners` is recorded as dead. */
-  isOwnerDead: boolean,
-  /** Other accounts that a source knows by the same resource id, which may be a coincidence. */
-  namesakes: accountList,
-})
-export type ClaimResult = Infer<typeof claimResult>
-
-export function isContradiction({ differing, owners }: ClaimResult): boolean {
-  return differing.length > 0 || owners.length > 0
-}
 
 export class PatientStore {
   /** It takes an account's lock here, so never call it while holding one. */

@@ -2,40 +2,15 @@
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { isInternalOf, tagsOf } from '../../primitives/calls/chart-log.ts'
-import {
-  array,
-  bytes,
-  fixedBytes,
-  optional,
-  struct,
-  text,
-  u32,
-  u64,
-} from '../../primitives/codec.ts'
-import type { Infer } from '../../primitives/codec.ts'
 import { findEntries, unlessDamaged, type ReadParts } from '../keys/read-entries.ts'
+import {
+  MEMOS_PER_PAGE,
+  type MemosRequest,
+  type MemosAnswer,
+} from '../../custodian-api/messages/alias-memos.ts'
 
-const PAGE_ENTRIES = 1024
 /** A quotation mark inside a JSON string is escaped, so a record's own text cannot match. */
 const MEMO = /[{,]"aliasMemo":"([\w-]{1,2048})"/
-
-/** Selects the entries above `height` that have the gateway's source `tag`, from the index `from`. */
-export const memosRequest = struct({
-  subject: fixedBytes(32),
-  tag: bytes({ max: 32 }),
-  height: u64,
-  from: u32,
-})
-export const memosAnswer = struct({
-  memos: array(struct({ record: fixedBytes(32), memo: text({ max: 2048 }) }), {
-    max: PAGE_ENTRIES,
-  }),
-  /** How many entries did not open although their keys are here. Another try may open them. */
-  unread: u32,
-  next: optional(u32),
-})
-export type MemosRequest = Infer<typeof memosRequest>
-export type MemosAnswer = Infer<typeof memosAnswer>
 
 export async function readAliasMemos(
   parts: Omit<ReadParts, 'signal'>,
@@ -45,7 +20,7 @@ export async function readAliasMemos(
   const { entries } = (await followChartLog(parts.client, subject, { signal })).chart
   const first = entries.findIndex(({ changedAt }, at) => at >= from && changedAt > height)
   if (first < 0) return { memos: [], unread: 0, next: null }
-  const end = first + PAGE_ENTRIES
+  const end = first + MEMOS_PER_PAGE
   const wanted = entries
     .slice(first, end)
     .filter(({ changedAt, state }) => changedAt > height && state !== 'erased')

@@ -1,19 +1,13 @@
 /** What the custodian remembers for a gateway that may lose its own data. */
 import { concatBytes, equalBytes } from '../../primitives/bytes.ts'
-import { array, boolean, bytes, decode, encode, fixedBytes } from '../../primitives/codec.ts'
-import { optional, struct, u32, type Infer } from '../../primitives/codec.ts'
+import { decode, encode } from '../../primitives/codec.ts'
 import type { EncryptedFiles } from '../../storage/encrypted-files.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-
-const entry = struct({ name: fixedBytes(32), revision: u32, value: bytes({ max: 250_000 }) })
-const entries = array(entry, { max: 8192 })
-
-/** `gateway` is a secret of the gateway's key file. Without `keep`, nothing is written. */
-export const markRequest = struct({ gateway: fixedBytes(32), keep: optional(entries) })
-/** `hasAny`: some gateway has left its mark. `newer`: entries that `keep` lacks or has older. */
-export const markAnswer = struct({ hasAny: boolean, newer: entries })
-export type MarkRequest = Infer<typeof markRequest>
-export type MarkAnswer = Infer<typeof markAnswer>
+import {
+  markEntry,
+  type MarkRequest,
+  type MarkAnswer,
+} from '../../custodian-api/messages/gateway-marks.ts'
 
 const MARK = new Uint8Array(1)
 const locks = new KeyedLock()
@@ -28,9 +22,9 @@ export function answerMark(
     if (!hasAny) await files.put(MARK, MARK)
     const kept = []
     for await (const { id, value } of files.entries())
-      if (equalBytes(id.subarray(0, 32), gateway)) kept.push(decode(entry, value))
+      if (equalBytes(id.subarray(0, 32), gateway)) kept.push(decode(markEntry, value))
     for (const each of newerThan(kept, keep))
-      await files.put(concatBytes(gateway, each.name), encode(entry, each))
+      await files.put(concatBytes(gateway, each.name), encode(markEntry, each))
     return { hasAny, newer: newerThan(keep, kept) }
   })
 }

@@ -3,20 +3,12 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf, isInternalOf } from '../../primitives/calls/chart-log.ts'
-import { array, boolean, bytes, fixedBytes, struct, type Infer } from '../../primitives/codec.ts'
 import { findEntries, unlessDamaged, type ReadParts } from '../keys/read-entries.ts'
-
-export const HELD_LIMITS = { perRequest: 256, bytesMax: 64 * 1024 * 1024 } as const
-
-const record = fixedBytes(32)
-const page = { max: HELD_LIMITS.perRequest }
-export const heldRequest = struct({ records: array(record, page), isContent: boolean })
-export const heldAnswer = array(
-  struct({ record, bytes: bytes({ max: HELD_LIMITS.bytesMax }) }),
-  page,
-)
-export type HeldRequest = Infer<typeof heldRequest>
-export type HeldAnswer = Infer<typeof heldAnswer>
+import {
+  HELD_LIMITS,
+  type HeldRequest,
+  type HeldAnswer,
+} from '../../custodian-api/messages/held-messages.ts'
 
 /**
  * The descriptors of messages and decisions, or the contents of messages. Leaves out what has left

@@ -4,116 +4,32 @@ import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { BaseError } from '../../client/errors.ts'
 import { invariant } from '../../primitives/assert.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { array, boolean, bytes, decode, encode, fixedBytes, optional, struct, text, u32, u64, variant } from '../../primitives/codec.ts'
-import type { Infer } from '../../primitives/codec.ts'
+import { decode, encode } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { TRANSACTION_LIMITS } from '../../primitives/transaction.ts'
-import { sectionKeySchema } from '../../privacy/section-format.ts'
-import { memosAnswer, memosRequest, type MemosAnswer, type MemosRequest } from './alias-memos.ts'
+import type { MemosAnswer, MemosRequest } from '../../custodian-api/messages/alias-memos.ts'
 import type { Backups } from '../backup/backups.ts'
-import { visitsAnswer, visitsRequest, type VisitsAnswer, type VisitsRequest } from '../../custodian-api/messages/claims.ts'
-import { repairPace, type RepairPace } from '../../custodian-api/messages/repair-pace.ts'
+import type { VisitsAnswer, VisitsRequest } from '../../custodian-api/messages/claims.ts'
+import type { RepairPace } from '../../custodian-api/messages/repair-pace.ts'
 import { findDuplicates } from '../patients/duplicates.ts'
-import { factAnswer, factRequest } from '../../custodian-api/messages/record-proofs.ts'
 import type { FactAnswer, FactRequest } from '../../custodian-api/messages/record-proofs.ts'
-import { answerMark, markAnswer, markRequest } from './gateway-marks.ts'
+import { answerMark } from './gateway-marks.ts'
 import type { Genomes } from '../genomics/genomes.ts'
-import { countRequest, genomeCount, genomeStatus } from '../../custodian-api/messages/genomics.ts'
-import { heldAnswer, heldRequest, type HeldAnswer, type HeldRequest } from './held-messages.ts'
-import { addLabels, finishLabels, labelsAdded, labelsFinished, settleLabels, shareLabels } from '../../custodian-api/messages/labels.ts'
+import type { HeldAnswer, HeldRequest } from '../../custodian-api/messages/held-messages.ts'
 import type { Listen } from '../../custodian-api/config/link-config.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import { foundAccounts, nameQuery } from '../../custodian-api/messages/name-query.ts'
-import { packKeysSchema, packNotesSchema } from '../keys/pack-key-store.ts'
-import { labelsSchema } from '../../custodian-api/patients/patient-file.ts'
-import { identitySchema, notesSchema, splitNotes } from '../../custodian-api/patients/patient-identity.ts'
-import { accountList, claimMode, claimResult, isContradiction, patientMatches, searchText } from '../patients/patient-store.ts'
-import { bareRowsAnswer, rowsAnswer, rowsRequest } from '../../custodian-api/messages/studies.ts'
+import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
+import { isContradiction } from '../../custodian-api/patients/identity-claims.ts'
 import type { RowsAnswer, RowsRequest } from '../../custodian-api/messages/studies.ts'
-import { answerReviewRequest, reviewAnswer, reviewRequest } from './review-requests.ts'
+import { answerReviewRequest } from './review-requests.ts'
 import type { Indexer } from '../search/indexer.ts'
-import { indexCommand, indexStatus, NO_INDEX } from '../../custodian-api/messages/index-status.ts'
+import { NO_INDEX } from '../../custodian-api/messages/index-status.ts'
 import { listenForGateways } from './tls-listener.ts'
-import { tombstoneAnswer, tombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
+import { BODY_BYTES_MAX, doorRequest, type DoorRequest, doorAnswer, type DoorAnswer } from '../../custodian-api/wire.ts'
 
-/** Bytes of one request or response at most: the labels of about a million resources. */
-export const BODY_BYTES_MAX = 512 * 1024 * 1024
 /** Bytes a Unix socket's path may have; Linux takes 107, macOS 103. */
 export const SOCKET_PATH_MAX = 103
-const transaction = bytes({ max: TRANSACTION_LIMITS.transactionBytesMax })
-
-/** What the importer asks of its custodian. Bytes in the canonical codec, one request a POST. */
-export const doorRequest = variant({
-  keepKeys: struct({ subject: fixedBytes(32), record: fixedBytes(32), version: u32, changedMs: optional(u64), keys: array(struct({ commitment: fixedBytes(32), key: sectionKeySchema }), { max: 64, min: 1 }) }),
-  keepPack: packKeysSchema,
-  packNotes: struct({ pack: fixedBytes(32) }),
-  keepRelation: struct({ subject: fixedBytes(32), tagKey: fixedBytes(32) }),
-  relation: struct({ subject: fixedBytes(32) }),
-  keepEnrolment: struct({ card: fixedBytes(32), account: fixedBytes(32), transaction, tagKey: optional(fixedBytes(32)) }),
-  enrolment: struct({ card: fixedBytes(32) }),
-  findKeys: struct({ record: fixedBytes(32), version: u32, commitments: array(fixedBytes(32), { max: 64 }) }),
-  findAccounts: struct({ identity: identitySchema }),
-  searchPatients: struct({ text: searchText }),
-  identity: struct({ subject: fixedBytes(32) }),
-  claimIdentity: struct({ subject: fixedBytes(32), identity: identitySchema, mode: claimMode }),
-  claimNoted: struct({ subject: fixedBytes(32), identity: identitySchema, notes: notesSchema, mode: claimMode }),
-  matchPatients: struct({ identity: identitySchema, notes: notesSchema }),
-  patient: struct({ subject: fixedBytes(32) }),
-  reviews: reviewRequest,
-  rememberLabels: struct({ subject: fixedBytes(32), labels: labelsSchema }),
-  addLabels, finishLabels, settleLabels, shareLabels,
-  replaceLabels: addLabels,
-  forgetLabels: struct({ subject: fixedBytes(32) }),
-  forgetRecords: struct({ subject: fixedBytes(32), records: array(fixedBytes(32), { max: 1_000_000 }) }),
-  backUp: struct({ subject: fixedBytes(32) }),
-  studyRows: rowsRequest,
-  readFact: factRequest,
-  readHeld: heldRequest,
-  update: struct({ subject: fixedBytes(32), request: bytes({ max: BODY_BYTES_MAX }) }),
-  index: struct({ command: indexCommand }),
-  countGenomes: countRequest,
-  genomeStatus: struct({ subject: fixedBytes(32) }),
-  findByName: nameQuery,
-  findInSystem: struct({ system: searchText }),
-  freeBytes: struct({}),
-  reachesNode: struct({}),
-  duplicates: struct({}),
-  gatewayMark: markRequest,
-  findVisits: visitsRequest,
-  studyOutcomes: rowsRequest,
-  repairPace: struct({}),
-  aliasMemos: memosRequest,
-  tombstones: tombstoneRequest,
-  giveUpAccount: struct({ subject: fixedBytes(32) }),
-})
-export type DoorRequest = Infer<typeof doorRequest>
-export const doorAnswer = variant({
-  kept: struct({}), relation: struct({ tagKey: optional(fixedBytes(32)) }), enrolment: struct({ transaction: optional(transaction) }), refused: struct({ code: text({ max: 64 }), message: text({ max: 256 }) }),
-  keysFound: struct({ changedMs: optional(u64) }), noKeys: struct({}), packNotes: packNotesSchema,
-  patients: patientMatches, reviews: reviewAnswer,
-  accounts: accountList, identity: identitySchema, claim: claimResult, labels: labelsSchema, labelsAdded, labelsFinished,
-  backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
-  studyRows: bareRowsAnswer,
-  candidates: array(struct({ account: fixedBytes(32), identity: identitySchema, notes: notesSchema }), { max: 64 }),
-  fact: factAnswer,
-  held: heldAnswer,
-  updated: bytes({ max: BODY_BYTES_MAX }),
-  index: indexStatus,
-  genomeCount, genomeStatus,
-  foundAccounts,
-  freeBytes: optional(u64),
-  reachesNode: boolean,
-  duplicates: array(accountList, { max: 1_000_000 }),
-  gatewayMark: markAnswer,
-  visits: visitsAnswer,
-  studyOutcomes: rowsAnswer,
-  repairPace: optional(repairPace),
-  aliasMemos: memosAnswer,
-  tombstones: tombstoneAnswer,
-})
-export type DoorAnswer = Infer<typeof doorAnswer>
 
 interface DoorParts {
   readonly keys: CustodianKeys

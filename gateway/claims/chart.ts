@@ -1,7 +1,7 @@
 /** The provider's use of a patient's chart: it finds the patient and the services, and stores. */
 import { CODE_LENGTH_MAX } from '../../custodian-api/messages/claims.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { isContradiction } from '../../custodian/patients/patient-store.ts'
+import { isContradiction } from '../../custodian-api/patients/identity-claims.ts'
 import { everTagged } from '../../institution/charts/log-index.ts'
 import { instanceOf, typeAndCodes } from '../../institution/charts/resource-entry.ts'
 import { retry } from '../../institution/core/retry.ts'

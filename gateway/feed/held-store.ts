@@ -3,7 +3,7 @@
  * A message has one id, which follows the prefix in the entry keys of both.
  */
 import { createHmac } from 'node:crypto'
-import { HELD_LIMITS } from '../../custodian/server/held-messages.ts'
+import { HELD_LIMITS } from '../../custodian-api/messages/held-messages.ts'
 import { hasChartLimit } from '../../institution/charts/chart-room.ts'
 import { appendEntries, changeChart, sendChartCall } from '../../institution/writes/chart-writes.ts'
 import type { Institution } from '../../institution/core/institution.ts'

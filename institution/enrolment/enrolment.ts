@@ -18,7 +18,7 @@ import type { CheckResult } from './identity-elsewhere.ts'
 import { closeDuplicateReview, reasonToStop, requireApproval } from './identity-review.ts'
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import type { Doubt, Review } from '../../custodian/patients/review-store.ts'
+import type { Doubt, Review } from '../../custodian-api/patients/identity-reviews.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 
 export type EnrolledKind = (typeof ENROLLED_KINDS)[number]

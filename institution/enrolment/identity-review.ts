@@ -1,7 +1,7 @@
 /** Stops a doubtful identity until somebody has approved it in the custodian's review queue. */
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
-import type { ClaimResult } from '../../custodian/patients/patient-store.ts'
-import type { Doubt, ReviewReason } from '../../custodian/patients/review-store.ts'
+import type { ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
+import type { Doubt, ReviewReason } from '../../custodian-api/patients/identity-reviews.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'

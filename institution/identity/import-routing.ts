@@ -1,7 +1,7 @@
 /** Decides which account each patient of an import goes to, and checks that it is theirs. */
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity, SourceId } from '../../custodian-api/patients/patient-identity.ts'
-import type { ClaimResult } from '../../custodian/patients/patient-store.ts'
+import type { ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
 import { namesOf, referenceNames } from '../../interop/fhir/citations.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import type { ImportPlan, PlannedPatient, PlannedResource } from '../../interop/fhir/plan.ts'

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { CustodianKeys } from '../../custodian/stores/master-key.ts'
 import { NO_IDENTITY, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { isContradiction } from '../../custodian/patients/patient-store.ts'
+import { isContradiction } from '../../custodian-api/patients/identity-claims.ts'
 import { seed } from '../client/fake-node.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
 

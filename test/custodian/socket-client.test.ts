@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { join } from 'node:path'
 import t from 'tap'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
-import { doorAnswer } from '../../custodian/server/socket-server.ts'
+import { doorAnswer } from '../../custodian-api/wire.ts'
 import { encode } from '../../primitives/codec.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 

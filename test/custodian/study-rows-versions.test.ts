@@ -1,7 +1,8 @@
 // A gateway and a custodian of different releases still exchange the rows of a study.
 import t from 'tap'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
-import { CustodianDoor, doorAnswer, doorRequest } from '../../custodian/server/socket-server.ts'
+import { CustodianDoor } from '../../custodian/server/socket-server.ts'
+import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 

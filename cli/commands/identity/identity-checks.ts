@@ -1,5 +1,5 @@
 /** What the commands say about checks of identifiers at other institutions. */
-import type { Review } from '../../../custodian/patients/review-store.ts'
+import type { Review } from '../../../custodian-api/patients/identity-reviews.ts'
 import {
   collectDisputes,
   NO_OTHER_INDEX,

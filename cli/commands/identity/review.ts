@@ -1,7 +1,7 @@
 /** `stele identity review`: the queue of enrolments and identifiers that were stopped. */
 import type { Command } from 'commander'
-import { REVIEW_ID_BYTES } from '../../../custodian/patients/review-store.ts'
-import type { Review, ReviewDecision } from '../../../custodian/patients/review-store.ts'
+import { REVIEW_ID_BYTES } from '../../../custodian-api/patients/identity-reviews.ts'
+import type { Review, ReviewDecision } from '../../../custodian-api/patients/identity-reviews.ts'
 import { REASON_TEXT } from '../../../institution/enrolment/identity-review.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'

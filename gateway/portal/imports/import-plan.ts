@@ -2,7 +2,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { PatientMatch, Upload } from '../../../client/portal/imports.ts'
 import type { PatientIdentity } from '../../../custodian-api/patients/patient-identity.ts'
-import { isContradiction } from '../../../custodian/patients/patient-store.ts'
+import { isContradiction } from '../../../custodian-api/patients/identity-claims.ts'
 import { ScratchStore } from '../../../host/scratch-store.ts'
 import { identityOf } from '../../../institution/identity/import-routing.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
