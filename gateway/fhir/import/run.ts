@@ -1,0 +1,199 @@
+/** Runs a bulk import: stores an NDJSON body patient by patient, and reports the lines refused. */
+import { flushIndex } from '../../../institution/ingest/flush-index.ts'
+import { throughOutage } from '../../../institution/load/pace.ts'
+import { SortedExport, type ExportSize } from '../../../institution/load/sorted-export.ts'
+import {
+  progressText,
+  storeParts,
+  type Checkpoint,
+  type Counts,
+} from '../../../institution/load/store-parts.ts'
+import { faultWarning } from '../../../interop/fhir/imperfect.ts'
+import { WarningList } from '../../../interop/fhir/warnings.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { badRequest, Refusal, tooLarge } from '../../core/refusal.ts'
+import { outcomeOf, type OutcomeIssue } from '../http.ts'
+import { parseFhirJson } from '../json.ts'
+import { labellerOf } from '../../core/labeller.ts'
+import { linesOf, readLines, type Line, type LineNote } from './lines.ts'
+import { divideLines } from './parts.ts'
+import { refusedRepeats } from './repeats.ts'
+import { refusedLine, type LineResult } from './store-lines.ts'
+import { ImportThreads } from './threads.ts'
+import { groupedWarnings, warningOf, writeWarning } from '../write/responses.ts'
+import { BODY_BYTES_MAX } from '../write/routes.ts'
+import { ENTRIES_MAX } from '../write/write.ts'
+
+const PART_LIMITS = { linesMax: ENTRIES_MAX, bytesMax: BODY_BYTES_MAX }
+const PATIENTS_PER_THREAD = 16
+const ISSUES_MAX = 1000
+const OUTCOMES = ['created', 'updated', 'unchanged', 'refused'] as const
+const PAGE_LINES = 65_536
+
+/** What became of lines that were stored together. It is JSON, because a job keeps it. */
+export interface StoredBatch {
+  readonly results: readonly LineResult[]
+  readonly enrolled: number
+}
+
+/** What the job around an import decides. */
+export interface ImportControl {
+  /** Aborts when the import is cancelled. */
+  readonly signal: AbortSignal
+  /** Nobody waits for the answer, so the import waits for a node or custodian that is away. */
+  readonly isAsync: boolean
+  readonly saved: Checkpoint | undefined
+  readonly save: (checkpoint: Checkpoint) => Promise<void>
+  readonly onProgress: (text: string) => void
+  /**
+   * Every write passes here, and the report is made of what it returns. The same body must give the
+   * same batches under the same names: a resumed job answers for those that it has stored before.
+   */
+  readonly once: (batch: string, store: () => Promise<StoredBatch>) => Promise<StoredBatch>
+}
+
+/** Call `read`, `sort` and `store` in this order, and `close` in any case. */
+export class BulkImport {
+  readonly #context: GatewayContext
+  readonly #caller: Caller
+  readonly #threads: ImportThreads
+  readonly #sorted = new SortedExport<LineNote>()
+  /** A byte for each line, as its place in `OUTCOMES` plus one. */
+  readonly #outcomes: Uint8Array[] = []
+  readonly #errors: OutcomeIssue[] = []
+  readonly #warnings = new WarningList()
+  #unreadable = 0
+
+  constructor(context: GatewayContext, caller: Caller) {
+    this.#context = context
+    this.#caller = caller
+    this.#threads = new ImportThreads(context, caller)
+  }
+
+  async read(body: AsyncIterable<Uint8Array>): Promise<void> {
+    const options = { lineBytesMax: BODY_BYTES_MAX, labeller: labellerOf(this.#context) }
+    const count = await readLines(body, this.#sorted, options, (line, refusal) => {
+      this.#unreadable++
+      this.#refuse({}, line, refusal)
+    })
+    if (count === 0) throw badRequest('the body has no line with a JSON resource')
+  }
+
+  sort(): Promise<ExportSize> {
+    return this.#sorted.finish()
+  }
+
+  /** Returns the report. */
+  async store(size: ExportSize, control: ImportControl): Promise<object> {
+    const { institution } = this.#context
+    const sorted = this.#sorted
+    const { saved, save } = control
+    await this.#threads.start(size.lines)
+    const threads = this.#threads.count
+    const counts = await storeParts(institution, {
+      sorted,
+      size,
+      saved,
+      lanesMax: PATIENTS_PER_THREAD * Math.max(1, threads),
+      save,
+      store: (part) => this.#storeLines(linesOf(sorted, part), control),
+      onProgress: (progress) => control.onProgress(progressText(progress)),
+    })
+    const fields = { lines: size.lines, threads, ...this.#threads.stored }
+    this.#context.logger.info(fields, 'a bulk import is stored')
+    const warnings = await flushIndex(institution.door)
+    if (saved)
+      warnings.push(
+        'this continued an earlier import, whose issues are not listed; send the body again to list all',
+      )
+    return this.#report(
+      { ...counts, refused: (counts['refused'] ?? 0) + this.#unreadable },
+      warnings,
+    )
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([this.#sorted.close(), this.#threads.close()])
+  }
+
+  /** A line that goes to several patients counts once, and a refusal wins. False for a repeat. */
+  #count(counts: Counts, line: number, outcome: (typeof OUTCOMES)[number]): boolean {
+    const page = (this.#outcomes[Math.floor(line / PAGE_LINES)] ??= new Uint8Array(PAGE_LINES))
+    const earlier = OUTCOMES[page[line % PAGE_LINES]! - 1]
+    if (earlier !== undefined && outcome !== 'refused') return false
+    if (earlier !== undefined) counts[earlier] = (counts[earlier] ?? 0) - 1
+    counts[outcome] = (counts[outcome] ?? 0) + 1
+    page[line % PAGE_LINES] = OUTCOMES.indexOf(outcome) + 1
+    return true
+  }
+
+  #note(counts: Counts, line: number, result: LineResult): void {
+    if (!this.#count(counts, line, result.outcome)) return
+    if (result.outcome === 'refused') {
+      const { issue } = result
+      if (this.#errors.length < ISSUES_MAX)
+        this.#errors.push({ ...issue, diagnostics: `line ${line}: ${issue.diagnostics}` })
+      return
+    }
+    if (result.fault) this.#warnings.add(faultWarning(`line ${line}: it`, result.fault))
+    for (const each of result.warnings) this.#warnings.add(writeWarning(`line ${line}`, each))
+  }
+
+  #refuse(counts: Counts, line: number, refusal: Refusal): void {
+    this.#note(counts, line, refusedLine(refusal))
+  }
+
+  async #storeLines(lines: readonly Line[], control: ImportControl): Promise<Counts> {
+    const counts: Counts = {}
+    const repeats = refusedRepeats(lines, (line) => parseFhirJson(this.#sorted.read(line).bytes))
+    for (const [{ number }, refusal] of repeats) this.#refuse(counts, number, refusal)
+    if (repeats.size === lines.length) return counts
+    const divided = divideLines(
+      lines.filter((line) => !repeats.has(line)),
+      PART_LIMITS,
+    )
+    for (const { number } of divided.tooLarge) {
+      const limit = `${ENTRIES_MAX} resources and ${BODY_BYTES_MAX / 2 ** 20} MiB`
+      this.#refuse(
+        counts,
+        number,
+        tooLarge(`resources that refer to each other may be at most ${limit}`),
+      )
+    }
+    for (const [index, batch] of divided.parts.entries()) {
+      const name = `${lines[0]!.number} ${index}`
+      const { results, enrolled } = await control.once(name, () => this.#storeBatch(batch, control))
+      counts['enrolled'] = (counts['enrolled'] ?? 0) + enrolled
+      results.forEach((result, at) => this.#note(counts, batch[at]!.number, result))
+    }
+    return counts
+  }
+
+  async #storeBatch(lines: readonly Line[], control: ImportControl): Promise<StoredBatch> {
+    const { signal } = this.#context
+    let enrolled = 0
+    const attempt = async (): Promise<LineResult[]> => {
+      if (signal.aborted)
+        throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the gateway is stopping; try again')
+      control.signal.throwIfAborted()
+      await this.#caller.recheck()
+      return this.#threads.store(
+        lines.map((line) => this.#sorted.read(line).bytes),
+        lines.some(({ patient }) => patient !== undefined),
+        (count) => (enrolled += count),
+      )
+    }
+    const results = await (control.isAsync ? throughOutage(attempt, signal) : attempt())
+    return { results, enrolled }
+  }
+
+  #report(counts: Counts, warnings: readonly string[]): object {
+    const issues = [...this.#errors, ...warnings.map(warningOf), ...groupedWarnings(this.#warnings)]
+    const parameter = [
+      ...[...OUTCOMES, 'enrolled'].map((name) => ({ name, valueInteger: counts[name] ?? 0 })),
+      ...(issues.length === 0 ? [] : [{ name: 'outcome', resource: outcomeOf(issues) }]),
+    ]
+    return { resourceType: 'Parameters', parameter }
+  }
+}
