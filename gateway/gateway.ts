@@ -9,7 +9,7 @@ import { SteleError } from '../primitives/error.ts'
 import { noMetrics, type Logger, type MetricsRegister } from '../primitives/ports.ts'
 import { retry } from '../primitives/retry.ts'
 import type { GatewayConfig } from './config/config.ts'
-import { GatewayContext, type Opening } from './core/context.ts'
+import { GatewayContext } from './core/context.ts'
 import { createListener, listen } from './core/listener.ts'
 import { gatewayKeyOf } from './database/key.ts'
 import { createGatewayMetrics } from './metrics.ts'
@@ -53,12 +53,11 @@ export async function startGateway(
     const custodian = loadCustodianConfig(config.file(config.custodian))
     const others = config.institutions.filter(({ member }) => member !== custodian.member)
     const nodes = others.map(({ node }) => node)
-    const opening = (): Opening => [custodian, passphrase, nodes, { silenceMs: 6_000 }]
-    const institution = await openInstitution(...opening())
+    const institution = await openInstitution(custodian, passphrase, nodes, { silenceMs: 6_000 })
     undo.defer(() => institution.close())
     const masterKey = await awaitKey(config, passphrase, logger)
     if (!config.database) undo.defer(await takeLock(join(config.file(config.dataDir), 'lock')))
-    const parts = { institution, opening, rpc: custodian.rpc, masterKey, logger }
+    const parts = { institution, rpc: custodian.rpc, masterKey, logger }
     const context = new GatewayContext(config, parts)
     undo.defer(() => context.stop())
     const own = { client: institution.client, logger, signal: context.signal }

@@ -95,7 +95,7 @@ export const gatewayConfigSchema = Type.Object(
         minimum: 0,
         maximum: 256,
         description:
-          'The most threads for all `$import` requests together. Default: one for each core, up to 8.',
+          'Has no effect, because `$import` stores on the main thread. It is accepted for older files.',
       }),
     ),
     cohortCounts: cohortCountsSchema,

@@ -3,7 +3,7 @@ import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
 import { failureOf } from '../../client/failed-call.ts'
 import { repeat } from '../../host/repeat.ts'
-import type { Institution, openInstitution } from '../../institution/core/institution.ts'
+import type { Institution } from '../../institution/core/institution.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
@@ -15,14 +15,8 @@ import type { Lifetime } from './lifetime.ts'
 import { StoreSweep } from './store-sweep.ts'
 import { Store, type Migration } from './store.ts'
 
-export type Opening = Parameters<typeof openInstitution>
-export type Locks = Pick<KeyedLock, 'run'>
-
 export interface ContextParts {
   readonly institution: Institution
-  /** How another thread opens the same institution. A function, so that no dump shows the passphrase. */
-  readonly opening?: () => Opening
-  readonly locks?: Locks
   /** The URL of the institution's own node. */
   readonly rpc: string
   readonly masterKey: Uint8Array
@@ -52,11 +46,10 @@ export { deriveSecret }
 export class GatewayContext {
   readonly config: GatewayConfig
   readonly institution: Institution
-  readonly opening: ContextParts['opening']
   readonly rpc: string
   readonly logger: Logger
   /** For work that must not overlap, such as the enrolment of patients. */
-  readonly locks: Locks
+  readonly locks = new KeyedLock()
   /** Set if another gateway can take over. Require it just before an effect outside the network. */
   readonly term: Term | undefined
   /** Wraps the table of each store that is opened from now on. */
@@ -76,8 +69,6 @@ export class GatewayContext {
     this.#storage = parts.storage
     this.config = config
     this.institution = institution
-    this.opening = parts.opening
-    this.locks = parts.locks ?? new KeyedLock()
     this.rpc = rpc
     this.logger = logger
     this.#masterKey = masterKey

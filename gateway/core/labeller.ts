@@ -2,16 +2,16 @@
 import { readFileSync } from 'node:fs'
 import { labelListOf } from '../../institution/ingest/label-list.ts'
 import { createLabeller, type Labeller } from '../../interop/labels/labeller.ts'
-import type { LabelLists } from '../../interop/labels/lists.ts'
 import type { GatewayContext } from './context.ts'
 
-export class Labels {
-  readonly lists: readonly LabelLists[]
+class Labels {
   readonly labeller: Labeller
 
   constructor({ config }: GatewayContext) {
-    this.lists = config.labelLists.map((path) => labelListOf(path, readFileSync(config.file(path))))
-    this.labeller = createLabeller({ lists: this.lists })
+    const lists = config.labelLists.map((path) =>
+      labelListOf(path, readFileSync(config.file(path))),
+    )
+    this.labeller = createLabeller({ lists })
   }
 }
 

@@ -5,7 +5,7 @@ import {
   sourceIdKey,
 } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import type { Locks } from './context.ts'
+import type { KeyedLock } from '../../storage/keyed-lock.ts'
 
 export const chartLock = (account: string): string => `chart ${account}`
 
@@ -19,7 +19,7 @@ export const enrolmentLocks = (identity: PatientIdentity): string[] =>
 
 /** Takes them in sorted order, so two requests never deadlock. `release` frees one early. */
 export async function withLocks<T>(
-  locks: Locks,
+  locks: KeyedLock,
   keys: Iterable<string>,
   task: (release: (key: string) => void) => Promise<T>,
 ): Promise<T> {

@@ -29,13 +29,12 @@ export interface LeaseView {
 /** One unbroken time as the active gateway. */
 export class Term {
   readonly id: string
-  /** In shared memory, so that the term ends for all threads at once. */
-  readonly deadline: BigInt64Array
+  readonly #deadline: BigInt64Array
   readonly #ended = new AbortController()
 
   constructor(id: string, deadline: BigInt64Array) {
     this.id = id
-    this.deadline = deadline
+    this.#deadline = deadline
   }
 
   get signal(): AbortSignal {
@@ -44,12 +43,12 @@ export class Term {
 
   /** Throws once the term is over. It reads the clock, so it is right just after a freeze too. */
   require(): void {
-    if (process.hrtime.bigint() >= Atomics.load(this.deadline, 0)) this.end()
+    if (process.hrtime.bigint() >= Atomics.load(this.#deadline, 0)) this.end()
     this.signal.throwIfAborted()
   }
 
   end(cause?: unknown): void {
-    Atomics.store(this.deadline, 0, 0n)
+    Atomics.store(this.#deadline, 0, 0n)
     const { message = 'the lease has ended', details = {} } =
       cause instanceof SteleError ? cause : {}
     this.#ended.abort(new SteleError({ code: 'GATEWAY_INTERRUPTED', message, details }))

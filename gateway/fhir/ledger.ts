@@ -41,7 +41,7 @@ async function proven(context: GatewayContext, key: Uint8Array): Promise<Uint8Ar
 }
 
 /** Proven facts that never change. Keys and accounts are in hex. */
-export class Settled {
+class Settled {
   readonly subjects = new LRUCache<string, string>({ max: 20_000 })
   readonly enrollers = new LRUCache<string, number>({ max: 20_000 })
 }

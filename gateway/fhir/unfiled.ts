@@ -19,8 +19,6 @@ export const CATALOGUE_TYPES: ReadonlySet<string> = new Set([
   'OperationDefinition',
   'SearchParameter',
 ])
-export const mayBeUnfiled = (type: string): boolean =>
-  type === 'Binary' || CATALOGUE_TYPES.has(type)
 /** The weight of the catalogue, and of one caller's uploads. */
 export const UNFILED_LIMITS = { weight: 128 * 2 ** 20, uploadMs: 24 * 3_600_000 } as const
 const ENTRY_WEIGHT = 4096
@@ -83,7 +81,7 @@ export class Unfiled {
 
   /** It also finds what was deleted from the catalogue. */
   async find(caller: Caller, type: string, name: string): Promise<UnfiledEntry | undefined> {
-    const mayExist = mayBeUnfiled(type) && !(type === 'Binary' && caller.grant.connection)
+    const mayExist = type === 'Binary' ? !caller.grant.connection : CATALOGUE_TYPES.has(type)
     if (!mayExist || !isFhirId(name)) return undefined
     const all = await this.#all()
     const entry = all.get(`${type}/${this.idFor(caller, type, name)}`) ?? all.get(`${type}/${name}`)

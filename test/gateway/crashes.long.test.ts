@@ -248,7 +248,7 @@ await t.test(
 
 await t.test('a bulk import continues after a kill of the gateway', LONG, async (t) => {
   const count = bySize({ usual: 20, full: 1000 })
-  // Enough lines for a thread.
+  // Enough lines for the import to outlast its first checkpoint.
   const size = 50
   const charts = range(count).map((n) => {
     const chart = chartOf(n, 3)

@@ -269,7 +269,7 @@ t.test('a gateway that froze during a write comes back as the standby', LONG, as
   )
 })
 
-t.test('the active gateway stores an import on a thread', LONG, async (t) => {
+t.test('the standby forwards an import to the active gateway', LONG, async (t) => {
   const linesOf = (id) => [
     { resourceType: 'Patient', id, identifier: [{ system: 'urn:example:import', value: id }] },
     ...Array.from({ length: 999 }, (_, valueInteger) => ({
@@ -290,7 +290,7 @@ t.test('the active gateway stores an import on a thread', LONG, async (t) => {
     [1000, 0, 0, 0, 1],
   )
   const log = () => readFileSync(join(site.folder, `${active.name}.log`), 'utf8')
-  t.match(await eventually(() => /"lines":1000,.*/.exec(log())?.[0], Boolean), '"onThreads":1,')
+  t.match(await eventually(() => /"lines":1000,.*/.exec(log())?.[0], Boolean), 'import is stored')
 })
 
 t.test('both outlive a crash of the database', LONG, async (t) => {

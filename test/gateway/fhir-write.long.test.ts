@@ -479,8 +479,10 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
   t.match(diagnosis(await ingest()), /^stored 0 /)
 })
 
-await t.test('threads store an import as the main thread does', LONG, async (t) => {
-  async function outcomeWith(filling) {
+await t.test(
+  'an import uses the catalogue, searches and the check of identity',
+  LONG,
+  async (t) => {
     const [a, b, c, hiv, drug, weight] = Array.from({ length: 6 }, () => randomUUID())
     const known = patient()
     const doctor = { resourceType: 'Practitioner', identifier: mrn() }
@@ -506,36 +508,25 @@ await t.test('threads store an import as the main thread does', LONG, async (t) 
       { ...known, id: c, birthDate: '1955-05-05' },
       observation(`Patient/${c}`),
     ]
-    for (const id of [randomUUID(), randomUUID()]) {
-      const result = (_, n) => observation(`Patient/${id}`, { valueInteger: n })
-      lines.push(patient({ id }), ...Array.from({ length: filling }, result))
-    }
     const body = lines.map((each) => JSON.stringify(each).replace('1234.5', '1234.50')).join('\n')
     const headers = { 'content-type': 'application/fhir+ndjson' }
     const { parameter } = (await send('POST', '$import', body, headers)).json
-    const [created, ...counts] = parameter.slice(0, 5).map(({ valueInteger }) => valueInteger)
+    const counts = parameter.slice(0, 5).map(({ valueInteger }) => valueInteger)
     const levelsOf = async ({ identifier }) =>
       (await versionsIn(toHex((await accountsWith(identifier))[0]))).map(levelOf).sort()
     const stored = await send('GET', `Observation/${weight}`)
-    return {
-      counts: [created - 2 * filling, ...counts],
-      issues: parameter[5].resource.issue.map(({ code, diagnostics }) => code + diagnostics).sort(),
-      levels: await Promise.all([ada, bea, known].map(levelsOf)),
-      read: [
-        stored.text.includes('1234.50'),
-        stored.json.subject.reference === `Patient/${a}`,
-        stored.json.performer[0].reference === `Practitioner/${doctorId}`,
-      ],
-    }
-  }
-  const expected = await outcomeWith(1)
-  t.has(expected, { counts: [9, 0, 0, 2, 4], read: [true, true, true] })
-  t.match(expected.issues.join(), /line 8: .*birthDate/)
-  t.strictSame(await outcomeWith(500), expected)
-  const log = () => readFileSync(join(net.folderOf(1), 'gateway.log'), 'utf8')
-  const logged = await eventually(() => /"lines":1011,.*/.exec(log())?.[0], Boolean)
-  t.match(logged, '"threads":1,"onThreads":4,"onMainThread":1', 'the catalogue needs the main one')
-})
+    t.same(counts, [7, 0, 0, 2, 2])
+    t.match(diagnosis({ json: parameter[5].resource }), /line 8: .*birthDate/)
+    const levels = await Promise.all([ada, bea, known].map(levelsOf))
+    t.same(
+      levels.map((each) => each.join('')),
+      ['NNNVV', 'NVV', 'N'],
+    )
+    t.match(stored.text, '1234.50')
+    t.equal(stored.json.subject.reference, `Patient/${a}`)
+    t.equal(stored.json.performer[0].reference, `Practitioner/${doctorId}`)
+  },
+)
 
 await t.test('long ids and invalid resources', LONG, async (t) => {
   const [own, visit] = [0, 1].map(() => `e${randomBytes(60).toString('hex')}.3`)

@@ -11,8 +11,7 @@ import { processesOf } from '../helpers/up.ts'
 import { runIn } from './run-in.ts'
 import { JOBS, LETTER, threadsOfSources } from './threads.ts'
 
-/** A bulk import starts a thread for so many lines. */
-const IMPORTED_LINES = 1000
+const IMPORTED_LINES = 10
 
 /** One patient with her readings, as NDJSON. */
 function exportOf(id, length) {

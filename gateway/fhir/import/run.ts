@@ -19,14 +19,13 @@ import { labellerOf } from '../../core/labeller.ts'
 import { linesOf, readLines, type Line, type LineNote } from './lines.ts'
 import { divideLines } from './parts.ts'
 import { refusedRepeats } from './repeats.ts'
-import { refusedLine, type LineResult } from './store-lines.ts'
-import { ImportThreads } from './threads.ts'
+import { refusedLine, storeLines, type LineResult } from './store-lines.ts'
 import { groupedWarnings, warningOf, writeWarning } from '../write/responses.ts'
 import { BODY_BYTES_MAX } from '../write/routes.ts'
 import { ENTRIES_MAX } from '../write/write.ts'
 
 const PART_LIMITS = { linesMax: ENTRIES_MAX, bytesMax: BODY_BYTES_MAX }
-const PATIENTS_PER_THREAD = 16
+const PATIENTS_AT_ONCE = 16
 const ISSUES_MAX = 1000
 const OUTCOMES = ['created', 'updated', 'unchanged', 'refused'] as const
 const PAGE_LINES = 65_536
@@ -57,7 +56,6 @@ export interface ImportControl {
 export class BulkImport {
   readonly #context: GatewayContext
   readonly #caller: Caller
-  readonly #threads: ImportThreads
   readonly #sorted = new SortedExport<LineNote>()
   /** A byte for each line, as its place in `OUTCOMES` plus one. */
   readonly #outcomes: Uint8Array[] = []
@@ -68,7 +66,6 @@ export class BulkImport {
   constructor(context: GatewayContext, caller: Caller) {
     this.#context = context
     this.#caller = caller
-    this.#threads = new ImportThreads(context, caller)
   }
 
   async read(body: AsyncIterable<Uint8Array>): Promise<void> {
@@ -89,19 +86,16 @@ export class BulkImport {
     const { institution } = this.#context
     const sorted = this.#sorted
     const { saved, save } = control
-    await this.#threads.start(size.lines)
-    const threads = this.#threads.count
     const counts = await storeParts(institution, {
       sorted,
       size,
       saved,
-      lanesMax: PATIENTS_PER_THREAD * Math.max(1, threads),
+      lanesMax: PATIENTS_AT_ONCE,
       save,
       store: (part) => this.#storeLines(linesOf(sorted, part), control),
       onProgress: (progress) => control.onProgress(progressText(progress)),
     })
-    const fields = { lines: size.lines, threads, ...this.#threads.stored }
-    this.#context.logger.info(fields, 'a bulk import is stored')
+    this.#context.logger.info({ lines: size.lines }, 'a bulk import is stored')
     const warnings = await flushIndex(institution.door)
     if (saved)
       warnings.push(
@@ -114,7 +108,7 @@ export class BulkImport {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#sorted.close(), this.#threads.close()])
+    await this.#sorted.close()
   }
 
   /** A line that goes to several patients counts once, and a refusal wins. False for a repeat. */
@@ -178,9 +172,10 @@ export class BulkImport {
         throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'the gateway is stopping; try again')
       control.signal.throwIfAborted()
       await this.#caller.recheck()
-      return this.#threads.store(
+      return storeLines(
+        this.#context,
+        this.#caller,
         lines.map((line) => this.#sorted.read(line).bytes),
-        lines.some(({ patient }) => patient !== undefined),
         (count) => (enrolled += count),
       )
     }

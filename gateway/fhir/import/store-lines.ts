@@ -1,4 +1,4 @@
-/** Stores lines of a bulk import together, and tells what became of each. Any thread can run it. */
+/** Stores lines of a bulk import together, and tells what became of each. */
 import type { Fault } from '../../../interop/fhir/imperfect.ts'
 import { asText } from '../../../interop/fhir/json.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'

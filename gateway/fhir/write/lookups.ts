@@ -11,6 +11,7 @@ import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { isBackupCopy } from '../../../primitives/calls/chart-log.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { findResources } from '../interactions/interactions.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { Aliases, type Alias } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
@@ -18,7 +19,7 @@ import { subjectOf } from '../locate.ts'
 import { subjectOfPrefix, subjectOfRecord } from '../ledger.ts'
 import { allAccountsOf } from '../readable.ts'
 import { OpenChart } from './chart.ts'
-import { Inquiries } from './inquiries.ts'
+import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
 
 export class Lookups {
@@ -137,7 +138,7 @@ export class Lookups {
   }
 
   checkIdentity(account: Uint8Array, identity: PatientIdentity): Promise<void> {
-    return this.#context.service(Inquiries).checkIdentity(this.#caller, account, identity)
+    return checkIdentity(this.#context, this.#caller, account, identity)
   }
 
   /**
@@ -162,9 +163,7 @@ export class Lookups {
     const search = async (): Promise<string | undefined> => {
       if (chart !== undefined && isNew(chart)) return undefined
       if (chart?.isDirectory === false) parameters.append('patient', chart.account)
-      const found = await this.#context
-        .service(Inquiries)
-        .search(this.#caller, type, `${parameters}`)
+      const found = await findResources(this.#context, this.#caller, type, parameters)
       // A reference may lead into a merged account. A write has gone to its match already.
       const accounts =
         chart &&

@@ -18,8 +18,8 @@ import { badRequest, Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
 import { enrolmentLocks, withLocks } from '../../core/locks.ts'
 import type { Homed } from './homes.ts'
-import { Inquiries } from './inquiries.ts'
 import type { Lookups } from './lookups.ts'
+import { countMismatch } from './mismatches.ts'
 import { preconditionFailed, unknownPatient } from './refusals.ts'
 import { identifierNames, isOwnIdentifier } from './siblings.ts'
 import { uuidOf, type Write } from './write.ts'
@@ -92,8 +92,9 @@ export async function findPatient(
       correctedFields(context.institution, accounts[0]!, identity, id === named),
     )
     if (fields !== undefined) {
-      const differs = fields.includes('birthDate')
-      await context.service(Inquiries).countMismatch(caller, accounts[0]!, identity, differs)
+      await countMismatch(context, caller, accounts[0]!, identity, async () =>
+        fields.includes('birthDate'),
+      )
       return { account: toHex(accounts[0]!), isProvisional: false, keeps: false, corrects: true }
     }
   }
