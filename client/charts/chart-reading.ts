@@ -8,19 +8,19 @@ import type { ChartDecision, ChartRequestInput } from '../packs/request-types.ts
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import type { ShareFault } from '../packs/collect-keys.ts'
-import { decideChart } from '../packs/decide-chart.ts'
 import { parseDescriptor } from '../packs/descriptor.ts'
 import { entryContent } from '../packs/open-entries.ts'
 import type { OpenedEntry } from '../packs/open-entries.ts'
+import { readPages } from '../packs/read-pages.ts'
 import { applyFilter, isNarrowed, reportsFor, timeOf } from './filter.ts'
-import { listOlderRecords, readOlderRecords } from './format-1.ts'
+import { descriptorsOf, listOlderRecords, readOlderRecords } from './format-1.ts'
 import type { OlderRecord } from './format-1.ts'
 import { provenAccount, signedOf, sourceFinder } from './sources.ts'
 import { CHART_READ_DEFAULTS } from './types.ts'
 import type { ChartContents, ChartInput, ChartOptions, ChartResource } from './types.ts'
 import type { ChartSource, MissingRecord } from './types.ts'
 
-type Selection = Pick<ChartRequestInput, 'records' | 'after'> & { readonly part: EntryPart }
+type Selection = Pick<ChartRequestInput, 'records'> & { readonly part: EntryPart }
 
 /** One decision can open many large files, so a page ends after this much content. */
 const PAGE_BYTES = 32 * 1024 * 1024
@@ -46,6 +46,7 @@ export class ChartReading {
   /** Both are fetched under the first permit. */
   #source: ChartSource | undefined
   #older: Map<string, OlderRecord> | undefined
+  #fetching: Promise<[OlderRecord[], ChartSource]> | undefined
   #mergedInto: Uint8Array | undefined
   #bytes = 0
 
@@ -123,14 +124,7 @@ export class ChartReading {
   }
 
   async *#packed(selection: Selection): AsyncGenerator<ChartResource[]> {
-    const { pagesMax = Infinity } = this.#options
-    let after: ChartDecision['next'] = null
-    for (let page = 0; page < pagesMax; page++) {
-      const asked: Selection = { ...selection, after }
-      const { entries, next } = await this.#page(asked).catch((error: unknown) => {
-        if (!wasClosed(error)) throw error
-        return this.#page(asked)
-      })
+    for await (const entries of this.#entries(selection)) {
       const resources: ChartResource[] = []
       let bytesBefore = this.#bytes
       for (const entry of entries) {
@@ -144,17 +138,10 @@ export class ChartReading {
         if (resource !== undefined) resources.push(resource)
       }
       yield resources
-      if (next === null) return
-      after = next
     }
-    throw clientError('CLIENT_CHART_TOO_LARGE', { details: { pagesMax } })
   }
 
-  async #page(
-    selection: Selection,
-  ): Promise<{ readonly entries: OpenedEntry[]; readonly next: ChartDecision['next'] }> {
-    const client = this.#client
-    const signed = this.#signed
+  #entries(selection: Selection): AsyncGenerator<OpenedEntry[]> {
     const {
       subject,
       purpose,
@@ -174,39 +161,55 @@ export class ChartReading {
       ...(localPurpose && { localPurpose }),
       ...selection,
     }
-    const { decided, deposit } = await decideChart(client, asked, this.#options, (accounts) => {
-      const [survivor = subject] = accounts
-      this.#mergedInto = equalBytes(survivor, subject) ? undefined : survivor
-      this.#options.onAccounts?.(accounts)
+    return readPages(this.#client, asked, this.#options, {
+      pagesMax: this.#options.pagesMax,
+      repeatsClosed: true,
+      onAccounts: (accounts) => {
+        const [survivor = subject] = accounts
+        this.#mergedInto = equalBytes(survivor, subject) ? undefined : survivor
+        this.#options.onAccounts?.(accounts)
+      },
+      onDecided: ({ request, decision }) => {
+        this.#requests.push(request)
+        this.#fetching =
+          decision.decision === 'permit' && !this.#older
+            ? this.#fetchOlderAndSource(request)
+            : undefined
+        // It runs during the deposit, and `#open` throws its failure.
+        this.#fetching?.catch(() => {})
+      },
+      open: (decided) => this.#open(decided),
     })
-    const { request, decision, next } = decided
-    this.#requests.push(request)
-    if (decision.decision === 'deny') {
-      await deposit()
-      throw clientError('CLIENT_ACCESS_DENIED', { details: { request: toHex(request) } })
-    }
+  }
+
+  #fetchOlderAndSource(permit: Uint8Array): Promise<[OlderRecord[], ChartSource]> {
+    const account = provenAccount(this.#client, this.#input.subject, this.#signed)
+    return Promise.all([
+      listOlderRecords(this.#client, permit, this.#signed),
+      account.then(({ member }) => this.#sourceOf(member)),
+    ])
+  }
+
+  async #open(decided: ChartDecision): Promise<OpenedEntry[]> {
+    const { subject } = this.#input
     const { keyWaitMs, partial = false } = this.#options
-    const opening = { ...signed, partial, ...(keyWaitMs !== undefined && { keyWaitMs }) }
-    const deposited = deposit()
-    const [{ entries, faults, missing = [] }, older, source] = await Promise.all([
-      deposited.then(() => openChartPage(client, decided, opening)),
-      this.#older ??
-        listOlderRecords(client, request, signed).then(
-          (list) => new Map(list.map((each) => [toHex(each.record), each])),
-        ),
-      this.#source ??
-        provenAccount(client, subject, signed).then(({ member }) => this.#sourceOf(member)),
-      // The audit trail gets the details even if the reading fails.
-    ]).finally(() => deposited)
-    this.#older = older
-    this.#source = source
+    const opening = { ...this.#signed, partial, ...(keyWaitMs !== undefined && { keyWaitMs }) }
+    const [{ entries, faults, missing = [] }, fetched] = await Promise.all([
+      openChartPage(this.#client, decided, opening),
+      this.#fetching,
+    ])
+    if (fetched !== undefined) {
+      const [older, source] = fetched
+      this.#older = new Map(older.map((each) => [toHex(each.record), each]))
+      this.#source = source
+    }
     for (const fault of faults) this.#faults.set(`${fault.node} ${fault.code}`, fault)
     for (const { record, code } of missing) {
       // Its version in format 1 must not stand in for the newer one.
-      older.delete(toHex(record))
-      this.#missing.push({ subject, record, format: 2, source, code })
+      this.#older!.delete(toHex(record))
+      this.#missing.push({ subject, record, format: 2, source: this.#source!, code })
     }
-    return { entries, next }
+    return entries
   }
 
   /** Undefined if the entry is a large file that cannot be downloaded. */
@@ -238,18 +241,4 @@ export class ChartReading {
     if (this.#bytes > bytesMax)
       throw clientError('CLIENT_CHART_TOO_LARGE', { details: { bytesMax } })
   }
-}
-
-const descriptorsOf = (records: readonly OlderRecord[]): OlderRecord[] =>
-  records.filter(({ sections }) => sections.includes(0)).map((each) => ({ ...each, sections: [0] }))
-
-/** Whether an entry was closed between the decision and the release. A new decision leaves it out. */
-function wasClosed(error: unknown): boolean {
-  if (!(error instanceof SteleError)) return false
-  const { reason, faults } = error.details
-  if (error.code === 'RELEASE_REFUSED') return reason === 'ENTRY_CLOSED'
-  return (
-    error.code === 'CLIENT_SHARES_TOO_FEW' &&
-    (faults as readonly ShareFault[]).some(({ code }) => code === 'ENTRY_CLOSED')
-  )
 }

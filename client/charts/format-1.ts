@@ -23,6 +23,10 @@ export interface OlderRecord {
   readonly member: number
 }
 
+/** Narrows a reading to section 0, which holds a record's descriptor. */
+export const descriptorsOf = (records: readonly OlderRecord[]): OlderRecord[] =>
+  records.filter(({ sections }) => sections.includes(0)).map((each) => ({ ...each, sections: [0] }))
+
 /** The format 1 records that the reader of a chart permit may open, as its node lists them. */
 export async function listOlderRecords(
   client: Client,

@@ -4,13 +4,14 @@ import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { MEASURES, type Measure } from '../../primitives/measures.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { openChartPage, requestChart } from '../actions/request-chart.ts'
+import { openChartPage } from '../actions/request-chart.ts'
 import type { ChartRequestInput } from '../packs/request-types.ts'
 import { watchChart } from '../actions/watch-chart.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { parseDescriptor, type Descriptor } from '../packs/descriptor.ts'
 import { entryContent, type OpenedEntry } from '../packs/open-entries.ts'
+import { readPages } from '../packs/read-pages.ts'
 import { provePoint, verifyPointProof, type PointProof } from './batch.ts'
 import { parseDeviceEntry, type AlertFacts, type DeviceEntry } from './entries.ts'
 import { deviceError } from './errors.ts'
@@ -21,24 +22,21 @@ export type DeviceRead = Pick<ChartRequestInput, 'subject' | 'purpose' | 'detail
 /** Stored bytes of one read. Decoded points take about thirty times as much memory. */
 const BYTES_MAX = 32 * 1024 * 1024
 
-async function readPages(
+async function readDeviceClass(
   client: Client,
   input: ChartRequestInput,
   options: SignedOptions,
 ): Promise<{ readonly entries: OpenedEntry[]; readonly height: number }> {
   // A record may come twice, and the later one counts.
   const entries = new Map<string, OpenedEntry>()
-  let after: ChartRequestInput['after'] = null
-  let height: number | undefined = undefined
-  for (;;) {
-    const asked: ChartRequestInput = { ...input, classes: ['device'], after: after ?? null }
-    const decided = await requestChart(client, asked, options)
-    for (const entry of (await openChartPage(client, decided, options)).entries)
-      entries.set(toHex(entry.record), entry)
-    height ??= decided.receipt.height
-    if (decided.next === null) return { entries: [...entries.values()], height }
-    after = decided.next
-  }
+  let height: number | undefined
+  const pages = readPages(client, { ...input, classes: ['device'] }, options, {
+    onDecided: ({ receipt }) => (height ??= receipt.height),
+    open: (decided) => openChartPage(client, decided, options),
+  })
+  for await (const page of pages)
+    for (const entry of page.entries) entries.set(toHex(entry.record), entry)
+  return { entries: [...entries.values()], height: height! }
 }
 
 const isKind = ({ id }: Descriptor, kind: DeviceEntry['facts']['kind']): boolean =>
@@ -52,7 +50,11 @@ async function readEntries(
   options: SignedOptions,
 ): Promise<{ readonly entries: Map<string, DeviceEntry>; readonly height: number }> {
   const asked = { subject, purpose, details }
-  const listed = await readPages(client, { ...asked, changedAfter, part: 'descriptor' }, options)
+  const listed = await readDeviceClass(
+    client,
+    { ...asked, changedAfter, part: 'descriptor' },
+    options,
+  )
   const descriptors = listed.entries.map(({ descriptor }) => parseDescriptor(descriptor))
   const isWanted = choose(descriptors)
   const wanted = listed.entries
@@ -62,7 +64,7 @@ async function readEntries(
   let spent = 0
   for (let at = 0; at < wanted.length; at += PAGE_LIMITS.entriesMax) {
     const records = wanted.slice(at, at + PAGE_LIMITS.entriesMax)
-    for (const entry of (await readPages(client, { ...asked, records }, options)).entries) {
+    for (const entry of (await readDeviceClass(client, { ...asked, records }, options)).entries) {
       const { content } = entry.body!
       const size = content.kind === 'inline' ? content.value.length : Number(content.value.size)
       spent += size

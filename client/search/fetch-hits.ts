@@ -6,8 +6,7 @@ import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { isPackFault } from '../../primitives/pack-fault.ts'
-import { openChartPage, requestChart } from '../actions/request-chart.ts'
-import type { ChartDecision } from '../packs/request-types.ts'
+import { openChartPage } from '../actions/request-chart.ts'
 import { signedOf } from '../charts/sources.ts'
 import { CHART_READ_DEFAULTS } from '../charts/types.ts'
 import type { ChartContents, ChartResource } from '../charts/types.ts'
@@ -16,6 +15,7 @@ import { clientError } from '../errors.ts'
 import type { ShareFault } from '../packs/collect-keys.ts'
 import { parseDescriptor } from '../packs/descriptor.ts'
 import { entryContent } from '../packs/open-entries.ts'
+import { readPages } from '../packs/read-pages.ts'
 import type { DisclosureInput, SearchHit, SearchOptions } from './types.ts'
 
 export interface FetchInput extends DisclosureInput {
@@ -46,11 +46,13 @@ export async function fetchHits(
   const readPart = async (part: FetchInput['hits']): Promise<void> => {
     const { subject, source } = part[0]!
     const asked = { subject, purpose, details, auditors, records: part.map(({ record }) => record) }
-    let after: ChartDecision['next'] = null
-    do {
-      const decided: ChartDecision = await requestChart(client, { ...asked, after }, options)
-      requests.push(decided.request)
-      const page = await openChartPage(client, decided, { ...signed, partial: true })
+    const pages = readPages(client, asked, options, {
+      open: (decided) => {
+        requests.push(decided.request)
+        return openChartPage(client, decided, { ...signed, partial: true })
+      },
+    })
+    for await (const page of pages) {
       for (const { record, code } of page.missing ?? []) codes.set(toHex(record), code)
       for (const fault of page.faults) faults.set(`${fault.node} ${fault.code}`, fault)
       for (const entry of page.entries) {
@@ -76,8 +78,7 @@ export async function fetchHits(
           bytes,
         })
       }
-      after = decided.next
-    } while (after !== null)
+    }
   }
 
   const { entriesMax } = PAGE_LIMITS

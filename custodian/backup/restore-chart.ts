@@ -1,6 +1,7 @@
 /** Restores one chart's keys, tag key and patient file under an open recovery. */
-import { openChartPage, requestChart } from '../../client/actions/request-chart.ts'
-import type { ChartRequestInput } from '../../client/packs/request-types.ts'
+import { openChartPage } from '../../client/actions/request-chart.ts'
+import { readPages } from '../../client/packs/read-pages.ts'
+import type { ChartDecision } from '../../client/packs/request-types.ts'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -263,21 +264,17 @@ async function* openRecords(
   subject: Uint8Array,
   records: readonly Uint8Array[],
 ) {
+  const open = (decided: ChartDecision) => openChartPage(client, decided, { partial: true })
   for (let at = 0; at < records.length; at += PAGE_LIMITS.entriesMax) {
-    let after: ChartRequestInput['after'] = null
-    do {
-      const decision = await requestChart(client, {
-        subject,
-        records: records.slice(at, at + PAGE_LIMITS.entriesMax),
-        purpose: 'RECORDMGT',
-        capacity: 'recovery',
-        details: DETAILS,
-        readerKeys: recoveryKeys,
-        after,
-      })
-      const { entries, missing = [] } = await openChartPage(client, decision, { partial: true })
+    const asked = {
+      subject,
+      records: records.slice(at, at + PAGE_LIMITS.entriesMax),
+      purpose: 'RECORDMGT',
+      capacity: 'recovery',
+      details: DETAILS,
+      readerKeys: recoveryKeys,
+    } as const
+    for await (const { entries, missing = [] } of readPages(client, asked, {}, { open }))
       yield* [...entries, ...missing]
-      after = decision.next
-    } while (after !== null)
   }
 }

@@ -1,10 +1,11 @@
 /** The payer reads a claim and its evidence from the chart, under consent and on the audit trail. */
 import { Type } from 'typebox'
-import { openChartPage, requestChart } from '../../client/actions/request-chart.ts'
-import type { ChartRequestInput } from '../../client/packs/request-types.ts'
+import { openChartPage } from '../../client/actions/request-chart.ts'
+import { readPages } from '../../client/packs/read-pages.ts'
+import type { ChartDecision, ChartRequestInput } from '../../client/packs/request-types.ts'
 import { parseResource } from '../../client/charts/bundle.ts'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
-import { entryContent, type OpenedEntry } from '../../client/packs/open-entries.ts'
+import { entryContent, type OpenedEntry, type OpenedPage } from '../../client/packs/open-entries.ts'
 import { provenAccounts } from '../../client/proven-rows.ts'
 import type { Claim, Facts } from '../../interop/claims/model.ts'
 import { readClaimFile } from '../../interop/claims/read.ts'
@@ -70,10 +71,14 @@ export async function readEvidence(
       details,
       ...selection,
     } as const
-    const page = await requestChart(client, input, { signal })
-    if (page.decision.decision === 'deny') throw notReadable("this patient's chart")
-    const { entries } = await openChartPage(client, page, { signal })
-    return page.next ? [...entries, ...(await read({ ...selection, after: page.next }))] : entries
+    const open = (decided: ChartDecision): Promise<OpenedPage> => {
+      if (decided.decision.decision === 'deny') throw notReadable("this patient's chart")
+      return openChartPage(client, decided, { signal })
+    }
+    const entries: OpenedEntry[] = []
+    for await (const page of readPages(client, input, { signal }, { open }))
+      entries.push(...page.entries)
+    return entries
   }
   // The payer looks for the Patient records itself, so that the provider cannot hide a death.
   const patients = (await read({ classes: ['summary'], part: 'descriptor' }))

@@ -24,6 +24,7 @@ import { compileConsent, RESOURCE_TYPE_SYSTEM } from '../../client/consent-choic
 import { createClient } from '../../client/create-client.ts'
 import { clientError } from '../../client/errors.ts'
 import { encodeDescriptor } from '../../client/packs/descriptor.ts'
+import { readPages } from '../../client/packs/read-pages.ts'
 import { webRandom } from '../../client/platform.ts'
 import { webSocket } from '../../client/transports/web-socket.ts'
 import { createWallet } from '../../client/wallet.ts'
@@ -207,6 +208,25 @@ t.test('a chart of any size takes one decision and the same requests; then pages
   const tooLarge = { code: 'CLIENT_CHART_TOO_LARGE' }
   await t.rejects(readChart(rao.client, asking(large), { pagesMax: 1 }), tooLarge)
   await t.rejects(readChart(rao.client, asking(small), { bytesMax: 200 }), tooLarge)
+
+  for (const atOnce of [1, 2]) {
+    const counts = { decided: 0, deposited: 0 }
+    const failing = readPages(
+      rao.client,
+      asking(large),
+      {},
+      {
+        atOnce,
+        onDecided: () => counts.decided++,
+        open: async ({ next }) => {
+          counts.deposited++
+          throw new Error(next ? 'first page' : 'last page')
+        },
+      },
+    )
+    await t.rejects(failing.next(), { message: 'first page' })
+    t.same(counts, { decided: atOnce, deposited: atOnce }, 'a failure abandons no deposit')
+  }
 })
 
 t.test("the reader's view is the same whether or not anything is withheld", async (t) => {

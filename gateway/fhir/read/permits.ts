@@ -4,12 +4,16 @@ import { openedOf, requestAccess } from '../../../client/actions/request-access.
 import { openChartPage } from '../../../client/actions/request-chart.ts'
 import type { ChartDecision } from '../../../client/packs/request-types.ts'
 import type { ChartRequestInput } from '../../../client/packs/request-types.ts'
-import { listOlderRecords, readOlderRecords } from '../../../client/charts/format-1.ts'
+import {
+  descriptorsOf,
+  listOlderRecords,
+  readOlderRecords,
+} from '../../../client/charts/format-1.ts'
 import type { OlderRecord } from '../../../client/charts/format-1.ts'
-import { decideChart } from '../../../client/packs/decide-chart.ts'
 import { parseDescriptor, type Descriptor } from '../../../client/packs/descriptor.ts'
 import type { MissingEntry } from '../../../client/packs/gaps.ts'
 import { entryContent, type OpenedEntry } from '../../../client/packs/open-entries.ts'
+import { readPages, wasClosed } from '../../../client/packs/read-pages.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { EntryPart } from '../../../primitives/calls/chart-requests.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
@@ -68,7 +72,10 @@ export function askerOf(caller: Caller): Caller & { readonly details: AuditDetai
   return { ...caller, details: { reason: '', ...caller.details } }
 }
 
-/** Undefined for a denial. */
+/**
+ * Undefined for a denial. After a refused release it repeats the whole reading once, and not one
+ * page: the later pages are already decided, and a new decision may end at another entry.
+ */
 async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promise<T | undefined> {
   try {
     return await read()
@@ -76,9 +83,7 @@ async function unlessDenied<T>(read: () => Promise<T>, mayRepeat = true): Promis
     const code = errorCode(error) ?? ''
     if (code === DENIED) return undefined
     if (code === RECORD_LOST || !(OUTAGES.has(code) || isPackFault(error))) throw error
-    const faults = ((error as SteleError).details['faults'] ?? []) as { code: string }[]
-    const hasClosed = code === REFUSED || faults.some((each) => each.code === 'ENTRY_CLOSED')
-    if (hasClosed && mayRepeat) return unlessDenied(read, false)
+    if (mayRepeat && (code === REFUSED || wasClosed(error))) return unlessDenied(read, false)
     throw unavailable(code)
   }
 }
@@ -124,35 +129,23 @@ export class Permits {
     selection: Pick<ChartRequestInput, 'records' | 'classes'> = {},
   ): Promise<Permitted[] | undefined> {
     return unlessDenied(async () => {
-      const pages: Promise<Permitted>[] = []
-      const settled: Promise<unknown>[] = []
       let entries = 0
       let bytes = 0
-      let after: ChartDecision['next'] = null
-      try {
-        do {
-          await pages.at(-DECISIONS_AT_ONCE)
-          const part = partAfter(entries, bytes)
-          const { decided, deposit } = await decideChart(
-            this.#client,
-            { ...this.#asked, part, after, ...selection },
-            this.#options,
-          )
-          const page = deposit().then(async () => {
-            const found = await this.#open(decided, visit, { partial: true })
-            for (const { size } of found.items) bytes += size
-            return found
-          })
-          pages.push(page)
-          settled.push(Promise.allSettled([page]))
-          for (const { slots } of decided.opened.packs) entries += slots.length
-          after = decided.next
-        } while (after !== null)
-      } finally {
-        // The audit trail gets the details of every decision, even if the reading fails.
-        await Promise.all(settled)
-      }
-      return Promise.all(pages)
+      const pages = readPages(this.#client, { ...this.#asked, ...selection }, this.#options, {
+        atOnce: DECISIONS_AT_ONCE,
+        nextPart: () => partAfter(entries, bytes),
+        onDecided: ({ opened }) => {
+          for (const { slots } of opened.packs) entries += slots.length
+        },
+        open: async (decided) => {
+          const found = await this.#open(decided, visit, { partial: true })
+          for (const { size } of found.items) bytes += size
+          return found
+        },
+      })
+      const all: Permitted[] = []
+      for await (const page of pages) all.push(page)
+      return all
     })
   }
 
@@ -186,8 +179,7 @@ export class Permits {
     part: EntryPart,
     missing: Map<string, string>,
   ): Promise<Opened[]> {
-    const described = records.filter(({ sections }) => sections.includes(0))
-    const asked = part === 'body' ? records : described.map((each) => ({ ...each, sections: [0] }))
+    const asked = part === 'body' ? records : descriptorsOf(records)
     let total = 0
     const read = await readOlderRecords(this.#client, asked, {
       input: this.#asked,
