@@ -31,7 +31,7 @@ import { NodeRequests } from './requests.ts'
 import { NodeSearch } from './search.ts'
 import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
-import { NodeVisits } from './visits.ts'
+import { NodeVisits } from './read-sessions.ts'
 import { NodeVolumes } from './volumes.ts'
 
 /** Everything RPC asks of a node. */

@@ -22,7 +22,7 @@ import type { Opened, Permitted } from './permits.ts'
 import { Names, type Target } from './references.ts'
 import type { ScopeLinks, UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
-import { visitName, Visits, type Visit } from './visits.ts'
+import { visitName, Visits, type Visit } from './read-sessions.ts'
 
 /** A request keeps this much of a chart's content, so that it opens nothing twice. */
 const HELD_BYTES_MAX = 128 * 1024 * 1024

@@ -34,7 +34,7 @@ const GROUPS = [
     'feeds',
     'fhir-read',
     'fhir-joins',
-    'visits',
+    'read-sessions',
     'merged',
     'hospitals',
     'updates',
