@@ -1378,13 +1378,13 @@ export interface RpcVisitRows {
 }
 
 export interface RpcVisitState {
-  /** the visit that holds now; null if nothing may be kept */
+  /** the read session that holds now; null if nothing may be kept */
   readonly visit: string | null
   /** its changes so far; pass it as `seen` */
   readonly count: number
   /** the changes after `seen`, oldest first */
   readonly changed: readonly string[]
-  /** whether the visit holds and the chart has volumes */
+  /** whether the read session holds and the chart has volumes */
   readonly divided: boolean
   readonly older: readonly {
     /** record id */
@@ -1400,7 +1400,7 @@ export interface RpcVisitState {
 }
 
 export interface RpcVisitVersions {
-  /** whether the visit holds, and now watches these records */
+  /** whether the read session holds, and now watches these records */
   readonly kept: boolean
   readonly items: readonly {
     /** record id */
@@ -2047,7 +2047,7 @@ export interface SignedMethods {
     }
     readonly result: RpcVisitState
   }
-  /** Adds the records of a final permit to a visit, and tells when they were stored. */
+  /** Adds the records of a final permit to a read session, and tells when they were stored. */
   visit_add: {
     readonly params: {
       /** transaction id */

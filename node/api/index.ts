@@ -31,7 +31,7 @@ import { NodeRequests } from './requests.ts'
 import { NodeSearch } from './search.ts'
 import { NodeTransactions } from './transactions.ts'
 import { NodeMailbox, NodeVault } from './vault.ts'
-import { NodeVisits } from './read-sessions.ts'
+import { NodeReadSessions } from './read-sessions.ts'
 import { NodeVolumes } from './volumes.ts'
 
 /** Everything RPC asks of a node. */
@@ -57,7 +57,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     chart: new NodeChart(node, charts, head, transactions),
     directory: new NodeDirectory(node, directories),
     merge: nodeMerges(node),
-    visit: new NodeVisits(node),
+    visit: new NodeReadSessions(node),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),
     custody: new NodeCustody(node, monitor, head, charts.damage),

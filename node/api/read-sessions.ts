@@ -1,4 +1,7 @@
-/** The `visit` methods. A node may forget a visit at any time; the gateway then asks the ledger again. */
+/**
+ * The `visit` methods. A node may forget a read session at any time; the gateway then asks the
+ * ledger again.
+ */
 import { LRUCache } from 'lru-cache'
 import { authorityFor, type ChartUse } from '../../contracts/access/authority.ts'
 import { partOf } from '../../contracts/access/chart-decision.ts'
@@ -9,7 +12,7 @@ import { recordCount, type Reader } from '../../contracts/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { LinksQuestion, VisitPort, VisitQuestion } from '../../rpc/methods/visit.ts'
+import type { LinksQuestion, VisitPort, ReadSessionQuestion } from '../../rpc/methods/visit.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { VisitLinks, VisitRows, VisitState, VisitVersions } from '../../rpc/shapes/visit.ts'
 import { isOneImport, revisionOf, rowAt } from '../charts/chart-walk.ts'
@@ -17,12 +20,12 @@ import { mergedField, mergedForReader } from '../charts/merged-accounts.ts'
 import { permittedOlderRecords } from '../charts/older-records.ts'
 import { finalPermit, releaseRefused, type PermitParts } from '../charts/permits.ts'
 import { versionLinks } from '../charts/version-links.ts'
-import { VisitWatch } from '../charts/read-session-watch.ts'
+import { ReadSessionWatch } from '../charts/read-session-watch.ts'
 import { presentSources } from './chart-reader.ts'
 import type { NodeView } from './node-view.ts'
 import { Turns } from './turns.ts'
 
-type VisitsNode = NodeView<keyof PermitParts | 'config' | 'rules'>
+type ReadSessionsNode = NodeView<keyof PermitParts | 'config' | 'rules'>
 
 const WATCHES = { maxSize: 128 * 1024 * 1024, ttl: 600_000 } as const
 const READING = { part: 'body', action: 'read', capacity: 'self' } as const
@@ -31,20 +34,20 @@ const ANY_KEY = new Uint8Array(32)
 const nameOf = (use: Pick<ChartUse, 'requester' | 'subject' | 'purpose'>): string =>
   `${toHex(use.requester)} ${toHex(use.subject)} ${use.purpose}`
 
-export class NodeVisits implements VisitPort {
-  readonly #node: VisitsNode
+export class NodeReadSessions implements VisitPort {
+  readonly #node: ReadSessionsNode
   readonly #turns = new Turns(32)
   /** Boxed, because the cache takes a new size only with a new value. */
-  readonly #watches = new LRUCache<string, { readonly watch: VisitWatch }>({
+  readonly #watches = new LRUCache<string, { readonly watch: ReadSessionWatch }>({
     ...WATCHES,
     sizeCalculation: ({ watch }) => watch.bytes,
   })
 
-  constructor(node: VisitsNode) {
+  constructor(node: ReadSessionsNode) {
     this.#node = node
   }
 
-  async check(question: VisitQuestion, caller: Caller): Promise<VisitState> {
+  async check(question: ReadSessionQuestion, caller: Caller): Promise<VisitState> {
     this.#requireOwnInstitution(caller)
     const { parts } = this.#node
     const requester = fromHex(question.reader)
@@ -61,7 +64,8 @@ export class NodeVisits implements VisitPort {
     const older = listsOlder ? await permittedOlderRecords(present, use, pause) : []
     const name = nameOf(use)
     const watch =
-      this.#current(name) ?? VisitWatch.start(parts.world.view(), use, BigInt(parts.clock.nowMs()))
+      this.#current(name) ??
+      ReadSessionWatch.start(parts.world.view(), use, BigInt(parts.clock.nowMs()))
     if (watch !== undefined) this.#watches.set(name, { watch })
     return {
       visit: watch?.id ?? null,
@@ -73,7 +77,7 @@ export class NodeVisits implements VisitPort {
     }
   }
 
-  async add(request: string, visit: string | undefined, caller: Caller): Promise<VisitVersions> {
+  async add(request: string, session: string | undefined, caller: Caller): Promise<VisitVersions> {
     this.#requireOwnInstitution(caller)
     const { decision, opened } = await finalPermit(this.#node.parts, fromHex(request))
     const sources = presentSources(this.#node.parts)
@@ -98,7 +102,7 @@ export class NodeVisits implements VisitPort {
     const isWatchedUse =
       use.action === 'read' && localPurpose === null && ['self', 'custodian'].includes(capacity)
     const watch = isWatchedUse ? this.#current(nameOf(use)) : undefined
-    const kept = watch !== undefined && watch.id === visit && watch.hold(entries, authority)
+    const kept = watch !== undefined && watch.id === session && watch.hold(entries, authority)
     if (kept) this.#watches.set(nameOf(use), { watch })
     const timeOf = visibleTimes(sources.reader, decision.subject)
     const items = entries.map((entry) => ({
@@ -123,7 +127,7 @@ export class NodeVisits implements VisitPort {
     return { values: values.map((value) => (value ? toHex(value) : null)), height: world.height }
   }
 
-  #current(name: string): VisitWatch | undefined {
+  #current(name: string): ReadSessionWatch | undefined {
     const { world, clock } = this.#node.parts
     const watch = this.#watches.get(name)?.watch
     // Taken out first, so that a failure cannot leave a watch that has skipped a change.
@@ -137,7 +141,7 @@ export class NodeVisits implements VisitPort {
     const { config, rules } = this.#node.parts
     const own = rules.members.voters.find(({ node }) => node === config.node)?.member
     if (kind === 'institution' && member === own) return
-    const message = 'only the institution that runs this node may follow visits at it'
+    const message = 'only the institution that runs this node may follow read sessions at it'
     throw new SteleError({ code: 'RPC_FORBIDDEN', message })
   }
 }

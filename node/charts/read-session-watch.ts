@@ -17,7 +17,7 @@ const LIMITS = { keysPerCheck: 4096, changes: 20_000 } as const
 const citationsOf = (entry: ChartEntry): Uint8Array[] =>
   tagsOf(entry).filter((tag) => isLinkTag(tag, 'citation'))
 
-export class VisitWatch {
+export class ReadSessionWatch {
   readonly id = randomBytes(16).toString('hex')
   /** Record ids in hex, oldest change first. */
   readonly changes: string[] = []
@@ -36,10 +36,10 @@ export class VisitWatch {
   }
 
   /** Undefined if a request would be denied, and in an emergency, where each request is decided. */
-  static start(view: StateView, use: ChartUse, nowMs: bigint): VisitWatch | undefined {
+  static start(view: StateView, use: ChartUse, nowMs: bigint): ReadSessionWatch | undefined {
     if (use.purpose === 'BTG') return undefined
     const rights = RightsWatch.start(view, use, nowMs)
-    return rights && new VisitWatch(use, rights, revisionOf(readerOf(view), use.subject))
+    return rights && new ReadSessionWatch(use, rights, revisionOf(readerOf(view), use.subject))
   }
 
   /** An estimate of its memory. */

@@ -1,4 +1,7 @@
-/** Methods by which a gateway learns from its own node whether what it keeps may still be served. */
+/**
+ * Methods by which a gateway learns from its own node whether what it keeps may still be served.
+ * In the RPC's released names, a read session is called `visit`.
+ */
 import { Type } from 'typebox'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
@@ -20,7 +23,7 @@ import { visitLinks, visitRows, visitState, visitVersions } from '../shapes/visi
 import type { VisitLinks, VisitRows, VisitState, VisitVersions } from '../shapes/visit.ts'
 import { callerOf } from '../signed.ts'
 
-export interface VisitQuestion {
+export interface ReadSessionQuestion {
   readonly reader: string
   readonly subject: string
   readonly purpose: Purpose
@@ -35,7 +38,7 @@ export interface LinksQuestion {
 }
 
 export interface VisitPort {
-  check(question: VisitQuestion, caller: Caller): Promise<VisitState>
+  check(question: ReadSessionQuestion, caller: Caller): Promise<VisitState>
   add(request: string, visit: string | undefined, caller: Caller): Promise<VisitVersions>
   links(question: LinksQuestion, caller: Caller): Promise<VisitLinks>
   rows(keys: readonly string[], caller: Caller): Promise<VisitRows>
@@ -48,14 +51,14 @@ export interface VisitPorts {
 
 const defineMethod = methodDefiner<VisitPorts>()
 
-const VISIT = SAMPLE.hash.slice(0, 32)
+const SESSION = SAMPLE.hash.slice(0, 32)
 const visit = Type.Optional(hexBytes(16, 'the `visit` of the last `visit_check`'))
 
 const check = defineMethod({
   name: 'visit_check',
   summary: "Tells whether a reader's rights to a chart are unchanged, and which records changed.",
   description:
-    "For the node's own institution; linearizable, unless `minHeight` is reached. If the answer names another visit than the call, or none, discard everything that was kept. `changed` has the records that the reader may open now, and those of `visit_add` that have closed.",
+    "For the node's own institution; linearizable, unless `minHeight` is reached. If the answer names another read session than the call, or none, discard everything that was kept. `changed` has the records that the reader may open now, and those of `visit_add` that have closed.",
   params: {
     reader: accountId,
     subject: accountId,
@@ -76,10 +79,10 @@ const check = defineMethod({
         subject: SAMPLE.patient,
         purpose: 'TREAT',
         auth: SAMPLE.auth,
-        visit: VISIT,
+        visit: SESSION,
         seen: 0,
       },
-      result: { visit: VISIT, count: 1, changed: [SAMPLE.record], divided: false, older: [] },
+      result: { visit: SESSION, count: 1, changed: [SAMPLE.record], divided: false, older: [] },
     },
   ],
   access: 'signed',
@@ -92,7 +95,7 @@ const check = defineMethod({
 
 const add = defineMethod({
   name: 'visit_add',
-  summary: 'Adds the records of a final permit to a visit, and tells when they were stored.',
+  summary: 'Adds the records of a final permit to a read session, and tells when they were stored.',
   description:
     "For the node's own institution. It checks the permit again, as a holder of key shares does, and lists each version with the block time at which it became visible.",
   params: { request: transactionId, auth, visit },
@@ -101,7 +104,7 @@ const add = defineMethod({
   examples: [
     {
       name: 'one record',
-      params: { request: SAMPLE.transaction, auth: SAMPLE.auth, visit: VISIT },
+      params: { request: SAMPLE.transaction, auth: SAMPLE.auth, visit: SESSION },
       result: {
         kept: true,
         items: [{ record: SAMPLE.record, version: 1, timeMs: 1_790_000_000_000 }],

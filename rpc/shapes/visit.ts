@@ -6,17 +6,21 @@ import { chartRecords } from './chart-reader.ts'
 import { mergedAccounts } from './merge.ts'
 
 export const visitState = record({
-  visit: nullable(hexBytes(16, 'the visit that holds now; null if nothing may be kept')),
+  visit: nullable(hexBytes(16, 'the read session that holds now; null if nothing may be kept')),
   count: Type.Integer({ minimum: 0, description: 'its changes so far; pass it as `seen`' }),
   changed: Type.Array(recordId, { description: 'the changes after `seen`, oldest first' }),
-  divided: Type.Boolean({ description: 'whether the visit holds and the chart has volumes' }),
+  divided: Type.Boolean({
+    description: 'whether the read session holds and the chart has volumes',
+  }),
   older: chartRecords.properties.items,
   ...mergedAccounts.properties,
 })
 export type VisitState = Static<typeof visitState>
 
 export const visitVersions = record({
-  kept: Type.Boolean({ description: 'whether the visit holds, and now watches these records' }),
+  kept: Type.Boolean({
+    description: 'whether the read session holds, and now watches these records',
+  }),
   items: Type.Array(record({ record: recordId, version: Type.Integer({ minimum: 1 }), timeMs })),
 })
 export type VisitVersions = Static<typeof visitVersions>

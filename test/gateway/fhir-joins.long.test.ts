@@ -186,7 +186,7 @@ await t.test('a search with joins costs the decisions of a plain one', LONG, asy
     ],
     ['Observation?_id=@d&_include=*', 'd +illness +ward +p'],
   ]) {
-    // A change of consents ends the visit, so nothing comes from memory.
+    // A change of consents ends the read session, so nothing comes from memory.
     await ida.grant({ types: GRANTED })
     const before = await ida.decisions()
     t.equal(shown(await ida.ask(path)), expected, path)

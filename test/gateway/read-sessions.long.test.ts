@@ -126,7 +126,7 @@ async function newPatient() {
   }
 }
 
-await t.test('a visit follows every change, and is for one caller and purpose', LONG, async (t) => {
+await t.test('a read session follows every change, for one caller and purpose', LONG, async (t) => {
   const ida = await newPatient()
   const first = await ida.add(1)
   const second = await ida.add(2)
@@ -167,7 +167,7 @@ await t.test('a visit follows every change, and is for one caller and purpose', 
   const older = await ida.addInFormatOne(
     ida.observation(6, { id: 'six', hasMember: [{ reference: 'Observation/six' }] }),
   )
-  t.same(await seen(), [5, 6], 'a format 1 record joins an open visit')
+  t.same(await seen(), [5, 6], 'a format 1 record joins an open read session')
   t.equal((await visitor(`Observation/${older}`)).json.valueInteger, 6)
   const all = resources(await visitor(`Patient/${ida.id}/$everything`))
   t.same(

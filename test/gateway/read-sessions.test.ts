@@ -1,14 +1,14 @@
-// What a gateway keeps of a visit equals what a new decision would open, within its memory limit.
+// What a gateway keeps of a read session equals what a new decision would open, within its memory limit.
 import fc from 'fast-check'
 import t from 'tap'
 import { authorityFor } from '../../contracts/access/authority.ts'
 import { sourcesAt } from '../../contracts/index.ts'
 import { OwnNode } from '../../gateway/core/own-node.ts'
 import { Listing } from '../../gateway/fhir/read/listing.ts'
-import { visitName, Visits } from '../../gateway/fhir/read/read-sessions.ts'
+import { readSessionName, ReadSessions } from '../../gateway/fhir/read/read-sessions.ts'
 import { ChartFeed } from '../../node/api/chart-feed.ts'
-import { NodeVisits } from '../../node/api/read-sessions.ts'
-import { VisitWatch } from '../../node/charts/read-session-watch.ts'
+import { NodeReadSessions } from '../../node/api/read-sessions.ts'
+import { ReadSessionWatch } from '../../node/charts/read-session-watch.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { ROLES } from '../../primitives/calls/index.ts'
@@ -18,15 +18,15 @@ import { sectionOf } from '../helpers/contract-world.ts'
 import { enactIn } from '../helpers/policy.ts'
 
 const MIB = 2 ** 20
-const visitsOf = (readCacheMiB) => new Visits({ config: { readCacheMiB } })
-const unchanged = (visit) => ({ visit, count: 0, changed: [] })
+const sessionsOf = (readCacheMiB) => new ReadSessions({ config: { readCacheMiB } })
+const unchanged = (id) => ({ visit: id, count: 0, changed: [] })
 const bodyOf = (id, size = 1) => ({
   row: { id, weight: 1000, descriptor: {} },
   bytes: new Uint8Array(size),
 })
 const watchIn = (world, changes) => {
   const use = { ...world.requestArgs(changes), requester: world.doctor.account }
-  return VisitWatch.start(world.state, use, world.timeMs)
+  return ReadSessionWatch.start(world.state, use, world.timeMs)
 }
 
 t.test('a watch tells every change of the permitted records, and no other', async (t) => {
@@ -160,7 +160,7 @@ t.test("the work for a denied reader does not count the chart's format 1 records
     world.call(world.hospital, 'records', 'register', args)
     reads = 0
     const caller = { kind: 'institution', member: 2 }
-    const { older } = await new NodeVisits({ parts }).check({ ...asked, older: true }, caller)
+    const { older } = await new NodeReadSessions({ parts }).check({ ...asked, older: true }, caller)
     return { listed: older.length, reads }
   }
   t.same(await addAndCheck(), await addAndCheck())
@@ -182,13 +182,13 @@ t.test('after a failure, only one request at a time waits for the own node', asy
   t.same(await askTwice(), [1, 2])
 })
 
-t.test('only a current answer for the same visit reaches what was kept', async (t) => {
+t.test('only a current answer for the same read session reaches what was kept', async (t) => {
   const keptAfter = (state, untilMs = Infinity) => {
-    const visits = visitsOf(1)
-    const visit = visits.resume('ida', unchanged('v'))
-    visit.keep(bodyOf('a'), 0)
-    visit.untilMs = Math.min(visit.untilMs, untilMs)
-    return visits.resume('ida', state)?.body('a') !== undefined
+    const sessions = sessionsOf(1)
+    const session = sessions.resume('ida', unchanged('v'))
+    session.keep(bodyOf('a'), 0)
+    session.untilMs = Math.min(session.untilMs, untilMs)
+    return sessions.resume('ida', state)?.body('a') !== undefined
   }
   t.ok(keptAfter({ visit: 'v', count: 1, changed: ['b'] }))
   t.notOk(keptAfter({ visit: 'v', count: 1, changed: ['a'] }))
@@ -196,17 +196,24 @@ t.test('only a current answer for the same visit reaches what was kept', async (
   t.notOk(keptAfter(unchanged('v'), Date.now()), 'the permit has ended')
   for (const state of [undefined, unchanged(null), unchanged('w')]) t.notOk(keptAfter(state))
 
-  const visit = visitsOf(1).resume('ida', unchanged('v'))
-  visit.apply({ count: 2, changed: ['a', 'b'] })
-  visit.apply({ count: 1, changed: ['a'] })
-  for (const id of ['a', 'b']) visit.keep(bodyOf(id), 1)
-  t.same([visit.seen, !!visit.body('a'), !!visit.body('b')], [2, true, false], 'a slow permit')
+  const session = sessionsOf(1).resume('ida', unchanged('v'))
+  session.apply({ count: 2, changed: ['a', 'b'] })
+  session.apply({ count: 1, changed: ['a'] })
+  for (const id of ['a', 'b']) session.keep(bodyOf(id), 1)
+  t.same(
+    [session.seen, !!session.body('a'), !!session.body('b')],
+    [2, true, false],
+    'a slow permit',
+  )
 })
 
-t.test('callers that differ in anything have separate visits', async (t) => {
+t.test('callers that differ in anything have separate read sessions', async (t) => {
   const nameOf = ({ account = 1, id = 'a', who = 'Dr A', purpose = 'TREAT', subject = 'ida' }) => {
     const client = { signer: () => ({ id: Uint8Array.of(account) }) }
-    return visitName({ client, grant: { profile: { id } }, purpose, details: { who } }, subject)
+    return readSessionName(
+      { client, grant: { profile: { id } }, purpose, details: { who } },
+      subject,
+    )
   }
   const callers = [
     {},
@@ -223,16 +230,17 @@ t.test('what stays reachable never exceeds the memory limit', async (t) => {
   const step = fc.tuple(fc.nat(4), fc.nat(9), fc.nat((1.2 * MIB) | 0), fc.boolean())
   let most = 0
   const play = (limit, steps) => {
-    const visits = visitsOf(limit)
+    const sessions = sessionsOf(limit)
     const all = new Map()
     return steps.every(([name, id, size, isListing]) => {
-      const visit = visits.resume(name, unchanged('v'))
-      all.set(name, visit)
-      if (isListing) visit.listed = { listing: new Listing([{ ...bodyOf(id).row, weight: size }]) }
-      else visit.keep(bodyOf(id, size), 0)
-      visits.weigh(name, visit)
+      const session = sessions.resume(name, unchanged('v'))
+      all.set(name, session)
+      if (isListing)
+        session.listed = { listing: new Listing([{ ...bodyOf(id).row, weight: size }]) }
+      else session.keep(bodyOf(id, size), 0)
+      sessions.weigh(name, session)
       let bytes = 0
-      for (const [, each] of [...all].filter(([key]) => visits.position(key))) {
+      for (const [, each] of [...all].filter(([key]) => sessions.position(key))) {
         bytes += each.listed?.listing.weight ?? 0
         for (let n = 0; n <= 9; n++) bytes += each.body(n)?.bytes.length ?? 0
       }

@@ -25,7 +25,7 @@ const entryOf = (name, { tags = [], ...more } = {}) => ({
 })
 
 /** The gateway's view of what the ledger opens to the doctor now. Each token gives one request. */
-function visitIn(world) {
+function sessionIn(world) {
   const fold = readChart(world.reader, world.patient.account)
   const subject = toHex(fold.subject)
   const entries = world.ask().entries
@@ -37,21 +37,21 @@ function visitIn(world) {
     }),
   )
   const versionOf = (id, version) => historyOf(fold, fromHex(id))[version - 1]
-  const visit = { fold, permitted, calls: 0, isDown: false }
-  visit.read = async (barred, isGranular = false) => {
+  const session = { fold, permitted, calls: 0, isDown: false }
+  session.read = async (barred, isGranular = false) => {
     const admits = (id, version) => !isGranular || !hasTag(versionOf(id, version), tagOf('outside'))
     const inScope = new Listing(permitted.rows.filter(({ id, version }) => admits(id, version)))
     const links = ScopeLinks.of({
       allows: (type) => !barred.includes(type),
       limits: () => isGranular,
       async findLinks(_, versions) {
-        visit.calls++
+        session.calls++
         return versionLinks(world.reader, fold.subject, versions)
       },
       chart: () => ({
-        isUnsettled: visit.isDown,
+        isUnsettled: session.isDown,
         rowsInScope: async (ids) =>
-          (visit.isDown ? [] : ids).flatMap((id) => inScope.byId.get(id) ?? []),
+          (session.isDown ? [] : ids).flatMap((id) => inScope.byId.get(id) ?? []),
         isVersionInScope: async (id, version) =>
           admits(id, version) && !hasTag(versionOf(id, version), tagOf('refused')),
       }),
@@ -62,7 +62,7 @@ function visitIn(world) {
       .map(({ id }) => id)
       .sort()
   }
-  return visit
+  return session
 }
 
 const refuse = (world, tag) =>
@@ -91,17 +91,17 @@ t.test('scopes and a filter by labels open what the same refusals would', async 
       else world.store([entryOf(original, { made: facts, cites })])
     }
     world.store([entryOf('Observation of susceptibility', { made: ['Observation'] })])
-    const visit = visitIn(world)
+    const session = sessionIn(world)
     // Another token of the same caller must leave nothing behind for this one.
-    await visit.read(['Claim'], isGranular)
-    const served = await visit.read(barred, isGranular)
-    const { calls, fold } = visit
-    assert.deepEqual(await visit.read(barred, isGranular), served)
-    assert.equal(visit.calls, calls, 'an unchanged visit is judged once')
+    await session.read(['Claim'], isGranular)
+    const served = await session.read(barred, isGranular)
+    const { calls, fold } = session
+    assert.deepEqual(await session.read(barred, isGranular), served)
+    assert.equal(session.calls, calls, 'an unchanged read session is judged once')
 
     const closing = [...barred, ...(isGranular ? ['outside'] : [])]
     for (const tag of closing) refuse(world, tag)
-    const expected = [...visitIn(world).permitted.byId.keys()].sort()
+    const expected = [...sessionIn(world).permitted.byId.keys()].sort()
     assert.deepEqual(served, expected)
     const passes = (entry) => ![...closing, 'refused'].some((tag) => hasTag(entry, tagOf(tag)))
     for (const entry of [...fold.histories.values()].map((history) => history.at(-1))) {
@@ -111,7 +111,7 @@ t.test('scopes and a filter by labels open what the same refusals would', async 
         passesWithLinks({ chart: linkedFold(fold), entry }, () => [], passes),
         isOpen,
       )
-      if (passes(entry) && visit.permitted.byId.has(id)) seen[isOpen ? 'open' : 'closed']++
+      if (passes(entry) && session.permitted.byId.has(id)) seen[isOpen ? 'open' : 'closed']++
     }
   }
   const steps = fc.array(step, { minLength: 8, maxLength: 8 })
@@ -126,12 +126,12 @@ t.test('a drug opens by its oldest citer, but not while that is out of reach', a
   world.grant()
   world.store([entryOf('Medication', { is: 'drug' }), entryOf('MedicationRequest', { cites })])
   world.store(Array.from({ length: 40 }, (_, at) => entryOf(`Observation ${at}`, { cites })))
-  const visit = visitIn(world)
+  const session = sessionIn(world)
   const hasDrug = async (barred) =>
-    (await visit.read(barred)).includes(toHex(world.recordId('Medication')))
-  t.same([await hasDrug([]), visit.calls], [true, 0], 'a token for all types asks for no links')
-  visit.isDown = true
+    (await session.read(barred)).includes(toHex(world.recordId('Medication')))
+  t.same([await hasDrug([]), session.calls], [true, 0], 'a token for all types asks for no links')
+  session.isDown = true
   t.notOk(await hasDrug(['Observation']))
-  visit.isDown = false
+  session.isDown = false
   t.ok(await hasDrug(['Observation']))
 })

@@ -351,7 +351,7 @@ await t.test('scopes follow links, also at another hospital', LONG, async (t) =>
     namesIn((await net.fhir(2, 'GET', `Binary?patient=${id}`, undefined, narrow)).json)
   t.same(await files(), [file, printout].sort())
   await ok('DELETE', second)
-  t.same(await files(), [file], 'a visit loses a file with its last citer within the scopes')
+  t.same(await files(), [file], 'a read session loses a file with its last citer within the scopes')
   const [sodium] = namesIn(await ok('GET', `Observation?patient=${id}&code=2951-2`))
   await ok('DELETE', sodium)
   t.same(await download(wide), [printout, letter, file], 'an earlier export loses the message')

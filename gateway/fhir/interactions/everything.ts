@@ -66,7 +66,7 @@ interface Selection {
   readonly isSmall: boolean
   /** Links opened hits, and returns those that are still wanted. */
   finish(opened: readonly Served[]): Promise<Served[]>
-  /** Reads the records that `finish` has not seen in this visit. */
+  /** Reads the records that `finish` has not seen in this read session. */
   cited(): Promise<Served[]>
 }
 

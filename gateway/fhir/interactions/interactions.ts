@@ -24,7 +24,7 @@ import type { Served } from '../read/served.ts'
 
 export type { Served }
 
-const VISIT = { isVisit: true }
+const IN_SESSION = { usesSession: true }
 
 /** Undefined both if it does not exist and if it is withheld. The caller checks the scope. */
 export function readResource(
@@ -33,7 +33,7 @@ export function readResource(
   type: string,
   id: string,
 ): Promise<Served | undefined> {
-  return readVersion(new Reading(context, caller, VISIT), type, id)
+  return readVersion(new Reading(context, caller, IN_SESSION), type, id)
 }
 
 /**
@@ -48,7 +48,7 @@ export async function findResources(
   query: URLSearchParams,
   options: FindOptions = { isLocal: true },
 ): Promise<readonly Served[]> {
-  const reading = new Reading(context, caller, VISIT)
+  const reading = new Reading(context, caller, IN_SESSION)
   const known = await parametersOf(type)
   const found = await findMatches(reading, parseQuery(type, query, known), known, options)
   await reading.link(found)
@@ -66,7 +66,7 @@ export async function readEverything(
   subject: Uint8Array,
   options: EverythingOptions = {},
 ): Promise<{ readonly resources: readonly Served[]; readonly issues: Reading['issues'] }> {
-  const reading = new Reading(context, caller, VISIT)
+  const reading = new Reading(context, caller, IN_SESSION)
   const resources = await everythingOf(reading, subject, options)
   return { resources, issues: reading.issues }
 }

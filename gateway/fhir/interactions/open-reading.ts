@@ -37,7 +37,7 @@ export async function openReading(
 ): Promise<Reading> {
   const scopes = new ReadScopes(caller.grant.scope, caller.charts !== undefined)
   const filter = scopes.isGranular ? filterOf(scopes, permission) : undefined
-  const reading = new Reading(context, { ...caller, scopes }, { isVisit: true, filter })
+  const reading = new Reading(context, { ...caller, scopes }, { usesSession: true, filter })
   await reading.admitApproved()
   return reading
 }

@@ -1,8 +1,8 @@
 /**
- * What one request may see of one chart: what its caller's visit holds, and what new permits open.
+ * What one request may see of one chart: what its caller's read session holds, and what new permits open.
  *
  * Three limits apply, in this order: the ledger's decision, a granular scope's query, and the links
- * to records outside the token's scopes. A visit holds all that the ledger permits, so `listing`,
+ * to records outside the token's scopes. A read session holds all that the ledger permits, so `listing`,
  * `open` and `version` apply the other two for each request. No content leaves in any other way.
  */
 import { LRUCache } from 'lru-cache'
@@ -22,7 +22,7 @@ import type { Opened, Permitted } from './permits.ts'
 import { Names, type Target } from './references.ts'
 import type { ScopeLinks, UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
-import { visitName, Visits, type Visit } from './read-sessions.ts'
+import { readSessionName, ReadSessions, type ReadSession } from './read-sessions.ts'
 
 /** A request keeps this much of a chart's content, so that it opens nothing twice. */
 const HELD_BYTES_MAX = 128 * 1024 * 1024
@@ -37,7 +37,7 @@ export interface ScopeFilter {
 }
 
 interface ChartOptions {
-  readonly isVisit: boolean
+  readonly usesSession: boolean
   /** It is empty, and the ledger is not asked. */
   readonly isClosed: boolean
   readonly filter: ScopeFilter | undefined
@@ -47,12 +47,12 @@ interface ChartOptions {
   readonly onFailure: (error: unknown) => undefined
 }
 
-/** Which of a visit's two listings. */
+/** Which of a read session's two listings. */
 type Extent = 'listed' | 'summary'
 
 interface Checked {
   readonly isDivided: boolean
-  readonly visit: Visit | undefined
+  readonly session: ReadSession | undefined
   readonly older: RpcVisitState['older'] | undefined
   /** Undefined if the own node did not answer. */
   readonly accounts: readonly string[] | undefined
@@ -74,7 +74,7 @@ export class Chart implements UnlinkedChart {
   readonly #caller: Caller
   readonly #options: ChartOptions
   readonly #permits: Permits | undefined
-  readonly #visits: Visits | undefined
+  readonly #sessions: ReadSessions | undefined
   readonly #name: string
   readonly #held = new LRUCache<string, Opened>({
     maxSize: HELD_BYTES_MAX,
@@ -94,8 +94,8 @@ export class Chart implements UnlinkedChart {
     this.#caller = caller
     this.#options = options
     this.#permits = options.isClosed ? undefined : new Permits(context, caller, subject)
-    this.#visits = options.isVisit ? context.service(Visits) : undefined
-    this.#name = visitName(caller, this.hex) + (options.filter?.name ?? '')
+    this.#sessions = options.usesSession ? context.service(ReadSessions) : undefined
+    this.#name = readSessionName(caller, this.hex) + (options.filter?.name ?? '')
   }
 
   get isListed(): boolean {
@@ -123,16 +123,16 @@ export class Chart implements UnlinkedChart {
     ))
   }
 
-  /** It uses a listing if there is one, and otherwise asks only for what the visit lacks. */
+  /** It uses a listing if there is one, and otherwise asks only for what the read session lacks. */
   async rowsInScope(ids: readonly string[]): Promise<Row[]> {
-    const visit = await this.#visit()
-    if (this.#unlinked ?? visit?.listed) {
+    const session = await this.#session()
+    if (this.#unlinked ?? session?.listed) {
       const { inScope } = await this.#listUnlinked(0)
       return ids.flatMap((id) => inScope.byId.get(id) ?? [])
     }
-    const known = ids.flatMap((id) => this.#known(visit, id)?.row ?? [])
+    const known = ids.flatMap((id) => this.#known(session, id)?.row ?? [])
     const wanted = ids
-      .filter((id) => !this.#known(visit, id))
+      .filter((id) => !this.#known(session, id))
       .map((id) => ({ id, record: fromHex(id) }))
     const pages = (await this.#unlessDown(this.#named(undefined, wanted, 'descriptor'))) ?? []
     const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
@@ -155,9 +155,9 @@ export class Chart implements UnlinkedChart {
     return ids.flatMap((id) => byId.get(id) ?? [])
   }
 
-  /** Lasts for the visit, so that later pages need not open the same bodies. */
+  /** Lasts for the read session, so that later pages need not open the same bodies. */
   async memo<T>(name: string, isFresh = false): Promise<WeakMap<Row, T>> {
-    const memos = (await this.#visit())?.memos
+    const memos = (await this.#session())?.memos
     const memo = (isFresh ? undefined : memos?.get(name)) ?? new WeakMap()
     memos?.set(name, memo)
     return memo as WeakMap<Row, T>
@@ -181,7 +181,7 @@ export class Chart implements UnlinkedChart {
       return names
     listing.names.set(type, names)
     if (type) listing.weight += IDENTIFIERS_WEIGHT * targets.length
-    this.#weigh(await this.#visit())
+    this.#weigh(await this.#session())
     return names
   }
 
@@ -224,12 +224,12 @@ export class Chart implements UnlinkedChart {
   }
 
   async #version(record: Uint8Array, version: number): Promise<Opened | undefined> {
-    const visit = await this.#visit()
-    const known = this.#known(visit, toHex(record))
+    const session = await this.#session()
+    const known = this.#known(session, toHex(record))
     if (known && [0, known.row.version].includes(version)) return known
-    const asOf = visit?.seen ?? 0
-    const found = await this.#permits?.single(visit?.id, record, version)
-    if (found && version === 0) this.#keep(visit, asOf, [found])
+    const asOf = session?.seen ?? 0
+    const found = await this.#permits?.single(session?.id, record, version)
+    if (found && version === 0) this.#keep(session, asOf, [found])
     return found?.items[0]
   }
 
@@ -267,7 +267,7 @@ export class Chart implements UnlinkedChart {
     })))
   }
 
-  /** Only bodies show what a granular scope asks about. A visit remembers the verdicts. */
+  /** Only bodies show what a granular scope asks about. A read session remembers the verdicts. */
   async #inScope(all: Listing): Promise<Listing> {
     const { filter } = this.#options
     const limited = new Set(filter && all.ofTypes(all.types.filter((type) => filter.limits(type))))
@@ -283,17 +283,17 @@ export class Chart implements UnlinkedChart {
 
   async #check(older: boolean): Promise<Checked> {
     if (this.#options.isClosed)
-      return { visit: undefined, isDivided: false, older: [], accounts: [this.hex] }
+      return { session: undefined, isDivided: false, older: [], accounts: [this.hex] }
     const { client, purpose, freshness } = this.#caller
     const asked = { reader: toHex(client.signer().id), subject: this.hex, purpose, older }
-    const params = { ...asked, ...this.#visits?.position(this.#name), ...freshness?.('read') }
+    const params = { ...asked, ...this.#sessions?.position(this.#name), ...freshness?.('read') }
     const state = await this.#context
       .service(OwnNode)
       .ask((node, options) => node.callSigned('visit_check', params, options))
-    const visit = this.#visits?.resume(this.#name, state)
-    // Without a visit, a consent may begin between this answer and the decision.
+    const session = this.#sessions?.resume(this.#name, state)
+    // Without a read session, a consent may begin between this answer and the decision.
     return {
-      visit,
+      session,
       isDivided: state?.divided === true,
       older: state?.visit ? state.older : undefined,
       accounts: state && (state.merged ?? [this.hex]),
@@ -301,8 +301,8 @@ export class Chart implements UnlinkedChart {
   }
 
   /** Nothing reaches the cache but through the node's answer to this request. */
-  async #visit(): Promise<Visit | undefined> {
-    return this.#visits && (await (this.#checked ??= this.#check(false))).visit
+  async #session(): Promise<ReadSession | undefined> {
+    return this.#sessions && (await (this.#checked ??= this.#check(false))).session
   }
 
   #checkToList(): Promise<Checked> {
@@ -311,15 +311,15 @@ export class Chart implements UnlinkedChart {
 
   /** Spares listing all of a large chart. Empty if that is no gain, or finds nothing. */
   async #patientsUnlisted(): Promise<Row[]> {
-    const { isDivided, visit } = await this.#checkToList()
-    if (!isDivided || this.isListed || visit?.listed) return []
+    const { isDivided, session } = await this.#checkToList()
+    if (!isDivided || this.isListed || session?.listed) return []
     return (await this.#list('summary', 0)).ofTypes(['Patient'])
   }
 
   async #list(extent: Extent, bodies: number): Promise<Listing> {
-    const { visit, older: told } = await this.#checkToList()
-    const list = () => this.#listPacked(visit, extent, bodies)
-    const packed = await this.#unlessDown(visit ? visit.lock.run(extent, list) : list())
+    const { session, older: told } = await this.#checkToList()
+    const list = () => this.#listPacked(session, extent, bodies)
+    const packed = await this.#unlessDown(session ? session.lock.run(extent, list) : list())
     if (packed === undefined) return new Listing([])
     const { listing, permit } = packed
     for (const [id, code] of listing.gaps) this.missing.set(id, code)
@@ -341,24 +341,24 @@ export class Chart implements UnlinkedChart {
 
   /** Undefined for a denial. */
   async #listPacked(
-    visit: Visit | undefined,
+    session: ReadSession | undefined,
     extent: Extent,
     bodies: number,
   ): Promise<{ readonly listing: Listing; readonly permit?: Uint8Array } | undefined> {
-    const listed = visit?.[extent]
-    const asOf = visit?.seen ?? 0
+    const listed = session?.[extent]
+    const asOf = session?.seen ?? 0
     // What was only out of reach is tried again by each request.
     const gaps = [...(listed?.listing.gaps ?? [])]
     const awaited = gaps.filter(([, code]) => code !== RECORD_LOST).map(([id]) => id)
     if (listed?.asOf === asOf && awaited.length === 0) return listed
-    const changed = listed && new Set([...visit!.changedAfter(listed.asOf), ...awaited])
+    const changed = listed && new Set([...session!.changedAfter(listed.asOf), ...awaited])
     const partAfter = (entries: number, bytes: number): EntryPart =>
       entries < bodies && bytes < HELD_BYTES_MAX / 4 ? 'body' : 'descriptor'
     const wanted = changed && [...changed].map((id) => ({ id, record: fromHex(id) }))
     const pages = await (wanted
-      ? this.#named(visit, wanted, partAfter(0, 0))
+      ? this.#named(session, wanted, partAfter(0, 0))
       : this.#permits?.packed(
-          visit?.id,
+          session?.id,
           partAfter,
           extent === 'summary' ? { classes: [extent] } : {},
         ))
@@ -370,21 +370,21 @@ export class Chart implements UnlinkedChart {
       [...unchanged, ...fetched],
       new Map([...stillLost, ...gapsIn(pages)]),
     )
-    if (visit && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
-      visit[extent] = { listing, asOf }
-    this.#keep(visit, asOf, pages)
+    if (session && pages.every(({ keptUntilMs }) => keptUntilMs !== undefined))
+      session[extent] = { listing, asOf }
+    this.#keep(session, asOf, pages)
     return { listing, permit: pages.at(-1)!.request }
   }
 
   /** Sends the decisions together. Undefined if one is a denial. */
   async #named(
-    visit: Visit | undefined,
+    session: ReadSession | undefined,
     wanted: readonly Wanted[],
     part: EntryPart,
   ): Promise<Permitted[] | undefined> {
     const pages: (Permitted[] | undefined)[] = []
     await forEachBounded(decisionsFor(wanted), DECISIONS_AT_ONCE, async (records) => {
-      pages.push(await this.#permits?.packed(visit?.id, () => part, { records }))
+      pages.push(await this.#permits?.packed(session?.id, () => part, { records }))
     })
     if (!pages.every((each) => each !== undefined)) return undefined
     for (const [id, code] of gapsIn(pages.flat())) this.missing.set(id, code)
@@ -393,21 +393,21 @@ export class Chart implements UnlinkedChart {
 
   async #bodies(wanted: readonly Wanted[]): Promise<Opened[]> {
     if (this.#options.isClosed) return []
-    const visit = await this.#visit()
-    const asOf = visit?.seen ?? 0
-    const found = new Map(wanted.map(({ id }) => [id, this.#known(visit, id)]))
+    const session = await this.#session()
+    const asOf = session?.seen ?? 0
+    const found = new Map(wanted.map(({ id }) => [id, this.#known(session, id)]))
     const take = (pages: readonly Permitted[]): void => {
-      this.#keep(visit, asOf, pages)
+      this.#keep(session, asOf, pages)
       for (const item of pages.flatMap(({ items }) => items))
         if (found.has(item.row.id)) found.set(item.row.id, item)
     }
     const packed = wanted.filter(({ id, format }) => format !== 1 && !found.get(id))
-    if (packed.length > 0) take((await this.#named(visit, packed, 'body')) ?? [])
+    if (packed.length > 0) take((await this.#named(session, packed, 'body')) ?? [])
     const older = wanted.filter(
       ({ id }) => !found.get(id) && !this.missing.has(id) && this.#mayBeOlder(id),
     )
     await forEachBounded(older, DECISIONS_AT_ONCE, async ({ id, record, format }) => {
-      const read = this.#permits!.single(visit?.id, record, 0)
+      const read = this.#permits!.single(session?.id, record, 0)
       // Only a listed record is known to be permitted, and may be reported as missing.
       const page = await (format === undefined ? read : this.#unlessFailed(id, read))
       if (page !== undefined) take([page])
@@ -420,26 +420,26 @@ export class Chart implements UnlinkedChart {
     return !id.endsWith(this.hex.slice(0, 32))
   }
 
-  #known(visit: Visit | undefined, id: string): Opened | undefined {
-    const body = visit?.body(id)
+  #known(session: ReadSession | undefined, id: string): Opened | undefined {
+    const body = session?.body(id)
     return body
       ? { row: body.row, size: body.bytes.length, content: body.bytes }
       : this.#held.get(id)
   }
 
-  #keep(visit: Visit | undefined, asOf: number, pages: readonly Permitted[]): void {
+  #keep(session: ReadSession | undefined, asOf: number, pages: readonly Permitted[]): void {
     for (const { items, keptUntilMs } of pages) {
       for (const item of items) if (item.content) this.#held.set(item.row.id, item)
-      if (visit === undefined || keptUntilMs === undefined) continue
-      visit.untilMs = Math.min(visit.untilMs, keptUntilMs)
+      if (session === undefined || keptUntilMs === undefined) continue
+      session.untilMs = Math.min(session.untilMs, keptUntilMs)
       for (const { row, content: bytes } of items)
-        if (bytes instanceof Uint8Array) visit.keep({ row, bytes }, asOf)
+        if (bytes instanceof Uint8Array) session.keep({ row, bytes }, asOf)
     }
-    this.#weigh(visit)
+    this.#weigh(session)
   }
 
-  #weigh(visit: Visit | undefined): void {
-    if (visit !== undefined) this.#visits!.weigh(this.#name, visit)
+  #weigh(session: ReadSession | undefined): void {
+    if (session !== undefined) this.#sessions!.weigh(this.#name, session)
   }
 
   async #serve({ row, content }: Opened): Promise<Served | undefined> {

@@ -100,7 +100,7 @@ export interface Permitted {
   readonly items: readonly Opened[]
   /** The permitted records whose packs did not open. */
   readonly missing?: readonly MissingEntry[]
-  /** The end of the permit, if the node watches these records for the visit. */
+  /** The end of the permit, if the node watches these records for the read session. */
   readonly keptUntilMs: number | undefined
 }
 
@@ -124,7 +124,7 @@ export class Permits {
    * entries and bytes so far. The next decision is asked for while earlier ones are opened.
    */
   packed(
-    visit: string | undefined,
+    session: string | undefined,
     partAfter: (entries: number, bytes: number) => EntryPart,
     selection: Pick<ChartRequestInput, 'records' | 'classes'> = {},
   ): Promise<Permitted[] | undefined> {
@@ -138,7 +138,7 @@ export class Permits {
           for (const { slots } of opened.packs) entries += slots.length
         },
         open: async (decided) => {
-          const found = await this.#open(decided, visit, { partial: true })
+          const found = await this.#open(decided, session, { partial: true })
           for (const { size } of found.items) bytes += size
           return found
         },
@@ -151,7 +151,7 @@ export class Permits {
 
   /** One version in either format; 0 is the newest. Undefined for a denial. */
   single(
-    visit: string | undefined,
+    session: string | undefined,
     record: Uint8Array,
     version: number,
   ): Promise<Permitted | undefined> {
@@ -160,7 +160,7 @@ export class Permits {
     return unlessDenied(async () => {
       const access = await requestAccess(this.#client, asked, options)
       const opened = openedOf(access.receipt)
-      if (opened !== undefined) return this.#open({ ...access, opened }, visit)
+      if (opened !== undefined) return this.#open({ ...access, opened }, session)
       const [head, body] = await readPermitted(this.#client, access, options)
       const descriptor = parseDescriptor(head!.plaintext)
       const item = inFormatOne(record, access.decision.version, descriptor, body!.plaintext)
@@ -168,7 +168,7 @@ export class Permits {
     })
   }
 
-  /** For a node that does not list them with its answer about the visit. */
+  /** For a node that does not list them with its answer about the read session. */
   async listOlder(permit: Uint8Array): Promise<OlderRecord[]> {
     return (await unlessDenied(() => listOlderRecords(this.#client, permit, this.#options))) ?? []
   }
@@ -203,11 +203,11 @@ export class Permits {
 
   async #open(
     decided: Omit<ChartDecision, 'next'>,
-    visit: string | undefined,
+    session: string | undefined,
     { partial = false } = {},
   ): Promise<Permitted> {
     const { request, decision } = decided
-    const params = { request: toHex(request), ...(visit && { visit }) }
+    const params = { request: toHex(request), ...(session && { visit: session }) }
     const own = decision.decision === 'permit' ? this.#context.service(OwnNode) : undefined
     const [{ entries, missing = [] }, added] = await Promise.all([
       openChartPage(this.#client, decided, { ...this.#options, partial }),

@@ -1,5 +1,5 @@
 /**
- * Keeps what permits opened, in memory, until the first of them ends. A request gets a visit only
+ * Keeps what permits opened, in memory, until the first of them ends. A request gets a read session only
  * by showing an answer that the node gave after the request began (ADR 0060).
  */
 import { LRUCache } from 'lru-cache'
@@ -11,8 +11,8 @@ import { toHex } from '../../../primitives/bytes.ts'
 import type { Listing, Row } from './listing.ts'
 
 /** Estimates, in bytes. */
-const WEIGHTS = { visit: 4096, change: 200, body: 300 } as const
-/** For a visit that never gets a permit, and for networks with longer permits. */
+const WEIGHTS = { session: 4096, change: 200, body: 300 } as const
+/** For a read session that never gets a permit, and for networks with longer permits. */
 const AGE_MS_MAX = 300_000
 const MEMOS_MAX = 4
 
@@ -25,7 +25,7 @@ export interface Body {
 const weightOf = ({ row, bytes }: Body): number => WEIGHTS.body + row.weight + bytes.length
 
 /** `asOf` is the value of `seen` before the decision was asked for. Later changes outdate it. */
-export class Visit {
+export class ReadSession {
   readonly id: string
   /** So that requests that arrive together list the chart once. */
   readonly lock = new KeyedLock()
@@ -36,7 +36,7 @@ export class Visit {
   untilMs = Date.now() + AGE_MS_MAX
   listed: { readonly listing: Listing; readonly asOf: number } | undefined
   /** At least the records of the class `summary`, which holds the Patient. */
-  summary: Visit['listed']
+  summary: ReadSession['listed']
   readonly #changedAt = new Map<string, number>()
   readonly #bodies = new Map<string, Body>()
   #bodyWeight = 0
@@ -47,7 +47,7 @@ export class Visit {
   }
 
   get weight(): number {
-    const own = WEIGHTS.visit + WEIGHTS.change * this.#changedAt.size
+    const own = WEIGHTS.session + WEIGHTS.change * this.#changedAt.size
     const listings = (this.listed?.listing.weight ?? 0) + (this.summary?.listing.weight ?? 0)
     return own + this.#bodyWeight + listings
   }
@@ -95,7 +95,10 @@ export class Visit {
 }
 
 /** Everything that a decision or its audit entry says about who asks. */
-export const visitName = ({ client, grant, purpose, details }: Caller, subject: string): string =>
+export const readSessionName = (
+  { client, grant, purpose, details }: Caller,
+  subject: string,
+): string =>
   JSON.stringify([
     toHex(client.signer().id),
     grant.connection ?? grant.profile.id,
@@ -104,16 +107,16 @@ export const visitName = ({ client, grant, purpose, details }: Caller, subject: 
     subject,
   ])
 
-export class Visits {
+export class ReadSessions {
   readonly #weightMax: number
   /** Boxed, because the cache takes a new size only with a new value. */
-  readonly #visits: LRUCache<string, { readonly visit: Visit }>
+  readonly #sessions: LRUCache<string, { readonly session: ReadSession }>
 
   constructor({ config }: Pick<GatewayContext, 'config'>) {
     this.#weightMax = config.readCacheMiB * 2 ** 20
-    this.#visits = new LRUCache({
+    this.#sessions = new LRUCache({
       maxSize: Math.max(1, this.#weightMax),
-      sizeCalculation: ({ visit }) => visit.weight,
+      sizeCalculation: ({ session }) => session.weight,
       ttl: AGE_MS_MAX,
       ttlAutopurge: true,
     })
@@ -121,28 +124,28 @@ export class Visits {
 
   /** What to tell the node. */
   position(name: string): { readonly visit: string; readonly seen: number } | undefined {
-    const visit = this.#visits.peek(name)?.visit
-    return visit && { visit: visit.id, seen: visit.seen }
+    const session = this.#sessions.peek(name)?.session
+    return session && { visit: session.id, seen: session.seen }
   }
 
   /** `state` is undefined if the node did not answer. */
-  resume(name: string, state: Omit<RpcVisitState, 'older'> | undefined): Visit | undefined {
-    if (!state?.visit) return void this.#visits.delete(name)
-    const known = this.#visits.peek(name)?.visit
+  resume(name: string, state: Omit<RpcVisitState, 'older'> | undefined): ReadSession | undefined {
+    if (!state?.visit) return void this.#sessions.delete(name)
+    const known = this.#sessions.peek(name)?.session
     const holds = known?.id === state.visit && Date.now() < known.untilMs && known.apply(state)
-    const visit = holds ? known : new Visit(state.visit, state.count)
-    this.#put(name, visit)
-    return visit
+    const session = holds ? known : new ReadSession(state.visit, state.count)
+    this.#put(name, session)
+    return session
   }
 
-  /** Call it after a visit has grown. One that was dropped meanwhile keeps no bodies. */
-  weigh(name: string, visit: Visit): void {
-    if (this.#visits.peek(name)?.visit === visit) this.#put(name, visit)
-    else visit.shrinkTo(0)
+  /** Call it after a read session has grown. One that was dropped meanwhile keeps no bodies. */
+  weigh(name: string, session: ReadSession): void {
+    if (this.#sessions.peek(name)?.session === session) this.#put(name, session)
+    else session.shrinkTo(0)
   }
 
-  #put(name: string, visit: Visit): void {
-    visit.shrinkTo(this.#weightMax)
-    this.#visits.set(name, { visit }, { ttl: Math.max(1, visit.untilMs - Date.now()) })
+  #put(name: string, session: ReadSession): void {
+    session.shrinkTo(this.#weightMax)
+    this.#sessions.set(name, { session }, { ttl: Math.max(1, session.untilMs - Date.now()) })
   }
 }

@@ -43,7 +43,7 @@ const LEDGER_REFERENCE = /^([A-Z][A-Za-z]+)\/([0-9a-f]{64})(\/_history\/\d+)?$/
 
 interface ReadingOptions {
   /** Shares permits with the caller's other requests. Background work does not. */
-  readonly isVisit?: boolean
+  readonly usesSession?: boolean
   readonly filter?: ScopeFilter | undefined
 }
 
@@ -69,7 +69,7 @@ export class Reading {
     const open = accounts.map(fromHex).filter((account) => !this.#isClosed(account))
     return open.length === 0 ? [chart] : open.map((account) => this.chart(account))
   })
-  readonly #isVisit: boolean
+  readonly #usesSession: boolean
   /** For a confined caller: who signs for each account that it may open. */
   readonly #signers = new Map<string, Caller['client']>()
   /** The charts that are served as one Patient, with the names of their hospitals. */
@@ -80,10 +80,10 @@ export class Reading {
   constructor(
     context: GatewayContext,
     caller: Caller,
-    { isVisit = false, filter }: ReadingOptions = {},
+    { usesSession = false, filter }: ReadingOptions = {},
   ) {
     this.filter = filter
-    this.#isVisit = isVisit
+    this.#usesSession = usesSession
     this.context = context
     this.caller = caller
     this.scopeLinks = ScopeLinks.of({
@@ -306,7 +306,7 @@ export class Reading {
     const { context, caller, filter } = this
     const client = this.#signers.get(toHex(subject)) ?? caller.client
     const chart: Chart = new Chart(context, { ...caller, client, charts: undefined }, subject, {
-      isVisit: this.#isVisit,
+      usesSession: this.#usesSession,
       isClosed: this.#isClosed(subject),
       filter,
       links: this.scopeLinks,

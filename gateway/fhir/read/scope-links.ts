@@ -41,9 +41,9 @@ export interface ScopeParts {
 }
 
 /**
- * What the last token's scopes left of each listing. A visit replaces its listing whenever one of the
- * permitted records changes or closes, so the result holds as long as the listing does. Tokens with
- * different queries never share a visit.
+ * What the last token's scopes left of each listing. A read session replaces its listing whenever
+ * one of the permitted records changes or closes, so the result holds as long as the listing does.
+ * Tokens with different queries never share a read session.
  */
 const narrowed = new WeakMap<Listing, { readonly types: string; readonly open: Set<string> }>()
 
@@ -59,7 +59,10 @@ export class ScopeLinks {
   readonly #types = [...ORIGINAL_TYPES, ...CITED_TYPES]
   /** By `versionKey`. */
   readonly #verdicts = new Map<string, boolean>()
-  /** The charts that have links into a merged account, whose changes their visits do not follow. */
+  /**
+   * The charts that have links into a merged account, whose changes their read sessions do not
+   * follow.
+   */
   readonly #crossing = new Set<string>()
 
   private constructor(parts: ScopeParts) {

@@ -20,8 +20,9 @@ export interface FindOptions {
 }
 
 /**
- * Each conditional write asks for another identifier, which no descriptor states. So the visit keeps
- * checksums of the identifiers in each body, and a body is parsed again only if one of them fits.
+ * Each conditional write asks for another identifier, which no descriptor states. So the read
+ * session keeps checksums of the identifiers in each body, and a body is parsed again only if one
+ * of them fits.
  */
 async function* openCandidates(
   chart: Chart,

@@ -90,8 +90,8 @@ async function keysOf(
 }
 
 /**
- * Opens only the bodies whose descriptors do not decide, and those once in a visit. Of very many, it
- * opens only enough for the page, and then does not have `all` hits.
+ * Opens only the bodies whose descriptors do not decide, and those once in a read session. Of very
+ * many, it opens only enough for the page, and then does not have `all` hits.
  */
 async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all: boolean }> {
   const { reading, query, known, order, after } = search

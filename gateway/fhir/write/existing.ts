@@ -27,7 +27,7 @@ export async function changeOf(
 ): Promise<Write> {
   let write: Write = { resource: {}, type: '', isUpdate: false, fullUrl: request.fullUrl }
   await refusing([write], async () => {
-    const reading = new Reading(context, caller, { isVisit: true })
+    const reading = new Reading(context, caller, { usesSession: true })
     const served = await findExisting(reading, request)
     if (request.method === 'DELETE') write = { ...write, fullUrl: undefined, deletes: { served } }
     else if (served === undefined) throw notFound()

@@ -7,7 +7,7 @@ import { authorityFor } from '../../../contracts/access/authority.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
 import { alarmCounts } from '../../../contracts/charts/tables.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
-import { VisitWatch } from '../../../node/charts/read-session-watch.ts'
+import { ReadSessionWatch } from '../../../node/charts/read-session-watch.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { historyOf } from '../../../primitives/calls/chart-log.ts'
 import { linkTag } from '../../../primitives/calls/link-tags.ts'
@@ -138,7 +138,7 @@ t.test('decisions, key releases, watches and erasures follow the model', async (
           assert.ok(watch.changes.slice(count).includes(toHex(world.recordId(name))), name)
           seen.watched += Number(!FACTS.includes(name))
         }
-      } else watch = VisitWatch.start(world.state, use, world.timeMs)
+      } else watch = ReadSessionWatch.start(world.state, use, world.timeMs)
       watch.hold(outcome.entries, authorityFor(sourcesAt(world.reader, world.timeMs), use))
       before = { names, open, outcome }
     }

@@ -6,7 +6,7 @@ import { oversees, refusalsOf } from '../../../contracts/guardians/oversight.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
 import { findWilling } from '../../../datasets/federated/selection.ts'
 import { nodeMerges } from '../../../node/api/merges.ts'
-import { VisitWatch } from '../../../node/charts/read-session-watch.ts'
+import { ReadSessionWatch } from '../../../node/charts/read-session-watch.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { NO_END } from '../../../primitives/calls/directives.ts'
 import { releaseApproval } from '../../../primitives/calls/merges.ts'
@@ -99,7 +99,7 @@ for (const order of ['before', 'after']) {
     const permit = world.ask(doctor, { subject })
     const olderPermit = world.askOne(older, { subject })
     const use = { ...world.requestArgs({ subject }), requester: doctor.account }
-    const visit = VisitWatch.start(world.state, use, world.timeMs)
+    const session = ReadSessionWatch.start(world.state, use, world.timeMs)
     const finds = (asked, names) => {
       const hit = world.handle(world.search(doctor, asked), names, subject)
       const receipt = world.call(doctor, 'access', 'requestHit', {
@@ -114,7 +114,7 @@ for (const order of ['before', 'after']) {
       format1: () => world.askOne(older, { subject }).decision.decision === 'permit',
       recheck: () => world.recheck(permit) === 'ok',
       recheck1: () => recheck(world.state, olderPermit.decision, world.timeMs) === 'ok',
-      visit: () => visit.advance(world.state, world.timeMs),
+      session: () => session.advance(world.state, world.timeMs),
       breakGlass: () => reads(b, doctor, EMERGENCY) !== 'deny',
       search: () => finds({}, ['lab']),
       lookup: () => finds({ kind: 'patient', fields: ['identifier'] }, []),
