@@ -1,4 +1,19 @@
-/** Stores records as packs. For the institution that keeps the chart. */
+/**
+ * Stores records as packs. For the institution that keeps the chart.
+ *
+ * The entries of one call become visible together, with the last pack, and only if the chart is
+ * still at the revision from which their versions were worked out. Each pack takes these steps:
+ *
+ * 1. Its entries are encrypted, and the custodian stores their keys. No ciphertext or share leaves
+ *    before that, so the custodian can deal the keys of any registered pack again.
+ * 2. The nodes store the ciphertext and the key shares, and sign receipts.
+ * 3. `charts.registerPack` puts the pack and the receipts on the ledger.
+ *
+ * Packs are registered in order, and the next is staged meanwhile. A retry of step 3 sends the same
+ * transaction, so it cannot register a pack twice. After a failure, registered packs stay pending,
+ * and the caller can resume with `id` and `pending`. The custodian and the nodes later delete the
+ * keys and shares of a pack that was never registered.
+ */
 import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts.ts'
 import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'

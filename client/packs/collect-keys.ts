@@ -1,4 +1,21 @@
-/** The reader's side of a release: collect the holders' shares, check each, and join the keys. */
+/**
+ * The reader's side of a release: collects the holders' shares, checks each, and joins the keys.
+ *
+ * The reader trusts only the permit and the member set. A Byzantine holder or relaying node can
+ * withhold shares, but cannot make the reader join a wrong one:
+ *
+ * - The dealings that the node reports must have the hashes in the permit.
+ * - An answer counts only if its holder signed it for this request and this reader key.
+ * - A share counts only if it matches that holder's root in the dealing, and each holder counts
+ *   once.
+ *
+ * A holder is blamed for wrong shares only under its own signature. A refusal is unsigned, so its
+ * code in `faults` is only what the relaying node says.
+ *
+ * Make one `ShareCollection` for each permit. Call `collect`, and repeat it after a failure while
+ * `mayGrow` is true; valid shares are kept. Then `keys` joins the keys of each pack that has
+ * enough.
+ */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { EntryPart, OpenedEvent } from '../../primitives/calls/chart-requests.ts'
 import {

@@ -1,4 +1,21 @@
-/** The custodian's side of a dealing: split a pack's keys, and collect the holders' receipts. */
+/**
+ * The custodian's side of a dealing: splits a pack's keys among the voters, and collects their
+ * receipts. The shares of more than two thirds of the voters give a key.
+ *
+ * The node that relays the messages cannot read a share, lower the threshold or forge a receipt.
+ * The threshold comes from the verified member set, and each sealing key and receipt must carry its
+ * voter's signature. That node is trusted only for its count of the nodes that keep a box.
+ *
+ * 1. `findHolders` gets the sealing keys of the voters that can be reached.
+ * 2. `sealShares` splits the keys for all voters, including the absent ones.
+ * 3. The shares are delivered, and `checkReceipts` verifies the answers. The caller must stop
+ *    unless at least the threshold have signed.
+ * 4. From protocol 4 on, `completeDealing` leaves each absent voter's shares with the signers, in a
+ *    box that only this voter can open.
+ *
+ * `dealKeys` runs steps 2 to 4 for one pack. No share is released until the caller has put the
+ * dealing on the ledger.
+ */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
 import { shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import type { SignedDealing } from '../../primitives/calls/charts.ts'

@@ -1,4 +1,21 @@
-/** Decides on what ground an account may open entries of a chart, and which ones. */
+/**
+ * Decides on what ground an account may open entries of a chart, and which ones. Decisions on the
+ * ledger, key release and the read cache all ask here, so they apply the same rules.
+ *
+ * These must always hold:
+ *
+ * - The outcome depends only on the arguments, so every node reaches the same one.
+ * - Whether a reader gets an `Authority` does not depend on the chart's records. Being permitted
+ *   therefore does not reveal that a record exists.
+ * - An older version opens only if the labels of the newest version pass too.
+ * - An erased entry never opens. Withdrawn and internal entries open only in a custodian's
+ *   recovery.
+ * - Blocks of released protocols replay with the same results. A new rule must test the protocol.
+ *
+ * Call `decideUse` or `authorityFor` for the request, and then `verdictOn` or `groundFor` for each
+ * entry. An `Authority` holds for one state and time. To check an earlier permit, decide again and
+ * pass its grounds as `only`.
+ */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'

@@ -1,4 +1,20 @@
-/** Decides a request for packed entries, and checks such a permit again before keys are released. */
+/**
+ * Turns a reader's authority into a permit for one page of packed entries, and checks that permit
+ * again before keys are released.
+ *
+ * A permit lists its packs and slots, and pins the root and the dealing of each pack. The reader
+ * can therefore verify the ciphertext and the shares, whichever node delivers them. A permit stays
+ * within `PAGE_LIMITS`. It ends with the first of its grounds, and after `permitMsMax` at the
+ * latest.
+ *
+ * 1. `entryFilter` or `permittedEntries` drops the entries that the reader may not open. This comes
+ *    before paging, so that withheld entries take up no room on a page.
+ * 2. `grantOf` makes the permit for the first page. It trusts that its entries have passed step 1.
+ * 3. Each holder calls `recheckEntries` before it releases shares. One closed entry fails the whole
+ *    permit, and a consent that the permit does not name cannot replace one that has ended.
+ *
+ * Steps 1 and 2 run inside a block, so their results under a released protocol must never change.
+ */
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import type { DecisionEvent } from '../../primitives/calls/access.ts'
 import { flagsOf, newestOf } from '../../primitives/calls/chart-log.ts'

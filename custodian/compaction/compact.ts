@@ -1,4 +1,20 @@
-/** Makes one compaction. It writes nothing to the custodian's folder, so a crash leaves only a plan. */
+/**
+ * Makes one compaction: copies the entries of a chart's small packs into one pack, so that they are
+ * cheaper to read. Each entry keeps its ciphertext and its key.
+ *
+ * A compaction must neither lose a record nor bring back an erased one, so the order matters:
+ *
+ * 1. Check each source pack against the root in the log, and open its entries with the stored keys.
+ *    A damaged pack is left out, as is one that lacks the key of an entry that is not erased.
+ * 2. Put the plan on the ledger. From then on, an erasure applies to both copies of an entry.
+ * 3. Only now read which entries are erased, and build the new pack without them.
+ * 4. Upload the pack, and deal its keys.
+ * 5. Activate it. Until then, permits name the source packs. The MAC in this call lets
+ *    `compactor.ts` recognize a compaction that was made without the master key.
+ *
+ * Nothing is written to the custodian's folder, where the keys stay under the source packs. A crash
+ * before step 5 leaves a plan, and perhaps a copy that no reader uses.
+ */
 import { createHmac, hkdfSync } from 'node:crypto'
 import { uploadRecord } from '../../client/actions/register-record.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'

@@ -1,4 +1,19 @@
-/** Applies one patient's conversions in order, and starts again if another writer comes between. */
+/**
+ * Applies one patient's updates, such as HL7 v2 messages, to the current records. It runs in the
+ * custodian, because merging reads records that the writer may not see.
+ *
+ * An update never overwrites a version that it has not read. Each attempt has these steps:
+ *
+ * 1. Open the patient's chart, and those of the accounts merged with it.
+ * 2. Draft the inputs in order. Each sees the drafts before it, and a resend gives no draft.
+ * 3. Store each chart's drafts against the revision of step 1. If another writer has come between,
+ *    start again from step 1, until a timeout.
+ * 4. Pass levels between the merged accounts.
+ *
+ * Step 3 is not atomic across charts. The chart that takes the original messages must be stored
+ * last, because a stored original makes the next delivery count as a resend. `draftOf` runs again
+ * in each attempt, so it must store nothing.
+ */
 import { setImmediate } from 'node:timers/promises'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'

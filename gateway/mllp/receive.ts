@@ -1,4 +1,18 @@
-/** Stores the messages of one MLLP frame, and says what became of each. */
+/**
+ * Stores the HL7 v2 messages of one MLLP frame, and acknowledges each.
+ *
+ * A sender forgets a message once it is accepted. So no positive acknowledgement, not even the `CA`
+ * of enhanced mode, is sent before every patient's part of the message is settled. A part is
+ * settled when it is committed to a chart or to the review queue, or is left out on purpose, as for
+ * an erased patient. The acknowledgement of a held or omitted part carries a warning.
+ *
+ * A negative acknowledgement does not mean that nothing was stored: an earlier part may be
+ * committed, and a write may outlast the answer in an outage. Sending the message again is safe.
+ *
+ * Each message is converted, checked against the sender's scopes, stored and acknowledged before
+ * the next begins. A failure does not stop the rest of a batch. To keep a connection's messages in
+ * order, the caller must exhaust `receive` before it passes the next frame.
+ */
 import { readHeader } from '../../interop/hl7v2/ack.ts'
 import { splitMessages } from '../../interop/hl7v2/split.ts'
 import { SteleError } from '../../primitives/error.ts'

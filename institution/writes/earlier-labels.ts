@@ -1,4 +1,22 @@
-/** Carries labels between the imports of one account, through what the custodian remembers. */
+/**
+ * Carries confidentiality levels between the imports of one account, through what the custodian
+ * remembers. A resource inherits the level of a restricted resource that it cites, whichever of the
+ * two arrives first.
+ *
+ * Use one `EarlierLabels` for each import, in this order:
+ *
+ * 1. `apply` tells the custodian the import's labels and references, and raises the resources. This
+ *    comes before storing, so of two concurrent imports at least one sees the other.
+ * 2. `describe` adds a memo of those labels to each descriptor that has room, for use in a
+ *    recovery. Call `stored` once the entry is committed. Pass both the objects that `apply`
+ *    returned, not copies.
+ * 3. `finishPacks` has the caller raise the earlier records that cite what is now restricted. They
+ *    keep their old level until then. The custodian reports each one until it is settled, so the
+ *    next import completes an interrupted one. For format 1, `finish` only reports such records.
+ *
+ * No resource is returned below its planned level. Of these methods, only `replace` makes the
+ * custodian forget a level.
+ */
 import { idOf, itemsOf, labelsOf, type Item } from '../../custodian-api/labels/items.ts'
 import { withMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'
 import type {

@@ -1,4 +1,15 @@
-/** Finds the permit of a request for packed entries, and checks that it still holds at this node. */
+/**
+ * Finds the permit of a request for packed entries, and checks that it still holds at this node.
+ *
+ * The two checks read different states on purpose. A permit counts only once its block is final. A
+ * revocation counts as soon as this node has its block, committed or not. Every honest node that
+ * attested a revocation therefore refuses from then on, without asking another node. A node that
+ * has stored blocks but cannot execute them within two seconds refuses too.
+ *
+ * Call `finalPermit` first. It also returns denials and ended permits, so its result alone allows
+ * nothing. Call `requireInForce` before anything is released. For key shares it must be the last
+ * thing awaited, or a revocation could arrive between the check and the answer.
+ */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { recheckEntries } from '../../contracts/access/chart-decision.ts'
 import { toHex } from '../../primitives/bytes.ts'

@@ -1,4 +1,17 @@
-/** Watches one reader's rights to one chart, and the records that change under them. */
+/**
+ * The node's half of the read cache: watches one reader's rights to one chart, and lists the
+ * records that change under them.
+ *
+ * While `advance` returns true, the reader's rights are unchanged, and every held record that was
+ * corrected or closed is in `changes`. That includes a record that closed through a link to
+ * another. `changes` only grows, because gateways remember a position in it. It names a record only
+ * if the reader may open it or has been given it, so it reveals no withheld record. Where the watch
+ * cannot tell what changed, it ends, which costs the gateway new decisions.
+ *
+ * Call `start` once, and `advance` before each later use. Call `hold` with the entries of each
+ * permit; the gateway may cache them only if it returns true. If `advance` returns false or throws,
+ * drop the watch, since it may have skipped a change.
+ */
 import { randomBytes } from 'node:crypto'
 import { authorityFor, type Authority, type ChartUse } from '../../contracts/access/authority.ts'
 import { readEntries } from '../../contracts/charts/excerpt.ts'

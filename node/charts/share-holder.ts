@@ -1,4 +1,20 @@
-/** This node as a holder of key shares: it takes them from custodians and releases them to readers. */
+/**
+ * This node as a holder of key shares: it takes them from custodians and releases them to readers.
+ *
+ * `accept` runs before the dealing is on the ledger. It takes shares only from the member that
+ * keeps the chart, and signs its receipt only once they are on disk. `acceptBox` runs after a
+ * dealing that this node missed, and takes only shares whose root the ledger names. Both read the
+ * state under the pack's lock, so a late delivery cannot bring back an erased share. A new set
+ * never displaces one that the ledger names.
+ *
+ * `release` gives out only the slots and the part that a permit lists, in this order:
+ *
+ * 1. It requires a final permit.
+ * 2. It requires the audit details, addressed to every recipient in the permit, and keeps a copy.
+ * 3. It seals the shares to the reader's key in the permit. A node that relays them cannot read
+ *    them, so it does not matter who asks.
+ * 4. It checks the permit again at the newest block, and signs. Nothing may be awaited in between.
+ */
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { keptFinder } from '../../contracts/charts/kept-packs.ts'
 import { isRetired } from '../../contracts/charts/placement.ts'

@@ -1,9 +1,23 @@
 /**
- * What one request may see of one chart: what its caller's read session holds, and what new permits open.
+ * What one request may see of one chart: what its caller's read session holds, and what new permits
+ * open. If the institution's own node is honest, the request sees every revocation and correction
+ * that was committed before it began.
  *
  * Three limits apply, in this order: the ledger's decision, a granular scope's query, and the links
- * to records outside the token's scopes. A read session holds all that the ledger permits, so `listing`,
- * `open` and `version` apply the other two for each request. No content leaves in any other way.
+ * to records outside the token's scopes. A read session holds all that the ledger permits, so
+ * `listing`, `open` and `version` apply the other two for each request. No content leaves in any
+ * other way. `rowsOf` and `rowsInScope` return descriptors before all limits have been applied, so
+ * their rows must not be served.
+ *
+ * The cache is used in this order:
+ *
+ * 1. `#check` asks the institution's own node whether the read session still holds. Without that
+ *    answer there is no read session, and the ledger decides everything.
+ * 2. Before it asks for a permit, a method notes `session.seen` as `asOf`.
+ * 3. `#keep` caches the result under that `asOf`, and only if the node now watches those records. A
+ *    slow permit thus cannot overwrite a change that another request has learned of.
+ *
+ * A `Chart` remembers the node's answer, so it must not be used for a later request.
  */
 import { LRUCache } from 'lru-cache'
 import { forEachBounded } from '../../../primitives/bounded.ts'

@@ -1,6 +1,18 @@
 /**
- * Keeps what permits opened, in memory, until the first of them ends. A request gets a read session only
- * by showing an answer that the node gave after the request began (ADR 0060).
+ * The gateway's read cache (ADR 0060). A read session keeps in memory what permits have opened of
+ * one chart, for one caller and purpose. The RPC calls it `visit`.
+ *
+ * These must always hold:
+ *
+ * - Callers share a read session only if their audit entries would say the same about who asks.
+ * - A read session is not resumed after the first of its permits has ended, or after five minutes.
+ * - It has applied the node's changes up to `seen`, without a gap. A change drops the record's body
+ *   at once. A listing stays, and its user must refresh the records in `changedAfter`.
+ * - The estimated size of all read sessions stays within `readCacheMiB`. Any may be evicted.
+ *
+ * Each request sends `position` to the node's `visit_check`, and passes the answer to `resume`.
+ * That is the only way to get a read session, and the answer must be no older than the request.
+ * After adding a body or a listing, call `weigh`.
  */
 import { LRUCache } from 'lru-cache'
 import type { RpcVisitState } from '../../../primitives/rpc-types.ts'

@@ -1,4 +1,19 @@
-/** Stores checked resources through the importer: in all of their charts, or in none. */
+/**
+ * Stores the checked resources of one FHIR request in their charts.
+ *
+ * The ledger makes one import into one chart visible at once. A request that changes several
+ * charts, or may need several imports, takes more than one step. The two cases fail differently:
+ *
+ * - One step is stored whole or not at all. If another program has changed one of its records,
+ *   `commit` throws `Overtaken`, and `untilUndisturbed` has the request checked again.
+ * - Several steps are written to the journal first, and are then completed and never undone. An
+ *   overtaken resource goes on top of the other change, or counts as replaced by it. Readers may
+ *   see one chart change before another.
+ *
+ * Lock each chart before the check, and hold the lock until `commit` releases it or ends. After a
+ * failure or a restart, the journal calls `replay` for up to a week. So a request that got an error
+ * may still be stored. `replay` takes the locks itself, and never overwrites a later version.
+ */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { withAnswers } from '../../../institution/core/answers.ts'
 import { importDirectory } from '../../../institution/writes/directory.ts'

@@ -1,4 +1,24 @@
-/** Carries out the writes of one request: checks them all, enrols new patients, and stores. */
+/**
+ * Carries out the writes of one FHIR request: checks them all, enrols new patients, and stores.
+ *
+ * No resource is stored until every remaining write has passed its checks. A refusal stops an
+ * atomic request. Any other request is tried again without the refused write. Each attempt has
+ * these steps:
+ *
+ * 1. Find each Patient's account, and the charts to which each resource belongs.
+ * 2. If a patient is new, rehearse the request, enrol the patient, and start again.
+ * 3. Lock the charts, and draft and check the new versions. Most single writes do this in a group
+ *    with others for the same chart (`groups.ts`).
+ * 4. Remember identities and chosen ids, and `commit` the versions.
+ * 5. Store the resources that belong to no chart, and carry out the deletions.
+ *
+ * The locks of chosen ids are always taken before those of charts. Locks order only this gateway's
+ * requests. If another program changes a record first, `Overtaken` restarts the attempt.
+ *
+ * Nothing is rolled back, so a late refusal can leave an empty account. The journal covers only the
+ * versions of step 4. After a failure, step 5 is completed only if the caller sends the request
+ * again.
+ */
 import { claimIdentity } from '../../../institution/enrolment/identity-check.ts'
 import { retry } from '../../../institution/core/retry.ts'
 import { forgetTombstones } from '../../../institution/tombstones/consult.ts'
