@@ -1,162 +1,82 @@
-/** The bytes on the custodian's socket. Each name is sent as a tag, so released ones must stay. */
-import {
-  array,
-  boolean,
-  bytes,
-  fixedBytes,
-  optional,
-  struct,
-  text,
-  u32,
-  u64,
-  variant,
-} from '../primitives/codec.ts'
-import type { Infer } from '../primitives/codec.ts'
-import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
-import { sectionKeySchema } from '../privacy/section-format.ts'
-import { memosAnswer, memosRequest } from './messages/alias-memos.ts'
-import { visitsAnswer, visitsRequest } from './messages/claims.ts'
-import { repairPace } from './messages/repair-pace.ts'
-import { factAnswer, factRequest } from './messages/record-proofs.ts'
-import { markAnswer, markRequest } from './messages/gateway-marks.ts'
-import { countRequest, genomeCount, genomeStatus } from './messages/genomics.ts'
-import { heldAnswer, heldRequest } from './messages/held-messages.ts'
-import {
-  addLabels,
-  finishLabels,
-  labelsAdded,
-  labelsFinished,
-  settleLabels,
-  shareLabels,
-} from './messages/labels.ts'
-import { foundAccounts, nameQuery } from './messages/name-query.ts'
-import { packKeysSchema, packNotesSchema } from './messages/pack-keys.ts'
-import { labelsSchema } from './patients/patient-file.ts'
-import { identitySchema, notesSchema } from './patients/patient-identity.ts'
-import {
-  accountList,
-  claimMode,
-  claimResult,
-  patientMatches,
-  searchText,
-} from './patients/identity-claims.ts'
-import { bareRowsAnswer, rowsAnswer, rowsRequest } from './messages/studies.ts'
-import { reviewAnswer, reviewRequest } from './messages/reviews.ts'
-import { indexCommand, indexStatus } from './messages/index-status.ts'
-import { tombstoneAnswer, tombstoneRequest } from './messages/tombstones.ts'
+/** The messages on the custodian's socket, derived from the table of requests. */
+import { DISK_FULL_CODES } from '../host/disk-full.ts'
+import { invariant } from '../primitives/assert.ts'
+import { decode, encode, struct, text, variant } from '../primitives/codec.ts'
+import type { Infer, Schema } from '../primitives/codec.ts'
+import { SteleError } from '../primitives/error.ts'
+import type { Definition } from './define-request.ts'
+import { PATIENTS_LOST } from './errors.ts'
+import { BODY_BYTES_MAX, REQUESTS, TIMEOUT_MS } from './requests.ts'
 
-/** Bytes of one request or response at most: the labels of about a million resources. */
-export const BODY_BYTES_MAX = 512 * 1024 * 1024
-const transaction = bytes({ max: TRANSACTION_LIMITS.transactionBytesMax })
+const refused = struct({ code: text({ max: 64 }), message: text({ max: 256 }) })
+export type Refusal = Infer<typeof refused>
+
+export type Requests = typeof REQUESTS
+export type RequestName = keyof Requests
+export type RequestValue<Name extends RequestName> = Infer<Requests[Name]['request']>
+export type RequestResult<Name extends RequestName> = ReturnType<Requests[Name]['answer']['unwrap']>
+export type DoorRequest = {
+  [Name in RequestName]: { kind: Name; value: RequestValue<Name> }
+}[RequestName]
+export type DoorAnswer =
+  ReturnType<Requests[RequestName]['answer']['wrap']> | { kind: 'refused'; value: Refusal }
+
+type AnyMethod = 'custom' | ((...args: unknown[]) => unknown)
+type AnyRow = Definition<unknown, unknown, DoorAnswer, AnyMethod, unknown>
+
+/** The table for code that treats all rows alike. The codec checks the values in place of types. */
+export const ROWS = REQUESTS as unknown as Readonly<Record<RequestName, AnyRow>>
+
+const requests: Record<string, Schema<unknown>> = {}
+const answers: Record<string, Schema<unknown>> = { refused }
+for (const [name, { request, answer }] of Object.entries(ROWS)) {
+  requests[name] = request
+  for (const [tag, schema] of Object.entries(answer.tags)) {
+    answers[tag] ??= schema
+    invariant(answers[tag] === schema, 'answers that share a tag share its schema')
+  }
+}
 
 /** What the importer asks of its custodian. Bytes in the canonical codec, one request a POST. */
-export const doorRequest = variant({
-  keepKeys: struct({
-    subject: fixedBytes(32),
-    record: fixedBytes(32),
-    version: u32,
-    changedMs: optional(u64),
-    keys: array(struct({ commitment: fixedBytes(32), key: sectionKeySchema }), { max: 64, min: 1 }),
-  }),
-  keepPack: packKeysSchema,
-  packNotes: struct({ pack: fixedBytes(32) }),
-  keepRelation: struct({ subject: fixedBytes(32), tagKey: fixedBytes(32) }),
-  relation: struct({ subject: fixedBytes(32) }),
-  keepEnrolment: struct({
-    card: fixedBytes(32),
-    account: fixedBytes(32),
-    transaction,
-    tagKey: optional(fixedBytes(32)),
-  }),
-  enrolment: struct({ card: fixedBytes(32) }),
-  findKeys: struct({
-    record: fixedBytes(32),
-    version: u32,
-    commitments: array(fixedBytes(32), { max: 64 }),
-  }),
-  findAccounts: struct({ identity: identitySchema }),
-  searchPatients: struct({ text: searchText }),
-  identity: struct({ subject: fixedBytes(32) }),
-  claimIdentity: struct({ subject: fixedBytes(32), identity: identitySchema, mode: claimMode }),
-  claimNoted: struct({
-    subject: fixedBytes(32),
-    identity: identitySchema,
-    notes: notesSchema,
-    mode: claimMode,
-  }),
-  matchPatients: struct({ identity: identitySchema, notes: notesSchema }),
-  patient: struct({ subject: fixedBytes(32) }),
-  reviews: reviewRequest,
-  rememberLabels: struct({ subject: fixedBytes(32), labels: labelsSchema }),
-  addLabels,
-  finishLabels,
-  settleLabels,
-  shareLabels,
-  replaceLabels: addLabels,
-  forgetLabels: struct({ subject: fixedBytes(32) }),
-  forgetRecords: struct({
-    subject: fixedBytes(32),
-    records: array(fixedBytes(32), { max: 1_000_000 }),
-  }),
-  backUp: struct({ subject: fixedBytes(32) }),
-  studyRows: rowsRequest,
-  readFact: factRequest,
-  readHeld: heldRequest,
-  update: struct({ subject: fixedBytes(32), request: bytes({ max: BODY_BYTES_MAX }) }),
-  index: struct({ command: indexCommand }),
-  countGenomes: countRequest,
-  genomeStatus: struct({ subject: fixedBytes(32) }),
-  findByName: nameQuery,
-  findInSystem: struct({ system: searchText }),
-  freeBytes: struct({}),
-  reachesNode: struct({}),
-  duplicates: struct({}),
-  gatewayMark: markRequest,
-  findVisits: visitsRequest,
-  studyOutcomes: rowsRequest,
-  repairPace: struct({}),
-  aliasMemos: memosRequest,
-  tombstones: tombstoneRequest,
-  giveUpAccount: struct({ subject: fixedBytes(32) }),
-})
-export type DoorRequest = Infer<typeof doorRequest>
-export const doorAnswer = variant({
-  kept: struct({}),
-  relation: struct({ tagKey: optional(fixedBytes(32)) }),
-  enrolment: struct({ transaction: optional(transaction) }),
-  refused: struct({ code: text({ max: 64 }), message: text({ max: 256 }) }),
-  keysFound: struct({ changedMs: optional(u64) }),
-  noKeys: struct({}),
-  packNotes: packNotesSchema,
-  patients: patientMatches,
-  reviews: reviewAnswer,
-  accounts: accountList,
-  identity: identitySchema,
-  claim: claimResult,
-  labels: labelsSchema,
-  labelsAdded,
-  labelsFinished,
-  backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
-  studyRows: bareRowsAnswer,
-  candidates: array(
-    struct({ account: fixedBytes(32), identity: identitySchema, notes: notesSchema }),
-    { max: 64 },
-  ),
-  fact: factAnswer,
-  held: heldAnswer,
-  updated: bytes({ max: BODY_BYTES_MAX }),
-  index: indexStatus,
-  genomeCount,
-  genomeStatus,
-  foundAccounts,
-  freeBytes: optional(u64),
-  reachesNode: boolean,
-  duplicates: array(accountList, { max: 1_000_000 }),
-  gatewayMark: markAnswer,
-  visits: visitsAnswer,
-  studyOutcomes: rowsAnswer,
-  repairPace: optional(repairPace),
-  aliasMemos: memosAnswer,
-  tombstones: tombstoneAnswer,
-})
-export type DoorAnswer = Infer<typeof doorAnswer>
+export const doorRequest = variant(requests) as Schema<DoorRequest>
+export const doorAnswer = variant(answers) as Schema<DoorAnswer>
+
+export function timeoutOf({ kind, value }: DoorRequest): number {
+  const { timeoutMs = TIMEOUT_MS.usual } = ROWS[kind]
+  return typeof timeoutMs === 'number' ? timeoutMs : timeoutMs(value)
+}
+
+export function encodeRequest(request: DoorRequest): Uint8Array {
+  const body = encode(doorRequest, request)
+  if (body.length <= BODY_BYTES_MAX) return body
+  // Only labels can be this large. The custodian would cut such a request off.
+  throw new SteleError({
+    code: 'PATIENT_FILE_FULL',
+    message: 'one import has too many resources for one account',
+    details: { bytesMax: BODY_BYTES_MAX },
+  })
+}
+
+/** Throws if the answer is a refusal. `socket` names the custodian in the error. */
+export function decodeAnswer(body: Uint8Array, socket: string): DoorAnswer {
+  const answer = decode(doorAnswer, body, { maxBytes: BODY_BYTES_MAX })
+  if (answer.kind !== 'refused') return answer
+  const { code, message } = answer.value
+  // To callers, a custodian that is still starting is the same as one that is not running yet.
+  if (code === 'CUSTODIAN_CATCHING_UP') {
+    const details = { socket, reason: message === PATIENTS_LOST ? 'CUSTODIAN_KEYS_MISSING' : code }
+    throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message, details, retryable: true })
+  }
+  throw new SteleError({
+    code: 'CUSTODIAN_REFUSED',
+    message: 'the custodian refused',
+    details: { code, text: message },
+    retryable: DISK_FULL_CODES.includes(code),
+  })
+}
+
+/** A custodian of an earlier release cannot decode the requests that came later. */
+export const isUnknownRequest = (error: unknown): boolean =>
+  error instanceof SteleError &&
+  error.code === 'CUSTODIAN_REFUSED' &&
+  String(error.details['code']).startsWith('CODEC_')

@@ -20,8 +20,6 @@ import { sectionStateKey } from '../primitives/state-key.ts'
 import { Changes } from '../host/changes.ts'
 import { takeLock } from '../host/lock.ts'
 import { Announcer } from './server/announcer.ts'
-import { freeBytesOf } from '../storage/disk-space.ts'
-import { readAliasMemos } from './server/alias-memos.ts'
 import { Backups } from './backup/backups.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
@@ -30,7 +28,6 @@ import { DueErasures } from './erasure/due-erasures.ts'
 import { withoutMergedDuplicates } from './patients/duplicates.ts'
 import { ErasureFollower } from './erasure/erasure-follower.ts'
 import { PATIENTS_LOST } from '../custodian-api/errors.ts'
-import { readHeld } from './server/held-messages.ts'
 import { ForeignDealings } from './repair/foreign-dealings.ts'
 import { Genomes } from './genomics/genomes.ts'
 import { checkNode, checkStorage, PROBE_MS } from '../institution/core/health-checks.ts'
@@ -40,15 +37,14 @@ import { PatientGuard } from './health/lost-patients.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
 import { Linker } from './links/linker.ts'
 import { buildLookups, builtPart } from './lookup/build.ts'
+import { dispatcher } from './server/dispatch.ts'
+import { HANDLERS } from './server/handlers.ts'
 import { CustodianDoor } from './server/socket-server.ts'
 import { CustodianFollower } from './release/permit-follower.ts'
 import { nodeTransports } from '../institution/core/node-transports.ts'
 import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
 import { Updates } from './updates/updates.ts'
 import { PackRepair } from './repair/pack-repair.ts'
-import type { VisitsAnswer, VisitsRequest } from '../custodian-api/messages/claims.ts'
-import type { FactAnswer, FactRequest } from '../custodian-api/messages/record-proofs.ts'
-import type { RowsAnswer, RowsRequest } from '../custodian-api/messages/studies.ts'
 import { Indexer } from './search/indexer.ts'
 import { requireNoOther } from './server/standby.ts'
 import { TagKeyGiver } from './release/tag-key-giver.ts'
@@ -132,11 +128,6 @@ export class Custodian {
     const tombstones = this.#tombstones = new Tombstones({ client, keys: this.#keys, member: config.member, backups, mayAnswer, logger })
     const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
     this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, changes, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
-    const studyRows = async (asked: RowsRequest): Promise<RowsAnswer> => (await import('./studies/rows.ts')).studyRows({ client, packs: this.#keys.packs, member: config.member, genomes }, asked)
-    const readFact = async (asked: FactRequest): Promise<FactAnswer> => (await import('./record-proofs/read-fact.ts')).readFact({ client, packs: this.#keys.packs }, asked)
-    const findVisits = async (asked: VisitsRequest): Promise<VisitsAnswer> => (await import('./claims/find-visits.ts')).findVisits({ client, packs: this.#keys.packs }, asked)
-    const health = { freeBytes: () => freeBytesOf(config.dataDir), reachesNode: async () => (await checkNode(client)).ok, repairPace: () => this.#repair.journal.pace(performance.now()) }
-    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { keys: this.#keys, isRegistered: (record, version) => isRegistered(client, record, version), erasuresApplied: mayAnswer, health, backups, tombstones, genomes, indexer, distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts), studyRows, readFact, findVisits, update: (subject, request) => this.#updates.run(subject, request), aliasMemos: (asked) => readAliasMemos({ client, packs: this.#keys.packs }, asked), readHeld: (asked) => readHeld({ client, packs: this.#keys.packs }, asked), logger })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)
@@ -148,6 +139,13 @@ export class Custodian {
     this.#linker = new Linker({ directory: config.dataDir, masterKey }, { client, changes, keys: this.#keys, erasuresApplied, logger })
     this.#announcer = new Announcer(config, { client, logger })
     this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, changes, keys: this.#keys, erasuresApplied, logger })
+    const dispatch = dispatcher(HANDLERS, {
+      config, client, keys: this.#keys, mayAnswer, logger,
+      backups, tombstones, genomes, indexer, updates: this.#updates, repair: this.#repair,
+      isRegistered: (record, version) => isRegistered(client, record, version),
+      distinct: (accounts) => withoutMergedDuplicates(client, this.#keys.patients, accounts),
+    })
+    this.#door = new CustodianDoor({ socket: config.socket, access: config.socketAccess, listen: config.listen }, { dispatch, logger })
     this.#follower = new CustodianFollower({ waitMs: config.waitMs, retryMs: config.retryMs }, {
       chain, logger, followMembers: () => followMembers(client), cursor: new CustodianCursor(join(config.dataDir, 'cursor')),
       feed: (after, limit, waitMs, signal) => client.callSigned('access_permits', { afterHeight: after.height, afterPosition: after.position, limit, waitMs }, { signal, timeoutMs: waitMs + CALL_MS, retries: 0 }).catch((cause: unknown) => {

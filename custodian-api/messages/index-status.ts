@@ -31,15 +31,3 @@ export const indexStatus = struct({
   failure: optional(text({ max: 64 })),
 })
 export type IndexStatus = Infer<typeof indexStatus>
-
-export const NO_INDEX: IndexStatus = {
-  segments: 0,
-  records: 0,
-  dealing: 0,
-  holders: [],
-  busy: false,
-  waiting: 0,
-  unreadable: 0,
-  formatOne: null,
-  failure: null,
-}

@@ -187,7 +187,7 @@ t.test('a configuration names its fault: key, line and rule', async (t) => {
 t.test('a request that fails because the node is down may be repeated', async (t) => {
   let retryable = true
   const readHeld = () => Promise.reject(new BaseError({ code: 'CLIENT_UNREACHABLE', message: 'down', retryable }))
-  const { client } = await openDoor(t, undefined, { readHeld })
+  const { client } = await openDoor(t, undefined, { handlers: { readHeld } })
   const read = () => client.readHeld({ records: [seed(3)], isContent: true })
   await t.rejects(read(), { code: 'CUSTODIAN_UNREACHABLE', message: /CLIENT_UNREACHABLE/, retryable: true })
   retryable = false

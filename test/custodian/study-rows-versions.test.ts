@@ -4,17 +4,15 @@ import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { CustodianDoor } from '../../custodian/server/socket-server.ts'
 import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
 import { decode, encode } from '../../primitives/codec.ts'
-import { silentLogger } from '../../primitives/ports.ts'
+import { withoutLedger } from '../helpers/without-ledger.ts'
 
 const SOCKET = { socket: 'unused.sock' }
 const ASKED = { study: '{}', request: null, since: null, until: '2026-01-01', accounts: [] }
 const ROWS = { consenting: 1, unreadable: 0, cohort: [] }
 const outcomes = [{ patient: 'ana', removedBy: 'cohort.age', matched: [], flags: [] }]
 
-const door = new CustodianDoor(SOCKET, {
-  studyRows: async () => ({ ...ROWS, outcomes }),
-  logger: silentLogger,
-})
+const handlers = { studyOutcomes: async () => ({ ...ROWS, outcomes }) }
+const door = new CustodianDoor(SOCKET, withoutLedger({ handlers }))
 
 t.test('a gateway gets the outcomes, and one of release 0.2.0 only the rows', async (t) => {
   const client = new CustodianDoorClient(SOCKET, (request) => door.respond(request))

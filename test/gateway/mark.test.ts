@@ -16,6 +16,7 @@ import { Position } from '../../gateway/rollback/position.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { withoutLedger } from '../helpers/without-ledger.ts'
 
 t.setTimeout(120_000)
 const LOST = { code: 'GATEWAY_DATA_LOST' }
@@ -23,7 +24,7 @@ const WAITING = { code: 'GATEWAY_UNAVAILABLE' }
 const root = testDirectory(t)
 const file = (name) => join(root, name)
 const keys = new CustodianKeys({ directory: file('custodian') }, randomBytes(32))
-const custodian = new CustodianDoor({ socket: file('s') }, { keys, logger })
+const custodian = new CustodianDoor({ socket: file('s') }, withoutLedger({ keys, logger }))
 await keys.start()
 t.teardown(() => custodian.stop())
 

@@ -5,8 +5,8 @@ import type { Test } from 'tap'
 import { CustodianDoor } from '../../custodian/server/socket-server.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { CustodianKeys } from '../../custodian/stores/master-key.ts'
-import { silentLogger } from '../../primitives/ports.ts'
 import { seed } from '../client/fake-node.ts'
+import { withoutLedger } from './without-ledger.ts'
 
 /** A folder of this test, removed after it. Not t.testdir(): the path of a Unix socket must be short. */
 export function shortFolder(t: Test): string {
@@ -19,7 +19,7 @@ export function shortFolder(t: Test): string {
 export async function openDoor(t: Test, folder = shortFolder(t), parts = {}): Promise<{ readonly folder: string; readonly keys: CustodianKeys; readonly door: CustodianDoor; readonly client: CustodianDoorClient }> {
   const keys = new CustodianKeys({ directory: join(folder, 'data') }, seed(1))
   await keys.start()
-  const door = new CustodianDoor({ socket: join(folder, 's') }, { keys, isRegistered: () => Promise.resolve(false), logger: silentLogger, ...parts })
+  const door = new CustodianDoor({ socket: join(folder, 's') }, withoutLedger({ keys, ...parts }))
   await door.start()
   const client = new CustodianDoorClient({ socket: join(folder, 's') })
   t.teardown(async () => {

@@ -1,10 +1,10 @@
 // A failed flush is a warning, because the records are stored all the same.
 import { join } from 'node:path'
 import t from 'tap'
-import { NO_INDEX } from '../../custodian-api/messages/index-status.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { awaitIndex, flushIndex } from '../../institution/ingest/flush-index.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { NO_INDEX } from '../helpers/without-ledger.ts'
 
 const after = (status) => flushIndex({ index: async () => ({ ...NO_INDEX, ...status }) })
 

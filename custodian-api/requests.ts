@@ -1,0 +1,421 @@
+/**
+ * The table of the custodian's requests. The bytes on the socket, the client's methods and the
+ * server's checks all derive from it. To add a request, add a row. The compiler then asks for its
+ * handler in `custodian/server/handlers.ts`.
+ *
+ * Callers and custodians of different releases talk to each other. A row's name and its answer's
+ * tag are sent as text, so a released name, tag or schema never changes. The client repeats a
+ * request after a broken connection, so every request must be safe to repeat.
+ */
+import type { PackKeys } from '../client/packs/deal-keys.ts'
+import {
+  array,
+  boolean,
+  bytes,
+  fixedBytes,
+  optional,
+  struct,
+  text,
+  u32,
+  u64,
+} from '../primitives/codec.ts'
+import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
+import { sectionKeySchema } from '../privacy/section-format.ts'
+import { defineRequest, done, either, empty, maybe, tagged } from './define-request.ts'
+import { memosAnswer, memosRequest } from './messages/alias-memos.ts'
+import { visitsAnswer, visitsRequest } from './messages/claims.ts'
+import { repairPace } from './messages/repair-pace.ts'
+import { factAnswer, factRequest } from './messages/record-proofs.ts'
+import { markAnswer, markRequest } from './messages/gateway-marks.ts'
+import { countRequest, genomeCount, genomeStatus } from './messages/genomics.ts'
+import { heldAnswer, heldRequest } from './messages/held-messages.ts'
+import {
+  addLabels,
+  finishLabels,
+  labelsAdded,
+  labelsFinished,
+  settleLabels,
+  shareLabels,
+  type Inherited,
+} from './messages/labels.ts'
+import { foundAccounts, nameQuery } from './messages/name-query.ts'
+import { packKeysSchema, packNotesSchema } from './messages/pack-keys.ts'
+import { labelsSchema, type RememberedLabels } from './patients/patient-file.ts'
+import { identitySchema, notesSchema, type PatientIdentity } from './patients/patient-identity.ts'
+import {
+  accountList,
+  claimMode,
+  claimResult,
+  patientMatches,
+  searchText,
+} from './patients/identity-claims.ts'
+import { bareRowsAnswer, rowsAnswer, rowsRequest } from './messages/studies.ts'
+import { reviewAnswer, reviewRequest } from './messages/reviews.ts'
+import { indexCommand, indexStatus } from './messages/index-status.ts'
+import { tombstoneAnswer, tombstoneRequest } from './messages/tombstones.ts'
+
+/** Bytes of one request or response at most: the labels of about a million resources. */
+export const BODY_BYTES_MAX = 512 * 1024 * 1024
+
+export const TIMEOUT_MS = {
+  status: 3_000,
+  usual: 10_000,
+  /** The first question after a start opens the genomes. That goes on after a timeout. */
+  genomes: 30_000,
+  /** A search by name waits while its lookup is built. That goes on after a timeout. */
+  search: 60_000,
+  chart: 90_000,
+  /** The first request about an account reads its whole label log or chart log. */
+  log: 120_000,
+  /** A backup waits for a transaction, and now and then for a second. */
+  backup: 120_000,
+  /** An update may wait for an election, and then for up to a hundred packs. */
+  update: 300_000,
+  /** Some requests read every patient's file, or many charts. */
+  scan: 600_000,
+} as const
+
+/** The policy of a request that names an account, but stores no new data about its patient. */
+const NO_NEW_DATA = { servesErased: true, needsBackup: false } as const
+
+const id = fixedBytes(32)
+const tagKey = fixedBytes(32)
+const transaction = bytes({ max: TRANSACTION_LIMITS.transactionBytesMax })
+const oneAccount = struct({ subject: id })
+const bySubject = (subject: Uint8Array): { subject: Uint8Array } => ({ subject })
+const notedIdentity = { identity: identitySchema, notes: notesSchema }
+const candidates = tagged(
+  'candidates',
+  array(struct({ account: id, ...notedIdentity }), { max: 64 }),
+)
+const labelsOfWrite = defineRequest({
+  request: addLabels,
+  answer: tagged('labelsAdded', labelsAdded),
+  timeoutMs: TIMEOUT_MS.log,
+  method: 'custom',
+  ifUnknown: () => undefined,
+  needsBackup: ({ isPreview }) => !isPreview,
+})
+
+export const REQUESTS = {
+  // Keys and enrolments
+
+  keepKeys: defineRequest({
+    request: struct({
+      subject: id,
+      record: id,
+      version: u32,
+      changedMs: optional(u64),
+      keys: array(struct({ commitment: id, key: sectionKeySchema }), { max: 64, min: 1 }),
+    }),
+    answer: done,
+    method: 'custom',
+    admission: 'storeOnly',
+    needsBackup: false,
+  }),
+  findKeys: defineRequest({
+    request: struct({ record: id, version: u32, commitments: array(id, { max: 64 }) }),
+    answer: either({ keysFound: struct({ changedMs: optional(u64) }), noKeys: empty }),
+    method: 'custom',
+  }),
+  keepRelation: defineRequest({
+    request: struct({ subject: id, tagKey }),
+    answer: done,
+    method: 'custom',
+    admission: 'storeOnly',
+  }),
+  relation: defineRequest({
+    request: oneAccount,
+    answer: tagged('relation', struct({ tagKey: optional(tagKey) })),
+    method: 'custom',
+    ...NO_NEW_DATA,
+  }),
+  keepEnrolment: defineRequest({
+    request: struct({ card: id, account: id, transaction, tagKey: optional(tagKey) }),
+    answer: done,
+    method: 'custom',
+    admission: 'storeOnly',
+    account: ({ account }) => account,
+    needsBackup: ({ tagKey }) => tagKey !== null,
+  }),
+  enrolment: defineRequest({
+    request: struct({ card: id }),
+    answer: tagged('enrolment', struct({ transaction: optional(transaction) })),
+    method: 'custom',
+  }),
+  /** Keeps the keys of a pack's entries. They are on the custodian's disk when this returns. */
+  keepPack: defineRequest({
+    request: packKeysSchema,
+    answer: done,
+    method: ({ subject, pack, entries }: PackKeys) => ({ subject, pack, entries: [...entries] }),
+    admission: 'storeOnly',
+    needsBackup: false,
+    yieldsToBackup: true,
+  }),
+  /** The importer's notes on those entries of a pack whose keys the custodian has. */
+  packNotes: defineRequest({
+    request: struct({ pack: id }),
+    answer: tagged('packNotes', packNotesSchema),
+    method: (pack: Uint8Array) => ({ pack }),
+  }),
+  backUp: defineRequest({
+    request: oneAccount,
+    answer: either({
+      kept: empty,
+      backupPending: struct({ code: text({ max: 64 }), retryable: boolean }),
+    }),
+    timeoutMs: TIMEOUT_MS.backup,
+    method: 'custom',
+    ...NO_NEW_DATA,
+  }),
+
+  // Patients
+
+  findAccounts: defineRequest({
+    request: struct({ identity: identitySchema }),
+    answer: tagged('accounts', accountList),
+    method: 'custom',
+  }),
+  matchPatients: defineRequest({
+    request: struct(notedIdentity),
+    answer: candidates,
+    method: 'custom',
+    ifUnknown: () => undefined,
+  }),
+  patient: defineRequest({
+    request: oneAccount,
+    answer: candidates,
+    method: 'custom',
+    ifUnknown: () => undefined,
+    ...NO_NEW_DATA,
+  }),
+  /** What the custodian knows about the person who owns an account. */
+  identity: defineRequest({
+    request: oneAccount,
+    answer: tagged<'identity', PatientIdentity>('identity', identitySchema),
+    method: bySubject,
+    ...NO_NEW_DATA,
+  }),
+  /** The first patients with this identifier (`value` or `system|value`), name or account id prefix. */
+  searchPatients: defineRequest({
+    request: struct({ text: searchText }),
+    answer: tagged('patients', patientMatches),
+    timeoutMs: TIMEOUT_MS.search,
+    method: (text: string) => ({ text }),
+  }),
+  /** Every account that fits, in ascending order. */
+  findByName: defineRequest({
+    request: nameQuery,
+    answer: tagged('foundAccounts', foundAccounts),
+    timeoutMs: TIMEOUT_MS.search,
+    ifUnknown: () => undefined,
+  }),
+  /** The first accounts with an identifier of this system. */
+  findInSystem: defineRequest({
+    request: struct({ system: searchText }),
+    answer: tagged('foundAccounts', foundAccounts),
+    timeoutMs: TIMEOUT_MS.search,
+    method: (system: string) => ({ system }),
+    ifUnknown: () => undefined,
+  }),
+  claimIdentity: defineRequest({
+    request: struct({ subject: id, identity: identitySchema, mode: claimMode }),
+    answer: tagged('claim', claimResult),
+    method: 'custom',
+    needsBackup: ({ mode }) => mode !== 'check',
+  }),
+  claimNoted: defineRequest({
+    request: struct({ subject: id, ...notedIdentity, mode: claimMode }),
+    answer: tagged('claim', claimResult),
+    method: 'custom',
+    ifUnknown: () => undefined,
+    needsBackup: ({ mode }) => mode !== 'check',
+  }),
+  reviews: defineRequest({
+    request: reviewRequest,
+    answer: tagged('reviews', reviewAnswer),
+    timeoutMs: ({ kind }) =>
+      kind === 'unchecked' || kind === 'claimant' ? TIMEOUT_MS.scan : TIMEOUT_MS.usual,
+    method: 'custom',
+  }),
+  /** Pairs of accounts that have one record number. */
+  duplicates: defineRequest({
+    request: empty,
+    answer: tagged('duplicates', array(accountList, { max: 1_000_000 })),
+    timeoutMs: TIMEOUT_MS.scan,
+    method: () => ({}),
+  }),
+  /** The erased accounts of a person. */
+  tombstones: defineRequest({
+    request: tombstoneRequest,
+    answer: tagged('tombstones', tombstoneAnswer),
+    timeoutMs: TIMEOUT_MS.log,
+    ifUnknown: () => [],
+  }),
+  /** Says that an account's tag key is lost, so that its patient's next account gets her opt-out. */
+  giveUpAccount: defineRequest({
+    request: oneAccount,
+    answer: done,
+    timeoutMs: TIMEOUT_MS.log,
+    method: bySubject,
+    ifUnknown: () => undefined,
+    ...NO_NEW_DATA,
+  }),
+
+  // Labels
+
+  /** Adds to the labels remembered for an account, and returns them all. */
+  rememberLabels: defineRequest({
+    request: struct({ subject: id, labels: labelsSchema }),
+    answer: tagged('labels', labelsSchema),
+    method: (subject: Uint8Array, labels: RememberedLabels) => ({ subject, labels }),
+  }),
+  addLabels: labelsOfWrite,
+  replaceLabels: labelsOfWrite,
+  finishLabels: defineRequest({
+    request: finishLabels,
+    answer: tagged('labelsFinished', labelsFinished),
+    timeoutMs: TIMEOUT_MS.log,
+    method: 'custom',
+    ifUnknown: () => undefined,
+    ...NO_NEW_DATA,
+  }),
+  /** Spares later writes the check of records that have their levels on the ledger. */
+  settleLabels: defineRequest({
+    request: settleLabels,
+    answer: done,
+    timeoutMs: TIMEOUT_MS.log,
+    method: (subject: Uint8Array, inherited: Inherited[]) => ({ subject, inherited }),
+    ifUnknown: () => undefined,
+    ...NO_NEW_DATA,
+  }),
+  shareLabels: defineRequest({
+    request: shareLabels,
+    answer: done,
+    timeoutMs: TIMEOUT_MS.log,
+    method: (accounts: Uint8Array[]) => ({ accounts }),
+    ifUnknown: () => undefined,
+  }),
+  forgetLabels: defineRequest({
+    request: oneAccount,
+    answer: done,
+    method: bySubject,
+    servesErased: true,
+  }),
+  /** Forgets the names and labels of erased records, which a later export has brought back. */
+  forgetRecords: defineRequest({
+    request: struct({ subject: id, records: array(id, { max: 1_000_000 }) }),
+    answer: done,
+    timeoutMs: TIMEOUT_MS.log,
+    method: (subject: Uint8Array, ids: readonly Uint8Array[]) => ({ subject, records: [...ids] }),
+    ...NO_NEW_DATA,
+  }),
+
+  // Requests for which the custodian opens records
+
+  /** Applies the update rules. An update stores through other requests, whose policies apply. */
+  update: defineRequest({
+    request: struct({ subject: id, request: bytes({ max: BODY_BYTES_MAX }) }),
+    answer: tagged('updated', bytes({ max: BODY_BYTES_MAX })),
+    timeoutMs: TIMEOUT_MS.update,
+    method: (subject: Uint8Array, request: Uint8Array) => ({ subject, request }),
+    ifUnknown: () => undefined,
+    ...NO_NEW_DATA,
+  }),
+  /** Entries of the gateway's review queue. */
+  readHeld: defineRequest({
+    request: heldRequest,
+    answer: tagged('held', heldAnswer),
+    timeoutMs: TIMEOUT_MS.log,
+    ifUnknown: () => [],
+  }),
+  /** A custodian of an earlier release cannot read memos, which counts as an unread entry. */
+  aliasMemos: defineRequest({
+    request: memosRequest,
+    answer: tagged('aliasMemos', memosAnswer),
+    timeoutMs: TIMEOUT_MS.log,
+    ifUnknown: () => ({ memos: [], unread: 1, next: null }),
+    ...NO_NEW_DATA,
+  }),
+  /** One value from a patient's chart, for an attestation that the patient asked for. */
+  readFact: defineRequest({
+    request: factRequest,
+    answer: tagged('fact', factAnswer),
+    timeoutMs: TIMEOUT_MS.chart,
+    ...NO_NEW_DATA,
+  }),
+  /** The visits that a claim's lines are for. */
+  findVisits: defineRequest({
+    request: visitsRequest,
+    answer: tagged('visits', visitsAnswer),
+    timeoutMs: TIMEOUT_MS.chart,
+    ifUnknown: () => [],
+    ...NO_NEW_DATA,
+  }),
+  studyRows: defineRequest({
+    request: rowsRequest,
+    answer: tagged('studyRows', bareRowsAnswer),
+    timeoutMs: TIMEOUT_MS.scan,
+    method: 'custom',
+  }),
+  studyOutcomes: defineRequest({
+    request: rowsRequest,
+    answer: tagged('studyOutcomes', rowsAnswer),
+    timeoutMs: TIMEOUT_MS.scan,
+    method: 'custom',
+    ifUnknown: () => undefined,
+  }),
+  /** Exact counts over the patients whose limits allow the use. The caller must add the noise. */
+  countGenomes: defineRequest({
+    request: countRequest,
+    answer: tagged('genomeCount', genomeCount),
+    timeoutMs: TIMEOUT_MS.genomes,
+  }),
+  genomeStatus: defineRequest({
+    request: oneAccount,
+    answer: tagged('genomeStatus', genomeStatus),
+    timeoutMs: TIMEOUT_MS.genomes,
+    method: bySubject,
+    ...NO_NEW_DATA,
+  }),
+
+  // The custodian's own state
+
+  /** The indexer waits for erasures itself, and a status must not hold up the backups. */
+  index: defineRequest({
+    request: struct({ command: indexCommand }),
+    answer: tagged('index', indexStatus),
+    timeoutMs: ({ command }) => (command === 'catchUp' ? TIMEOUT_MS.status : TIMEOUT_MS.backup),
+    method: 'custom',
+    admission: 'immediate',
+  }),
+  gatewayMark: defineRequest({
+    request: markRequest,
+    answer: tagged('gatewayMark', markAnswer),
+    admission: 'immediate',
+  }),
+  /** The free space on the custodian's disk. */
+  freeBytes: defineRequest({
+    request: empty,
+    answer: maybe('freeBytes', u64),
+    timeoutMs: TIMEOUT_MS.status,
+    method: () => ({}),
+    ifUnknown: () => undefined,
+    admission: 'immediate',
+  }),
+  repairPace: defineRequest({
+    request: empty,
+    answer: maybe('repairPace', repairPace),
+    timeoutMs: TIMEOUT_MS.status,
+    method: () => ({}),
+    ifUnknown: () => undefined,
+    admission: 'immediate',
+  }),
+  reachesNode: defineRequest({
+    request: empty,
+    answer: tagged('reachesNode', boolean),
+    method: () => ({}),
+    ifUnknown: () => true,
+    admission: 'immediate',
+  }),
+}

@@ -1,0 +1,44 @@
+/**
+ * Runs a request's handler under the policy of its row in `custodian-api/requests.ts`. Every
+ * request passes here, whether it came by the socket, by TLS or from an update in this process.
+ */
+import { BaseError } from '../../client/errors.ts'
+import { ROWS, type DoorAnswer, type DoorRequest, type Refusal } from '../../custodian-api/wire.ts'
+import { errorCode, SteleError } from '../../primitives/error.ts'
+import type { HandlerParts, Handlers } from './handlers.ts'
+
+export type Dispatch = (request: DoorRequest) => Promise<DoorAnswer>
+
+export function dispatcher(handlers: Handlers, parts: HandlerParts): Dispatch {
+  const { backups, keys } = parts
+  return async ({ kind, value }) => {
+    const { answer, admission, needsBackup = true, ...policy } = ROWS[kind]
+    const handle = (): Promise<unknown> => handlers[kind](value as never, parts)
+    if (admission === 'immediate') return answer.wrap(await handle())
+
+    if (admission !== 'storeOnly') await parts.mayAnswer()
+    const account = policy.account?.(value) ?? (value as { subject?: Uint8Array }).subject
+    if (account && policy.yieldsToBackup) await backups.giveWay(account)
+    // This check follows both waits, because the account may be erased during either.
+    if (account && !policy.servesErased) await keys.requireNotErased(account)
+    backups.busy()
+    const result = await handle()
+    const isChanged = typeof needsBackup === 'boolean' ? needsBackup : needsBackup(value)
+    if (account && isChanged) backups.changed(account)
+    return answer.wrap(result)
+  }
+}
+
+/** What the caller is told about an error. */
+export function refusalOf(error: unknown): Refusal {
+  // The node is down or behind. Clients of every release repeat a request after this code.
+  if (error instanceof BaseError && error.retryable) {
+    const message = `the custodian is waiting for the network (${error.code})`
+    return { code: 'CUSTODIAN_CATCHING_UP', message }
+  }
+  if (error instanceof Error && error.name === 'AbortError')
+    return { code: 'CUSTODIAN_CATCHING_UP', message: 'the custodian is stopping' }
+  // The text of foreign errors may hold paths; the code says enough to the caller.
+  const message = error instanceof SteleError ? error.message : 'the log of the custodian says more'
+  return { code: errorCode(error) ?? 'INTERNAL', message }
+}

@@ -1,0 +1,206 @@
+/**
+ * The work behind each row of `custodian-api/requests.ts`. When a handler runs, `dispatch.ts` has
+ * already applied the row's checks. The code of an add-on is loaded at its first request.
+ */
+import type { Client } from '../../client/create-client.ts'
+import type { CustodianConfig } from '../../custodian-api/config/config.ts'
+import { isContradiction, type ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
+import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
+import type { RequestName, RequestResult, RequestValue } from '../../custodian-api/wire.ts'
+import { checkNode } from '../../institution/core/health-checks.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Logger } from '../../primitives/ports.ts'
+import { freeBytesOf } from '../../storage/disk-space.ts'
+import type { Backups } from '../backup/backups.ts'
+import type { Genomes } from '../genomics/genomes.ts'
+import { findDuplicates } from '../patients/duplicates.ts'
+import type { PackRepair } from '../repair/pack-repair.ts'
+import type { Indexer } from '../search/indexer.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import type { Tombstones } from '../tombstones/tombstones.ts'
+import type { Updates } from '../updates/updates.ts'
+import { readAliasMemos } from './alias-memos.ts'
+import { answerMark } from './gateway-marks.ts'
+import { readHeld } from './held-messages.ts'
+import { answerReviewRequest } from './review-requests.ts'
+
+export interface HandlerParts {
+  readonly config: CustodianConfig
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly backups: Backups
+  readonly tombstones: Tombstones
+  readonly indexer: Indexer
+  readonly genomes: Genomes
+  readonly updates: Updates
+  readonly repair: PackRepair
+  /** Resolves when the ledger's erasures are applied and no patient is missing, or throws. */
+  readonly mayAnswer: () => Promise<void>
+  /** Whether the ledger has a record version. It is proven, because keys are dropped if not. */
+  readonly isRegistered: (record: Uint8Array, version: number) => Promise<boolean>
+  /** Leaves out the duplicates that the ledger has merged. */
+  readonly distinct: (accounts: Uint8Array[]) => Promise<Uint8Array[]>
+  readonly logger: Logger
+}
+
+export type Handlers = {
+  readonly [Name in RequestName]: (
+    request: RequestValue<Name>,
+    parts: HandlerParts,
+  ) => Promise<RequestResult<Name>>
+}
+
+export const HANDLERS: Handlers = {
+  // Keys and enrolments
+
+  async keepKeys(request, { keys, isRegistered }) {
+    const { record, version, changedMs } = request
+    const sections = request.keys.map((entry, section) => ({ section, ...entry, changedMs }))
+    await keys.sections.put(request, sections, () => isRegistered(record, version))
+  },
+  async findKeys({ record, version, commitments }, { keys }) {
+    const found = await keys.sections.find(record, version, commitments)
+    if (found === undefined) return { kind: 'noKeys', value: {} }
+    return { kind: 'keysFound', value: { changedMs: found.changedMs } }
+  },
+  keepRelation: ({ subject, tagKey }, { keys }) => keys.putTagKey(subject, tagKey),
+  relation: async ({ subject }, { keys }) => ({ tagKey: (await keys.tagKey(subject)) ?? null }),
+  async keepEnrolment({ card, account, transaction, tagKey }, { keys }) {
+    // The tag key first: an enrolment that is remembered has it.
+    if (tagKey !== null) await keys.putTagKey(account, tagKey)
+    await keys.enrolments.put(card, transaction)
+  },
+  enrolment: async ({ card }, { keys }) => ({
+    transaction: (await keys.enrolments.get(card)) ?? null,
+  }),
+  async keepPack(pack, { keys, genomes, indexer }) {
+    await keys.packs.put(pack, Date.now())
+    genomes.packKept(pack)
+    indexer.packKept(pack.subject, pack.entries.length)
+  },
+  async packNotes({ pack }, { keys }) {
+    const { entries = [] } = (await keys.packs.get(pack)) ?? {}
+    return entries.map(({ slot, note }) => ({ slot, note }))
+  },
+  async backUp({ subject }, { backups }) {
+    try {
+      await backups.backUp(subject)
+      return { kind: 'kept', value: {} }
+    } catch (error) {
+      if (!(error instanceof SteleError)) throw error
+      const code = error.code === 'CLIENT_TX_FAILED' ? String(error.details['result']) : error.code
+      // A change of members can spoil a dealing, and other writers can keep changing the chart.
+      const retryable = error.retryable || ['CHART_CHANGED', 'DEALING_INVALID'].includes(code)
+      return { kind: 'backupPending', value: { code, retryable } }
+    }
+  },
+
+  // Patients
+
+  findAccounts: async ({ identity }, { keys, distinct }) =>
+    distinct(await keys.patients.find(identity)),
+  async matchPatients({ identity, notes }, { keys }) {
+    const found = await keys.patients.match({ ...identity, notes })
+    return found.map(({ account, identity }) => ({ account, ...splitNotes(identity) }))
+  },
+  patient: async ({ subject }, { keys }) => [
+    { account: subject, ...splitNotes(await keys.patients.identity(subject)) },
+  ],
+  identity: async ({ subject }, { keys }) =>
+    splitNotes(await keys.patients.identity(subject)).identity,
+  async searchPatients({ text }, { keys, distinct }) {
+    const found = await keys.patients.search(text)
+    const accounts = await distinct(found.map(({ account }) => account))
+    return found.filter(({ account }) => accounts.includes(account))
+  },
+  findByName: (query, { keys }) => keys.patients.everyone.findByName(query),
+  findInSystem: ({ system }, { keys }) => keys.patients.everyone.findInSystem(system),
+  claimIdentity: claim,
+  claimNoted: claim,
+  reviews: (request, { keys, logger }) => answerReviewRequest(keys, logger, request),
+  duplicates: (_, { keys }) => findDuplicates(keys.patients),
+  tombstones: (request, { tombstones }) => tombstones.answer(request),
+  giveUpAccount: ({ subject }, { keys }) => keys.tombstones.add(subject),
+
+  // Labels
+
+  rememberLabels: ({ subject, labels }, { keys }) => keys.patients.rememberLabels(subject, labels),
+  addLabels: (request, { keys }) => keys.patients.labels.begin(request),
+  replaceLabels: (request, { keys }) => keys.patients.labels.replace(request),
+  async finishLabels(request, { keys, indexer, backups }) {
+    if (request.others !== null) indexer.written(request.subject, request.indexSoon)
+    const inherited = await keys.patients.labels.finish(request)
+    return { inherited, isBackedUp: await backups.isCurrent(request.subject) }
+  },
+  settleLabels: ({ subject, inherited }, { keys }) =>
+    keys.patients.labels.settle(subject, inherited),
+  shareLabels: ({ accounts }, { keys }) => keys.patients.labels.share(accounts),
+  async forgetLabels({ subject }, { keys, logger }) {
+    await keys.patients.labels.clear(subject)
+    const account = toHex(subject)
+    logger.warn({ account }, 'the operator cleared the remembered labels of an account')
+  },
+  async forgetRecords({ subject, records }, { keys }) {
+    await keys.patients.forgetRecords(subject, records)
+  },
+
+  // Requests for which the custodian opens records
+
+  update: ({ subject, request }, { updates }) => updates.run(subject, request),
+  readHeld: (request, { client, keys }) => readHeld({ client, packs: keys.packs }, request),
+  aliasMemos: (request, { client, keys }) => readAliasMemos({ client, packs: keys.packs }, request),
+  async readFact(request, { client, keys }) {
+    const { readFact } = await import('../record-proofs/read-fact.ts')
+    return readFact({ client, packs: keys.packs }, request)
+  },
+  async findVisits(request, { client, keys }) {
+    const { findVisits } = await import('../claims/find-visits.ts')
+    return findVisits({ client, packs: keys.packs }, request)
+  },
+  async studyRows(request, parts) {
+    const { consenting, unreadable, cohort } = await this.studyOutcomes(request, parts)
+    return { consenting, unreadable, cohort }
+  },
+  async studyOutcomes(request, { client, keys, config, genomes }) {
+    const { studyRows } = await import('../studies/rows.ts')
+    return studyRows({ client, packs: keys.packs, member: config.member, genomes }, request)
+  },
+  countGenomes: (request, { genomes }) => genomes.count(request),
+  genomeStatus: ({ subject }, { genomes }) => genomes.status(subject),
+
+  // The custodian's own state
+
+  index: ({ command }, { indexer }) => indexer.carryOut(command),
+  gatewayMark: (request, { keys }) => answerMark(keys.gatewayMarks, request),
+  freeBytes: (_, { config }) => freeBytesOf(config.dataDir),
+  repairPace: async (_, { repair }) => repair.journal.pace(performance.now()),
+  reachesNode: async (_, { client }) => (await checkNode(client)).ok,
+}
+
+async function claim(
+  request: RequestValue<'claimIdentity' | 'claimNoted'>,
+  { keys, backups, indexer, logger }: HandlerParts,
+): Promise<ClaimResult> {
+  const { subject, mode } = request
+  const isNoted = 'notes' in request
+  const identity = isNoted ? { ...request.identity, notes: request.notes } : request.identity
+  const result = await keys.patients.claim(subject, identity, mode)
+  if (mode !== 'check') {
+    for (const other of isNoted ? await keys.patients.spreadShared(subject) : []) {
+      backups.changed(other)
+      indexer.identityChanged(other)
+    }
+    indexer.identityChanged(subject)
+  }
+  const logged = { account: toHex(subject), fields: result.differing }
+  if (mode === 'correct') logger.info(logged, 'a patient identity was corrected')
+  else if (isContradiction(result)) {
+    const message =
+      mode === 'confirm'
+        ? 'the operator confirmed a differing patient identity'
+        : 'a patient identity contradicts what is known'
+    logger.warn({ ...logged, otherAccounts: result.owners.length }, message)
+  }
+  return result
+}

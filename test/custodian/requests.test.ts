@@ -1,0 +1,147 @@
+// Callers and custodians of different releases talk to each other, so no request may change.
+// `requests.json` was recorded from the hand-written client and server that the table replaced.
+// Never record it again from the table. A new request needs no entry.
+import { hash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { CustodianLink } from '../../custodian-api/link.ts'
+import { REQUESTS } from '../../custodian-api/requests.ts'
+import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
+import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
+import { dispatcher } from '../../custodian/server/dispatch.ts'
+import { decode, encode } from '../../primitives/codec.ts'
+
+const PINNED = JSON.parse(readFileSync(new URL('requests.json', import.meta.url), 'utf8'))
+const SEEDS = [0, 1, 2, 3, 4, 5, 6]
+
+/** Sorts an object's keys, and spells out the values that JSON lacks. */
+function canonical(_, value) {
+  if (value instanceof Uint8Array) return Buffer.from(value).toString('hex')
+  if (value === undefined || typeof value === 'bigint') return String(value)
+  if (value?.constructor !== Object) return value
+  return Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))
+}
+const digest = (value) => hash('sha256', JSON.stringify(value, canonical)).slice(0, 12)
+
+/** A value of a schema's shape. The seed makes every choice, and a field's name gives its bytes. */
+function sample(shape, seed, name = '') {
+  const pick = (list) => list[seed % list.length]
+  switch (shape.kind) {
+    case 'struct':
+      return Object.fromEntries(
+        Object.entries(shape.fields).map(([key, field]) => [key, sample(field, seed, key)]),
+      )
+    case 'variant': {
+      const kind = pick(Object.keys(shape.options))
+      return { kind, value: sample(shape.options[kind], seed) }
+    }
+    case 'array':
+      return Array.from({ length: shape.min || 1 }, () => sample(shape.of, seed, name))
+    case 'optional':
+      return pick([sample(shape.of, seed, name), null])
+    case 'oneOf':
+      return pick(shape.values)
+    case 'bytes':
+    case 'fixedBytes':
+      return new Uint8Array(Buffer.alloc(shape.length ?? 4, name))
+    case 'text':
+      // These fit the patterns, which a shape does not show.
+      return { code: '718-7', products: '208' }[name] ?? '2026-01-01'.slice(0, shape.max)
+    default:
+      return { boolean: pick([true, false]), u32: seed + 1, u64: BigInt(seed) }[shape.kind]
+  }
+}
+const message = (schema, kind, seed) => ({ kind, value: sample(schema.shape.options[kind], seed) })
+
+async function compare(t, section, observe) {
+  const seen = {}
+  for (const name of Object.keys(PINNED[section])) seen[name] = await observe(name)
+  t.strictSame(seen, PINNED[section])
+}
+
+t.test('every request and answer keeps its tag, its bounds and its bytes', async (t) => {
+  const bytesOf = (schema) => (kind) =>
+    digest([
+      schema.shape.options[kind],
+      SEEDS.map((seed) => encode(schema, message(schema, kind, seed))),
+    ])
+  await compare(t, 'requests', bytesOf(doorRequest))
+  await compare(t, 'answers', bytesOf(doorAnswer))
+})
+
+const TAKE_THE_REQUEST = `keepEnrolment keepPack findByName tombstones addLabels replaceLabels
+  finishLabels readHeld aliasMemos readFact findVisits studyRows countGenomes gatewayMark`.split(
+  /\s+/,
+)
+
+/** The arguments of a client's method. Most take the fields of their request, in order. */
+function argumentsOf(method, seed) {
+  const { subject, identity, notes, mode } = message(doorRequest, 'claimNoted', seed).value
+  const claim = seed % 2 === 0 ? identity : { ...identity, notes }
+  if (method === 'claimIdentity') return [subject, claim, mode]
+  if (method === 'findAccounts' || method === 'matchPatients') return [claim]
+  const { value } = message(doorRequest, method, seed)
+  if (TAKE_THE_REQUEST.includes(method)) return [value]
+  const { subject: first, ...others } = value
+  return [...(first ? [first] : []), ...Object.values(others)]
+}
+
+t.test(
+  'every method sends, waits and returns as before, also with an older custodian',
+  async (t) => {
+    const client = new CustodianDoorClient({ socket: 'unused.sock' })
+    let respond
+    t.capture(CustodianLink.prototype, 'post', async (...args) =>
+      encode(doorAnswer, respond(...args)),
+    )
+    await compare(t, 'methods', async (method) => {
+      const sent = new Set()
+      const transcript = []
+      for (const seed of SEEDS) {
+        for (const code of [undefined, 'CODEC_VALUE_INVALID', 'CUSTODIAN_CATCHING_UP', 'ENOSPC']) {
+          const refusals = code ? [{ kind: 'refused', value: { code, message: 'no' } }] : []
+          respond = (body, timeoutMs) => {
+            const { kind } = decode(doorRequest, body)
+            sent.add(`${kind} ${timeoutMs}`)
+            transcript.push(body, timeoutMs)
+            const tags = Object.keys(REQUESTS[kind].answer.tags)
+            return refusals.pop() ?? message(doorAnswer, tags[seed % tags.length], seed)
+          }
+          const outcome = await client[method](...argumentsOf(method, seed)).catch((error) => {
+            if (!error.code?.startsWith('CUSTODIAN_')) throw error
+            return [error.code, error.details, error.retryable]
+          })
+          transcript.push(outcome)
+        }
+      }
+      return [...sent, digest(transcript)].join(', ')
+    })
+  },
+)
+
+/** What the server does for a request, in order. An account shows as the name of its field. */
+async function stepsOf(request) {
+  const steps = []
+  const step = (name) => (account) =>
+    void steps.push(account ? `${name}(${Buffer.from(account).toString('utf8', 0, 7)})` : name)
+  const parts = {
+    mayAnswer: step('wait'),
+    keys: { requireNotErased: step('notErased') },
+    backups: { giveWay: step('giveWay'), busy: step('busy'), changed: step('changed') },
+  }
+  await dispatcher({ [request.kind]: () => steps.push('handle') }, parts)(request)
+  return steps.join(' ')
+}
+
+t.test('every request keeps its checks, in their order', async (t) => {
+  await compare(t, 'policies', async (kind) => {
+    const runs = await Promise.all(SEEDS.map((seed) => stepsOf(message(doorRequest, kind, seed))))
+    return `${[...new Set(runs)].join(' | ')}, ${digest(runs)}`
+  })
+})
+
+t.test('a row that states no policy gets every check', async (t) => {
+  t.strictSame(Object.keys(REQUESTS.rememberLabels), ['request', 'answer', 'method'])
+  const steps = await stepsOf(message(doorRequest, 'rememberLabels', 0))
+  t.equal(steps, 'wait notErased(subject) busy handle changed(subject)')
+})
