@@ -1,7 +1,6 @@
 /** The members' addresses as this gateway uses them: configured, or else announced. */
 import { failureOf } from '../../client/failed-call.ts'
 import type { MemberAddress } from '../../institution/core/address-book.ts'
-import { repeat } from '../../host/repeat.ts'
 import type { GatewayContext } from './context.ts'
 import { NO_PATIENTS } from './lifetime.ts'
 
@@ -32,15 +31,14 @@ export async function followAddresses(context: GatewayContext): Promise<void> {
   }
   let isSaved = true
   const failure = "the members' addresses could not be updated"
-  context.spawn('following addresses', () =>
-    repeat(SCHEDULE, { signal, logger, failure, fieldsOf: failureOf }, async () => {
-      if (await book.refresh(institution.client, { signal, retries: 0 })) {
-        isSaved = false
-        const members = book.list().map(({ member, node, portal }) => ({ member, node, portal }))
-        logger.info({ members }, "the members' addresses changed")
-      }
-      if (!isSaved) await store.put('records', book.save())
-      isSaved = true
-    }),
-  )
+  async function pass(): Promise<void> {
+    if (await book.refresh(institution.client, { signal, retries: 0 })) {
+      isSaved = false
+      const members = book.list().map(({ member, node, portal }) => ({ member, node, portal }))
+      logger.info({ members }, "the members' addresses changed")
+    }
+    if (!isSaved) await store.put('records', book.save())
+    isSaved = true
+  }
+  context.repeat({ schedule: SCHEDULE, failure, fieldsOf: failureOf, pass })
 }

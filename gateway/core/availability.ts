@@ -12,7 +12,6 @@ import {
   judgeStorage,
   type HealthCheck,
 } from '../../institution/core/health-checks.ts'
-import { repeat } from '../../host/repeat.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
 import { OwnNode } from './own-node.ts'
@@ -102,7 +101,7 @@ export class Availability {
           logger.warn({ reason }, 'writes are not possible')
         logged = reason
       }
-      context.spawn('availability', () => repeat(SCHEDULE, { signal, logger, failure }, look))
+      context.repeat({ schedule: SCHEDULE, failure, pass: look })
     }
   }
 

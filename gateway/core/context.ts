@@ -2,9 +2,8 @@
 import type { Account } from '../../client/account.ts'
 import { createClient, type Client } from '../../client/create-client.ts'
 import { failureOf } from '../../client/failed-call.ts'
-import { repeat } from '../../host/repeat.ts'
+import { Tasks } from '../../host/tasks.ts'
 import type { Institution } from '../../institution/core/institution.ts'
-import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { GatewayConfig } from '../config/config.ts'
@@ -32,22 +31,12 @@ export interface StoreTerms<T> extends Lifetime<T> {
   readonly migrations?: readonly Migration[]
 }
 
-const FAILURE = 'background work failed'
-
-/** Leaves out the error's text, which may quote a patient's data. */
-const failureFields = (task: string, error: unknown): { task: string; code: string } => ({
-  task,
-  ...failureOf(error),
-  code: errorCode(error) ?? (error instanceof Error ? error.name : typeof error),
-})
-
 export { deriveSecret }
 
-export class GatewayContext {
+export class GatewayContext extends Tasks {
   readonly config: GatewayConfig
   readonly institution: Institution
   readonly rpc: string
-  readonly logger: Logger
   /** For work that must not overlap, such as the enrolment of patients. */
   readonly locks = new KeyedLock()
   /** Set if another gateway can take over. Require it just before an effect outside the network. */
@@ -58,25 +47,17 @@ export class GatewayContext {
   readonly sweeps = new Map<string, StoreSweep<unknown>>()
   readonly #storage: Storage | undefined
   readonly #masterKey: Uint8Array
-  readonly #stopping = new AbortController()
   readonly #shared = new Map<unknown, unknown>()
-  readonly #tasks = new Set<Promise<void>>()
 
   constructor(config: GatewayConfig, parts: ContextParts) {
-    const { institution, rpc, masterKey, logger } = parts
+    super(parts.logger, { signal: parts.term?.signal, fieldsOf: failureOf })
+    const { institution, rpc, masterKey } = parts
     this.term = parts.term
-    this.term?.signal.addEventListener('abort', () => this.#stopping.abort())
     this.#storage = parts.storage
     this.config = config
     this.institution = institution
     this.rpc = rpc
-    this.logger = logger
     this.#masterKey = masterKey
-  }
-
-  /** Aborts when the gateway stops. */
-  get signal(): AbortSignal {
-    return this.#stopping.signal
   }
 
   get storage(): Storage {
@@ -117,31 +98,6 @@ export class GatewayContext {
   clientOf(account: Account): Client {
     const { transport, chain } = this.institution.client
     return createClient({ transport, chain, account })
-  }
-
-  /** Runs `task` now and then after every pause. A failure is logged, and tried again. */
-  every(name: string, pauseMs: number, task: () => Promise<void>): void {
-    const schedule = { firstMs: 0, intervalMs: pauseMs, retryMs: pauseMs }
-    const { signal, logger } = this
-    const fieldsOf = (error: unknown) => failureFields(name, error)
-    this.spawn(name, () => repeat(schedule, { signal, logger, failure: FAILURE, fieldsOf }, task))
-  }
-
-  /** Runs `task` in the background. It must end when `signal` aborts; `stop` waits for it. */
-  spawn(name: string, task: () => Promise<void>): void {
-    const running = task()
-      .catch((error: unknown) => this.#report(name, error))
-      .finally(() => this.#tasks.delete(running))
-    this.#tasks.add(running)
-  }
-
-  async stop(): Promise<void> {
-    this.#stopping.abort()
-    await Promise.all(this.#tasks)
-  }
-
-  #report(task: string, error: unknown): void {
-    if (!this.signal.aborted) this.logger.warn(failureFields(task, error), FAILURE)
   }
 
   #once<T>(key: unknown, make: () => T): T {
