@@ -19,16 +19,17 @@ import type { Genesis } from '../primitives/genesis.ts'
 import { sectionStateKey } from '../primitives/state-key.ts'
 import { Changes } from '../host/changes.ts'
 import { takeLock } from '../host/lock.ts'
-import { Announcer } from './server/announcer.ts'
+import { Tasks, type Task } from '../host/tasks.ts'
+import { announceTask } from './server/announcer.ts'
 import { Backups } from './backup/backups.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { CustodianCursor } from './release/cursor.ts'
-import { DueErasures } from './erasure/due-erasures.ts'
+import { dueErasuresTask } from './erasure/due-erasures.ts'
 import { withoutMergedDuplicates } from './patients/duplicates.ts'
 import { ErasureFollower } from './erasure/erasure-follower.ts'
 import { PATIENTS_LOST } from '../custodian-api/errors.ts'
-import { ForeignDealings } from './repair/foreign-dealings.ts'
+import { foreignDealingsTask } from './repair/foreign-dealings.ts'
 import { Genomes } from './genomics/genomes.ts'
 import { checkNode, checkStorage, PROBE_MS } from '../institution/core/health-checks.ts'
 import type { HealthCheck } from '../institution/core/health-checks.ts'
@@ -36,7 +37,7 @@ import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
 import { createCustodianMetrics } from './health/metrics.ts'
 import { Linker } from './links/linker.ts'
-import { buildLookups, builtPart } from './lookup/build.ts'
+import { builtPart, lookupsTask } from './lookup/build.ts'
 import { dispatcher } from './server/dispatch.ts'
 import { HANDLERS } from './server/handlers.ts'
 import { CustodianDoor } from './server/socket-server.ts'
@@ -47,9 +48,9 @@ import { Updates } from './updates/updates.ts'
 import { PackRepair } from './repair/pack-repair.ts'
 import { Indexer } from './search/indexer.ts'
 import { requireNoOther } from './server/standby.ts'
-import { TagKeyGiver } from './release/tag-key-giver.ts'
+import { tagKeysTask } from './release/tag-key-giver.ts'
 import { Tombstones } from './tombstones/tombstones.ts'
-import { watchNode } from './server/watch-node.ts'
+import { watchNodeTask } from './server/watch-node.ts'
 import { provenVerdict } from './release/permit-proof.ts'
 import { CustodianKeys } from './stores/master-key.ts'
 import type { ReleaseNode } from './release/key-release.ts'
@@ -80,17 +81,11 @@ export class Custodian {
   readonly #keys: CustodianKeys
   /** Await `applied()` before any key leaves. */
   readonly #erasures: ErasureFollower
-  readonly #dueErasures: DueErasures
-  readonly #backups: Backups
   readonly #tombstones: Tombstones
   readonly #indexer: Indexer
-  readonly #genomes: Genomes
   readonly #repair: PackRepair
-  readonly #foreignDealings: ForeignDealings
   readonly #compactor: Compactor
   readonly #linker: Linker
-  readonly #tagKeys: TagKeyGiver
-  readonly #announcer: Announcer
   readonly #updates: Updates
   readonly #door: CustodianDoor
   readonly #follower: CustodianFollower
@@ -99,10 +94,8 @@ export class Custodian {
   readonly #keyCheck: KeyCheck
   readonly #patients: PatientGuard
   readonly #show: ReturnType<typeof createCustodianMetrics>
-  readonly #stopping = new AbortController()
-  readonly #changes = new Changes()
-  #watching: Promise<void> | undefined
-  #building: Promise<void> | undefined
+  readonly #tasks: Tasks
+  readonly #background: readonly Task[]
   #unlock: (() => Promise<void>) | undefined
 
   constructor(settings: CustodianSettings, { logger, metrics = noMetrics, transport = nodeTransports([settings.config.rpc], settings.config)[0]! }: { readonly logger: Logger; readonly metrics?: MetricsRegister; readonly transport?: Transport }) {
@@ -110,35 +103,41 @@ export class Custodian {
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
     const client = createClient({ transport, chain, account })
-    const changes = this.#changes
+    const changes = new Changes()
+    const { signal } = this.#tasks = new Tasks(logger)
     this.#settings = settings
     this.#logger = logger
     this.#transport = transport
-    this.#keys = new CustodianKeys({ directory: config.dataDir, signal: this.#stopping.signal }, masterKey)
+    this.#keys = new CustodianKeys({ directory: config.dataDir, signal }, masterKey)
     this.#client = client
-    this.#keyCheck = new KeyCheck({ directory: config.dataDir, client, packs: this.#keys.packs, logger })
-    this.#patients = new PatientGuard({ directory: config.dataDir, member: config.member, client, packs: this.#keys.packs }, logger)
+    this.#keyCheck = new KeyCheck({ directory: config.dataDir, client, packs: this.#keys.packs, logger, signal })
+    this.#patients = new PatientGuard({ directory: config.dataDir, member: config.member, client, packs: this.#keys.packs }, { logger, signal })
     this.#show = createCustodianMetrics(metrics)
-    const backups = this.#backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger })
+    const backups = new Backups({ member: config.member }, { client, keys: this.#keys, logger, signal })
     this.#keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
-    const genomes = this.#genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger })
-    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), eraseLinked: (subject) => this.#linker.eraseLinked(subject), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject); this.#tombstones.changes.notify() } })
+    const genomes = new Genomes({ member: config.member }, { client, packs: this.#keys.packs, logger, signal })
+    this.#erasures = new ErasureFollower({ directory: config.dataDir, member: config.member, pollMs: ERASURE_POLL_MS }, { client, keys: this.#keys, logger, signal, changes, alsoErase: (erasures) => this.#indexer.erase(erasures), eraseLinked: (subject) => this.#linker.eraseLinked(subject), onApplied: (subject) => { backups.changed(subject); genomes.forget(subject); this.#tombstones.changes.notify() } })
     const erasuresApplied = (): Promise<void> => this.#erasures.applied(ERASURE_WAIT_MS)
     const mayAnswer = async (): Promise<void> => void await Promise.all([erasuresApplied(), this.#patients.requireAll(ERASURE_WAIT_MS)])
-    const tombstones = this.#tombstones = new Tombstones({ client, keys: this.#keys, member: config.member, backups, mayAnswer, logger })
-    const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger })
-    this.#dueErasures = new DueErasures({ member: config.member }, { client, logger, changes, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } })
+    const tombstones = this.#tombstones = new Tombstones({ client, keys: this.#keys, member: config.member, backups, mayAnswer, logger, signal })
+    const indexer = this.#indexer = new Indexer({ directory: config.dataDir, member: config.member, masterKey }, { client, keys: this.#keys, erasuresApplied, logger, signal })
     const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
       this.#updates.requireRunning()
       return this.#door.respond(request)
     })
-    this.#updates = new Updates({ client, door, member: config.member, packs: this.#keys.packs })
-    this.#repair = new PackRepair({ directory: config.dataDir, member: config.member, packsPerSecond: config.repairPacksPerSecond }, { client, changes, packs: this.#keys.packs, erasuresApplied, logger })
-    this.#foreignDealings = new ForeignDealings({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, changes, logger })
-    this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger })
-    this.#linker = new Linker({ directory: config.dataDir, masterKey }, { client, changes, keys: this.#keys, erasuresApplied, logger })
-    this.#announcer = new Announcer(config, { client, logger })
-    this.#tagKeys = new TagKeyGiver({ member: config.member }, { client, changes, keys: this.#keys, erasuresApplied, logger })
+    this.#updates = new Updates({ client, door, member: config.member, packs: this.#keys.packs }, signal)
+    this.#repair = new PackRepair({ directory: config.dataDir, member: config.member, packsPerSecond: config.repairPacksPerSecond }, { client, changes, packs: this.#keys.packs, erasuresApplied, logger, signal })
+    this.#compactor = new Compactor({ directory: config.dataDir, member: config.member, masterKey }, { client, packs: this.#keys.packs, erasuresApplied, logger, signal })
+    this.#linker = new Linker({ directory: config.dataDir, masterKey }, { client, changes, keys: this.#keys, erasuresApplied, logger, signal })
+    this.#background = [
+      lookupsTask(this.#keys.stores, logger),
+      watchNodeTask(WATCH_PAUSE_MS, { client, changes, logger, signal }),
+      ...[this.#erasures, this.#patients, backups, tombstones, this.#repair, this.#compactor, indexer, this.#linker].flatMap(({ background }) => background),
+      dueErasuresTask(config, { client, changes, signal, onUndone: () => { backups.rescan(); indexer.rescan(); this.#keys.patients.labels.unsettle() } }),
+      foreignDealingsTask({ directory: config.dataDir, member: config.member }, { client, repair: this.#repair, changes, logger, signal }),
+      tagKeysTask(config, { client, changes, keys: this.#keys, erasuresApplied, logger, signal }),
+      announceTask(config, { client, logger, signal }),
+    ]
     const dispatch = dispatcher(HANDLERS, {
       config, client, keys: this.#keys, mayAnswer, logger,
       backups, tombstones, genomes, indexer, updates: this.#updates, repair: this.#repair,
@@ -164,31 +163,19 @@ export class Custodian {
   /** Resolves when the door is open and permits are followed; the node need not be up yet. `LEDGER_LOCKED` when another process uses the folder. */
   async start(): Promise<{ readonly socket: string }> {
     const { config } = this.#settings
-    if (this.#unlock === undefined) await requireNoOther(config)
+    if (this.#unlock !== undefined) return { socket: config.socket }
+    await requireNoOther(config)
     await mkdir(config.dataDir, { recursive: true, mode: 0o700 })
     this.#unlock ??= await takeLock(join(config.dataDir, 'lock'))
     try {
       await this.#keys.start()
-      this.#building ??= buildLookups(this.#keys.stores, { signal: this.#stopping.signal, logger: this.#logger })
       await this.#repair.journal.load()
       await this.#indexer.open()
-      this.#watching ??= watchNode(WATCH_PAUSE_MS, { client: this.#client, changes: this.#changes, logger: this.#logger, signal: this.#stopping.signal })
       await this.#linker.open()
-      await this.#erasures.start()
-      this.#patients.start()
-      this.#updates.start()
+      await this.#erasures.open()
       await this.#door.start()
       await this.#follower.start()
-      this.#dueErasures.start()
-      this.#backups.start()
-      this.#tombstones.start()
-      this.#repair.start()
-      this.#foreignDealings.start()
-      this.#compactor.start()
-      this.#indexer.start()
-      this.#linker.start()
-      this.#tagKeys.start()
-      this.#announcer.start()
+      this.#tasks.repeat(...this.#background)
     } catch (error) {
       await this.stop() // An open door would keep the process alive, which then looks sound and releases nothing.
       throw error
@@ -199,11 +186,11 @@ export class Custodian {
 
   /** The checks of /readyz; it also updates the metrics. The first call starts the comparison of the keys with the ledger. */
   async health(): Promise<HealthCheck[]> {
-    const compared = this.#keyCheck.start()
+    this.#tasks.repeat(...this.#keyCheck.background)
     const node = await checkNode(this.#client)
     // Just after a start, both are about to complete.
     const waitMs = node.ok ? PROBE_MS : 0
-    const [isLacking, isApplied] = await Promise.all([this.#patients.isLacking(waitMs), this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([compared, sleep(waitMs, undefined, { ref: false })])])
+    const [isLacking, isApplied] = await Promise.all([this.#patients.isLacking(waitMs), this.#erasures.applied(waitMs).then(() => true, () => false), Promise.race([this.#keyCheck.compared, sleep(waitMs, undefined, { ref: false })])])
     const hasFolder = existsSync(join(this.#settings.config.dataDir, 'keys', 'check'))
     this.#show({ repair: this.#repair.progress, unlinked: this.#linker.unlinked, lookupsBuilt: builtPart(this.#keys.stores), counts: this.#follower.counts, foreignCompactions: this.#compactor.foreign, keysMissing: isLacking === true || this.#keyCheck.isMissing === true })
     return [
@@ -216,20 +203,10 @@ export class Custodian {
   }
 
   async stop(): Promise<void> {
-    this.#stopping.abort()
-    this.#updates.stop()
-    this.#genomes.stop()
-    await this.#announcer.stop()
-    await this.#keyCheck.stop()
-    await this.#patients.stop()
-    await Promise.all([this.#erasures.stop(), this.#linker.stop()])
-    await this.#tombstones.stop()
-    await Promise.all([this.#dueErasures.stop(), this.#backups.stop(), this.#repair.stop(), this.#foreignDealings.stop(), this.#compactor.stop(), this.#indexer.stop(), this.#tagKeys.stop()])
+    await this.#tasks.stop()
     await this.#door.stop()
     await this.#follower.stop()
-    await this.#watching
     await this.#transport.close()
-    await this.#building
     await this.#indexer.close()
     this.#keys.stop()
     await this.#unlock?.()

@@ -11,7 +11,7 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import { causeOf, resultOf } from '../../client/failed-call.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { historyOf, isBackupCopy, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -69,6 +69,7 @@ export interface BackupParts {
   readonly client: Client
   readonly keys: CustodianKeys
   readonly logger: Logger
+  readonly signal: AbortSignal
 }
 
 type Content = Omit<BackupCopy, 'replaces'>
@@ -96,17 +97,16 @@ function planBackup(state: AccountLabels, digest: string, { chart, head }: Chart
 }
 
 export class Backups {
+  readonly background: readonly Task[]
   readonly #member: number
   readonly #times: Readonly<Record<keyof typeof BACKUP_TIMES, number>>
   readonly #parts: BackupParts
   readonly #locks = new KeyedLock()
-  readonly #stop = new AbortController()
   /** Subject → since when its backup may be out of date. */
   readonly #due = new Map<string, number>()
   #inBackground: { readonly name: string; readonly done: Promise<unknown> } | undefined
   #busyAt = performance.now()
   #isScanned = false
-  #running: Promise<void> | undefined
 
   constructor(
     { member, ...times }: { member: number } & Partial<Record<keyof typeof BACKUP_TIMES, number>>,
@@ -115,24 +115,10 @@ export class Backups {
     this.#member = member
     this.#times = { ...BACKUP_TIMES, ...times }
     this.#parts = parts
-  }
-
-  start(): void {
     const { pollMs } = this.#times
-    this.#running ??= repeat(
-      { firstMs: pollMs, intervalMs: pollMs, retryMs: 5 * pollMs },
-      {
-        signal: this.#stop.signal,
-        logger: this.#parts.logger,
-        failure: 'patient files could not be backed up',
-      },
-      () => this.pass().catch(unlessBeforeUpgrade),
-    )
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+    const schedule = { firstMs: pollMs, intervalMs: pollMs, retryMs: 5 * pollMs }
+    const failure = 'patient files could not be backed up'
+    this.background = [{ schedule, failure, pass: () => this.pass().catch(unlessBeforeUpgrade) }]
   }
 
   /** An importer is at work, and will ask for its backups itself. */
@@ -175,7 +161,7 @@ export class Backups {
 
   async #restoreFile(subject: Uint8Array, ifUnknown: boolean): Promise<boolean> {
     if (!(await mayHaveLostFile(this.#parts.keys, subject, ifUnknown))) return true
-    const parts = { ...this.#parts, member: this.#member, signal: this.#stop.signal }
+    const parts = { ...this.#parts, member: this.#member }
     return restoreLostFile(parts, subject)
   }
 
@@ -209,7 +195,7 @@ export class Backups {
       logger.error({ error }, 'a file of the key store is damaged')
     }
     for await (const { id: subject } of keys.unsaved.flagged(onDamaged)) {
-      this.#stop.signal.throwIfAborted()
+      this.#parts.signal.throwIfAborted()
       if ((await this.#unflagIfCurrent(subject).catch(onDamaged)) === false) this.changed(subject)
     }
   }
@@ -257,8 +243,7 @@ export class Backups {
   }
 
   async #attempt(subject: Uint8Array, mayInterrupt: boolean): Promise<boolean> {
-    const { client, keys } = this.#parts
-    const { signal } = this.#stop
+    const { client, keys, signal } = this.#parts
     const tagKey = await keys.tagKey(subject)
     if (tagKey === undefined) return true
     const log = await followChartLog(client, subject, { signal })
@@ -338,10 +323,8 @@ export class Backups {
       const records = ids.slice(at, at + CHART_LIMITS.recordsPerCallMax)
       const args = { subject: chart.subject, records }
       const call = { contract: 'charts', call: 'erase', args } as const
-      const { client } = this.#parts
-      await withRoom(client, chart.subject, { signal: this.#stop.signal }, () =>
-        sendAndWait(client, call, { signal: this.#stop.signal }),
-      )
+      const { client, signal } = this.#parts
+      await withRoom(client, chart.subject, { signal }, () => sendAndWait(client, call, { signal }))
     }
   }
 
@@ -365,7 +348,7 @@ export class Backups {
     replaces: Uint8Array[] = [],
     note: Uint8Array = NO_NOTE,
   ): Promise<Uint8Array[]> {
-    const { client, keys } = this.#parts
+    const { client, keys, signal } = this.#parts
     const entries = parts.map(
       (part) =>
         ({
@@ -381,12 +364,12 @@ export class Backups {
           note,
         }) as const,
     )
-    await withRoom(client, subject, { signal: this.#stop.signal }, () =>
+    await withRoom(client, subject, { signal }, () =>
       storeEntries(
         client,
         { subject, custodian: this.#member, revision: head.revision, kinds: [], entries },
         { keepPack: (pack) => keys.packs.put(pack, client.nowMs()) },
-        { signal: this.#stop.signal },
+        { signal },
       ),
     )
     return entries.map(({ record }) => record)

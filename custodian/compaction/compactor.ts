@@ -8,7 +8,7 @@ import { resultOf } from '../../client/failed-call.ts'
 import { bytesOf } from '../../client/hex.ts'
 import { isSettled } from '../../contracts/charts/placement.ts'
 import { replaceFile } from '../../host/durable-file.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { isMissing } from '../../storage/disk.ts'
@@ -26,29 +26,19 @@ const REVIEW_MS = 60_000
 type Options = Pick<CompactParts, 'member' | 'masterKey'> & { readonly directory: string }
 
 export class Compactor {
+  readonly background: readonly Task[]
   /** How often it has found an activated compaction that it did not make. */
   foreign = 0
   readonly #parts: CompactParts & RepairParts & Options
-  readonly #stop = new AbortController()
   /** Enroller → how many of its compactions were looked at. A recovery of the chain outdates it. */
   #checked = { untilMs: 0, counts: new Map<number, number>() }
   #reviewAtMs = 0
   #changes = 0
-  #running: Promise<void> | undefined
 
   constructor(options: Options, parts: RepairParts) {
-    this.#parts = { ...options, ...parts, signal: this.#stop.signal }
-  }
-
-  start(): void {
-    const { logger, signal } = this.#parts
-    const context = { logger, signal, failure: 'small packs could not be compacted' }
-    this.#running ??= repeat(SCHEDULE, context, () => this.pass().catch(unlessBeforeUpgrade))
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+    this.#parts = { ...options, ...parts }
+    const pass = (): Promise<void> => this.pass().catch(unlessBeforeUpgrade)
+    this.background = [{ schedule: SCHEDULE, failure: 'small packs could not be compacted', pass }]
   }
 
   /** When there is nothing to do, this is one small request. */

@@ -8,9 +8,8 @@ import { resultOf } from '../../client/failed-call.ts'
 import { proveQueue, proveQueued } from '../../client/packs/announced-erasures.ts'
 import type { Announced } from '../../client/packs/announced-erasures.ts'
 import type { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import type { Logger } from '../../primitives/ports.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 
 const SCHEDULE = { firstMs: 2_000, intervalMs: 2_000, retryMs: 10_000 } as const
@@ -34,80 +33,55 @@ export function startOf(batch: readonly Pick<Announced, 'dueMs' | 'quiet' | 'sta
 
 export interface DueErasuresParts {
   readonly client: Client
-  readonly logger: Logger
   /** Some erasure or withdrawal was undone, so records that were closed may be open again. */
   readonly onUndone: () => void
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
+  readonly signal: AbortSignal
 }
 
-export class DueErasures {
-  readonly #member: number
-  readonly #parts: DueErasuresParts
-  readonly #stop = new AbortController()
-  readonly #call = { timeoutMs: 10_000, retries: 0, signal: this.#stop.signal }
+export function dueErasuresTask(own: { readonly member: number }, parts: DueErasuresParts): Task {
+  const { client, onUndone, changes, signal } = parts
+  const options = { timeoutMs: 10_000, retries: 0, signal }
   /** No erasure before this position of the queue waits. */
-  #next = 0
-  /** Nothing is to be done before this time, while the queue has `#count` erasures. */
-  #notBeforeMs = 0
-  #count = 0
-  #undone = 0
-  #running: Promise<void> | undefined
+  let next = 0
+  /** Nothing is to be done before this time, while the queue has `seenCount` erasures. */
+  let notBeforeMs = 0
+  let seenCount = 0
+  let seenUndone = 0
 
-  constructor({ member }: { readonly member: number }, parts: DueErasuresParts) {
-    this.#member = member
-    this.#parts = parts
-  }
-
-  start(): void {
-    const failure = 'erasures that are due could not be completed'
-    const { logger, changes } = this.#parts
-    // An erasure in the queue becomes due by the clock.
-    const hasWorkLeft = (): boolean => this.#next < this.#count
-    const options = { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft }
-    this.#running ??= repeat(SCHEDULE, options, () => this.#pass())
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-  }
-
-  async #pass(): Promise<void> {
-    const { client, onUndone } = this.#parts
-    const { first, count, undone } = await proveQueue(client, this.#call)
-    if (undone !== this.#undone) onUndone()
-    this.#undone = undone
-    if (count !== this.#count) this.#notBeforeMs = 0
-    this.#count = count
+  async function pass(): Promise<void> {
+    const { first, count, undone } = await proveQueue(client, options)
+    if (undone !== seenUndone) onUndone()
+    seenUndone = undone
+    if (count !== seenCount) notBeforeMs = 0
+    seenCount = count
     // A recovery of the chain may have shortened the queue.
-    this.#next = this.#next > count ? first : Math.max(this.#next, first)
-    while (this.#next < count && client.nowMs() >= this.#notBeforeMs) {
-      const end = Math.min(count, this.#next + BATCH)
-      const batch = await proveQueued(client, this.#next, end, this.#call)
+    next = next > count ? first : Math.max(next, first)
+    while (next < count && client.nowMs() >= notBeforeMs) {
+      const end = Math.min(count, next + BATCH)
+      const batch = await proveQueued(client, next, end, options)
       const waiting = batch.filter(({ state }) => state === 'waiting')
       const left = new Set(waiting)
       const startMs = startOf(batch)
       await forEachBounded(waiting, AT_ONCE, async (erasure) => {
-        if (await this.#complete(erasure, startMs)) left.delete(erasure)
+        if (await complete(erasure, startMs)) left.delete(erasure)
       })
       const [oldest] = left
-      this.#next = oldest === undefined ? end : this.#next + batch.indexOf(oldest)
+      next = oldest === undefined ? end : next + batch.indexOf(oldest)
       if (oldest === undefined) continue
-      this.#notBeforeMs = Math.max(Number(oldest.dueMs), startMs)
+      notBeforeMs = Math.max(Number(oldest.dueMs), startMs)
       return
     }
   }
 
   /** False if the erasure still waits. */
-  async #complete({ id, member, dueMs }: Announced, startMs: number): Promise<boolean> {
-    const { client } = this.#parts
-    const fromMs =
-      Math.max(Number(dueMs), startMs) + (member === this.#member ? 0 : OTHERS_LATER_MS)
+  async function complete({ id, member, dueMs }: Announced, startMs: number): Promise<boolean> {
+    const fromMs = Math.max(Number(dueMs), startMs) + (member === own.member ? 0 : OTHERS_LATER_MS)
     if (client.nowMs() < fromMs) return false
     const call = { contract: 'charts', call: 'completeErasure', args: { erasure: id } } as const
     try {
-      await sendAndWait(client, call, { signal: this.#stop.signal })
+      await sendAndWait(client, call, { signal })
       return true
     } catch (error) {
       // Block time may be a little behind this clock, and another custodian may have been first.
@@ -116,4 +90,8 @@ export class DueErasures {
       throw error
     }
   }
+
+  const failure = 'erasures that are due could not be completed'
+  // An erasure in the queue becomes due by the clock.
+  return { schedule: SCHEDULE, failure, pass, changes, hasWorkLeft: () => next < seenCount }
 }

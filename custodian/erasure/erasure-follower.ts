@@ -10,8 +10,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { collectConfirmations } from '../../client/packs/erasure-receipts.ts'
+import type { RequestOptions } from '../../client/transports/transport.ts'
 import { Changes } from '../../host/changes.ts'
-import { CLEANUP_SCHEDULE, repeat } from '../../host/repeat.ts'
+import { CLEANUP_SCHEDULE, type Task } from '../../host/tasks.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { COPY_KEY_PREFIX } from '../../primitives/calls/chart-log.ts'
 import type { ErasureScope } from '../../primitives/calls/erasures.ts'
@@ -54,9 +55,11 @@ export interface ErasureFollowerParts {
   readonly state?: ProvenState
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
+  readonly signal: AbortSignal
 }
 
 export class ErasureFollower {
+  readonly background: readonly Task[]
   readonly #options: ErasureFollowerOptions
   readonly #client: Client
   readonly #onApplied: ErasureFollowerParts['onApplied']
@@ -64,68 +67,45 @@ export class ErasureFollower {
   readonly #eraseLinked: ErasureFollowerParts['eraseLinked']
   readonly #parts: DestroyParts
   readonly #cursor: ErasureCursor
-  readonly #stop = new AbortController()
-  readonly #call = { timeoutMs: CALL_MS, retries: 0, signal: this.#stop.signal }
-  readonly #nodeChanges: Changes | undefined
+  readonly #call: RequestOptions
   /** Notified when erasures have been applied, and so await their confirmation. */
   readonly #batches = new Changes()
   /** For each erasure that leaves nothing more to erase: the count to apply before confirming it. */
   readonly #confirmFrom = new Map<string, number>()
   #isApplied = false
   #confirming = { atMs: 0, waitMs: 0 }
-  #running: Promise<unknown> | undefined
 
-  constructor(
-    options: ErasureFollowerOptions,
-    {
-      client,
-      keys,
-      logger,
-      alsoErase,
-      eraseLinked,
-      onApplied,
-      state,
-      changes,
-    }: ErasureFollowerParts,
-  ) {
+  constructor(options: ErasureFollowerOptions, parts: ErasureFollowerParts) {
+    const { client, keys, logger, signal, state, changes } = parts
     this.#options = options
     this.#client = client
-    this.#nodeChanges = changes
-    this.#onApplied = onApplied
-    this.#alsoErase = alsoErase
-    this.#eraseLinked = eraseLinked
-    this.#parts = {
-      keys,
-      logger,
-      signal: this.#stop.signal,
-      state: state ?? provenStateOf(client, this.#call),
-    }
+    this.#call = { timeoutMs: CALL_MS, retries: 0, signal }
+    this.#onApplied = parts.onApplied
+    this.#alsoErase = parts.alsoErase
+    this.#eraseLinked = parts.eraseLinked
+    this.#parts = { keys, logger, signal, state: state ?? provenStateOf(client, this.#call) }
     this.#cursor = new ErasureCursor(join(options.directory, 'erasures'), logger)
+    const schedule = { firstMs: 0, intervalMs: options.pollMs, retryMs: options.pollMs }
+    this.background = [
+      { schedule, failure: 'erasures could not be applied', pass: () => this.applyNew(), changes },
+      {
+        schedule,
+        failure: 'erasures could not be confirmed',
+        pass: () => this.#confirmWhenDue(),
+        changes: this.#batches,
+        hasWorkLeft: () => this.#cursor.saved.unconfirmed.length > 0,
+      },
+      {
+        schedule: CLEANUP_SCHEDULE,
+        failure: 'old keys could not be deleted',
+        pass: () => this.#cleanUp(),
+      },
+    ]
   }
 
-  /** Resolves at once; the node need not be up. */
-  async start(): Promise<void> {
-    if (this.#running !== undefined) return
+  /** Call it once, before the background tasks run. The node need not be up. */
+  async open(): Promise<void> {
     await this.#cursor.load()
-    const { pollMs } = this.#options
-    const polling = { firstMs: 0, intervalMs: pollMs, retryMs: pollMs }
-    const as = (failure: string) => ({ ...this.#parts, failure })
-    const applying = { ...as('erasures could not be applied'), changes: this.#nodeChanges }
-    const confirming = {
-      ...as('erasures could not be confirmed'),
-      changes: this.#batches,
-      hasWorkLeft: () => this.#cursor.saved.unconfirmed.length > 0,
-    }
-    this.#running = Promise.all([
-      repeat(polling, applying, () => this.applyNew()),
-      repeat(polling, confirming, () => this.#confirmWhenDue()),
-      repeat(CLEANUP_SCHEDULE, as('old keys could not be deleted'), () => this.#cleanUp()),
-    ])
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
   }
 
   /**
@@ -136,7 +116,7 @@ export class ErasureFollower {
   async applied(waitMs = Infinity): Promise<void> {
     const deadline = performance.now() + waitMs
     while (!this.#isApplied) {
-      if (this.#stop.signal.aborted || performance.now() >= deadline) {
+      if (this.#parts.signal.aborted || performance.now() >= deadline) {
         throw new SteleError({
           code: 'CUSTODIAN_CATCHING_UP',
           message: "the custodian has not applied the ledger's erasures yet; is its node running?",
@@ -244,7 +224,7 @@ export class ErasureFollower {
     if (found.receipts.length > 0 || !isConfirmed) {
       const args = { erasure, own: true, receipts: [...found.receipts] }
       const call = { contract: 'charts', call: 'confirmErasure', args } as const
-      await sendAndWait(this.#client, call, { signal: this.#stop.signal })
+      await sendAndWait(this.#client, call, { signal: this.#parts.signal })
     }
     return found.missing.length === 0
   }
@@ -256,7 +236,7 @@ export class ErasureFollower {
       try {
         await this.#eraseLinked?.(subject)
       } catch (error) {
-        this.#stop.signal.throwIfAborted()
+        this.#parts.signal.throwIfAborted()
         // One chart must not hold up the confirmations of the others.
         this.#parts.logger.warn({ erasure: id, error }, 'linked records are not erased yet')
         return false

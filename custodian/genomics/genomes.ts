@@ -33,6 +33,7 @@ interface Parts {
   readonly client: Client
   readonly packs: Pick<PackKeyStore, 'find' | 'getIntact'>
   readonly logger: Logger
+  readonly signal: AbortSignal
 }
 
 /** A chart's live genomes and present limits, at one revision. */
@@ -50,7 +51,6 @@ export class Genomes {
   readonly #parts: Parts
   readonly #ledger: IndexLedger
   readonly #refusals: Refusals
-  readonly #stopping = new AbortController()
   readonly #lock = new KeyedLock()
   /** Account → its packs that hold a genome or limits. */
   readonly #packs = new Map<string, Set<string>>()
@@ -63,7 +63,10 @@ export class Genomes {
   constructor({ member }: { readonly member: number }, parts: Parts) {
     this.#parts = parts
     this.#refusals = new Refusals(parts.client)
-    this.#ledger = new IndexLedger(parts.client, member, this.#stopping.signal)
+    this.#ledger = new IndexLedger(parts.client, member, parts.signal)
+    parts.signal.addEventListener('abort', () => {
+      for (const subject of this.#indexes.keys()) this.#keepIndexes(subject, [])
+    })
   }
 
   packKept({ subject, pack, entries }: PackKeys): void {
@@ -79,11 +82,6 @@ export class Genomes {
   forget(subject: Uint8Array): void {
     this.#people.delete(toHex(subject))
     this.#keepIndexes(toHex(subject), [])
-  }
-
-  stop(): void {
-    this.#stopping.abort()
-    for (const subject of this.#indexes.keys()) this.#keepIndexes(subject, [])
   }
 
   async status(account: Uint8Array): Promise<GenomeStatus> {
@@ -131,7 +129,7 @@ export class Genomes {
       if (byPatient.has(group[0]!)) cohort.update(`with ${group[0]} `)
       byPatient.set(group[0]!, Math.max(byPatient.get(group[0]!) ?? 0, ...found.values()))
       result.people.push(fromHex(subject))
-      await setImmediate(undefined, { signal: this.#stopping.signal })
+      await setImmediate(undefined, { signal: this.#parts.signal })
     }
     for (const copies of byPatient.values()) {
       // The noise assumes that one person adds at most two.
@@ -212,8 +210,7 @@ export class Genomes {
   }
 
   async #readChart(subject: string): Promise<Person | undefined> {
-    const { client, packs } = this.#parts
-    const { signal } = this.#stopping
+    const { client, packs, signal } = this.#parts
     const { head, chart } = await followChartLog(client, fromHex(subject), { signal })
     const genomes: ChartEntry[] = []
     let choice: Pick<Person, 'limits' | 'isOwnChoice'> = { limits: [], isOwnChoice: false }
@@ -245,7 +242,7 @@ export class Genomes {
   async #indexOf(subject: string, entry: ChartEntry): Promise<GenomeIndex | undefined> {
     const known = this.#indexes.get(subject)?.get(nameOf(entry))
     if (known !== undefined) return known
-    const index = await this.#open(entry, (vcf) => GenomeIndex.of(vcf, this.#stopping.signal))
+    const index = await this.#open(entry, (vcf) => GenomeIndex.of(vcf, this.#parts.signal))
     if (index === undefined) return undefined
     // The record may have been erased or withdrawn in the meantime.
     if (!this.#people.get(subject)?.genomes.some((each) => nameOf(each) === nameOf(entry))) {
@@ -270,8 +267,7 @@ export class Genomes {
     entry: ChartEntry,
     read: (content: Uint8Array) => T | Promise<T>,
   ): Promise<T | undefined> {
-    const { client, packs } = this.#parts
-    const { signal } = this.#stopping
+    const { client, packs, signal } = this.#parts
     try {
       const { value: found } = await findEntries({ client, packs, signal }, [entry]).next()
       if (found === undefined)

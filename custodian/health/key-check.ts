@@ -4,11 +4,12 @@
  */
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
+import type { RequestOptions } from '../../client/transports/transport.ts'
 import { KeptSlots, packAt } from '../../contracts/charts/kept-packs.ts'
 import { heads, rows } from '../../contracts/charts/tables.ts'
 import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import type { PackChange } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -31,32 +32,27 @@ export interface KeyCheckParts {
   readonly client: Client
   readonly packs: Pick<PackKeyStore, 'getIntact'>
   readonly logger: Logger
+  readonly signal: AbortSignal
 }
 
 export class KeyCheck {
+  readonly background: readonly Task[]
   /** Undefined until a comparison has completed. */
   isMissing: boolean | undefined
   readonly #parts: KeyCheckParts
-  readonly #stop = new AbortController()
-  readonly #call = { timeoutMs: CALL_MS, retries: 0, signal: this.#stop.signal }
+  readonly #call: RequestOptions
   readonly #compared = Promise.withResolvers<void>()
-  #running: Promise<void> | undefined
 
   constructor(parts: KeyCheckParts) {
     this.#parts = parts
-  }
-
-  /** Starts comparing, now and at intervals. Resolves with the first result. */
-  start(): Promise<void> {
+    this.#call = { timeoutMs: CALL_MS, retries: 0, signal: parts.signal }
     const failure = 'the keys could not be compared with the ledger'
-    const context = { signal: this.#stop.signal, logger: this.#parts.logger, failure }
-    this.#running ??= repeat(SCHEDULE, context, () => this.#compare())
-    return this.#compared.promise
+    this.background = [{ schedule: SCHEDULE, failure, pass: () => this.#compare() }]
   }
 
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+  /** Resolves with the first result. */
+  get compared(): Promise<void> {
+    return this.#compared.promise
   }
 
   get result(): HealthCheck {

@@ -9,7 +9,7 @@ import type { RequestOptions } from '../../client/transports/transport.ts'
 import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { exists } from '../../host/files.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -62,33 +62,21 @@ export async function lacksPatients(folder: Folder, call: RequestOptions = {}): 
 
 /** Compares from the start until the folder is whole. Later, nothing on the ledger closes it again. */
 export class PatientGuard {
+  readonly background: readonly Task[]
   #isLacking: boolean | undefined
   readonly #folder: Folder
-  readonly #logger: Logger
-  readonly #stop = new AbortController()
   readonly #compared = Promise.withResolvers<void>()
-  #running: Promise<void> | undefined
 
-  constructor(folder: Folder, logger: Logger) {
+  constructor(folder: Folder, { logger, signal }: { logger: Logger; signal: AbortSignal }) {
     this.#folder = folder
-    this.#logger = logger
-  }
-
-  start(): void {
-    const { signal } = this.#stop
-    const failure = 'the patients could not be compared with the ledger'
-    this.#running ??= repeat(SCHEDULE, { signal, logger: this.#logger, failure }, async () => {
-      const isLacking = await lacksPatients(this.#folder, { timeoutMs: 10_000, retries: 0, signal })
-      if (isLacking && !this.#isLacking) this.#logger.error({}, PATIENTS_LOST)
+    const pass = async (): Promise<void> => {
+      const isLacking = await lacksPatients(folder, { timeoutMs: 10_000, retries: 0, signal })
+      if (isLacking && !this.#isLacking) logger.error({}, PATIENTS_LOST)
       this.#isLacking = isLacking
       this.#compared.resolve()
-      if (!isLacking) this.#stop.abort()
-    })
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+    }
+    const failure = 'the patients could not be compared with the ledger'
+    this.background = [{ schedule: SCHEDULE, failure, pass, isDone: () => !this.#isLacking }]
   }
 
   /** Undefined if the first comparison has not ended within `waitMs`. */

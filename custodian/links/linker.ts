@@ -7,8 +7,9 @@
  */
 import { isRetryable } from '../../client/errors.ts'
 import { causeOf } from '../../client/failed-call.ts'
+import type { RequestOptions } from '../../client/transports/transport.ts'
 import type { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
@@ -29,7 +30,7 @@ export interface LinkerOptions {
   readonly masterKey: Uint8Array
 }
 
-export interface LinkerParts extends Omit<LinkParts, 'signal'> {
+export interface LinkerParts extends LinkParts {
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
   /** Notified when the node may have something new. Without it, the node is polled. */
@@ -39,34 +40,27 @@ export interface LinkerParts extends Omit<LinkParts, 'signal'> {
 export type UnlinkedCharts = Readonly<Record<'waiting' | 'failed', number>>
 
 export class Linker {
-  readonly #parts: LinkerParts & LinkParts
+  readonly background: readonly Task[]
+  readonly #parts: LinkerParts
   readonly #file: ProgressFile
   readonly #locks = new KeyedLock()
-  readonly #stop = new AbortController()
-  readonly #call = { signal: this.#stop.signal, retries: 0 }
+  readonly #call: RequestOptions
   #progress = noProgress()
   #protocol = 0
   #retryAtMs = 0
-  #running: Promise<void> | undefined
 
   constructor({ directory, masterKey }: LinkerOptions, parts: LinkerParts) {
-    this.#parts = { ...parts, signal: this.#stop.signal }
+    this.#parts = parts
+    this.#call = { signal: parts.signal, retries: 0 }
     this.#file = new ProgressFile(directory, masterKey)
+    const { changes } = parts
+    const failure = 'stored records could not be linked'
+    this.background = [{ schedule: SCHEDULE, failure, pass: () => this.pass(), changes }]
   }
 
-  /** Call it before `start` and before erasures are applied. */
+  /** Call it once, before the background task runs and before erasures are applied. */
   async open(): Promise<void> {
-    if (this.#running === undefined) this.#progress = await this.#file.load()
-  }
-
-  start(): void {
-    const context = { ...this.#parts, failure: 'stored records could not be linked' }
-    this.#running ??= repeat(SCHEDULE, context, () => this.pass())
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+    this.#progress = await this.#file.load()
   }
 
   get unlinked(): UnlinkedCharts {

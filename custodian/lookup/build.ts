@@ -1,5 +1,6 @@
 /** Builds the lookups of an upgraded or restored folder in the background. */
-import { CLEANUP_SCHEDULE, repeat, type RepeatContext } from '../../host/repeat.ts'
+import { CLEANUP_SCHEDULE, type Task } from '../../host/tasks.ts'
+import type { Logger } from '../../primitives/ports.ts'
 import type { IndexedFiles } from './indexed-files.ts'
 
 type Stores = readonly IndexedFiles<unknown>[]
@@ -7,13 +8,9 @@ type Stores = readonly IndexedFiles<unknown>[]
 export const builtPart = (stores: Stores): number =>
   1 - stores.reduce((sum, { unread }) => sum + unread, 0) / stores.length
 
-/** Resolves after the signal. Later rounds purge the rows that were deleted without an erasure. */
-export function buildLookups(
-  stores: Stores,
-  { signal, logger }: Pick<RepeatContext, 'signal' | 'logger'>,
-): Promise<void> {
-  const context = { signal, logger, failure: 'the lookups could not be built' }
-  return repeat({ ...CLEANUP_SCHEDULE, firstMs: 0 }, context, async () => {
+/** Later passes purge the rows that were deleted without an erasure. */
+export function lookupsTask(stores: Stores, logger: Logger): Task {
+  async function pass(): Promise<void> {
     const built = builtPart(stores)
     if (built < 1) logger.info({ built }, 'building lookups; searches by name and erasures wait')
     for (const store of stores) {
@@ -21,5 +18,7 @@ export function buildLookups(
       await store.purge()
     }
     if (built < 1) logger.info({}, 'the lookups are built')
-  })
+  }
+  const schedule = { ...CLEANUP_SCHEDULE, firstMs: 0 }
+  return { schedule, failure: 'the lookups could not be built', pass }
 }

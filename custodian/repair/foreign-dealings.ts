@@ -10,7 +10,7 @@ import { dealings, redealCounts, redeals } from '../../contracts/charts/tables.t
 import { remoteState } from '../../datasets/remote-state.ts'
 import type { Changes } from '../../host/changes.ts'
 import { replaceFile } from '../../host/durable-file.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { equalBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { dealingHash } from '../../primitives/calls/charts.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -25,54 +25,34 @@ export interface ForeignDealingsParts {
   readonly logger: Logger
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
+  readonly signal: AbortSignal
 }
 
-export class ForeignDealings {
-  readonly #member: number
+export function foreignDealingsTask(
+  { directory, member }: { readonly directory: string; readonly member: number },
+  { client, repair, logger, changes, signal }: ForeignDealingsParts,
+): Task {
   /** Holds how many `deal` calls of the member are checked. */
-  readonly #path: string
-  readonly #parts: ForeignDealingsParts
-  readonly #stop = new AbortController()
+  const path = join(directory, 'dealings')
   /** Whether the last pass stopped at a call that it must check again. */
-  #isBehind = false
-  #running: Promise<void> | undefined
+  let isBehind = false
 
-  constructor(options: { directory: string; member: number }, parts: ForeignDealingsParts) {
-    this.#member = options.member
-    this.#path = join(options.directory, 'dealings')
-    this.#parts = parts
-  }
-
-  start(): void {
-    const failure = "the institution's dealings could not be checked"
-    const { logger, changes } = this.#parts
-    const hasWorkLeft = (): boolean => this.#isBehind
-    const options = { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft }
-    this.#running ??= repeat(SCHEDULE, options, () => this.#pass())
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-  }
-
-  async #pass(): Promise<void> {
-    const count = await this.#state().read((reader) => reader.get(redealCounts, this.#member) ?? 0)
-    const checked = await this.#load()
+  async function pass(): Promise<void> {
+    const count = await finalState().read((reader) => reader.get(redealCounts, member) ?? 0)
+    const checked = await load()
     // A new folder got its keys from the present dealings, so those are sound.
-    if (checked === undefined) return this.#save(count)
+    if (checked === undefined) return save(count)
     for (let position = checked; position < count; position++) {
-      this.#isBehind = !(await this.#check(position))
-      if (this.#isBehind) return
-      await this.#save(position + 1)
+      isBehind = !(await check(position))
+      if (isBehind) return
+      await save(position + 1)
     }
   }
 
   /** False if a pack of this call has to be tried again. */
-  async #check(position: number): Promise<boolean> {
-    const { repair, logger } = this.#parts
-    const state = this.#state()
-    const listed = await state.read((reader) => reader.get(redeals, this.#member, position))
+  async function check(position: number): Promise<boolean> {
+    const state = finalState()
+    const listed = await state.read((reader) => reader.get(redeals, member, position))
     // Another node, which is behind, may have answered this time.
     if (listed === undefined) return false
     const others = listed.filter(({ dealing }) => !repair.made.has(toHex(dealing)))
@@ -104,14 +84,14 @@ export class ForeignDealings {
     return true
   }
 
-  #state(): ReturnType<typeof remoteState> {
-    return remoteState(this.#parts.client, 'final', { signal: this.#stop.signal })
+  function finalState(): ReturnType<typeof remoteState> {
+    return remoteState(client, 'final', { signal })
   }
 
   /** Undefined in a new folder. A damaged file has every call checked again. */
-  async #load(): Promise<number | undefined> {
+  async function load(): Promise<number | undefined> {
     try {
-      const text = await readFile(this.#path, 'utf8')
+      const text = await readFile(path, 'utf8')
       return /^\d{1,10}\n$/.test(text) ? Number(text) : 0
     } catch (error) {
       if (errorCode(error) !== 'ENOENT') throw error
@@ -119,7 +99,10 @@ export class ForeignDealings {
     }
   }
 
-  #save(count: number): Promise<void> {
-    return replaceFile(this.#path, `${this.#path}.new`, utf8Bytes(`${count}\n`))
+  function save(count: number): Promise<void> {
+    return replaceFile(path, `${path}.new`, utf8Bytes(`${count}\n`))
   }
+
+  const failure = "the institution's dealings could not be checked"
+  return { schedule: SCHEDULE, failure, pass, changes, hasWorkLeft: () => isBehind }
 }

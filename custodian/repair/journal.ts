@@ -12,7 +12,7 @@ const MINUTE_MS = 60_000
 const SAVED_MAX = 8_192
 
 export class RepairJournal {
-  /** The hashes, in hex, of the dealings that were sent. `ForeignDealings` takes them out. */
+  /** The hashes, in hex, of the dealings that were sent. `foreignDealingsTask` takes them out. */
   readonly made = new Set<string>()
   dealt = 0
   readonly #path: string

@@ -9,7 +9,7 @@ import type { Holders } from '../../client/packs/deal-keys.ts'
 import { withoutSignatures } from '../../contracts/charts/dealing.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import type { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { CHART_LIMITS, dealingHash, signersOf } from '../../primitives/calls/charts.ts'
@@ -29,7 +29,7 @@ import {
   type RepairProgress,
 } from '../../custodian-api/messages/repair-pace.ts'
 
-const POLL_MS = 2_000
+const SCHEDULE = { firstMs: 0, intervalMs: 2_000, retryMs: 2_000 } as const
 /** Packs that could not be repaired are tried again after a delay that doubles; ms. */
 const RETRY_MS = { first: 4_000, max: 300_000 } as const
 /** A holder that always claims to have lost its shares must not fill the ledger with dealings. */
@@ -64,6 +64,7 @@ export interface RepairParts {
   readonly logger: Logger
   /** Notified when the node may have something new. Without it, the node is polled. */
   readonly changes?: Changes
+  readonly signal: AbortSignal
 }
 
 export interface RepairOptions {
@@ -82,11 +83,11 @@ const groupOf = ({ number, threshold, holders, live }: Repair): string =>
   JSON.stringify([number, threshold, holders, live])
 
 export class PackRepair {
+  readonly background: readonly Task[]
   readonly journal: RepairJournal
   readonly #options: RepairOptions
   readonly #parts: RepairParts
   readonly #time: typeof TIME
-  readonly #stop = new AbortController()
   readonly #dealt = {
     since: 0,
     voters: '',
@@ -103,13 +104,16 @@ export class PackRepair {
   #restUntilMs = 0
   /** Whether the node listed packs at the start of the last pass. */
   #hadPacks = false
-  #running: Promise<void> | undefined
 
   constructor(options: RepairOptions, parts: RepairParts, time = TIME) {
     this.journal = new RepairJournal(options.directory)
     this.#options = options
     this.#parts = parts
     this.#time = time
+    const failure = 'key shares could not be repaired'
+    const pass = (): Promise<void> => this.pass().catch(unlessBeforeUpgrade)
+    const hasWorkLeft = (): boolean => this.#hadPacks || this.#stuck !== undefined
+    this.background = [{ schedule: SCHEDULE, failure, pass, changes: parts.changes, hasWorkLeft }]
   }
 
   get made(): Set<string> {
@@ -120,29 +124,12 @@ export class PackRepair {
     return progressOf(this.journal.pace(this.#time.nowMs()), this.#left.count)
   }
 
-  start(): void {
-    const { logger, changes } = this.#parts
-    const failure = 'key shares could not be repaired'
-    const hasWorkLeft = (): boolean => this.#hadPacks || this.#stuck !== undefined
-    this.#running ??= repeat(
-      { firstMs: 0, intervalMs: POLL_MS, retryMs: POLL_MS },
-      { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft },
-      () => this.pass().catch(unlessBeforeUpgrade),
-    )
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-  }
-
   /**
    * Works through the node's list, which has the most endangered packs first, and loses each one
    * that is repaired. When all is well, this is one small request.
    */
   async pass(): Promise<void> {
-    const { client, erasuresApplied, logger } = this.#parts
-    const { signal } = this.#stop
+    const { client, erasuresApplied, logger, signal } = this.#parts
     const isWaiting = this.#stuck !== undefined && this.#time.nowMs() < this.#stuck.until
     const unless = isWaiting ? { unless: this.#stuck!.state } : {}
     let page = await client.callSigned('custody_repairs', unless, { signal, retries: 0 })
@@ -191,14 +178,14 @@ export class PackRepair {
 
   async #countLeft(): Promise<void> {
     if (this.#time.nowMs() < this.#left.atMs + COUNT_MS) return
-    const { signal } = this.#stop
+    const { signal } = this.#parts
     // First, so that a count that fails does not fail the next pass too.
     this.#left.atMs = this.#time.nowMs()
     const status = await this.#parts.client.callSigned('custody_status', {}, { signal })
     this.#left.count = packsToRepair(status, this.#options.member)
   }
 
-  /** Stops after `POLL_MS`, because packs in greater danger may have appeared. */
+  /** Stops after `SCHEDULE.intervalMs`, because packs in greater danger may have appeared. */
   async #workOn(
     items: readonly Repair[],
     holders: PassHolders,
@@ -209,7 +196,7 @@ export class PackRepair {
       CHART_LIMITS.dealingsPerCallMax,
       Math.floor(BYTES.call / (BYTES.dealing + BYTES.holder * holders.now.voters.length)),
     )
-    const untilMs = this.#time.nowMs() + POLL_MS
+    const untilMs = this.#time.nowMs() + SCHEDULE.intervalMs
     for (let at = 0; at < items.length && this.#time.nowMs() < untilMs; at += size) {
       const batch = items.slice(at, at + size)
       const dealt = await this.#attempt(batch, holders)
@@ -227,7 +214,7 @@ export class PackRepair {
         this.#withoutKeys.set(group, (this.#withoutKeys.get(group) ?? 0) + 1)
       return dealt
     } catch (error) {
-      if (!(error instanceof SteleError) || this.#stop.signal.aborted) throw error
+      if (!(error instanceof SteleError) || this.#parts.signal.aborted) throw error
       // The first failures end the pass: the holders or the list may just be out of date.
       const { pack } = batch[0]!
       const failures = (this.#failures.get(pack) ?? 0) + 1
@@ -249,7 +236,7 @@ export class PackRepair {
     const nowMs = this.#time.nowMs()
     const fromMs = Math.max(nowMs, this.#restUntilMs)
     this.#restUntilMs = fromMs + (1_000 * packs) / this.#options.packsPerSecond
-    if (fromMs > nowMs) await this.#time.sleep(fromMs - nowMs, this.#stop.signal)
+    if (fromMs > nowMs) await this.#time.sleep(fromMs - nowMs, this.#parts.signal)
     return fromMs
   }
 
@@ -273,7 +260,7 @@ export class PackRepair {
     const { client, erasuresApplied } = this.#parts
     await erasuresApplied()
     const holders = {
-      now: await findHolders(client, { signal: this.#stop.signal }),
+      now: await findHolders(client, { signal: this.#parts.signal }),
       hasHandoff: true,
     }
     let isDone = true
@@ -289,8 +276,7 @@ export class PackRepair {
 
   /** Deals what it can of the batch in one transaction. */
   async #repair(batch: readonly Repair[], holders: PassHolders) {
-    const { client } = this.#parts
-    const { signal } = this.#stop
+    const { client, signal } = this.#parts
     const voters = client.chain.members.voters.map(({ node }) => node)
     const helps = (item: Repair, nodes: readonly { readonly node: number }[]): boolean =>
       isRepairable(item, {
@@ -333,7 +319,7 @@ export class PackRepair {
 
   #keysOf(items: readonly Pick<Repair, 'pack'>[]): Promise<KeysToDeal[]> {
     const { client, packs } = this.#parts
-    const state = remoteState(client, 'rising', { signal: this.#stop.signal })
+    const state = remoteState(client, 'rising', { signal: this.#parts.signal })
     const ids = items.map(({ pack }) => bytesOf('pack', pack, 32))
     return keysToDeal(state, packs, ids)
   }

@@ -1,7 +1,7 @@
 /** Decides when the custodian indexes, merges and deals its search keys (docs/operators/storage.md#the-search-index). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { causeOf } from '../../client/failed-call.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { IndexGap } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -50,17 +50,17 @@ const isLongAgo = (timeMs: number | undefined): boolean =>
 
 const failureOf = (error: unknown): string => (causeOf(error) ?? 'INTERNAL').slice(0, 64)
 
-export interface IndexerParts extends Pick<WriterParts, 'client' | 'logger'> {
+export interface IndexerParts extends Pick<WriterParts, 'client' | 'logger' | 'signal'> {
   readonly keys: CustodianKeys
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>
 }
 
 export class Indexer {
+  readonly background: readonly Task[] = this.#tasks()
   readonly #parts: IndexerParts
   readonly #writer: IndexWriter
   readonly #lock = new KeyedLock()
-  readonly #stop = new AbortController()
   readonly #finder: ChangeFinder
   readonly #progress: IndexProgress
   #imports = { atMs: -Infinity, records: 0 }
@@ -76,16 +76,14 @@ export class Indexer {
   #reported: IndexGap | null | 'unsupported' | undefined
   #restUntilMs = 0
   #failure: string | null = null
-  #running: Promise<unknown> | undefined
 
   constructor(options: WriterOptions, parts: IndexerParts) {
-    const { signal } = this.#stop
     const onReset = (): Promise<void> => this.#report('backlog')
-    const writer = new IndexWriter(options, { ...parts, signal, onReset })
+    const writer = new IndexWriter(options, { ...parts, onReset })
     this.#parts = parts
     this.#writer = writer
     this.#progress = writer.progress
-    this.#finder = new ChangeFinder({ ...parts, writer, signal })
+    this.#finder = new ChangeFinder({ ...parts, writer })
   }
 
   /** Charts have changed without an importer. */
@@ -98,35 +96,31 @@ export class Indexer {
     return this.#writer.start()
   }
 
-  start(): void {
+  #tasks(): Task[] {
     const { pollMs, surveyMs, retryMs } = TIMES
-    const run = (intervalMs: number, failure: string, pass: () => Promise<void>): Promise<void> =>
-      repeat(
-        { firstMs: intervalMs, intervalMs, retryMs },
-        { signal: this.#stop.signal, logger: this.#parts.logger, failure },
-        () =>
-          pass().catch((error: unknown) => {
-            unlessBeforeUpgrade(error)
-            this.#restUntilMs = performance.now() + retryMs
-          }),
-      )
-    this.#running ??= Promise.all([
-      run(pollMs, 'the search index could not be updated', () => this.#pass()),
-      run(pollMs, 'new records could not be indexed', () => this.#flushIfDue()),
-      run(pollMs, 'a gap in the search index could not be reported', () => this.#reportIfChanged()),
-      run(surveyMs, 'the search keys could not be dealt again', () => this.#checkHolders()),
-    ])
+    const task = (intervalMs: number, failure: string, pass: () => Promise<void>): Task => ({
+      schedule: { firstMs: intervalMs, intervalMs, retryMs },
+      failure,
+      pass: () =>
+        pass().catch((error: unknown) => {
+          unlessBeforeUpgrade(error)
+          this.#restUntilMs = performance.now() + retryMs
+        }),
+    })
+    return [
+      task(pollMs, 'the search index could not be updated', () => this.#pass()),
+      task(pollMs, 'new records could not be indexed', () => this.#flushIfDue()),
+      task(pollMs, 'a gap in the search index could not be reported', () =>
+        this.#reportIfChanged(),
+      ),
+      task(surveyMs, 'the search keys could not be dealt again', () => this.#checkHolders()),
+    ]
   }
 
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-    await this.#lock.run('', () => Promise.resolve())
-  }
-
-  /** Call it after `stop`, once no erasure or importer can come. */
+  /** Call it once the background tasks have ended, and no erasure or importer can come. */
   close(): Promise<void> {
-    return this.#writer.close()
+    // A step may outlive the request that began it.
+    return this.#lock.run('', () => this.#writer.close())
   }
 
   /** An importer has handed over the keys of a pack, which it is about to register. */
@@ -194,7 +188,7 @@ export class Indexer {
     const working = work().then(
       () => null,
       (error: unknown) => {
-        if (!(error instanceof SteleError) && !this.#stop.signal.aborted)
+        if (!(error instanceof SteleError) && !this.#parts.signal.aborted)
           this.#parts.logger.error({ error }, 'the search index could not be updated')
         return failureOf(error)
       },
@@ -211,7 +205,7 @@ export class Indexer {
     await this.#indexUrgent()
     while (!this.#isSynced || this.#progress.noted('scan')!.kind === 'needed') {
       if (performance.now() >= deadline) throw pending()
-      await sleep(TIMES.pollMs / 10, undefined, { signal: this.#stop.signal })
+      await sleep(TIMES.pollMs / 10, undefined, { signal: this.#parts.signal })
     }
   }
 
@@ -359,7 +353,7 @@ export class Indexer {
   async #step<T>(work: () => Promise<T>): Promise<T> {
     await this.#parts.erasuresApplied()
     return this.#lock.run('', () => {
-      this.#stop.signal.throwIfAborted()
+      this.#parts.signal.throwIfAborted()
       return work()
     })
   }

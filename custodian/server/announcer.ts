@@ -5,7 +5,7 @@ import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { addresses, rosterTable } from '../../contracts/membership/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { onReload } from '../../host/reload.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { membershipCalls, type AddressRecord } from '../../primitives/calls/membership.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -21,62 +21,35 @@ const IDLE_SCHEDULE = { firstMs: 60_000, intervalMs: 600_000, retryMs: 600_000 }
 const bytesOf = (record: AddressRecord | null = null): Uint8Array =>
   encode(membershipCalls.announce, { record })
 
-export class Announcer {
-  readonly #member: number
-  readonly #client: Client
-  readonly #logger: Logger
-  readonly #stop = new AbortController()
-  #record: AddressRecord | null = null
+/** Throws `TLS_INVALID`. */
+export function announceTask(
+  { member, announce }: Pick<CustodianConfig, 'member' | 'announce'>,
+  { client, logger, signal }: { client: Client; logger: Logger; signal: AbortSignal },
+): Task {
+  let configured = announce === undefined ? null : recordOf(announce)
   /** What this process last read from the ledger or wrote to it. */
-  #seen: Uint8Array | undefined
-  #running: Promise<void> | undefined
-
-  /** Throws `TLS_INVALID`. */
-  constructor(
-    { member, announce }: Pick<CustodianConfig, 'member' | 'announce'>,
-    { client, logger }: { readonly client: Client; readonly logger: Logger },
-  ) {
-    this.#member = member
-    this.#client = client
-    this.#logger = logger
-    if (announce === undefined) return
-    this.#record = recordOf(announce)
+  let seen: Uint8Array | undefined
+  if (announce !== undefined) {
     onReload('announce', () => {
-      this.#record = recordOf(announce)
-      return { authorities: this.#record.authorities.length }
+      configured = recordOf(announce)
+      return { authorities: configured.authorities.length }
     })
   }
 
-  start(): void {
-    this.#running ??= repeat(
-      this.#record === null ? IDLE_SCHEDULE : SCHEDULE,
-      { signal: this.#stop.signal, logger: this.#logger, failure: 'addresses not announced yet' },
-      () => this.pass(),
-    )
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-  }
-
-  async pass(): Promise<void> {
-    const client = this.#client
-    const member = this.#member
-    const record = this.#record
-    const { signal } = this.#stop
+  async function pass(): Promise<void> {
+    const record = configured
     const { committed } = await client.call('chain_head', {}, { signal })
     // Nothing can be proven before the first block, and an idle network makes none.
-    if (committed.height === 0) return record === null ? undefined : this.#announce(record)
+    if (committed.height === 0) return record === null ? undefined : send(record)
     const state = remoteState(client, 'final', { signal })
     const held = await state.read((reader) => reader.get(addresses, member))
-    const before = this.#seen
+    const before = seen
     const found = bytesOf(held?.record)
-    this.#seen = found
+    seen = found
     if (equalBytes(found, bytesOf(record))) return
     if (before !== undefined && !equalBytes(before, found)) {
       const { node, portal } = held?.record ?? {}
-      this.#logger.error({ node, portal }, 'the address record was changed by someone else')
+      logger.error({ node, portal }, 'the address record was changed by someone else')
     }
     // A call that cannot succeed yet would add a block with every attempt.
     const obstacle = await state.read((reader) => {
@@ -86,13 +59,16 @@ export class Announcer {
     })
     if (obstacle !== undefined)
       throw new SteleError({ code: 'CUSTODIAN_NOT_ANNOUNCED', message: obstacle, retryable: true })
-    await this.#announce(record)
+    await send(record)
   }
 
-  async #announce(record: AddressRecord | null): Promise<void> {
+  async function send(record: AddressRecord | null): Promise<void> {
     const call = { contract: 'membership', call: 'announce', args: { record } } as const
-    await sendAndWait(this.#client, call, { signal: this.#stop.signal })
-    this.#seen = bytesOf(record)
-    this.#logger.info({ node: record?.node, portal: record?.portal }, 'addresses announced')
+    await sendAndWait(client, call, { signal })
+    seen = bytesOf(record)
+    logger.info({ node: record?.node, portal: record?.portal }, 'addresses announced')
   }
+
+  const schedule = configured === null ? IDLE_SCHEDULE : SCHEDULE
+  return { schedule, failure: 'addresses not announced yet', pass }
 }

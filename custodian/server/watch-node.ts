@@ -1,7 +1,7 @@
 /** Tells the background work of a custodian when its node may have something new. */
 import type { Client } from '../../client/create-client.ts'
 import type { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 
@@ -26,10 +26,10 @@ export interface WatchParts {
  * node is down, has no leader or runs an older release, the work that waits for `changes` polls.
  * The cursor covers the pauses: an event between two calls ends the second one at once.
  */
-export function watchNode(
+export function watchNodeTask(
   pauseMs: number,
   { client, changes, logger, signal }: WatchParts,
-): Promise<void> {
+): Task {
   let cursor: string | null = null
   let roundsToSkip = 0
 
@@ -51,11 +51,12 @@ export function watchNode(
     }
   }
 
-  const schedule = { firstMs: 0, intervalMs: pauseMs, retryMs: pauseMs }
-  const failure = 'the node could not be watched'
-  return repeat(schedule, { signal, logger, failure }, async () => {
+  async function pass(): Promise<void> {
     const next = await nextCursor()
     if (next === null || next !== cursor) changes.notify()
     cursor = next
-  })
+  }
+
+  const schedule = { firstMs: 0, intervalMs: pauseMs, retryMs: pauseMs }
+  return { schedule, failure: 'the node could not be watched', pass }
 }

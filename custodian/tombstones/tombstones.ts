@@ -9,7 +9,7 @@
  */
 import type { Client } from '../../client/create-client.ts'
 import { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
@@ -40,6 +40,7 @@ interface Parts {
   /** Throws while the folder is behind the ledger or needs a recovery. */
   readonly mayAnswer: () => Promise<void>
   readonly logger: Logger
+  readonly signal: AbortSignal
 }
 
 interface Tombstone extends FormerAccount {
@@ -47,6 +48,7 @@ interface Tombstone extends FormerAccount {
 }
 
 export class Tombstones {
+  readonly background: readonly Task[]
   /** Notify it after an erasure. */
   readonly changes = new Changes()
   readonly #parts: Parts
@@ -59,28 +61,20 @@ export class Tombstones {
   /** By the same names, the accounts whose opt-out waits for the vote on protocol 4. */
   readonly #awaitingVote = new Map<string, { subject: Uint8Array; formers: readonly Tombstone[] }>()
   readonly #locks = new KeyedLock()
-  readonly #stop = new AbortController()
   #isListed = false
-  #running: Promise<void> | undefined
 
   constructor(parts: Parts) {
     this.#parts = parts
-  }
-
-  start(): void {
-    const { signal } = this.#stop
     const failure = 'the tombstones of erased patients could not be backed up'
-    const task = { signal, logger: this.#parts.logger, failure, changes: this.changes }
-    this.#running ??= repeat(SCHEDULE, task, async () => {
-      for (const { subject, formers } of this.#awaitingVote.values())
-        await this.#carry(subject, formers)
-      await this.#secure()
-    })
+    this.background = [
+      { schedule: SCHEDULE, failure, pass: () => this.#pass(), changes: this.changes },
+    ]
   }
 
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+  async #pass(): Promise<void> {
+    for (const { subject, formers } of this.#awaitingVote.values())
+      await this.#carry(subject, formers)
+    await this.#secure()
   }
 
   async answer({ kind, value }: TombstoneRequest): Promise<TombstoneAnswer> {
@@ -157,7 +151,7 @@ export class Tombstones {
     const { client, keys } = this.#parts
     const file = await keys.tombstones.change(account, async (before) => {
       if (before.ledger !== null) return before
-      const ledger = await readTombstone(client, account, { signal: this.#stop.signal })
+      const ledger = await readTombstone(client, account, { signal: this.#parts.signal })
       return ledger && { ...before, ledger }
     })
     if (!file?.ledger) return
@@ -182,7 +176,7 @@ export class Tombstones {
 
   /** Makes each tombstone survive the loss of this folder. */
   async #secure(): Promise<void> {
-    const { client, keys, member, backups, mayAnswer } = this.#parts
+    const { client, keys, member, backups, mayAnswer, signal } = this.#parts
     await this.#catchUp()
     if (this.#unsecured.size === 0) return
     const own = client.signer()
@@ -199,7 +193,7 @@ export class Tombstones {
     for (const [name, lacking] of this.#unsecured) {
       const account = fromHex(name)
       const tags = sealBlocks(key, account, lacking)
-      await storeSupplement({ client, packs: keys.packs, member }, account, tags, this.#stop.signal)
+      await storeSupplement({ client, packs: keys.packs, member }, account, tags, signal)
       await keys.tombstones.add(account)
       this.#unsecured.delete(name)
     }

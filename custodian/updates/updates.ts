@@ -20,10 +20,13 @@ export class Updates {
   readonly #parts: UpdateParts
   readonly #locks = new KeyedLock()
   readonly #running = new Set<(error: unknown) => void>()
-  #isStopped = false
+  readonly #signal: AbortSignal
 
-  constructor(parts: UpdateParts) {
+  constructor(parts: UpdateParts, signal: AbortSignal) {
     this.#parts = parts
+    this.#signal = signal
+    // A stop does not wait: an update may be waiting for a node, and is safe to repeat.
+    signal.addEventListener('abort', () => this.#running.forEach((reject) => reject(stopping())))
   }
 
   /** The updates of one account take turns, so a repeated request waits for the first. */
@@ -41,16 +44,6 @@ export class Updates {
   }
 
   requireRunning(): void {
-    if (this.#isStopped) throw stopping()
-  }
-
-  start(): void {
-    this.#isStopped = false
-  }
-
-  /** It does not wait: an update may be waiting for a node, and is safe to repeat. */
-  stop(): void {
-    this.#isStopped = true
-    for (const reject of this.#running) reject(stopping())
+    if (this.#signal.aborted) throw stopping()
   }
 }

@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { chainFromGenesis, createClient, http, institutionAccount } from '../../client/index.ts'
 import { addresses } from '../../contracts/membership/tables.ts'
-import { Announcer } from '../../custodian/server/announcer.ts'
+import { announceTask } from '../../custodian/server/announcer.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -26,10 +26,10 @@ t.test(
     const account = institutionAccount(chain.id, 1, keys.sign, keys.seal)
     const client = createClient({ chain, transport: http(rpc), account })
 
-    await new Announcer({ member: 1 }, { client, logger }).pass()
+    await announceTask({ member: 1 }, { client, logger }).pass()
     const { committed } = await client.call('chain_head', {})
     t.equal(committed.height, 0, 'without addresses there is nothing to send')
-    await new Announcer({ member: 1, announce: { node } }, { client, logger }).pass()
+    await announceTask({ member: 1, announce: { node } }, { client, logger }).pass()
     const held = await remoteState(client).read((reader) => reader.get(addresses, 1))
     t.equal(held.record.node, node)
   },

@@ -34,10 +34,10 @@ async function scene(t) {
     const { count, last } = listEnd(world.reader)
     return { count, last: last && toHex(last) }
   }
-  const follower = (callSigned = honest) =>
+  const follower = (callSigned = honest, signal = new AbortController().signal) =>
     new ErasureFollower(
       { directory, member: 1, pollMs: 5 },
-      { client: { chain: { id: world.chain }, callSigned }, keys, logger, state },
+      { client: { chain: { id: world.chain }, callSigned }, keys, logger, state, signal },
     )
   async function keepPack(count) {
     const pack = idInChart(subject, world.fresh(16))
@@ -165,12 +165,13 @@ t.test('`applied` waits for a node that is up to date, and ends with a stop', as
   const { world, follower, store, erase, slots } = await scene(t)
   const pack = await store(['a', 'b'])
   erase(world.recordId('a'))
+  const stop = new AbortController()
   const behind = follower(async (_, { consistency }) => {
     if (consistency === 'local') return { count: 0, last: null }
     throw new SteleError({ code: 'NO_LEADER', message: 'cut off', retryable: true })
-  })
+  }, stop.signal)
   await t.rejects(behind.applyNew(), { code: 'NO_LEADER' })
-  await Promise.all([t.rejects(behind.applied(), { retryable: true }), behind.stop()])
+  await Promise.all([t.rejects(behind.applied(), { retryable: true }), stop.abort()])
   const custodian = follower()
   const slotsThen = custodian.applied().then(() => slots(pack))
   await custodian.applyNew()

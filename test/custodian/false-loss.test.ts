@@ -4,7 +4,7 @@ import { registerHooks } from 'node:module'
 import { join } from 'node:path'
 import t from 'tap'
 import { readChart } from '../../contracts/charts/read.ts'
-import { ForeignDealings } from '../../custodian/repair/foreign-dealings.ts'
+import { foreignDealingsTask } from '../../custodian/repair/foreign-dealings.ts'
 import { writeMark } from '../../custodian/backup/recovery-mark.ts'
 import { PackRepair } from '../../custodian/repair/pack-repair.ts'
 import { RECORD_LOST } from '../../primitives/pack-fault.ts'
@@ -83,10 +83,8 @@ for (const hasKeys of [true, false]) {
     const logged = Promise.withResolvers()
     const log = (_, line) => logged.resolve(line)
     const logger = { error: log, warn: log }
-    const watcher = new ForeignDealings(options, { client, repair, logger })
-    watcher.start()
+    await foreignDealingsTask(options, { client, repair, logger }).pass()
     const line = await logged.promise
-    await watcher.stop()
     t.match(line, hasKeys ? /may be stolen/ : /was accepted/)
   })
 }

@@ -35,7 +35,12 @@ t.test('a scan resumes, a failed chart is tried again, and then only changes cou
   const call = async (method, params) => answers[method](params)
   const client = { call, callSigned: call, signer: () => ({ id: bytes32('hospital') }) }
   async function restart(masterKey = bytes32('master')) {
-    const parts = { client, logger, erasuresApplied: async () => {} }
+    const parts = {
+      client,
+      logger,
+      signal: new AbortController().signal,
+      erasuresApplied: async () => {},
+    }
     const linker = new Linker({ directory, masterKey }, parts)
     await linker.open()
     const code = await linker.pass().catch((error) => error.code)

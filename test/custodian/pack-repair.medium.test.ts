@@ -3,10 +3,12 @@ import { mkdtempSync } from 'node:fs'
 import t from 'tap'
 import { formatRepair } from '../../cli/commands/custody/repair-status.ts'
 import { PackRepair } from '../../custodian/repair/pack-repair.ts'
+import { Tasks } from '../../host/tasks.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { chartsCalls, shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { silentLogger } from '../../primitives/ports.ts'
 import { decodeTransaction } from '../../primitives/transaction.ts'
 import { rootsOf } from '../../privacy/packs/key-shares.ts'
 import { holderKeyBytes, holderKeys, openShareSet } from '../../privacy/packs/share-messages.ts'
@@ -94,7 +96,8 @@ function scene(count = 1, packsPerSecond = 50) {
     logger: { info() {}, warn: (fields) => seen.warnings.push(fields) },
   }
   const options = { directory: mkdtempSync(`${root}/`), member: 1, packsPerSecond }
-  const open = (changes) => new PackRepair(options, { ...parts, ...changes }, time)
+  const { signal } = new AbortController()
+  const open = (changes) => new PackRepair(options, { ...parts, signal, ...changes }, time)
   return {
     chain,
     world,
@@ -134,9 +137,9 @@ t.test(
 t.test('the background task rests only when the node lists no pack', async (t) => {
   const { node, seen, open } = scene()
   const changes = new ObservedChanges()
-  const repair = open({ changes })
-  t.teardown(() => repair.stop())
-  repair.start()
+  const tasks = new Tasks(silentLogger)
+  t.teardown(() => tasks.stop())
+  tasks.repeat(...open({ changes, signal: tasks.signal }).background)
   await changes.rested()
   t.equal(seen.calls.length, 1)
   t.same(node.calls.slice(-2), ['custody_repairs', 'custody_repairs'], 'it has looked once more')

@@ -73,7 +73,7 @@ async function workAt(t, size) {
     parts.keys = new CustodianKeys({ directory }, tagKey)
     await parts.keys.start()
     for (const store of parts.keys.stores) await store.complete()
-    const backups = new Backups({ member: 1 }, parts)
+    const backups = new Backups({ member: 1 }, { ...parts, signal: new AbortController().signal })
     const due = []
     backups.changed = (subject) => due.push(subject)
     await backups.pass()

@@ -1,6 +1,6 @@
 // The watch wakes background work after a change, and in every round if the node cannot be watched.
 import t from 'tap'
-import { watchNode } from '../../custodian/server/watch-node.ts'
+import { watchNodeTask } from '../../custodian/server/watch-node.ts'
 import { Changes } from '../../host/changes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
@@ -9,17 +9,16 @@ const failure = (code) => new SteleError({ code, message: code })
 
 /** Gives the answers in turn. Returns the cursor of each call, and the notifications before it. */
 async function callsFor(answers) {
-  const stop = new AbortController()
   const changes = new Changes()
   const calls = []
   async function callSigned(_method, { after }) {
     const cursor = answers[calls.length]
     calls.push([after, changes.count])
-    if (calls.length > answers.length) stop.abort()
     if (cursor instanceof Error) throw cursor
     return { cursor }
   }
-  await watchNode(1, { client: { callSigned }, changes, logger, signal: stop.signal })
+  const task = watchNodeTask(1, { client: { callSigned }, changes, logger })
+  while (calls.length <= answers.length) await task.pass()
   return calls
 }
 

@@ -236,6 +236,7 @@ t.test(
     t.equal(await compact({ ...parts, masterKey: random.bytes(32) }, foreign.subject, [0, 1, 2]), 3)
     const foundAfterStart = async () => {
       const compactor = new Compactor(parts, {
+        signal: new AbortController().signal,
         client: hospital,
         packs,
         logger,

@@ -483,7 +483,10 @@ t.test('a change that a crash left without a backup is found, and old copies go'
   const keys = await keysOf(1)
   await killCustodian(1)
   await keys.start()
-  const backups = new Backups({ member: 1, quietMs: 0 }, { client, keys, logger: silentLogger })
+  const backups = new Backups(
+    { member: 1, quietMs: 0 },
+    { client, keys, logger: silentLogger, signal: new AbortController().signal },
+  )
   const copies = async () => copiesOf((await getChartLog(client, subject)).chart).length
   const learn = (name) => {
     const verdicts = [{ name, confidentiality: 'R', sensitivities: [] }]

@@ -16,6 +16,7 @@ import { IndexFiles } from '../../custodian/search/index-files.ts'
 import { Indexer } from '../../custodian/search/indexer.ts'
 import { SMALL_SEGMENTS_MAX } from '../../custodian/search/merge-plan.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
+import { Tasks } from '../../host/tasks.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { awaitIndex } from '../../institution/ingest/flush-index.ts'
@@ -254,6 +255,8 @@ function withIndexer(onCall, work, part = 2) {
       await onCall(method)
       return client.callSigned(method, ...rest)
     }
+    const tasks = new Tasks(logger)
+    const { signal } = tasks
     const indexer = new Indexer(
       {
         directory: config.dataDir,
@@ -261,10 +264,10 @@ function withIndexer(onCall, work, part = 2) {
         masterKey: master,
         sizes: { part, segment: 1_000 },
       },
-      { client: { ...client, callSigned }, keys, logger, erasuresApplied: async () => {} },
+      { client: { ...client, callSigned }, keys, logger, signal, erasuresApplied: async () => {} },
     )
     await indexer.open()
-    indexer.start()
+    tasks.repeat(...indexer.background)
     const idle = () =>
       eventually(
         () => indexer.carryOut('status'),
@@ -273,7 +276,7 @@ function withIndexer(onCall, work, part = 2) {
     try {
       await work(indexer, idle, keys)
     } finally {
-      await indexer.stop()
+      await tasks.stop()
       await indexer.close()
     }
   })
@@ -331,7 +334,11 @@ t.test('a lost patient file makes no search short without a warning', async (t) 
     async (indexer, idle, keys) => {
       const after = (command) => indexer.carryOut(command).then(idle).then(outcome)
       const lose = ({ account }) => keys.patients.stores[0].delete(account)
-      const backUp = () => new Backups({ member: 1 }, { client, keys, logger }).backUp(cy.account)
+      const backUp = () =>
+        new Backups(
+          { member: 1 },
+          { client, keys, logger, signal: new AbortController().signal },
+        ).backUp(cy.account)
       await idle()
       await keys.start()
       await lose(cy)

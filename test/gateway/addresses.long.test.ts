@@ -10,7 +10,7 @@ import { withTransport } from '../../client/create-client.ts'
 import { callPortal } from '../../client/gateway/call.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { AddressBook } from '../../institution/core/address-book.ts'
-import { Announcer } from '../../custodian/server/announcer.ts'
+import { announceTask } from '../../custodian/server/announcer.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -136,7 +136,7 @@ t.test('a record that someone else changed is reported and put back', async (t) 
   const lines = []
   const logger = { info: () => lines.push('announced'), error: ({ portal }) => lines.push(portal) }
   const config = { member: 4, announce: { node: fourth.rpc, portal: third.portal } }
-  const announcer = new Announcer(config, { client: net.institution(4).client, logger })
+  const announcer = announceTask(config, { client: net.institution(4).client, logger })
   await announcer.pass()
   t.same(lines, [])
   await announce(fourth, fourth.portal)

@@ -33,7 +33,12 @@ for (const [name, feed] of Object.entries(FEEDS)) {
     const client = { callSigned: async (method, params) => node[method](params) }
     const indexer = new Indexer(
       { directory: testDirectory(t), member: 1, masterKey: new Uint8Array(32) },
-      { client, logger: silentLogger, erasuresApplied: async () => {} },
+      {
+        client,
+        logger: silentLogger,
+        signal: new AbortController().signal,
+        erasuresApplied: async () => {},
+      },
     )
     await indexer.open()
     t.teardown(() => indexer.close())
