@@ -15,11 +15,11 @@ import { provingNode } from '../helpers/proving-node.ts'
 /** In the recovery, the test's client says what the log holds and what a permit opens. */
 const READER = `data:text/javascript,
   export const followChartLog = (client) => client.log;
-  export const requestChart = () => ({ next: null });
+  export const readPages = (client, input, options, { open }) => [open()];
   export const openChartPage = (client) => client.page;`
 registerHooks({
   resolve(name, context, next) {
-    const isReader = /request-chart|log-cache/.test(name)
+    const isReader = /request-chart|read-pages|log-cache/.test(name)
     return next(
       isReader && context.parentURL.endsWith('/restore-chart.ts?own') ? READER : name,
       context,
