@@ -1,9 +1,18 @@
 /**
  * Follows the ledger's erasures for a custodian: destroys its keys, and brings its own and the
- * nodes' confirmations to the ledger. The cursor moves last, so a crash only causes a repeat.
+ * nodes' confirmations to the ledger. Each erasure is proven first, so a Byzantine node can delay
+ * one but cannot invent one.
+ *
+ * 1. `applyNew` proves a batch, destroys its keys and what else is kept of it, and moves the
+ *    cursor. The cursor moves last, so a crash only causes a repeat. If a recovery of the chain has
+ *    replaced the end of the list, it starts again from the first erasure.
+ * 2. `confirm` sends the confirmations. It comes back to an erasure while a voter's is missing.
  *
  * The custodian confirms an erasure only when the originals and files that go with it are erased
  * too. So the ledger itself shows which of that work is left, even to a recovered custodian.
+ *
+ * Call `open` before the background tasks run. The data folder may be an old copy that still has
+ * erased keys. Callers must therefore await `applied` before anything leaves it.
  */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

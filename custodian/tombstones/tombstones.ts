@@ -1,11 +1,22 @@
 /**
- * Recognizes a person whose account was erased, or whose tag key is lost (ADR 0108).
+ * Recognizes a person whose account was erased, or whose tag key is lost (ADR 0108). Importers ask
+ * here so that a resend does not bring erased records back. A new account of that person also gets
+ * the former account's opt-out from break-glass.
  *
- * Her blocks come from two places: the tags of her backup copies on the ledger, and her patient
- * file at the moment of the erasure. Either is enough to recognize her, but only the second has the
- * key of her fingerprints. No question is answered before every former account in the folder is in
- * the index. What only the folder has is put on the ledger in the background, so that an erasure
- * never waits for a transaction.
+ * A tombstone is a set of blocks: short hashes of the person's identity, and the key of the erased
+ * records' fingerprints. They come from the tags of the backup copies on the ledger, and from the
+ * patient file at the moment of the erasure. Either is enough to recognize the person, but only the
+ * second has the key.
+ *
+ * 1. An erasure writes the tombstone's file before it destroys the patient file
+ *    (`destroy-keys.ts`).
+ * 2. `answer` first indexes every former account in the folder. If it cannot read the ledger for
+ *    one, it throws and gives no partial answer.
+ * 3. Blocks that only the folder has are put on the ledger in the background, so that an erasure
+ *    never waits for a transaction. Until then, they would be lost with the folder.
+ *
+ * A file that is found damaged at the start is logged and skipped. Its person is not recognized
+ * until a recovery has rebuilt it.
  */
 import type { Client } from '../../client/create-client.ts'
 import { Changes } from '../../host/changes.ts'

@@ -1,6 +1,20 @@
 /**
- * Carries out the ledger's erasures at this node, and signs receipts for them. Every step can be
- * repeated, and the cursor moves last, so a crash at any point only causes a repeat.
+ * Carries out the ledger's erasures at this node, and signs receipts for them.
+ *
+ * Destruction cannot be undone, so the worker first reads what must go, then waits until that state
+ * is final, and only then deletes. `applyNew` takes each batch of the ledger's list through these
+ * steps:
+ *
+ * 1. Destroy the key shares, and the sealed keys of format 1. A damaged share file is deleted
+ *    whole.
+ * 2. Delete what the chart's log does not lead to: the shares of unregistered and retired packs and
+ *    of this node's earlier keys, and an erased patient's notes.
+ * 3. Remove the ciphertext that no remaining record needs, and clear the pack cache.
+ * 4. Move the cursor. Every step can be repeated, so a crash only causes a repeat.
+ *
+ * `receipt` signs only for an erasure that the cursor has passed. Steps 2 and 3 need complete
+ * indexes, so only step 1 runs while one is being built. The cursor lies in the share folder: after
+ * a restore of an old copy, the later erasures are carried out again.
  */
 import { join } from 'node:path'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'

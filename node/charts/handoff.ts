@@ -1,4 +1,19 @@
-/** Hands the boxes that this node keeps to their holders, and takes those that others kept for it. */
+/**
+ * Brings key shares to a holder that missed their dealing. The other holders keep those shares in a
+ * box that only it can open. This module hands over the boxes that this node keeps, and takes those
+ * that others kept for it. The custodian takes no part.
+ *
+ * These must always hold:
+ *
+ * - A box is offered only to its holder, and only once its dealing is committed.
+ * - The holder confirms a box only when it has on disk the shares whose root the ledger names.
+ * - A keeper deletes a box here only after that confirmation, or when the ledger shows that nobody
+ *   can use it. A crash or a lost answer therefore only causes a repeat.
+ * - Each node's turn is bounded, so a node that hangs or refuses cannot starve the others.
+ *
+ * `listen` must come first, because boxes arrive as requests, even those that this node asks for.
+ * `pass` runs in the background while boxes wait. A release that lacks shares calls `fetch`.
+ */
 import type { Changes } from '../../host/changes.ts'
 import { repeat } from '../../host/repeat.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
