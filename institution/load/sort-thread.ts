@@ -113,11 +113,18 @@ function ownLines({ kind, chart, position, length }: Row): Iterable<Row> {
   return rows(`SELECT * FROM line WHERE ${page}`, position, length)
 }
 
+let dropped = 0
+
 const index = {
+  countDropped: (): number => dropped,
+
   add(lines: readonly (Ties & Location)[]): void {
     for (const { kind, people, nicknames = [], content, offers, needs, ...at } of lines) {
       const seen = sql('INSERT OR IGNORE INTO content VALUES (?)')
-      if (content !== undefined && Number(seen.run(hashOf(content)).changes) === 0) continue
+      if (content !== undefined && Number(seen.run(hashOf(content)).changes) === 0) {
+        dropped++
+        continue
+      }
       const [chart = null, ...others] = people.map(hashOf)
       const insert = sql('INSERT INTO line VALUES (NULL, ?, ?, ?, ?)')
       const id = insert.run(BigInt(KIND[kind]), chart, at.position, at.length).lastInsertRowid
@@ -175,6 +182,14 @@ const index = {
         take(rows(`SELECT * FROM line WHERE chart = ? AND kind = ${KIND.patient}`, chart))
       if (isCutShort()) break
     }
+    // One cited line is enough to show that it says something about a patient.
+    if (stage === 'rest')
+      take(
+        rows(
+          `SELECT line.* FROM ${CITED} WHERE need.line = ? AND chart NOT NULL LIMIT 1`,
+          part.position,
+        ),
+      )
     const lines = [...found.values()]
       .sort((a, b) => Number(a.id - b.id))
       .map(({ position, length, role }) => ({

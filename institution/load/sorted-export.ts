@@ -53,6 +53,11 @@ export class SortedExport<Note> {
     return { ...(await this.#index.call('finish')), digest: this.#digest.digest('hex') }
   }
 
+  /** How many lines are in no part, because they repeat the `content` of an earlier one. */
+  countDropped(): Promise<number> {
+    return this.#index.call('countDropped')
+  }
+
   /** From 0. The same input gives the same parts. */
   part(number: number, linesMax: number = PART_LINES_MAX): Promise<IndexedPart> {
     return this.#index.call('part', number, linesMax)

@@ -17,6 +17,7 @@ import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 import { instanceOf } from '../../institution/charts/resource-entry.ts'
 import { levelOf } from '../../institution/charts/stored-chart.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
+import { highest } from '../../interop/labels/verdict.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, historyOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
@@ -24,6 +25,8 @@ import { createTagDictionary } from '../../privacy/tags.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
+import { chartsOfCommand, tangledExport } from '../helpers/tangled-export.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -527,6 +530,28 @@ await t.test(
     t.equal(stored.json.performer[0].reference, `Practitioner/${doctorId}`)
   },
 )
+
+await t.test('an import stores the charts and levels of `record put`', LONG, async (t) => {
+  const { resources, body } = tangledExport(114, bySize({ usual: 4, full: 40 }))
+  const { json } = await send('POST', '$import', body, {
+    'content-type': 'application/fhir+ndjson',
+  })
+  const counted = json.parameter.slice(0, 4).reduce((sum, each) => sum + each.valueInteger, 0)
+  t.equal(counted, resources.length, 'the report counts each line once')
+  const labelsOf = (all) => all.map((each) => `${each.class} ${each.confidentiality}`).sort()
+  for (const [id, chart] of await chartsOfCommand(body, labeller)) {
+    // The one difference: a write also gives a Patient's label to her copy of a shared resource.
+    const hers = chart.find((each) => each.id === id).confidentiality
+    const expected = chart.map((each) =>
+      each.owner === 'directory'
+        ? { ...each, confidentiality: highest(each.confidentiality, hers) }
+        : each,
+    )
+    const [account] = await accountsWith([resources.find((each) => each.id === id).identifier[0]])
+    const stored = (await versionsIn(toHex(account))).map((entry) => decodeFlags(flagsOf(entry)))
+    t.same(labelsOf(stored), labelsOf(expected), `Patient/${id}`)
+  }
+})
 
 await t.test('long ids and invalid resources', LONG, async (t) => {
   const [own, visit] = [0, 1].map(() => `e${randomBytes(60).toString('hex')}.3`)

@@ -6,7 +6,7 @@ import { Scopes } from '../../gateway/auth/scopes.ts'
 import { parseFhirJson } from '../../gateway/fhir/json.ts'
 import { findHomes } from '../../gateway/fhir/write/homes.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { hashOf, linesOf, readLines } from '../../gateway/fhir/import/lines.ts'
+import { linesOf, readLines } from '../../gateway/fhir/import/lines.ts'
 import { divideLines } from '../../gateway/fhir/import/parts.ts'
 import { SortedExport } from '../../institution/load/sorted-export.ts'
 import { LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/load.ts'
@@ -30,15 +30,14 @@ const put = (resourceType, id, more = {}) =>
 const to = (reference) => ({ reference })
 
 t.test('each part of a large import has the Patient and all that its lines cite', async (t) => {
-  const nameOf = (n) => (n === 0 ? 'Patient/p' : `Observation/${n}`)
   const isDivided = (cited) => {
     const graph = [[], ...cited]
     const lines = graph.map((list, number) => ({
       number,
       length: 1,
-      name: nameOf(number),
-      patient: nameOf(0),
-      cites: list.map(nameOf).map(hashOf),
+      kind: number === 0 ? 'patient' : 'clinical',
+      offers: [number],
+      needs: list,
     }))
     const reach = ({ number }) => {
       const found = new Set([0, number])
@@ -156,7 +155,7 @@ t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) 
       await sorted.close()
     }
   }
-  t.equal(await read(body, 500), '[[8],[5],[4],[2,1,3],[6]]')
+  t.equal(await read(body, 500), '[[8],[5],[4],[1,2,3],[6]]')
   const linesIn = async (bytes, size) => {
     const found = []
     const options = { lineBytesMax: 200, labeller: createLabeller() }

@@ -1,18 +1,16 @@
 /** Reads an NDJSON stream into encrypted scratch space, and sorts its lines by patient. */
-import { createHash } from 'node:crypto'
 import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
 import type { SortedExport } from '../../../institution/load/sorted-export.ts'
-import type { Ties } from '../../../interop/fhir/export-ties.ts'
+import { tiesOf, type Ties } from '../../../interop/fhir/export-ties.ts'
 import { hashText } from '../../../interop/fhir/hash-index.ts'
+import { typeOf } from '../../../interop/fhir/imperfect.ts'
 import { gunzipped } from '../../../interop/fhir/input.ts'
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
-import { linksOf } from '../../../interop/fhir/links.ts'
-import { localName, saysPatient } from '../../../interop/fhir/references.ts'
-import { DIRECTORY_TYPES } from '../../../interop/labels/elements.ts'
+import { isResource, type RawResource } from '../../../interop/fhir/source.ts'
+import type { Labeller } from '../../../interop/labels/labeller.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { parseFhirJson } from '../json.ts'
-import { subjectsOf } from '../write/homes.ts'
-import type { Labeller } from '../../../interop/labels/labeller.ts'
 
 const USELESS_LINES_MAX = 1_000_000
 
@@ -21,10 +19,12 @@ export interface LineNote {
   readonly number: number
   /** `Type/id`, if it has an id. */
   readonly name: string | undefined
+  readonly kind: Ties['kind']
   /** How it names its patient. */
   readonly patient: string | undefined
-  /** Hashed, because all lines of a chart must fit in memory. */
-  readonly cites: readonly number[]
+  /** Those of its `Ties`. They are hashed, because all lines of a chart must fit in memory. */
+  readonly offers: readonly number[]
+  readonly needs: readonly number[]
 }
 
 export type Line = LineNote & IndexedPart['lines'][number]
@@ -43,8 +43,15 @@ export async function readLines(
     if (++number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
     if (bytes.every((byte) => byte <= 0x20)) continue
     try {
-      const { ties, ...note } = describe(parseFhirJson(bytes), labeller)
-      await sorted.add(bytes, { number, ...note }, ties)
+      const raw = rawResourceOf(parseFhirJson(bytes), bytes, number)
+      let ties = tiesOf(raw)
+      // The directory would refuse a labelled practitioner, whom the charts that cite her take.
+      if (
+        ties.kind === 'directory' &&
+        labeller.judge(raw.resourceType, raw.json).confidentiality !== 'U'
+      )
+        ties = { ...ties, kind: 'shared' }
+      await sorted.add(bytes, noteOf(raw, ties), ties)
       added++
     } catch (error) {
       if (!(error instanceof Refusal)) throw error
@@ -78,61 +85,40 @@ async function* split(
   if (length > 0) yield Buffer.concat(parts)
 }
 
-function describe(
-  json: JsonObject,
-  labeller: Labeller,
-): Omit<LineNote, 'number'> & { readonly ties: Ties } {
-  const type = asText(json['resourceType']) ?? ''
-  const id = asText(json['id'])
-  const name = id && `${type}/${id}`
-  const references = linksOf(json).flatMap(({ target }) => asText(target['reference']) ?? [])
-  const [subject] = subjectsOf(json)
-  const named =
-    asText(subject?.['reference']) ??
-    (subject && JSON.stringify(subject['identifier'])) ??
-    asText(json['subject'] ?? json['patient']) ??
-    references.find(saysPatient)
-  const patient =
-    type === 'Patient'
-      ? (name ?? createHash('sha256').update(JSON.stringify(json)).digest('hex'))
-      : named && localName(named.replace(/^urn:uuid:/, 'Patient/'))
-  const isForDirectory =
-    patient === undefined &&
-    DIRECTORY_TYPES.has(type) &&
-    labeller.judge(type, json).confidentiality === 'U'
-  const own = name ? [plainName(name)] : []
-  const cited = [...new Set(references.map(plainName))]
-  const note = { name, patient, cites: cited.map(hashText) }
-  if (isForDirectory) {
-    // Its page of the directory brings what it refers to there. No chart does.
-    const listed = (each: string): string => `listed ${each}`
-    return {
-      ...note,
-      ties: { kind: 'directory', people: [], offers: own.map(listed), needs: cited.map(listed) },
-    }
-  }
-  // A line that names nobody goes to each patient who cites it, or whose line it cites.
-  const citing = (each: string): string => `citing ${each}`
-  const ties: Ties = patient
-    ? {
-        kind: name === patient ? 'patient' : 'clinical',
-        people: [patient],
-        offers: [],
-        needs: [...cited, ...own.map(citing)],
-      }
-    : { kind: 'shared', people: [], offers: [...own, ...cited.map(citing)], needs: cited }
-  return { ...note, ties }
+/** A line of an unreadable type is sorted as the type that it seems to mean. */
+export function rawResourceOf(json: JsonObject, bytes: Uint8Array, number: number): RawResource {
+  const resourceType = isResource(json) ? String(json['resourceType']) : (typeOf(json) ?? 'Basic')
+  return { resourceType, json, bytes, entry: number }
 }
 
-/** Exporters write a reference as `Type/id` or as `urn:uuid:id`, so a UUID counts alone. */
-const plainName = (reference: string): string =>
-  /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.exec(reference)?.[0] ?? localName(reference)
+function noteOf({ json, entry: number }: RawResource, ties: Ties): LineNote {
+  const { kind, people, offers, needs } = ties
+  const id = asText(json['id'])
+  return {
+    number,
+    name: id && `${asText(json['resourceType']) ?? ''}/${id}`,
+    kind,
+    // A Patient without an id would go by a number that a relative may have too.
+    patient: kind === 'patient' && id === undefined ? `line ${number}` : people[0],
+    // A result takes only its level from its report, so the two need not be written together.
+    offers: offers.filter((name) => !name.startsWith('including ')).map(hashText),
+    needs: needs.map(hashText),
+  }
+}
 
-export const hashOf = (reference: string): number => hashText(plainName(reference))
+/** Returns a function that finds the lines which offer, or need, any of some names. */
+export function indexLines<T extends Line>(
+  lines: readonly T[],
+  side: 'offers' | 'needs',
+): (names: readonly number[]) => T[] {
+  const pairs = lines.flatMap((line) => line[side].map((name) => ({ name, line })))
+  const byName = groupBy(pairs, ({ name }) => name)
+  return (names) => names.flatMap((name) => byName.get(name) ?? []).map(({ line }) => line)
+}
 
+/** Throws if the part is so long that it lacks some of its own lines. */
 export function linesOf(sorted: SortedExport<LineNote>, part: IndexedPart): Line[] {
-  if (part.isCutShort) throw tooLarge('one patient may have at most a million lines in an import')
-  return part.lines
-    .map((line) => ({ ...sorted.read(line).note, ...line }))
-    .sort((a, b) => Number(b.role === 'own') - Number(a.role === 'own'))
+  if (part.isCutShort && part.lines.every(({ role }) => role === 'own'))
+    throw tooLarge('one patient may have at most a million lines in an import')
+  return part.lines.map((line) => ({ ...sorted.read(line).note, ...line }))
 }

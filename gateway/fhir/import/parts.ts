@@ -1,16 +1,15 @@
 /** Divides the lines of one chart, if they are too many to hold in memory together. */
-import { groupBy } from '../../../primitives/group-by.ts'
-import { hashOf, type Line } from './lines.ts'
+import { indexLines, type Line } from './lines.ts'
 
 export interface PartLimits {
   readonly linesMax: number
   readonly bytesMax: number
 }
 
-export interface Parts {
-  readonly parts: readonly (readonly Line[])[]
+export interface Parts<T> {
+  readonly parts: readonly (readonly T[])[]
   /** With all that they refer to, they fit in no part. */
-  readonly tooLarge: readonly Line[]
+  readonly tooLarge: readonly T[]
 }
 
 /** Bounds the work on long chains of references, as a multiple of the lines and references. */
@@ -23,25 +22,25 @@ const bytesOf = (lines: readonly Line[]): number =>
  * Each part has the Patient and everything that its lines refer to, so references resolve and labels
  * are inherited as in one request. A line that comes again in a later part is found unchanged.
  */
-export function divideLines(lines: readonly Line[], { linesMax, bytesMax }: PartLimits): Parts {
+export function divideLines<T extends Line>(
+  lines: readonly T[],
+  { linesMax, bytesMax }: PartLimits,
+): Parts<T> {
   if (lines.length <= linesMax && bytesOf(lines) <= bytesMax)
     return { parts: [lines], tooLarge: [] }
-  const byName = groupBy(
-    lines.filter(({ name }) => name !== undefined),
-    ({ name }) => hashOf(name!),
-  )
-  const patient = lines.find((line) => line.name !== undefined && line.name === line.patient)
-  let steps = STEPS_PER_ITEM * lines.reduce((sum, { cites }) => sum + 1 + cites.length, 0)
-  const newPart = () => ({ lines: new Set<Line>(), bytes: 0 })
-  const placed = new Set<Line>()
+  const offering = indexLines(lines, 'offers')
+  const patient = lines.find(({ kind }) => kind === 'patient')
+  let steps = STEPS_PER_ITEM * lines.reduce((sum, { needs }) => sum + 1 + needs.length, 0)
+  const newPart = () => ({ lines: new Set<T>(), bytes: 0 })
+  const placed = new Set<T>()
 
-  const add = (part: ReturnType<typeof newPart>, line: Line): boolean => {
+  const add = (part: ReturnType<typeof newPart>, line: T): boolean => {
     const needed = new Set(part.lines.size === 0 && patient ? [patient, line] : [line])
     let { bytes } = part
     for (const each of needed) {
       bytes += each.length
       if (bytes > bytesMax || part.lines.size + needed.size > linesMax) return false
-      for (const target of each.cites.flatMap((name) => byName.get(name) ?? [])) {
+      for (const target of offering(each.needs)) {
         if (steps-- < 0) return false
         if (!part.lines.has(target)) needed.add(target)
       }

@@ -1,6 +1,7 @@
 /** Runs a bulk import: stores an NDJSON body patient by patient, and reports the lines refused. */
 import { flushIndex } from '../../../institution/ingest/flush-index.ts'
 import { throughOutage } from '../../../institution/load/pace.ts'
+import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
 import { SortedExport, type ExportSize } from '../../../institution/load/sorted-export.ts'
 import {
   progressText,
@@ -16,10 +17,13 @@ import { badRequest, Refusal, tooLarge } from '../../core/refusal.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { parseFhirJson } from '../json.ts'
 import { labellerOf } from '../../core/labeller.ts'
-import { linesOf, readLines, type Line, type LineNote } from './lines.ts'
+import { chartsOf } from './charts.ts'
+import { judgeLines, type JudgedLine } from './judge-lines.ts'
+import { linesOf, readLines, type LineNote } from './lines.ts'
 import { divideLines } from './parts.ts'
 import { refusedRepeats } from './repeats.ts'
 import { refusedLine, storeLines, type LineResult } from './store-lines.ts'
+import { noPatient } from '../write/refusals.ts'
 import { groupedWarnings, warningOf, writeWarning } from '../write/responses.ts'
 import { BODY_BYTES_MAX } from '../write/routes.ts'
 import { ENTRIES_MAX } from '../write/write.ts'
@@ -29,6 +33,8 @@ const PATIENTS_AT_ONCE = 16
 const ISSUES_MAX = 1000
 const OUTCOMES = ['created', 'updated', 'unchanged', 'refused'] as const
 const PAGE_LINES = 65_536
+const UNCLEAR =
+  'it names no patient, and its links with other lines do not tell clearly whose it is'
 
 /** What became of lines that were stored together. It is JSON, because a job keeps it. */
 export interface StoredBatch {
@@ -77,8 +83,10 @@ export class BulkImport {
     if (count === 0) throw badRequest('the body has no line with a JSON resource')
   }
 
-  sort(): Promise<ExportSize> {
-    return this.#sorted.finish()
+  async sort(): Promise<ExportSize> {
+    const size = await this.#sorted.finish()
+    // Release 0.3.0 divided the same lines into other parts, so its checkpoints must not match.
+    return { ...size, digest: `2-${size.digest}` }
   }
 
   /** Returns the report. */
@@ -92,7 +100,7 @@ export class BulkImport {
       saved,
       lanesMax: PATIENTS_AT_ONCE,
       save,
-      store: (part) => this.#storeLines(linesOf(sorted, part), control),
+      store: (part) => this.#storePart(part, control),
       onProgress: (progress) => control.onProgress(progressText(progress)),
     })
     this.#context.logger.info({ lines: size.lines }, 'a bulk import is stored')
@@ -101,10 +109,9 @@ export class BulkImport {
       warnings.push(
         'this continued an earlier import, whose issues are not listed; send the body again to list all',
       )
-    return this.#report(
-      { ...counts, refused: (counts['refused'] ?? 0) + this.#unreadable },
-      warnings,
-    )
+    const refused = (counts['refused'] ?? 0) + this.#unreadable
+    const unchanged = (counts['unchanged'] ?? 0) + (await sorted.countDropped())
+    return this.#report({ ...counts, refused, unchanged }, warnings)
   }
 
   async close(): Promise<void> {
@@ -138,11 +145,30 @@ export class BulkImport {
     this.#note(counts, line, refusedLine(refusal))
   }
 
-  async #storeLines(lines: readonly Line[], control: ImportControl): Promise<Counts> {
+  async #storePart(part: IndexedPart, control: ImportControl): Promise<Counts> {
     const counts: Counts = {}
+    const lines = linesOf(this.#sorted, part)
+    if (part.isCutShort) {
+      const refusal = tooLarge("its patient's lines cite too many others; are the ids unique?")
+      for (const { number, role } of lines)
+        if (role === 'own') this.#refuse(counts, number, refusal)
+      return counts
+    }
+    const judging = { labeller: labellerOf(this.#context), signal: control.signal }
+    const { charts, unclear } = chartsOf(part.stage, await judgeLines(this.#sorted, lines, judging))
+    for (const { number } of unclear) this.#refuse(counts, number, noPatient(UNCLEAR))
+    for (const chart of charts) await this.#storeChart(counts, chart, control)
+    return counts
+  }
+
+  async #storeChart(
+    counts: Counts,
+    lines: readonly JudgedLine[],
+    control: ImportControl,
+  ): Promise<void> {
     const repeats = refusedRepeats(lines, (line) => parseFhirJson(this.#sorted.read(line).bytes))
     for (const [{ number }, refusal] of repeats) this.#refuse(counts, number, refusal)
-    if (repeats.size === lines.length) return counts
+    if (repeats.size === lines.length) return
     const divided = divideLines(
       lines.filter((line) => !repeats.has(line)),
       PART_LIMITS,
@@ -161,10 +187,9 @@ export class BulkImport {
       counts['enrolled'] = (counts['enrolled'] ?? 0) + enrolled
       results.forEach((result, at) => this.#note(counts, batch[at]!.number, result))
     }
-    return counts
   }
 
-  async #storeBatch(lines: readonly Line[], control: ImportControl): Promise<StoredBatch> {
+  async #storeBatch(lines: readonly JudgedLine[], control: ImportControl): Promise<StoredBatch> {
     const { signal } = this.#context
     let enrolled = 0
     const attempt = async (): Promise<LineResult[]> => {
@@ -175,7 +200,7 @@ export class BulkImport {
       return storeLines(
         this.#context,
         this.#caller,
-        lines.map((line) => this.#sorted.read(line).bytes),
+        lines.map((line) => ({ ...line, bytes: this.#sorted.read(line).bytes })),
         (count) => (enrolled += count),
       )
     }

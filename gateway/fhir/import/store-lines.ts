@@ -10,6 +10,7 @@ import { isFhirId } from '../ids.ts'
 import { importedWrite, uuidFrom, type Imported } from '../write/imported.ts'
 import { transact } from '../write/transact.ts'
 import { writeOf } from '../write/write.ts'
+import type { JudgedLine } from './judge-lines.ts'
 
 export type LineResult =
   | { readonly outcome: 'refused'; readonly issue: OutcomeIssue }
@@ -28,12 +29,17 @@ export const refusedLine = (refusal: Refusal): LineResult => ({
 export async function storeLines(
   context: GatewayContext,
   caller: Caller,
-  lines: readonly Uint8Array[],
+  lines: readonly (JudgedLine & { readonly bytes: Uint8Array })[],
   onEnrolled: (count: number) => void,
 ): Promise<LineResult[]> {
   const imported: Imported[] = []
-  for (const bytes of lines) imported.push(await writeOfLine(caller, bytes))
+  for (const { bytes } of lines) imported.push(await writeOfLine(caller, bytes))
   const writes = imported.map(({ write }) => write)
+  const patientAt = lines.findIndex(({ kind }) => kind === 'patient')
+  lines.forEach(({ floor, hasItsFiles, owner }, at) => {
+    const patient = owner === lines[patientAt]?.owner ? writes[patientAt] : undefined
+    writes[at]!.inExport = { floor, hasItsFiles, patient }
+  })
   const written = await transact(context, caller, writes, {
     isAtomic: false,
     isImport: true,

@@ -41,7 +41,7 @@ export const isShared = (type: string): boolean =>
   SHARED_TYPES.has(type) || DIRECTORY_TYPES.has(type)
 
 /** The references that say whom a resource is about. */
-export const subjectsOf = (resource: JsonObject): JsonObject[] =>
+const subjectsOf = (resource: JsonObject): JsonObject[] =>
   SUBJECT_FIELDS.flatMap((field) => valuesAt(resource, field))
     .map(asObject)
     .filter((value) => value !== undefined)
@@ -74,8 +74,11 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
     if (isUrl || (sibling !== undefined && sibling.type !== 'Patient')) continue
     const isSubject = subjects.includes(target)
     if (sibling === undefined && !mayBePatient(target, isSubject)) continue
-    const account = sibling ? parts.accounts.get(sibling) : await storedPatient(target, parts)
     const isRelative = write.type === 'Patient' || (!isSubject && RELATIVE_ROLES.has(root))
+    // An export may also name its own Patient by the sender's URL, or by a number without a system.
+    const isOwnId = parts.siblings.relative(reference ?? '').startsWith('Patient/')
+    const sent = sibling ?? (isSubject && !isOwnId ? write.inExport?.patient : undefined)
+    const account = sent ? parts.accounts.get(sent) : await storedPatient(target, parts)
     if (account === undefined) {
       if (isRelative || (!isSubject && reference === undefined)) continue
       throw unknownPatient()
@@ -165,6 +168,8 @@ async function adopt(
   for (const each of homeless) {
     const { type, id, unfiled } = each.write
     if (unfiled !== undefined && type !== 'Binary') continue
+    // An import brings a shared line only to a chart that cites it, be it by an identifier or a URL.
+    if (each.write.inExport && isShared(type) && patients.size === 1) add(each, patients)
     if (each.homes.size === 0 && id !== undefined) add(each, [await lookups.chartOf(type, id)])
     // A Provenance belongs with its targets.
     if (each.homes.size === 0 && !isShared(type)) {

@@ -184,7 +184,9 @@ export class Preparation {
     // A level may have come from a bundle or an importer's option, which the content does not show.
     const { stored, scope } = target.chart
     const floor =
-      (write.patches || write.isCopy) && new TaggedChart(stored, scope).levelUnder(resource.name)
+      write.patches || write.isCopy
+        ? new TaggedChart(stored, scope).levelUnder(resource.name)
+        : write.inExport?.floor
     return {
       ...(floor ? atLeast(resource, floor) : resource),
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),

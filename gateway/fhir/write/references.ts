@@ -67,6 +67,8 @@ export async function resolveReferences(
       ? binaries.get(given)
       : inRequest(given, parts, from.chart)
   const judgedFiles = new Set(write.patches?.kept)
+  for (const { target, isUrl } of write.inExport?.hasItsFiles ? links : [])
+    if (isUrl) judgedFiles.add(target['reference'])
   for (const name of binaries.values()) {
     const file = await from.chart.ofType('Binary', name.split('/')[1]!)
     if (file?.packed.at(-1)?.state === 'live') judgedFiles.add(name)

@@ -147,8 +147,8 @@ class Run {
       accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
       directory,
       followMerge: (each) => followMerge(each, lookups),
-      isUnlabelled: ({ type, resource }) =>
-        isBundleOpen && labeller.judge(type, resource).confidentiality === 'U',
+      isUnlabelled: ({ type, resource, inExport }) =>
+        isBundleOpen && !inExport?.floor && labeller.judge(type, resource).confidentiality === 'U',
     })
     if (open.length === 1) await deferUpload(context, placed, mayStandAlone)
     const homed = placed.filter(({ homes }) => homes.size > 0)

@@ -15,6 +15,14 @@ import { asRefusal, notWritable } from './refusals.ts'
 
 export const ENTRIES_MAX = 20_000
 
+/** What the whole export of a bulk import says about one of its lines. */
+export interface ExportVerdict {
+  /** The lowest level at which it may be stored, packed. It is 0 unless that level is closed. */
+  readonly floor: number
+  /** The export holds each Binary that it attaches, so `floor` covers their content. */
+  readonly hasItsFiles: boolean
+}
+
 export interface Write {
   readonly resource: JsonObject
   readonly type: string
@@ -33,6 +41,8 @@ export interface Write {
   randomName?: string
   /** Of an original: the `Type/id` of its content, by which others cite it. */
   standsFor?: string
+  /** Of a line of a bulk import. `patient` is the Patient of this request whom it is about. */
+  inExport?: ExportVerdict & { readonly patient: Write | undefined }
   /** Of a PATCH: the references that stay as stored, and the names that an import gave the record. */
   readonly patches?: {
     readonly kept: ReadonlySet<unknown>

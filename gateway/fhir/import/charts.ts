@@ -1,0 +1,75 @@
+/**
+ * Picks the lines that each chart stores from one part of a bulk import.
+ *
+ * A part is wider than a chart: it joins Patients who share a number, and includes lines that only
+ * pass on their level. Each Patient is written by herself, so that her refusal stops nobody else.
+ */
+import type { IndexedPart } from '../../../institution/load/sort-thread.ts'
+import { OWNER } from '../../../interop/fhir/planner.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { hasSeveralPatients, type JudgedLine } from './judge-lines.ts'
+import { indexLines } from './lines.ts'
+
+export interface PartCharts {
+  /** In the order of storing. Each starts with a line that no other chart of the import owns. */
+  readonly charts: readonly (readonly JudgedLine[])[]
+  /** They name no patient, and their links do not lead to exactly one. */
+  readonly unclear: readonly JudgedLine[]
+}
+
+export function chartsOf(stage: IndexedPart['stage'], lines: readonly JudgedLine[]): PartCharts {
+  const own = lines.filter(({ role }) => role === 'own')
+  // An open practitioner is stored once, in the directory. Each chart copies other shared lines.
+  const shared = lines.filter(
+    ({ role, kind, floor }) =>
+      role === 'shared' && (kind === 'directory' && floor === 0) === (stage === 'directory'),
+  )
+  const offering = indexLines(shared, 'offers')
+  const withShared = (some: readonly JudgedLine[]): JudgedLine[] => {
+    const all = new Set(some)
+    // The iteration also visits what it adds, so it follows chains of citations.
+    for (const { needs } of all) for (const cited of offering(needs)) all.add(cited)
+    return [...all]
+  }
+  if (stage === 'directory') return { charts: [withShared(own)], unclear: [] }
+  // It would go to the catalogue, which no consent guards, although it cites a patient's record.
+  if (stage === 'rest' && hasSeveralPatients(lines)) return { charts: [], unclear: own }
+  if (stage === 'rest') return { charts: [own], unclear: [] }
+
+  const names = chartNames(own, hasSeveralPatients(lines))
+  // A reference that fits several Patients must find them all stored, so that it is refused.
+  const placed = [...names.keys()].sort(
+    (a, b) => Number(b.kind === 'patient') - Number(a.kind === 'patient') || a.number - b.number,
+  )
+  return {
+    charts: [...groupBy(placed, (line) => names.get(line)).values()].map(withShared),
+    unclear: withShared(own.filter((line) => !names.has(line))),
+  }
+}
+
+/** For each line that has a chart, what its Patient is called, or else what the line calls her. */
+function chartNames(own: readonly JudgedLine[], isMixed: boolean): Map<JudgedLine, string> {
+  const patients = own.filter(({ kind }) => kind === 'patient')
+  const sent = new Set(patients.map(({ patient }) => patient))
+  const byOwner = new Map(patients.map(({ owner, patient }) => [owner, patient]))
+  const names = new Map<JudgedLine, string>()
+  for (const line of own) {
+    const { patient, owner } = line
+    if (patient === undefined) continue
+    names.set(line, sent.has(patient) ? patient : (byOwner.get(owner) ?? patient))
+  }
+  if (names.size === own.length) return names
+
+  // A Binary goes with its document, and a Provenance with its targets.
+  const citing = indexLines(own, 'needs')
+  const offering = indexLines(own, 'offers')
+  for (const line of own) {
+    const { patient, owner, offers, needs } = line
+    if (patient !== undefined || owner === OWNER.several || (isMixed && owner < 0)) continue
+    const neighbour = [...citing(offers), ...offering(needs)].find(
+      (each) => names.has(each) && (owner < 0 || each.owner === owner),
+    )
+    if (neighbour !== undefined) names.set(line, names.get(neighbour)!)
+  }
+  return names
+}

@@ -1,0 +1,78 @@
+/**
+ * Has the planner of `record put` judge one part of a bulk import, as it was sent.
+ *
+ * A write sees the lines of one patient. The part also holds all that they cite in other charts, so
+ * the planner gives each line the level that it has in the whole export. No write stores it lower.
+ */
+import { gently } from '../../../host/gently.ts'
+import type { SortedExport } from '../../../institution/load/sorted-export.ts'
+import { screen } from '../../../interop/fhir/imperfect.ts'
+import type { JsonObject } from '../../../interop/fhir/json.ts'
+import { Planner } from '../../../interop/fhir/planner.ts'
+import { memorySpool } from '../../../interop/fhir/resource-store.ts'
+import type { RawResource } from '../../../interop/fhir/source.ts'
+import { isClosed } from '../../../interop/fhir/spread.ts'
+import type { Labeller } from '../../../interop/labels/labeller.ts'
+import { loadValidator, type Validator } from '../../../interop/validation/validate.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import type { ExportVerdict } from '../write/write.ts'
+import { rawResourceOf, type Line, type LineNote } from './lines.ts'
+
+export interface JudgedLine extends Line, ExportVerdict {
+  /** The planner's number for its patient, or one of `OWNER`. */
+  readonly owner: number
+}
+
+/** The write reports the faults of each line that it stores. */
+const warn = (): void => {}
+
+export const hasSeveralPatients = (lines: readonly Line[]): boolean =>
+  lines.some(({ role }) => role === 'foreign') ||
+  new Set(lines.filter(({ kind }) => kind === 'patient').map(({ patient }) => patient)).size > 1
+
+/** Holds one resource in memory at a time, and lets other requests run in between. */
+export async function judgeLines(
+  sorted: SortedExport<LineNote>,
+  lines: readonly Line[],
+  { labeller, signal }: { readonly labeller: Labeller; readonly signal: AbortSignal },
+): Promise<JudgedLine[]> {
+  // A Binary that the export lacks may be stored already, which only its own patient's write knows.
+  const leavingFiles = { ...labeller, judgeMissingAttachment: () => labeller.judgeLabels({}) }
+  const planner = new Planner({
+    labeller: hasSeveralPatients(lines) ? labeller : leavingFiles,
+    spool: memorySpool(),
+    warn,
+    isPart: true,
+    isPreview: true,
+  })
+  const validator = await loadValidator()
+  const rest = gently(signal, 1)
+  const decoder = new TextDecoder()
+  const rows: number[] = []
+  for (const line of lines) {
+    const { bytes } = sorted.read(line)
+    const json = JSON.parse(decoder.decode(bytes)) as JsonObject
+    planner.add(screened(rawResourceOf(json, bytes, line.number), validator))
+    // A resource that is kept as an original has two rows, and the second is the one to store.
+    rows.push(planner.count - 1)
+    await rest()
+  }
+  // The planner would refuse the whole part for a repeated id. `refusedRepeats` refuses only lines.
+  const { graph, owners, lacksBinary } = planner.finish()
+  return rows.map((row, at) => ({
+    ...lines[at]!,
+    owner: owners[row]!,
+    floor: isClosed(graph.levelOf(row)) ? graph.levelOf(row) : 0,
+    hasItsFiles: lacksBinary[row] === 0,
+  }))
+}
+
+/** An unreadable Patient stops a file. Here it passes on its labels, and its write refuses it. */
+function screened(raw: RawResource, validator: Validator): RawResource[] {
+  try {
+    return screen([raw], validator, warn)
+  } catch (error) {
+    if (errorCode(error) !== 'FHIR_BAD_ENTRY') throw error
+    return [raw]
+  }
+}

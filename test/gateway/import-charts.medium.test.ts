@@ -1,0 +1,85 @@
+// Which chart `$import` gives each line, and at least which level. fhir-write.long.test.ts checks
+// that the write then stores exactly that.
+import t from 'tap'
+import { chartsOf } from '../../gateway/fhir/import/charts.ts'
+import { judgeLines } from '../../gateway/fhir/import/judge-lines.ts'
+import { linesOf, readLines } from '../../gateway/fhir/import/lines.ts'
+import { SortedExport } from '../../institution/load/sorted-export.ts'
+import { isClosed, packLevel } from '../../interop/fhir/spread.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { bySize } from '../helpers/size.ts'
+import { chartsOfCommand, tangledExport } from '../helpers/tangled-export.ts'
+
+t.setTimeout(0)
+
+async function divide(t, body, labeller = createLabeller()) {
+  const options = { labeller, lineBytesMax: 10_000, signal: new AbortController().signal }
+  const sorted = new SortedExport()
+  t.teardown(() => sorted.close())
+  await readLines(ReadableStream.from([body]), sorted, options, (line) => t.fail(`line ${line}`))
+  const all = []
+  for (const { parts } = await sorted.finish(); all.length < parts;) {
+    const part = await sorted.part(all.length)
+    all.push(chartsOf(part.stage, await judgeLines(sorted, linesOf(sorted, part), options)))
+  }
+  return {
+    charts: all.flatMap(({ charts }) => charts),
+    unclear: all.flatMap(({ unclear }) => unclear),
+    dropped: await sorted.countDropped(),
+  }
+}
+
+t.test('a generated export gets the charts and levels of `record put`', async (t) => {
+  const { resources, body } = tangledExport(114, bySize({ usual: 40, full: 500 }))
+  // Whether a Binary is missing is for the write to say, since it may be stored already.
+  const labeller = { ...createLabeller(), judgeMissingAttachment: () => labeller.judgeLabels({}) }
+  const expected = [...(await chartsOfCommand(body, labeller))].flatMap(([patient, chart]) =>
+    chart.map((each) => {
+      const floor = isClosed(packLevel(each)) ? packLevel(each) : 0
+      return `Patient/${patient} ${each.resourceType}/${each.id} ${floor}`
+    }),
+  )
+  const { charts, unclear } = await divide(t, body, labeller)
+  const found = charts
+    .filter(([first]) => first.patient !== undefined)
+    .flatMap((chart) => chart.map(({ name, floor }) => `${chart[0].patient} ${name} ${floor}`))
+  t.ok(expected.length > resources.length / 2)
+  t.same([...new Set(found).symmetricDifference(new Set(expected))], [])
+  const reported = new Set([...charts.flat(), ...unclear].map(({ number }) => number))
+  t.equal(reported.size, resources.length, 'every line is written or refused')
+})
+
+t.test('repeats, unreadable Patients and lines that the catalogue must not get', async (t) => {
+  const person = {
+    resourceType: 'Patient',
+    identifier: [{ system: 'urn:mrn', value: 'M1' }],
+    birthDate: '1980',
+  }
+  const about = (id) => ({ resourceType: 'Condition', id, subject: { reference: `Patient/${id}` } })
+  const lines = [
+    { ...person, id: 'a' },
+    { ...person, id: 'b' },
+    { resourceType: 'patient', id: 'c' },
+    ...['a', 'b', 'c'].map(about),
+    { resourceType: 'Practitioner', id: 'd' },
+    { resourceType: 'Practitioner', id: 'd' },
+    {
+      resourceType: 'Medication',
+      extension: [{ url: 'urn:mixed-for', valueReference: { reference: 'Condition/a' } }],
+    },
+    {
+      ...about('c'),
+      resourceType: 'Media',
+      status: 'completed',
+      content: { url: 'Binary/stored' },
+    },
+  ]
+  const { charts, unclear, dropped } = await divide(
+    t,
+    Buffer.from(lines.map((each) => JSON.stringify(each)).join('\n')),
+  )
+  const numbers = (some) => some.map(({ number }) => number).join()
+  t.same(charts.map(numbers), ['7', '1,4', '2,5', '3,6,10'])
+  t.same([numbers(unclear), dropped], ['9', 1])
+  t.has(charts[3][2], { floor: 0, hasItsFiles: false }, 'the write looks for the file')
+})
