@@ -23,8 +23,8 @@ export interface OwnPatient {
 }
 
 /**
- * `unclaimed`: an account without keys. `unidentified`: no account, and no identifier or id by
- * which to find a new one. `mismatch`: the file contradicts the account, which stops the import.
+ * `unclaimed`: an account without keys. `unidentified`: no account, and no Patient with an
+ * identifier or id. `mismatch`: the file contradicts the account, which stops the import.
  */
 export type PatientMatch = 'mismatch' | 'several' | 'unidentified' | 'none' | 'unclaimed' | 'joined'
 

@@ -68,7 +68,7 @@ export function joinPatient({ run, subject }: Update, sent: PlannedResource): Pr
     const patient = await joined(chart, sent, parts.client.nowMs())
     if (patient === sent) return false
     const atRevision = chart.stored.log.head.revision
-    if (patient === undefined) run.options.onAccount?.(subject, [sent])
+    if (patient === undefined) run.countOffered(subject, [sent])
     else await run.storePacks(route, [patient], { parts, atRevision })
     return true
   })

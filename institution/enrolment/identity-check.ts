@@ -7,7 +7,12 @@ import type { ClaimMode, ClaimResult } from '../../custodian-api/patients/identi
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { closeDuplicateReview, reasonToStop, requireApproval } from './identity-review.ts'
+import {
+  closeDuplicateReview,
+  findReview,
+  reasonToStop,
+  requireApproval,
+} from './identity-review.ts'
 
 /**
  * Throws `PATIENT_MISMATCH` for a contradiction, unless `mode` is `confirm`. Another account's
@@ -35,6 +40,19 @@ export async function claimIdentity(
   if (samePerson && result.owners.length > 0)
     await closeDuplicateReview(custodian, { about: account, account, identity })
   return confirmed
+}
+
+/** Whether `claimIdentity` would accept the details. For a preview, which must open no review. */
+export async function wouldAccept(
+  custodian: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews'>,
+  account: Uint8Array,
+  identity: PatientIdentity,
+): Promise<boolean> {
+  const result = await custodian.claimIdentity(account, identity, 'check')
+  const reason = reasonToStop(result, false)
+  if (result.differing.length > 0) return false
+  if (reason === undefined) return true
+  return (await findReview(custodian, { reason, about: account, identity }))?.status === 'approved'
 }
 
 /** Names fields and accounts but no values, because errors end up in logs. */

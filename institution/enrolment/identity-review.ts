@@ -1,7 +1,7 @@
 /** Stops a doubtful identity until somebody has approved it in the custodian's review queue. */
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
 import type { ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
-import type { Doubt, ReviewReason } from '../../custodian-api/patients/identity-reviews.ts'
+import type { Doubt, Review, ReviewReason } from '../../custodian-api/patients/identity-reviews.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -47,18 +47,26 @@ export async function requireApproval(
   })
 }
 
+/** Unlike `requireApproval`, it opens no review. */
+export async function findReview(
+  custodian: Pick<CustodianDoorClient, 'reviews'>,
+  { reason, about, identity }: Pick<Doubt, 'reason' | 'about' | 'identity'>,
+): Promise<Review | undefined> {
+  const terms = identityTerms({ identifiers: identity.identifiers }).join('\n')
+  return (await custodian.reviews('list', {})).find(
+    (review) =>
+      review.reason === reason &&
+      equalBytes(review.about, about) &&
+      identityTerms(review.identity).join('\n') === terms,
+  )
+}
+
 /** After `samePerson` let a duplicate through: gives its review the account, and approves it if pending. */
 export async function closeDuplicateReview(
   custodian: Pick<CustodianDoorClient, 'reviews'>,
   { about, account, identity }: Pick<Doubt, 'about' | 'account' | 'identity'>,
 ): Promise<void> {
-  const terms = identityTerms({ identifiers: identity.identifiers }).join('\n')
-  const found = (await custodian.reviews('list', {})).find(
-    (review) =>
-      review.reason === 'duplicate' &&
-      equalBytes(review.about, about) &&
-      identityTerms(review.identity).join('\n') === terms,
-  )
+  const found = await findReview(custodian, { reason: 'duplicate', about, identity })
   if (found === undefined) return
   const { reason, others } = found
   const { id, status } = await custodian.reviews('open', {

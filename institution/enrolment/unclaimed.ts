@@ -10,39 +10,13 @@ import {
 } from '../../custodian-api/patients/patient-identity.ts'
 import { concatBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { sealPublicKey } from '../../privacy/seal.ts'
 import { enrolPatient } from './enrolment.ts'
-import { claimIdentity } from './identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { retry } from '../core/retry.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
-
-/**
- * The account that the patient's identifiers lead to, or a new unclaimed one. Safe to repeat if the
- * patient has an identifier or a source id; run one call at a time for each patient. Throws
- * `PATIENT_MISMATCH` if the details contradict that account, lead to several, or need a review.
- */
-export async function findOrEnrolPatient(
-  institution: Parts,
-  identity: PatientIdentity,
-): Promise<{ readonly account: Uint8Array; readonly isNew: boolean }> {
-  const [found, ...others] = await institution.door.findAccounts(identity)
-  if (found !== undefined && others.length > 0) {
-    const details = { account: toHex(found), otherAccounts: others.map(toHex) }
-    const message = "the patient's identifiers lead to several accounts"
-    throw new SteleError({ code: 'PATIENT_MISMATCH', message, details })
-  }
-  if (found !== undefined) {
-    await claimIdentity(institution.door, found, identity, 'check')
-    // An earlier attempt may have ended just after the enrolment.
-    await carryOptOut(institution, found)
-    return { account: found, isNew: false }
-  }
-  return { account: await enrolUnclaimed(institution, identity, false), isNew: true }
-}
 
 /** The same details give the same account. `isConfirmed` allows numbers that another account has. */
 export async function enrolUnclaimed(
@@ -69,7 +43,10 @@ export async function enrolUnclaimed(
 }
 
 /** The custodian gives an account the opt-out of her former ones before it names those. */
-async function carryOptOut({ client, door: custodian }: Parts, account: Uint8Array): Promise<void> {
+export async function carryOptOut(
+  { client, door: custodian }: Parts,
+  account: Uint8Array,
+): Promise<void> {
   await retry(client, () => custodian.tombstones({ kind: 'accounts', value: [account] }))
 }
 

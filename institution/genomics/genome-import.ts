@@ -13,7 +13,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Institution } from '../core/institution.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { canPack } from '../charts/stored-chart.ts'
-import { findOrEnrolPatient } from '../enrolment/unclaimed.ts'
+import { registerPatient } from '../identity/account.ts'
 import { genomeScope, requireGenomeCollectable, storeGenome } from './genome-records.ts'
 import type { GenomeOutcome, SampleGenome } from './genome-records.ts'
 import { SampleFile } from './sample-files.ts'
@@ -179,7 +179,7 @@ async function scopesOf(
     }
   })
   await forEachBounded(unknown!, AT_ONCE, async (sample) => {
-    const { account } = await findOrEnrolPatient(institution, identityOf(sample)!)
+    const { account } = await registerPatient(institution, identityOf(sample)!)
     scopes.set(sample, await genomeScope(institution, account))
   })
   return scopes

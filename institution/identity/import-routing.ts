@@ -14,6 +14,10 @@ import { claimIdentity, requirePatient, requireTagKey } from '../enrolment/ident
 import type { Institution } from '../core/institution.ts'
 import { hasRecords } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
+import { parseResource } from '../tombstones/fingerprints.ts'
+import { findOrEnrol, withoutAccountId, type NoAccount } from './account.ts'
+
+type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
 export interface RoutingOptions {
   /** The account for everything. Without it, each patient's account is found by identifier. */
@@ -22,6 +26,16 @@ export interface RoutingOptions {
   readonly samePerson?: boolean | undefined
   /** Names the system that the files come from. Each system has its own resource ids. */
   readonly source: { readonly system: string; readonly value: string }
+}
+
+/** Runs `enrol` while no other task of this process enrols the same person. */
+export type EnrolmentLock = <T>(identity: PatientIdentity, enrol: () => Promise<T>) => Promise<T>
+
+/** For an import that enrols its unknown patients. */
+interface Enrolment {
+  readonly plan: Pick<ImportPlan, 'resourcesOf'>
+  readonly lock?: EnrolmentLock
+  readonly onEnrolled: () => void
 }
 
 export interface Route {
@@ -39,18 +53,19 @@ export interface UnroutedPatient {
 
 export interface Routing {
   readonly routes: readonly Route[]
-  readonly unrouted: readonly UnroutedPatient[]
+  readonly unrouted: readonly (UnroutedPatient & NoAccount)[]
   readonly warnings: readonly string[]
 }
 
 /** Finds each patient's account. The custodian remembers nothing. */
 export async function findRoutes(
-  { client, door }: Pick<Institution, 'client' | 'door'>,
+  parts: Parts,
   plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
   { subject: given, source }: RoutingOptions,
 ): Promise<Omit<Routing, 'warnings'>> {
+  const { client, door } = parts
   const routes: Route[] = []
-  const unrouted: UnroutedPatient[] = []
+  const unrouted: (UnroutedPatient & NoAccount)[] = []
   const addRoute = async (subject: Uint8Array, patient?: PlannedPatient): Promise<void> => {
     routes.push({ subject, patient, tagKey: await requireTagKey(door, subject) })
   }
@@ -61,14 +76,9 @@ export async function findRoutes(
     throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message })
   } else {
     for (const patient of plan.patients) {
-      const identity = identityOf(patient, source.value)
-      const accounts = await door.findAccounts(identity)
-      if (accounts.length !== 1) unrouted.push({ patient, accounts })
-      else {
-        // A refused export teaches no account anything, so all are checked before any is added.
-        await claimIdentity(door, accounts[0]!, withoutAccountId(identity, accounts[0]!), 'check')
-        await addRoute(accounts[0]!, patient)
-      }
+      const found = await findOrEnrol(parts, identityOf(patient, source.value), { enrols: false })
+      if ('reason' in found) unrouted.push({ patient, ...found })
+      else await addRoute(found.account, patient)
     }
   }
   return { routes, unrouted }
@@ -79,21 +89,46 @@ export async function findRoutes(
  * Throws `FHIR_SEVERAL_PATIENTS`, `PATIENT_MISMATCH` or `USAGE_SUBJECT`.
  */
 export async function routePatients(
-  { client, door }: Pick<Institution, 'client' | 'door'>,
+  parts: Parts,
   plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
   options: RoutingOptions,
+  enrolment?: Enrolment,
 ): Promise<Routing> {
+  const { client, door } = parts
   const { subject: given, samePerson, source } = options
-  const { routes, unrouted } = await findRoutes({ client, door }, plan, options)
+  // A refused export teaches no account anything and enrols nobody, so all are checked first.
+  const known = await findRoutes(parts, plan, options)
   const warnings: string[] = []
   const mode = given !== undefined && samePerson === true ? 'confirm' : 'add'
-  for (const { subject, patient } of routes) {
-    if (patient === undefined) continue
+  const remember = async (subject: Uint8Array, patient: PlannedPatient): Promise<void> => {
     const identity = withoutAccountId(identityOf(patient, source.value), subject)
     const result = await retry(client, () => claimIdentity(door, subject, identity, mode))
     const isFirst = !result.wasKnown && !(await hasRecords(client, subject))
     const doubt = doubtOf(result, isFirst)
     if (doubt !== undefined) warnings.push(`account ${toHex(subject)}: ${doubt}`)
+  }
+  for (const { subject, patient } of known.routes) if (patient) await remember(subject, patient)
+  if (enrolment === undefined) return { ...known, warnings }
+
+  const routes = [...known.routes]
+  const unrouted: (UnroutedPatient & NoAccount)[] = []
+  const { lock = (_identity, enrol) => enrol() } = enrolment
+  for (const { patient } of known.unrouted) {
+    const identity = identityOf(patient, source.value)
+    const resources = (): JsonObject[] => enrolment.plan.resourcesOf(patient).map(parseResource)
+    const found = await lock(identity, () =>
+      findOrEnrol(parts, identity, { enrols: true, resources }),
+    )
+    if ('reason' in found) unrouted.push({ patient, ...found })
+    else {
+      if (found.isNew) enrolment.onEnrolled()
+      else await remember(found.account, patient)
+      routes.push({
+        subject: found.account,
+        patient,
+        tagKey: await requireTagKey(door, found.account),
+      })
+    }
   }
   return { routes, unrouted, warnings }
 }
@@ -141,11 +176,6 @@ export function identityOf(patient: PlannedPatient, source: string): PatientIden
   const linkedIds = inSource(patient.linkedIds)
   const notes = patient.hasResource ? (patient.roles ?? {}) : undefined
   return toIdentity({ identifiers, names, birthDates, sourceIds, linkedIds, deceased, notes })
-}
-
-/** An export of the FHIR API calls the patient by the account id, which contradicts no source. */
-function withoutAccountId(identity: PatientIdentity, account: Uint8Array): PatientIdentity {
-  return { ...identity, sourceIds: identity.sourceIds.filter(({ id }) => id !== toHex(account)) }
 }
 
 /** What the operator should know about a claim that was accepted. */

@@ -15,8 +15,18 @@ import {
   resourceSelector,
   routePatients,
 } from '../identity/import-routing.ts'
-import type { Route, RoutingOptions, UnroutedPatient } from '../identity/import-routing.ts'
-import { ImportRun, PATIENTS_AT_ONCE, type RunCallbacks } from '../writes/import-run.ts'
+import type {
+  EnrolmentLock,
+  Route,
+  RoutingOptions,
+  UnroutedPatient,
+} from '../identity/import-routing.ts'
+import {
+  ImportRun,
+  PATIENTS_AT_ONCE,
+  type ImportCounts,
+  type RunCallbacks,
+} from '../writes/import-run.ts'
 import type { Institution } from '../core/institution.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
@@ -29,9 +39,12 @@ export interface FhirImportOptions extends ConversionOptions, RunCallbacks {
   readonly format?: 1 | 2 | undefined
   /** Default: true, which returns once the records can be searched. With false, end with `flushIndex`. */
   readonly flush?: boolean
+  /** Enrols the unknown patients of FHIR input, each under this lock. Default: they are skipped. */
+  readonly enrolUnder?: EnrolmentLock
 }
 
 export interface FhirImportResult {
+  readonly counts: ImportCounts
   /** The patients who were skipped, because they have no account or several. */
   readonly unrouted: readonly UnroutedPatient[]
   /** Format 1 records of earlier imports that should be closed. Importing their files again does that. */
@@ -60,7 +73,7 @@ export async function importFhir(
   plan: ImportPlan,
   options: FhirImportOptions,
 ): Promise<FhirImportResult> {
-  const { format, subject } = options
+  const { format, subject, enrolUnder: lock } = options
   const { client } = institution
   const isRequired = format === 2
   const isPacked = format !== 1 && (await canPack(client, { isRequired }))
@@ -71,6 +84,9 @@ export async function importFhir(
   const hasUpdates = isPacked && plan.conversions.length > 0
   const isExported = ({ isConverted }: PlannedResource): boolean => !(hasUpdates && isConverted)
   const patients = plan.patients.filter((each) => !hasUpdates || plan.hasFhir(each))
+  // A gateway, which names its callers, never flushes. A program does so at its end.
+  const indexSoon = options.flush === false && options.by !== undefined
+  const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
   const { routes, ...routing } =
     (hasUpdates && patients.length === 0) ||
     (isPacked && hasOnlyShared && shared.some(isForDirectory))
@@ -79,11 +95,9 @@ export async function importFhir(
           institution,
           { patients, requireOnePatient: () => plan.requireOnePatient() },
           options,
+          lock && { plan, lock, onEnrolled: run.countEnrolled },
         )
 
-  // A gateway, which names its callers, never flushes. A program does so at its end.
-  const indexSoon = options.flush === false && options.by !== undefined
-  const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
   const select = resourceSelector(plan, isPacked)
   const byAccount = [...groupBy(routes, (route) => toHex(route.subject)).values()]
   await forEachBounded(byAccount, isPacked ? PATIENTS_AT_ONCE : 1, async (ofAccount) => {
@@ -121,8 +135,16 @@ export async function importFhir(
   }
   if (isPacked && options.flush !== false) all.push(...(await flushIndex(institution.door)))
   if (run.deferred.length > 0) throw run.deferred[0]
-  const { stillOpen, relabelled, skipped, refused } = run
-  return { unrouted, stillOpen: stillOpen.flat(), relabelled, skipped, refused, warnings: all }
+  const { counts, stillOpen, relabelled, skipped, refused } = run
+  return {
+    counts,
+    unrouted,
+    stillOpen: stillOpen.flat(),
+    relabelled,
+    skipped,
+    refused,
+    warnings: all,
+  }
 }
 
 /** Stores resources in a chart that the caller has chosen and checked, as packs. It does not flush. */

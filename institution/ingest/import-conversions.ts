@@ -66,8 +66,10 @@ export async function importConversions(
             enrols: false,
             flush: () => batches.store(),
           })
-    if ('doubt' in found && found.doubt.reason === 'unknown' && subject === undefined && enrol)
+    if ('doubt' in found && found.doubt.reason === 'unknown' && subject === undefined && enrol) {
       found = await enrol(conversion)
+      if (!('doubt' in found)) run.countEnrolled()
+    }
     if (!('doubt' in found)) {
       found.warnings.forEach(warn)
       await batches.add({
@@ -192,7 +194,7 @@ class Batches {
       const sent = this.#plan.resourcesOf(patient).filter(({ isConverted }) => isConverted)
       if (!(await canPack(run.parts.client, { subject }))) return run.storeFormatOne(route, sent)
       const rest = sent.filter(({ name }) => !made.has(name))
-      run.options.onAccount?.(subject, rest.slice(0, Math.max(sent.length - done.names.length, 0)))
+      run.countOffered(subject, rest.slice(0, Math.max(sent.length - done.names.length, 0)))
       const needs = rest
         .filter((each) => isClosed(packLevel(each)))
         .map((each) => ({ ...each, source: run.options.source.value, keys: [] }))

@@ -81,7 +81,7 @@ export async function storeExport(
     if (isSame === false) changed.push({ planned, place, resource: jsonOf(planned) })
   }
   const late = (await lateAmong(parts, scope, changed)).map(({ planned }) => planned)
-  if (late.length > 0) run.options.onAccount?.(subject, late)
+  if (late.length > 0) run.countOffered(subject, late)
   const done = new Set(late)
 
   const [patient, ...others] = given.filter(({ resourceType }) => resourceType === 'Patient')

@@ -35,16 +35,14 @@ export async function storeUpdate(
   options: UpdateOptions,
 ): Promise<StoredUpdate> {
   const { labeller, by, lock = (_accounts, task) => task() } = options
-  let stored = 0
-  const onStored = (): number => stored++
-  const run = new ImportRun(parts, { source: IMPORTER, by, indexSoon: true, onStored })
+  const run = new ImportRun(parts, { source: IMPORTER, by, indexSoon: true })
   const labelling = optionsOf(labeller)
   invariant(labelling !== undefined, 'the labeller comes from createLabeller')
   const warnings = await lock([toHex(subject)], () =>
     inCustodian({ run, subject, labelling }, 'applyMessage', withoutTables(conversion)),
   )
   return {
-    stored,
+    stored: run.counts.stored,
     refused: run.refused,
     closed: run.skipped.withdrawn + run.skipped.erased,
     warnings,

@@ -5,24 +5,15 @@ import { lowerThreadPriority, serveThread } from '../../host/thread.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedPatient } from '../../interop/fhir/plan.ts'
 import type { Place } from '../../interop/fhir/source.ts'
-import { isClosed } from '../../interop/fhir/tally.ts'
 import type { ImportWarning } from '../../interop/fhir/warnings.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { isForDirectory } from '../writes/directory.ts'
-import { requireTagKey } from '../enrolment/identity-check.ts'
-import {
-  identityOf,
-  resourceSelector,
-  routePatients,
-  type Route,
-} from '../identity/import-routing.ts'
+import { noAccountError } from '../identity/account.ts'
+import { resourceSelector, routePatients } from '../identity/import-routing.ts'
 import { ImportRun } from '../writes/import-run.ts'
 import { openInstitution } from '../core/institution.ts'
-import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
-import { parseResource } from '../tombstones/fingerprints.ts'
-import { enrolUnclaimed } from '../enrolment/unclaimed.ts'
 import { storeExport } from '../ingest/store-fhir.ts'
 import { throughOutage } from './pace.ts'
 import { placesOf, planPart, type Part } from './plan-part.ts'
@@ -73,8 +64,14 @@ class PartImport {
     this.#count('withoutPatient', plan.unassigned().length)
     const select = resourceSelector(plan, true)
     for (const patient of plan.patients.filter((each) => plan.countOf(each) > 0)) {
+      const alone = { patients: [patient], requireOnePatient: () => patient }
       await this.#attempt(plan, async (run) => {
-        const route = await this.#routeOf(plan, patient)
+        // The sort puts all that shares a number or an id into one part, so this needs no lock.
+        const enrolment = { plan, onEnrolled: run.countEnrolled }
+        const routing = await routePatients(institution, alone, { source }, enrolment)
+        for (const message of routing.warnings) warn({ kind: 'write', message })
+        const [route] = routing.routes
+        if (route === undefined) throw noAccountError(routing.unrouted[0]!)
         await storeExport(run, route, select(route))
         this.#count('patients', 1)
       }).catch((error: unknown) => this.skip(error, patient))
@@ -92,32 +89,6 @@ class PartImport {
     }
   }
 
-  async #routeOf(plan: ImportPlan, patient: PlannedPatient): Promise<Route> {
-    const alone = { patients: [patient], requireOnePatient: () => patient }
-    const { routes, unrouted, warnings } = await routePatients(institution, alone, { source })
-    for (const message of warnings) this.outcome.warnings.push({ kind: 'write', message })
-    if (routes.length > 0) return routes[0]!
-    if (unrouted[0]!.accounts.length > 0) {
-      const message = "the patient's identifiers lead to several accounts"
-      throw new SteleError({ code: 'PATIENT_MISMATCH', message })
-    }
-    const identity = identityOf(patient, source.value)
-    // Without a number or an id, each repetition would enrol her again.
-    if (!patient.hasResource || identity.identifiers.length + identity.sourceIds.length === 0) {
-      const message = 'the patient has no account, and no Patient resource with an id or identifier'
-      throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message })
-    }
-    if (
-      await isErasedPerson(institution, identity, () =>
-        plan.resourcesOf(patient).map(parseResource),
-      )
-    )
-      throw new SteleError({ code: 'PATIENT_NO_ACCOUNT', message: ERASED_PERSON })
-    const subject = await enrolUnclaimed(institution, identity, false)
-    this.#count('enrolled', 1)
-    return { subject, patient, tagKey: await requireTagKey(institution.door, subject) }
-  }
-
   #storeDirectory(plan: ImportPlan): Promise<void> {
     return this.#attempt(plan, async (run) => {
       const message = await run.storeDirectory(plan.directory().filter(isForDirectory))
@@ -125,33 +96,25 @@ class PartImport {
     })
   }
 
-  /** What is stored counts at once. The rest counts only for the attempt that succeeds. */
+  /** Repeats the work through an outage. What it has stored counts even if it fails in the end. */
   async #attempt(plan: ImportPlan, work: (run: ImportRun) => Promise<void>): Promise<void> {
-    let stored = 0
-    await throughOutage(async () => {
-      let given = 0
-      const options: ImportRun['options'] = {
-        source,
-        indexSoon: false,
-        onAccount: (_subject, resources) => void (given += resources.length),
-        onStored: (_subject, resource) => {
-          stored++
-          this.#count('stored', 1)
-          if (isClosed(resource)) this.#count('closed', 1)
-        },
-      }
-      const run = new ImportRun(institution, options, resolverOf(plan.directory()))
-      await work(run)
-      const {
-        skipped: { withdrawn, erased },
-        refused,
-        relabelled,
-      } = run
-      const alreadyStored = given - stored - withdrawn - erased
-      const stillOpen = run.stillOpen.flat().length
-      const rest = { alreadyStored, withdrawn, erased, refused, relabelled, stillOpen }
-      for (const [name, count] of Object.entries(rest)) this.#count(name, count)
-    })
+    const run = new ImportRun(
+      institution,
+      { source, indexSoon: false },
+      resolverOf(plan.directory()),
+    )
+    try {
+      await throughOutage(() =>
+        work(run).catch((error: unknown) => {
+          run.forgetAttempt()
+          throw error
+        }),
+      )
+    } finally {
+      const { counts, skipped, refused, relabelled, stillOpen } = run
+      const all = { ...counts, ...skipped, refused, relabelled, stillOpen: stillOpen.flat().length }
+      for (const [name, count] of Object.entries(all)) this.#count(name, count)
+    }
   }
 
   #count(name: string, count: number): void {

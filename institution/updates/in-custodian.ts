@@ -59,7 +59,6 @@ export async function inCustodian<Name extends keyof Operations>(
 
 function report({ run, sentAs }: Asker, response: UpdateResponse): void {
   const { offered, stored, skipped } = response
-  const { onAccount, onProgress, onStored } = run.options
   run.stillOpen.push(...response.stillOpen)
   run.relabelled += response.relabelled
   run.refused += response.refused
@@ -70,10 +69,10 @@ function report({ run, sentAs }: Asker, response: UpdateResponse): void {
     const topics = topicsOf(level.sensitivities)
     return { ...(sentAs?.(outline.name) ?? withoutContent(outline)), ...level, topics }
   }
-  if (stored.length > 0) onProgress?.(stored.at(-1)![0].subject, stored.length, stored.length)
-  for (const [each, version] of stored) onStored?.(each.subject, resourceOf(each), version)
+  if (stored.length > 0) run.countSent(stored.at(-1)![0].subject, stored.length, stored.length)
+  for (const [each, version] of stored) run.countStored(each.subject, resourceOf(each), version)
   for (const list of groupBy(offered, ({ subject }) => toHex(subject)).values())
-    onAccount?.(list[0]!.subject, list.map(resourceOf))
+    run.countOffered(list[0]!.subject, list.map(resourceOf))
 }
 
 /** For a record that the input does not have under that name, such as a cancelled order's result. */

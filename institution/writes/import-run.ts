@@ -1,7 +1,9 @@
-/** Stores the accounts of one import, and collects what its result reports. */
+/** Stores the accounts of one import, and counts what its report says. */
 import type { Resolver } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'
+import { isClosed } from '../../interop/fhir/tally.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -27,6 +29,29 @@ const OF_ONE_ACCOUNT: ReadonlySet<string | undefined> = new Set([
   'IMPORT_RESOURCE_TOO_LARGE',
 ])
 
+/** What became of an import. A resource that goes to several charts counts in each. */
+export interface ImportCounts {
+  /** Patients who got an account. */
+  readonly enrolled: number
+  /** New record versions. The next three are among them. */
+  readonly stored: number
+  /** Those that follow an earlier version of their record. */
+  readonly newVersions: number
+  readonly inDirectory: number
+  /** Those that an ordinary consent does not open. */
+  readonly closed: number
+  readonly alreadyStored: number
+}
+
+/** How far an import has come, over all its accounts. */
+export interface ImportProgress {
+  /** The resources of the accounts that it has begun. */
+  readonly offered: number
+  /** New versions in the packs that were sent. They count as stored once they are visible. */
+  readonly sent: number
+  readonly stored: number
+}
+
 export interface RunCallbacks extends Pick<PackImportOptions, 'by'> {
   /**
    * Called with each account's resources at their final levels, before they are stored. For those
@@ -35,9 +60,19 @@ export interface RunCallbacks extends Pick<PackImportOptions, 'by'> {
    */
   readonly onAccount?: (subject: Uint8Array, resources: readonly PlannedResource[]) => void
   /** Called for each new record version, once it is committed and visible. */
-  readonly onStored?: (subject: Uint8Array, resource: PlannedResource, stored: StoredRecord) => void
+  readonly onStored?: (
+    subject: Uint8Array,
+    resource: PlannedResource,
+    stored: StoredRecord,
+    all: ImportProgress,
+  ) => void
   /** Called after each pack, with how many of the account's new versions have been sent. */
-  readonly onProgress?: (subject: Uint8Array, sent: number, total: number) => void
+  readonly onProgress?: (
+    subject: Uint8Array,
+    sent: number,
+    total: number,
+    all: ImportProgress,
+  ) => void
 }
 
 type RunOptions = RunCallbacks & Pick<RecordScope, 'source'> & { readonly indexSoon: boolean }
@@ -62,11 +97,55 @@ export class ImportRun {
   readonly parts: Parts
   readonly options: RunOptions
   readonly #resolve: Resolver
+  readonly #made = { enrolled: 0, stored: 0, newVersions: 0, inDirectory: 0, closed: 0 }
+  readonly #sentTo = new Map<string, number>()
+  #offered = 0
+  #sent = 0
 
   constructor(parts: Parts, options: RunOptions, resolve: Resolver = () => undefined) {
     this.parts = parts
     this.options = options
     this.#resolve = resolve
+  }
+
+  get counts(): ImportCounts {
+    const { withdrawn, erased, directory } = this.skipped
+    const rest = this.#offered - this.#made.stored - withdrawn - erased - directory
+    return { ...this.#made, alreadyStored: Math.max(rest, 0) }
+  }
+
+  readonly countEnrolled = (): void => void this.#made.enrolled++
+
+  /** Those that are then neither stored nor skipped count as already stored. */
+  countOffered(subject: Uint8Array, resources: readonly PlannedResource[]): void {
+    this.#offered += resources.length
+    this.options.onAccount?.(subject, resources)
+  }
+
+  countSent(subject: Uint8Array, sent: number, total: number): void {
+    this.#sent += sent - (this.#sentTo.get(toHex(subject)) ?? 0)
+    this.#sentTo.set(toHex(subject), sent)
+    this.options.onProgress?.(subject, sent, total, this.#progress())
+  }
+
+  countStored(subject: Uint8Array, resource: PlannedResource, stored: StoredRecord): void {
+    this.#made.stored++
+    if (stored.version > 1) this.#made.newVersions++
+    if (equalBytes(subject, this.parts.client.signer().id)) this.#made.inDirectory++
+    if (isClosed(resource)) this.#made.closed++
+    this.options.onStored?.(subject, resource, stored, this.#progress())
+  }
+
+  /** After a failure: what it changed stays counted, and a repetition counts the rest again. */
+  forgetAttempt(): void {
+    this.#offered = 0
+    this.refused = 0
+    this.stillOpen.length = 0
+    Object.assign(this.skipped, { withdrawn: 0, erased: 0, directory: 0 })
+  }
+
+  #progress(): ImportProgress {
+    return { offered: this.#offered, sent: this.#sent, stored: this.#made.stored }
   }
 
   readonly defer = (error: unknown): void => {
@@ -79,13 +158,13 @@ export class ImportRun {
     const scope = this.scopeOf(route)
     const { labels, resources } = await this.#begin(scope, selected, 1)
     this.refused += selected.length - resources.length
-    this.options.onAccount?.(scope.subject, resources)
+    this.countOffered(scope.subject, resources)
     const levels = new Map<string, Confidentiality>()
     const given = { ...scope, custodian: member, resources, format: 1 } as const
     await importResources({ client, keyStore: door }, given, (stored, version) => {
       const resource = stored as PlannedResource
       levels.set(resource.name, resource.confidentiality)
-      this.options.onStored?.(scope.subject, resource, version)
+      this.countStored(scope.subject, resource, version)
     })
     this.stillOpen.push(await labels.finish(levels))
   }
@@ -99,7 +178,7 @@ export class ImportRun {
     const own = await this.#withoutDirectory(parts, scope, selected)
     const others = await otherAccounts(parts, scope.subject)
     const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve }, others)
-    if (atRevision === undefined) this.options.onAccount?.(scope.subject, resources)
+    if (atRevision === undefined) this.countOffered(scope.subject, resources)
     const erased: PlannedResource[] = []
     const callbacks = this.#callbacks(scope.subject)
     await importPacked(parts, scope, recognise(resources), {
@@ -118,7 +197,7 @@ export class ImportRun {
       resolve: resources.length < own.length ? resolverAmong(own, resolve) : resolve,
     })
     this.refused += own.length - resources.length
-    if (atRevision !== undefined) this.options.onAccount?.(scope.subject, resources)
+    if (atRevision !== undefined) this.countOffered(scope.subject, resources)
     this.stillOpen.push(await this.#finish(scope, labels, erased))
     if (!sharesLater) await this.shareLabels([scope.subject, ...others])
   }
@@ -172,7 +251,7 @@ export class ImportRun {
   /** Returns why the directory took nothing, if so. */
   async storeDirectory(resources: readonly PlannedResource[]): Promise<string | undefined> {
     const subject = this.parts.client.signer().id
-    this.options.onAccount?.(subject, resources)
+    this.countOffered(subject, resources)
     const refusal = await importDirectory(
       this.parts,
       this.options.source,
@@ -214,13 +293,13 @@ export class ImportRun {
   }
 
   #callbacks(subject: Uint8Array): PackImportOptions {
-    const { by, onStored, onProgress } = this.options
     return {
-      by,
+      by: this.options.by,
       resolve: this.#resolve,
-      onStored: (resource, stored) => onStored?.(subject, resource as PlannedResource, stored),
+      onStored: (resource, stored) =>
+        this.countStored(subject, resource as PlannedResource, stored),
       onClosed: (_resource, state) => this.skipped[state]++,
-      onProgress: (sent, total) => onProgress?.(subject, sent, total),
+      onProgress: (sent, total) => this.countSent(subject, sent, total),
     }
   }
 }

@@ -17,53 +17,39 @@ const PROGRESS_STEP = 100
 /** Open records listed as text. */
 const LISTED = 50
 
-interface Counts {
-  stored: number
-  newVersions: number
-  inDirectory: number
-  resources: number
-}
-
 export async function putFhir(
   institution: Institution,
   plan: ImportPlan,
   { json, ...routing }: FhirImportOptions & { readonly json: boolean },
 ): Promise<void> {
   const summary = new ImportSummary(plan)
-  const counts: Counts = { stored: 0, newVersions: 0, inDirectory: 0, resources: 0 }
   const directory = institution.client.signer().id
-  const sentTo = new Map<string, number>()
-  let sentInAll = 0
+  let stored = 0
   const result = await importFhir(institution, plan, {
     ...routing,
     onAccount(_subject, resources) {
-      counts.resources += resources.length
       for (const resource of resources) summary.add(resource)
     },
-    onProgress(subject, sent, total) {
-      sentInAll += sent - (sentTo.get(toHex(subject)) ?? 0)
-      sentTo.set(toHex(subject), sent)
-      if (json || sentInAll < PROGRESS_STEP || equalBytes(subject, directory)) return
+    onProgress(subject, sent, total, all) {
+      if (json || all.sent < PROGRESS_STEP || equalBytes(subject, directory)) return
       // With several patients, the total depends on who has an account.
-      say(plan.patients.length > 1 ? `${sentInAll} stored` : `${sent} of ${total}`)
+      say(plan.patients.length > 1 ? `${all.sent} stored` : `${sent} of ${total}`)
     },
-    onStored(subject, { resourceType: type, confidentiality }, { record, version, height }) {
-      counts.stored++
-      if (version > 1) counts.newVersions++
+    onStored(subject, { resourceType: type, confidentiality }, { record, version, height }, all) {
+      stored = all.stored
       const isInDirectory = equalBytes(subject, directory)
-      if (isInDirectory) counts.inDirectory++
       if (json) {
         const routed = (routing.subject === undefined || isInDirectory) && { subject }
         printJson({ record, version, height, type, confidentiality, ...routed })
-      } else if (sentTo.size === 0 && counts.stored % PROGRESS_STEP === 0) {
+      } else if (all.sent === 0 && stored % PROGRESS_STEP === 0) {
         // Format 1 has no packs to report.
-        say(`${counts.stored} ${plan.patients.length > 1 ? 'stored' : `of ${counts.resources}`}`)
+        say(`${stored} ${plan.patients.length > 1 ? 'stored' : `of ${all.offered}`}`)
       }
     },
   }).catch((error: unknown) => {
-    if (counts.stored > 0) {
+    if (stored > 0) {
       say(
-        `${counts.stored} records stored before the failure; run the same command again to store the rest`,
+        `${stored} records stored before the failure; run the same command again to store the rest`,
       )
     }
     throw error
@@ -73,9 +59,9 @@ export async function putFhir(
   const hasNoAccount = unrouted.length > 0 && unrouted.length === plan.patients.length
   if (json) {
     // Programs read standard output as one line for each record.
-    say(JSON.stringify(resultJson(plan, counts, result, summary.warnings())))
+    say(JSON.stringify(resultJson(plan, result, summary.warnings())))
   } else {
-    if (!hasNoAccount) print(`${countText(counts, result)}\n\n${summary.text()}`)
+    if (!hasNoAccount) print(`${countText(result)}\n\n${summary.text()}`)
     for (const warning of result.warnings) say(`warning: ${warning}`)
     if (unrouted.length > 0) say(unroutedText(plan, unrouted))
     if (stillOpen.length > 0) say(stillOpenText(stillOpen))
@@ -89,12 +75,8 @@ export async function putFhir(
   }
 }
 
-function alreadyStored({ stored, resources }: Counts, { skipped }: FhirImportResult): number {
-  return resources - stored - skipped.withdrawn - skipped.erased - skipped.directory
-}
-
-function countText(counts: Counts, result: FhirImportResult): string {
-  const { stored, newVersions, inDirectory } = counts
+function countText(result: FhirImportResult): string {
+  const { stored, newVersions, inDirectory, alreadyStored } = result.counts
   const { skipped, relabelled } = result
   const part = (before: string, count: number, text: string): string =>
     count > 0 ? `${before}${count} ${text}` : ''
@@ -102,7 +84,7 @@ function countText(counts: Counts, result: FhirImportResult): string {
     `${stored} record${stored === 1 ? '' : 's'} stored`,
     part(', ', newVersions, 'as new versions of existing records'),
     part(', ', inDirectory, "in the institution's directory"),
-    part('; ', alreadyStored(counts, result), 'already stored'),
+    part('; ', alreadyStored, 'already stored'),
     part('; ', skipped.withdrawn, 'withdrawn earlier and not stored again'),
     part('; ', skipped.erased, 'erased earlier and not stored again'),
     part('; ', result.refused, 'left out, because the patient forbids their collection'),
@@ -148,16 +130,16 @@ function stillOpenText(open: readonly OpenRecord[]): string {
 
 function resultJson(
   plan: ImportPlan,
-  counts: Counts,
+
   result: FhirImportResult,
   planWarnings: readonly string[],
 ): object {
-  const { stored, newVersions, inDirectory } = counts
+  const { stored, newVersions, inDirectory, alreadyStored } = result.counts
   const { unrouted, stillOpen, relabelled, skipped, warnings } = result
   return {
     stored,
     newVersions,
-    alreadyStored: alreadyStored(counts, result),
+    alreadyStored,
     inDirectory,
     withdrawn: skipped.withdrawn,
     erased: skipped.erased,

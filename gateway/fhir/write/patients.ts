@@ -7,7 +7,11 @@ import {
 import { correctedFields } from '../../../institution/identity/correction.ts'
 import { retry, waitingDoor } from '../../../institution/core/retry.ts'
 import { ERASED_PERSON, isErasedPerson } from '../../../institution/tombstones/consult.ts'
-import { findOrEnrolPatient } from '../../../institution/enrolment/unclaimed.ts'
+import {
+  lookUpAccount,
+  noAccountError,
+  registerPatient,
+} from '../../../institution/identity/account.ts'
 import { valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -61,7 +65,7 @@ export async function findPatient(
   write: Write,
   takesAnyId: boolean,
 ): Promise<PatientTarget> {
-  const { client, door } = context.institution
+  const { client } = context.institution
   const { id, condition, isUpdate, enrolled } = write
   write.hidesOlder ??= await meansAnother(context, lookups, write)
   const identity = await identityOf(lookups, write)
@@ -77,30 +81,30 @@ export async function findPatient(
     return { account: matched, isProvisional: false, keeps: true }
 
   const known = enrolled?.account ?? matched ?? named
-  const accounts = known ? [fromHex(known)] : await retry(client, () => door.findAccounts(identity))
-  if (accounts.length > 1) {
-    const message = "the patient's identifiers lead to several accounts (fields: identifier)"
-    throw new Refusal(409, 'PATIENT_MISMATCH', message)
-  }
-  if (accounts.length === 0) {
+  const found = known
+    ? { account: fromHex(known) }
+    : await retry(client, () => lookUpAccount(context.institution, identity))
+  if (!('account' in found)) {
+    if (found.reason === 'several') throw noAccountError(found)
     if (write.ifMatch !== undefined) throw preconditionFailed('the resource does not exist')
     return { account: toHex(randomBytes(32)), isProvisional: true, keeps: false }
   }
+  const { account } = found
   // An alias that older clients share may be another system's, and so corrects nobody.
   if (isUpdate && named !== undefined && !(await lookups.isShared('Patient', id!))) {
     const fields = await retry(client, () =>
-      correctedFields(context.institution, accounts[0]!, identity, id === named),
+      correctedFields(context.institution, account, identity, id === named),
     )
     if (fields !== undefined) {
-      await countMismatch(context, caller, accounts[0]!, identity, async () =>
+      await countMismatch(context, caller, account, identity, async () =>
         fields.includes('birthDate'),
       )
-      return { account: toHex(accounts[0]!), isProvisional: false, keeps: false, corrects: true }
+      return { account: toHex(account), isProvisional: false, keeps: false, corrects: true }
     }
   }
-  await lookups.checkIdentity(accounts[0]!, identity)
+  await lookups.checkIdentity(account, identity)
   const keeps = !isUpdate && (condition !== undefined || !lookups.mayUpdate('Patient'))
-  return { account: toHex(accounts[0]!), isProvisional: false, keeps }
+  return { account: toHex(account), isProvisional: false, keeps }
 }
 
 /**
@@ -161,7 +165,7 @@ export async function enrol(
   const identity = await identityOf(lookups, write)
   const door = waitingDoor(context.institution.door)
   const { account, isNew } = await withLocks(context.locks, enrolmentLocks(identity), () =>
-    findOrEnrolPatient({ ...context.institution, door }, identity),
+    registerPatient({ ...context.institution, door }, identity),
   )
   write.enrolled = { account: toHex(account), isNew }
 }

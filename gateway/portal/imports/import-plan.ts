@@ -2,8 +2,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { PatientMatch, Upload } from '../../../client/portal/imports.ts'
 import type { PatientIdentity } from '../../../custodian-api/patients/patient-identity.ts'
-import { isContradiction } from '../../../custodian-api/patients/identity-claims.ts'
 import { ScratchStore } from '../../../host/scratch-store.ts'
+import { wouldAccept } from '../../../institution/enrolment/identity-check.ts'
+import { lookUpAccount, withoutAccountId } from '../../../institution/identity/account.ts'
 import { identityOf } from '../../../institution/identity/import-routing.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
@@ -71,29 +72,20 @@ export interface Matched {
 
 /** It changes nothing. */
 export async function matchPatients({ door }: Institution, plan: ImportPlan): Promise<Matched[]> {
-  const matchOf = async (
-    identity: PatientIdentity,
-    mayCorrect: boolean,
-  ): Promise<Pick<Matched, 'match' | 'account'>> => {
-    const [account, ...others] = await door.findAccounts(identity)
-    if (others.length > 0) return { match: 'several' }
-    if (account === undefined) {
-      const isNamed = identity.identifiers.length + identity.sourceIds.length > 0
-      return { match: isNamed ? 'none' : 'unidentified' }
-    }
-    const differs = isContradiction(await door.claimIdentity(account, identity, 'check'))
-    return { match: differs && !mayCorrect ? 'mismatch' : 'found', account }
-  }
   // Registration may correct a patient, which the import itself judges.
   const admissions = plan.conversions.filter((each) => each.read().type === 'ADT')
   const registered = new Set(admissions.map((each) => plan.patientOf(each)))
   const matched: Matched[] = []
   await forEachBounded(plan.patients, PATIENTS_AT_ONCE, async (patient) => {
     const identity = identityOf(patient, IMPORTER.value)
-    matched[patient.index] = {
-      patient,
-      identity,
-      ...(await matchOf(identity, registered.has(patient))),
+    const found = await lookUpAccount({ door }, identity)
+    if ('reason' in found) matched[patient.index] = { patient, identity, match: found.reason }
+    else {
+      const { account } = found
+      const fits =
+        registered.has(patient) ||
+        (await wouldAccept(door, account, withoutAccountId(identity, account)))
+      matched[patient.index] = { patient, identity, account, match: fits ? 'found' : 'mismatch' }
     }
   })
   return matched

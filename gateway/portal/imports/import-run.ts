@@ -13,10 +13,8 @@ import { recordNumbersOf } from '../../../institution/identity/claim.ts'
 import { resolvePatient } from '../../../institution/identity/resolve.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { waitingDoor } from '../../../institution/core/retry.ts'
-import { canPack } from '../../../institution/charts/stored-chart.ts'
-import { ERASED_PERSON, isErasedPerson } from '../../../institution/tombstones/consult.ts'
-import { parseResource } from '../../../institution/tombstones/fingerprints.ts'
-import { findOrEnrolPatient } from '../../../institution/enrolment/unclaimed.ts'
+import { ERASED_PERSON } from '../../../institution/tombstones/consult.ts'
+import type { ImportProgress } from '../../../institution/writes/import-run.ts'
 import type { ImportPlan } from '../../../interop/fhir/plan.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -68,52 +66,36 @@ async function store(
   const institution = { ...own, door: waitingDoor(own.door) }
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []
-  // The patient index enrols the patients of messages, one message at a time.
-  const hasUpdates = plan.conversions.length > 0 && (await canPack(institution.client))
   // Before any account is made for a file that would then be refused.
   if (matched.some(({ match }) => match === 'mismatch'))
     throw new Refusal(422, 'PATIENT_MISMATCH', 'a patient differs from the owner of the account')
   const names = new Map<string, string | undefined>()
-  let enrolled = 0
-  let stored = 0
-  let sent = 0
-  let offered = 0
-  for (const { match, identity, patient, account: found } of matched) {
-    signal.throwIfAborted()
+  for (const { identity, account: found } of matched)
     if (found !== undefined) names.set(toHex(found), identity.names[0])
-    if (match !== 'none' || !enrol || hasUpdates) continue
-    const read = () => plan.resourcesOf(patient).map(parseResource)
-    if (await isErasedPerson(institution, identity, read)) continue
-    const made = await withLocks(locks, enrolmentLocks(identity), () =>
-      findOrEnrolPatient(institution, identity),
-    )
-    if (made.isNew) enrolled++
-  }
 
-  const sentTo = new Map<string, number>()
-  const { unrouted, skipped, refused, stillOpen, warnings } = await importFhir(institution, plan, {
+  const show = ({ sent, stored }: ImportProgress): void =>
+    report({ stored: Math.max(sent, stored) })
+  const result = await importFhir(institution, plan, {
     source: IMPORTER,
     by: typeof writer === 'string' ? { writer } : await authorshipOf(institution, toHex(writer)),
     subject: account === undefined ? undefined : fromHex(account),
     ...(enrol && {
+      enrolUnder(identity, task) {
+        signal.throwIfAborted()
+        return withLocks(locks, enrolmentLocks(identity), task)
+      },
+      // The patient index enrols the patients of messages, one message at a time.
       enrol(conversion) {
-        enrolled++
         const keys = enrolmentLocks(recordNumbersOf(conversion))
         return withLocks(locks, keys, () => resolvePatient(institution, conversion))
       },
     }),
-    onAccount(_subject, resources) {
-      signal.throwIfAborted()
-      offered += resources.length
-    },
-    onProgress(subject, count) {
-      sent += count - (sentTo.get(toHex(subject)) ?? 0)
-      sentTo.set(toHex(subject), count)
-      report({ stored: Math.max(sent, stored) })
-    },
-    onStored: () => report({ stored: Math.max(sent, ++stored) }),
+    onAccount: () => signal.throwIfAborted(),
+    onProgress: (_subject, _sent, _total, all) => show(all),
+    onStored: (_subject, _resource, _stored, all) => show(all),
   })
-  report({ stored })
+  const { counts, unrouted, skipped, refused, stillOpen, warnings } = result
+  report({ stored: counts.stored })
   if (unrouted.length > 0 && unrouted.length === plan.patients.length)
     throw new Refusal(
       422,
@@ -122,16 +104,15 @@ async function store(
         'no patient of the file has exactly one account',
     )
 
-  const notStored = skipped.withdrawn + skipped.erased + skipped.directory
   const withNames = (warning: string): string =>
     warning.replaceAll(/account ([0-9a-f]{64})/g, (_all, id: string) => {
       return `account of ${names.get(id) ?? 'a patient'}`
     })
   const open = `${stillOpen.length} earlier records belong with sensitive data, but are not closed; run \`stele record repack\``
   return {
-    enrolled,
-    alreadyStored: offered - stored - notStored,
-    leftOut: notStored + refused,
+    enrolled: counts.enrolled,
+    alreadyStored: counts.alreadyStored,
+    leftOut: skipped.withdrawn + skipped.erased + skipped.directory + refused,
     skippedPatients: unrouted.length,
     warnings: [...warnings.map(withNames), ...(stillOpen.length > 0 ? [open] : [])],
   }

@@ -13,11 +13,8 @@ import { hasSameName } from '../../../custodian-api/patients/patient-matching.ts
 import { enrol, type EnrolledKind } from '../../../institution/enrolment/enrolment.ts'
 import { claimIdentity } from '../../../institution/enrolment/identity-check.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
-import {
-  claimAccount,
-  findOrEnrolPatient,
-  isUnclaimed,
-} from '../../../institution/enrolment/unclaimed.ts'
+import { claimAccount, isUnclaimed } from '../../../institution/enrolment/unclaimed.ts'
+import { registerPatient } from '../../../institution/identity/account.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -50,7 +47,7 @@ export async function patientAccount(
   const identifiers = identifier === undefined ? [] : [identifier]
   const identity = toIdentity({ names: [name], birthDates: [birthDate], identifiers })
   const find = async (): Promise<Uint8Array> => {
-    if (named === undefined) return (await findOrEnrolPatient(institution, identity)).account
+    if (named === undefined) return (await registerPatient(institution, identity)).account
     await requireOwnPatient(institution, fromHex(named))
     await claimIdentity(institution.door, fromHex(named), identity, 'check')
     return fromHex(named)

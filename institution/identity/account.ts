@@ -1,0 +1,108 @@
+/**
+ * Finds or enrols the account of a patient, for every route by which FHIR arrives (ADR 0113).
+ *
+ * It never chooses among several accounts, and never returns an account that the patient's details
+ * contradict. It enrols only a patient whom no account matches. A route decides whether it enrols,
+ * and how it reports a patient who gets no account. Messages, which can also correct and merge
+ * patients, go through `resolve.ts`.
+ */
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import type { JsonObject } from '../../interop/fhir/json.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { SteleError } from '../../primitives/error.ts'
+import type { Institution } from '../core/institution.ts'
+import { claimIdentity } from '../enrolment/identity-check.ts'
+import { carryOptOut, enrolUnclaimed } from '../enrolment/unclaimed.ts'
+import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
+
+type Parts = Pick<Institution, 'client' | 'door' | 'member'>
+
+const NO_ACCOUNT = {
+  none: 'the patient has no account',
+  several: "the patient's identifiers lead to several accounts",
+  unidentified: 'the patient has no account, and no Patient resource with an id or identifier',
+  erased: ERASED_PERSON,
+}
+
+export interface NoAccount<Reason = keyof typeof NO_ACCOUNT> {
+  readonly reason: Reason
+  /** The accounts that the identifiers lead to: none, or several. */
+  readonly accounts: readonly Uint8Array[]
+}
+
+export interface PatientAccount {
+  readonly account: Uint8Array
+  readonly isNew: boolean
+}
+
+export interface AccountOptions {
+  readonly enrols: boolean
+  /**
+   * The patient's resources, if she comes from a file. Without them the caller registers her: it
+   * keeps the id of a new account, and has decided that an earlier erasure does not stand in the way.
+   */
+  readonly resources?: () => readonly JsonObject[]
+}
+
+/**
+ * Throws `PATIENT_MISMATCH` if the details contradict the account, or need a review. Safe to repeat
+ * if the patient has an identifier or a source id. Enrol each patient in one call at a time.
+ */
+export async function findOrEnrol(
+  parts: Parts,
+  identity: PatientIdentity,
+  { enrols, resources }: AccountOptions,
+): Promise<PatientAccount | NoAccount> {
+  const found = await lookUpAccount(parts, identity)
+  if ('account' in found) {
+    const { account } = found
+    await claimIdentity(parts.door, account, withoutAccountId(identity, account), 'check')
+    // An earlier attempt may have ended just after the enrolment.
+    if (enrols) await carryOptOut(parts, account)
+    return found
+  }
+  if (!enrols || found.reason === 'several') return found
+  if (resources !== undefined) {
+    if (found.reason === 'unidentified') return found
+    if (await isErasedPerson(parts, identity, resources)) return { reason: 'erased', accounts: [] }
+  }
+  return { account: await enrolUnclaimed(parts, identity, false), isNew: true }
+}
+
+/** The first step of `findOrEnrol`. The caller must compare the details before it stores anything. */
+export async function lookUpAccount(
+  { door: custodian }: Pick<Parts, 'door'>,
+  identity: PatientIdentity,
+): Promise<PatientAccount | NoAccount<'none' | 'several' | 'unidentified'>> {
+  const accounts = await custodian.findAccounts(identity)
+  if (accounts.length === 1) return { account: accounts[0]!, isNew: false }
+  if (accounts.length > 1) return { reason: 'several', accounts }
+  // Without a number or an id, each repetition would enrol her again.
+  const isNumbered = identity.identifiers.length + identity.sourceIds.length > 0
+  // Only a Patient resource has notes. An account made from a mere reference would have no details
+  // to compare, so the next person with that id or number would get its records.
+  const isDescribed = identity.notes !== undefined || identity.names.length > 0
+  return { reason: isNumbered && isDescribed ? 'none' : 'unidentified', accounts }
+}
+
+/** `findOrEnrol` for a caller that registers the patient, and so needs an account or an error. */
+export async function registerPatient(
+  parts: Parts,
+  identity: PatientIdentity,
+): Promise<PatientAccount> {
+  const found = await findOrEnrol(parts, identity, { enrols: true })
+  if ('reason' in found) throw noAccountError(found)
+  return found
+}
+
+export function noAccountError({ reason, accounts }: NoAccount): SteleError {
+  const message = NO_ACCOUNT[reason]
+  if (reason !== 'several') return new SteleError({ code: 'PATIENT_NO_ACCOUNT', message })
+  const [account, ...otherAccounts] = accounts.map(toHex)
+  return new SteleError({ code: 'PATIENT_MISMATCH', message, details: { account, otherAccounts } })
+}
+
+/** An export of the FHIR API calls the patient by the account id, which contradicts no source. */
+export function withoutAccountId(identity: PatientIdentity, account: Uint8Array): PatientIdentity {
+  return { ...identity, sourceIds: identity.sourceIds.filter(({ id }) => id !== toHex(account)) }
+}
