@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { loadCustodianConfig } from '../custodian-api/config/config.ts'
 import type { HealthCheck } from '../institution/core/health-checks.ts'
-import { followOperatorKey } from '../institution/core/operator-rotation.ts'
+import { operatorKeyTask } from '../institution/core/operator-rotation.ts'
 import { takeLock } from '../host/lock.ts'
 import { openInstitution } from '../institution/core/institution.ts'
 import { SteleError } from '../primitives/error.ts'
@@ -61,7 +61,7 @@ export async function startGateway(
     const context = new GatewayContext(config, parts)
     undo.defer(() => context.stop())
     const own = { client: institution.client, logger, signal: context.signal }
-    context.spawn('operator key', () => followOperatorKey({ config: custodian, passphrase }, own))
+    context.repeat(operatorKeyTask({ config: custodian, passphrase }, own))
     const options = { metrics }
     if (config.database) {
       const { serveShared } = await import('./shared.ts')

@@ -19,16 +19,16 @@ import type { Executor } from './chain/executor.ts'
 import { createBlockMetrics } from './chain/block-metrics.ts'
 import { isFork, readHold, writeHold } from './divergence/quarantine.ts'
 import { AccountMonitor } from './alerts/account-monitor.ts'
-import { AlertService } from './alerts/alert-service.ts'
+import { AlertLog } from './alerts/alert-log.ts'
+import { alertMetricsTask } from './alerts/alert-service.ts'
 import type { NodeCluster } from './api/cluster.ts'
 import { createRpcPorts } from './api/index.ts'
-import { watchBackups } from './backup/metrics.ts'
+import { watchBackupsTask } from './backup/metrics.ts'
 import { ChartService } from './charts/chart-service.ts'
 import { MAIN, PARTS } from './directory/directory-formats.ts'
 import { DirectoryService } from './directory/directory-service.ts'
 import { readerOf } from '../contracts/index.ts'
 import { isMemberPortal } from '../contracts/membership/announce.ts'
-import type { Directories } from './directory/directory-service.ts'
 import { PackMonitor } from './charts/pack-monitor.ts'
 import { lateBoundPorts } from './api/late-bound.ts'
 import { NodeReads } from './api/reads.ts'
@@ -36,13 +36,14 @@ import { bareReadings } from './api/startup-readings.ts'
 import { ReleaseCheck } from './records/release-check.ts'
 import { ledgerStateOf } from './records/final-state.ts'
 import { startAnswering } from './search/answering.ts'
-import { IndexCleanup } from './search/index-cleanup.ts'
+import { indexCleanupTask } from './search/index-cleanup.ts'
 import { SearchKeyHolder } from './search/key-holder.ts'
 import { SteleNode } from './runtime/stele-node.ts'
 import { systemClock } from '../host/system.ts'
 import type { JoinReason, NodeSettings } from './runtime/node-parts.ts'
 import { prepareVault } from './config/vault-place.ts'
 import { VaultService } from './records/vault-service.ts'
+import { Tasks } from '../host/tasks.ts'
 import { STELE_VERSION } from '../host/version.ts'
 
 /** A whole node: consensus, vault, RPC, health. Started in order, stopped in reverse; begun anew in the same process when damage is met. */
@@ -55,29 +56,27 @@ export class NodeProcess {
   readonly #tls: ServerTls | undefined
   readonly #hasToken: TokenCheck
   readonly #createNode: (reason?: JoinReason) => SteleNode
+  /** Outlives a restart within the process. A stop does not wait for it, since a backup destination may hang. */
+  readonly #backupWatch: Tasks
+  #tasks: Tasks | undefined
   #node: SteleNode
   #vault: VaultService | undefined
-  #directories: Directories | undefined
   #rpc: RpcServer | undefined
   #cluster: NodeCluster | undefined
   #charts: ChartService | undefined
-  #indexCleanup: IndexCleanup | undefined
-  #monitor: PackMonitor | undefined
-  #alerts: AlertService | undefined
-  #accounts: AccountMonitor | undefined
   #restarting: Promise<void> | undefined
   /** What is being started now; settles with it. */
   #busy: Promise<unknown> = Promise.resolve()
   #refusedAt: number | undefined
   #held: string | undefined
   #stopping: Promise<void> | undefined
-  #unwatchBackups: (() => void) | undefined
   #unlock: (() => Promise<void>) | undefined
 
   constructor(settings: NodeSettings, logger: Logger, fatal: (error: unknown) => void, executorClass?: typeof Executor, clock: Clock = systemClock) {
     const { config } = settings
     this.#settings = settings
     this.#logger = logger
+    this.#backupWatch = new Tasks(logger)
     this.#tls = config.rpc.tls && new ServerTls('rpc', config.rpc.tls)
     this.#hasToken = tokenCheck(config.statusTokenFile)
     const adminTls = config.admin.tls && new ServerTls('admin', config.admin.tls)
@@ -108,7 +107,7 @@ export class NodeProcess {
     try {
       const metrics = await this.#health.start()
       const { config, genesis } = this.#settings
-      if (genesis.kind !== 'development' || config.backup) this.#unwatchBackups = watchBackups(config, this.#register, this.#logger)
+      if (genesis.kind !== 'development' || config.backup) this.#backupWatch.repeat(watchBackupsTask(config, this.#register, this.#logger))
       const serving = this.#serve()
       this.#busy = serving
       return { rpc: await serving, metrics }
@@ -126,7 +125,7 @@ export class NodeProcess {
   }
 
   async #stop(): Promise<void> {
-    this.#unwatchBackups?.()
+    void this.#backupWatch.stop()
     await this.#stopServing()
     await this.#restarting
     await this.#stopServing()
@@ -152,6 +151,8 @@ export class NodeProcess {
       this.#logger.error({ code: hold.code, height: hold.height, reason: hold.reason }, 'the node differs from the cluster; it serves nothing until an operator acts (stele hold)')
       return this.#holdFor(hold.reason)
     }
+    const tasks = this.#tasks = new Tasks(this.#logger)
+    const { logger, signal } = tasks
     await prepareVault(this.#settings, this.#logger)
     let served: RpcPorts | undefined
     // A node that has left consensus because it differs serves nothing, from that very moment on.
@@ -164,24 +165,25 @@ export class NodeProcess {
     await this.#vault.start()
     const release = new ReleaseCheck(this.#node, createSigner(keys.attestation))
     release.start()
-    const charts = new ChartService(keys, { parts: this.#node.parts, changes: this.#node.changes, vault: this.#vault, logger: this.#logger })
+    const charts = new ChartService(keys, { parts: this.#node.parts, changes: this.#node.changes, vault: this.#vault, tasks })
     this.#charts = charts
-    await charts.start()
+    await charts.open()
     const searchKeys = new SearchKeyHolder(keys.attestation, this.#node.parts, this.#logger)
     await searchKeys.start()
     const searches = startAnswering(keys.attestation, { parts: this.#node.parts, keys: searchKeys, blobs: this.#vault.blobs, inventory: this.#vault.inventory, reads: new NodeReads(this.#node), logger: this.#logger, metrics: this.#register })
-    this.#indexCleanup = new IndexCleanup({ world: this.#node.parts.world, ledger: ledgerStateOf(this.#node.parts), inventory: this.#vault.inventory, blobs: this.#vault.copies, keys: searchKeys.store, clock: this.#node.parts.clock, logger: this.#logger })
-    this.#indexCleanup.start()
-    this.#monitor = new PackMonitor(this.#node, { inventory: this.#vault.inventory, store: charts.store, logger: this.#logger, metrics: this.#register })
-    this.#monitor.start()
-    const forDirectories = { parts: this.#node.parts, logger: this.#logger }
-    this.#directories = { main: new DirectoryService(keys, MAIN, forDirectories), parts: new DirectoryService(keys, PARTS, forDirectories) }
-    for (const service of Object.values(this.#directories)) await service.start()
-    this.#alerts = new AlertService(this.#node.parts, { rows: this.#vault.trail.rows, logger: this.#logger, metrics: this.#register })
-    this.#alerts.start()
-    this.#accounts = new AccountMonitor(this.#node, { logger: this.#logger, metrics: this.#register })
-    this.#accounts.start()
-    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, this.#directories, this.#monitor, this.#alerts.log, this.#accounts, searchKeys, searches, this.#logger)
+    const monitor = new PackMonitor(this.#node, { inventory: this.#vault.inventory, store: charts.store, logger, metrics: this.#register, signal })
+    monitor.listen()
+    const directories = { main: new DirectoryService(keys, MAIN, { parts, tasks }), parts: new DirectoryService(keys, PARTS, { parts, tasks }) }
+    for (const service of Object.values(directories)) await service.open()
+    const alerts = new AlertLog(parts.world, this.#vault.trail.rows, signal)
+    const accounts = new AccountMonitor(this.#node, { logger, metrics: this.#register, signal })
+    tasks.repeat(
+      indexCleanupTask({ world: parts.world, ledger: ledgerStateOf(parts), inventory: this.#vault.inventory, blobs: this.#vault.copies, keys: searchKeys.store, clock: parts.clock, signal }),
+      alertMetricsTask(parts, alerts, this.#register),
+      ...monitor.background,
+      ...accounts.background,
+    )
+    const { ports, cluster } = createRpcPorts(this.#node, this.#vault, release, charts, directories, monitor, alerts, accounts, searchKeys, searches, this.#logger)
     cluster.start()
     served = ports
     this.#cluster = cluster
@@ -192,17 +194,13 @@ export class NodeProcess {
     // Readiness turns first, so that callers go elsewhere before the listener closes.
     if (this.#stopping !== undefined) this.#node.announceStop()
     if (this.#rpc !== undefined) await ended('rpc', this.#rpc.stop(), this.#logger)
-    if (this.#directories !== undefined) for (const service of Object.values(this.#directories)) await ended('directories', service.stop(), this.#logger)
-    if (this.#indexCleanup !== undefined) await ended('search index', this.#indexCleanup.stop(), this.#logger)
-    await this.#monitor?.stop()
-    if (this.#charts !== undefined) await ended('charts', this.#charts.stop(), this.#logger)
+    if (this.#tasks !== undefined) await ended('background work', this.#tasks.stop(), this.#logger)
+    if (this.#charts !== undefined) await ended('charts', this.#charts.close(), this.#logger)
     if (this.#vault !== undefined) await ended('vault', this.#vault.stop(), this.#logger)
     this.#rpc = undefined
     this.#charts = undefined
     this.#vault = undefined
     this.#cluster = undefined
-    await this.#alerts?.stop()
-    await this.#accounts?.stop()
     await this.#node.stop()
   }
 

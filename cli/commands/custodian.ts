@@ -30,7 +30,7 @@ optionally passphraseFile. In production, give the master key its own passphrase
       const genesis = readGenesis(config.genesis)
       const passphrase = await keyPassphrase('operator', config)
       const operator = await readKeys(config.operator, 'operator', passphrase)
-      const [{ onReload }, { standBy }, { followOperatorKey }] = await Promise.all([import('../../host/reload.ts'), import('../../custodian/server/standby.ts'), import('../../institution/core/operator-rotation.ts')])
+      const [{ onReload }, { standBy }, { operatorKeyTask }, { Tasks }] = await Promise.all([import('../../host/reload.ts'), import('../../custodian/server/standby.ts'), import('../../institution/core/operator-rotation.ts'), import('../../host/tasks.ts')])
       const listen = config.listen && { ...config.listen }
       if (listen !== undefined) onReload('listen.gateways', () => ({ gateways: listen.gateways = loadCustodianConfig(path).listen?.gateways ?? [] }))
       const fatal = createFatal(logger)
@@ -48,7 +48,8 @@ optionally passphraseFile. In production, give the master key its own passphrase
         return standby === true ? standBy(config, logger, start) : start()
       })
       // It ends with the process.
-      void followOperatorKey({ config, passphrase }, { client: running.service.client, logger, signal: new AbortController().signal })
+      const tasks = new Tasks(logger)
+      tasks.repeat(operatorKeyTask({ config, passphrase }, { client: running.service.client, logger, signal: tasks.signal }))
       stopOnSignal(running, logger)
       const { metrics } = running
       const problems = (await running.service.health()).flatMap(({ ok, name, text }) => (ok ? [] : `${name}: ${text}`))

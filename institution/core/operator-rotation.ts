@@ -2,7 +2,7 @@
 import { stat } from 'node:fs/promises'
 import { keysFromSeeds } from '../../client/account.ts'
 import type { Client } from '../../client/create-client.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { parseKeystore } from '../../keystore/format.ts'
 import { ownPassphrase } from '../../keystore/key-passphrase.ts'
 import { readKeys } from '../../keystore/keys.ts'
@@ -24,18 +24,18 @@ function versionOf(path: string): Promise<string | undefined> {
 }
 
 /**
- * Watches the key file until `signal` aborts, and switches once the ledger lists its key. The
+ * Watches the key file, and switches once the ledger lists its key. The
  * account is changed in place, because every client that was derived from `client` shares it.
  */
-export function followOperatorKey(
+export function operatorKeyTask(
   { config, passphrase }: { readonly config: CustodianConfig; readonly passphrase: string },
   { client, logger, signal }: { client: Client; logger: Logger; signal: AbortSignal },
-): Promise<void> {
+): Task {
   const account = client.signer()
   const failure = 'the operator key file cannot be used; the loaded key stays in use'
   /** The version of the file that was found to hold the key in use. */
   let inUse: string | undefined
-  return repeat(SCHEDULE, { signal, logger, failure }, async () => {
+  async function pass(): Promise<void> {
     const version = await versionOf(config.operator)
     if (version !== undefined && version === inUse) return
     const installed = String(parseKeystore(await readKeystore(config.operator)).public['sign'])
@@ -50,5 +50,6 @@ export function followOperatorKey(
     const { sign, seal } = await readKeys(config.operator, 'operator', current)
     Object.assign(account, keysFromSeeds(sign, seal))
     logger.info({ key: installed }, 'the new operator key is in use')
-  })
+  }
+  return { schedule: SCHEDULE, failure, pass }
 }

@@ -5,7 +5,7 @@
 import { readBackStanding } from '../../contracts/identity/read-back.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import { DAY_MS, HOUR_MS } from '../../primitives/time.ts'
@@ -31,41 +31,28 @@ interface WatchedNode {
 }
 
 export class AccountMonitor {
+  readonly background: readonly Task[]
   /** What an operator must look at, for the node's status. */
   problems: readonly string[] = []
   readonly #node: WatchedNode
   readonly #logger: Logger
   readonly #metrics: ReturnType<typeof createAccountMetrics>
-  readonly #stop = new AbortController()
   /** The start of an hour of block time → the claims in it. A restart forgets them. */
   readonly #claims = new Map<number, number>()
   #listChangedAt = 0
   #list: { readonly height: number; readonly accounts: Promise<string[]> } | undefined
-  #running: Promise<void> | undefined
 
   constructor(
     node: WatchedNode,
-    { logger, metrics }: { logger: Logger; metrics: MetricsRegister },
+    { logger, metrics, signal }: { logger: Logger; metrics: MetricsRegister; signal: AbortSignal },
   ) {
     this.#node = node
     this.#logger = logger
     this.#metrics = createAccountMetrics(metrics)
-  }
-
-  start(): void {
-    if (this.#running !== undefined) return
-    const { signal } = this.#stop
-    signal.addEventListener(
-      'abort',
-      this.#node.onCommitted((block) => this.#observe(block)),
-    )
-    const context = { signal, logger: this.#logger, failure: 'the claims could not be counted' }
-    this.#running = repeat(SCHEDULE, context, async () => this.#raiseAlarm())
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+    const unsubscribe = node.onCommitted((block) => this.#observe(block))
+    signal.addEventListener('abort', unsubscribe)
+    const failure = 'the claims could not be counted'
+    this.background = [{ schedule: SCHEDULE, failure, pass: async () => this.#raiseAlarm() }]
   }
 
   /** Leaves out the accounts that the operator has dealt with, by a withdrawal or a suspension. */

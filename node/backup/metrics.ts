@@ -1,5 +1,5 @@
 /** The node watches the backups, because a backup service that is down reports nothing. */
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import type { Logger, MetricsRegister } from '../../primitives/ports.ts'
 import type { Config } from '../config/config.ts'
 import { ageMsMaxOf, failureOf, faultOf, ON_OWN_DISK, readLastRun } from './status.ts'
@@ -21,14 +21,12 @@ export const createBackupMetrics = (metrics: MetricsRegister) => ({
   ),
 })
 
-/** Returns how to stop. A lasting fault is logged every hour. */
-export function watchBackups(config: Config, metrics: MetricsRegister, logger: Logger): () => void {
+/** A lasting fault is logged every hour. */
+export function watchBackupsTask(config: Config, metrics: MetricsRegister, logger: Logger): Task {
   const gauges = createBackupMetrics(metrics)
-  const stopping = new AbortController()
-  const context = { signal: stopping.signal, logger, failure: 'the backups could not be checked' }
   let logged = { fault: '', atMs: 0 }
   const intervalMs = surveyIntervalMs(config)
-  void repeat({ firstMs: 0, intervalMs, retryMs: intervalMs }, context, async () => {
+  async function pass(): Promise<void> {
     const last = await readLastRun(config)
     const survey = await surveyForNode(config, last)
     gauges.last.set(survey.lastMs / 1000)
@@ -40,6 +38,7 @@ export function watchBackups(config: Config, metrics: MetricsRegister, logger: L
     if (fault === logged.fault && performance.now() - logged.atMs < 3_600_000) return
     logged = { fault, atMs: performance.now() }
     logger.warn({ fault }, 'the backups need attention; see docs/operators/backup.md')
-  })
-  return () => stopping.abort()
+  }
+  const schedule = { firstMs: 0, intervalMs, retryMs: intervalMs }
+  return { schedule, failure: 'the backups could not be checked', pass }
 }

@@ -1,9 +1,9 @@
 /** The parts of a node that serve charts: its key shares, their transport, and the packs' blobs. */
 import { join } from 'node:path'
 import type { Changes } from '../../host/changes.ts'
+import type { Tasks } from '../../host/tasks.ts'
 import type { NodeKeys } from '../../keystore/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { Logger } from '../../primitives/ports.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { holderKeys, shareStoreKey } from '../../privacy/packs/share-messages.ts'
 import { ShareStore } from '../../vault/shares/share-store.ts'
@@ -33,6 +33,7 @@ export class ChartService {
   readonly packs: PackCache
   readonly damage: DamageScan
   readonly erasures: ErasureWorker
+  readonly #tasks: Tasks
 
   constructor(
     keys: NodeKeys,
@@ -40,16 +41,18 @@ export class ChartService {
       parts,
       changes,
       vault,
-      logger,
-    }: { parts: NodeParts; changes: Changes; vault: VaultService; logger: Logger },
+      tasks,
+    }: { parts: NodeParts; changes: Changes; vault: VaultService; tasks: Tasks },
   ) {
+    const { logger, signal } = tasks
+    this.#tasks = tasks
     // Shares are stored under the node's key. After a key rotation the node starts with none, in a
     // new folder, and custodians deal again.
     const folder = toHex(holderKeys(keys.attestation).publicKey.subarray(0, 8))
     const directory = join(parts.config.dataDir, 'shares', folder)
     const indexPath = join(parts.config.dataDir, 'indexes', 'shares.db')
     this.store = new ShareStore({ directory, indexPath }, shareStoreKey(keys.attestation))
-    this.notes = new NoteService(parts, logger)
+    this.notes = new NoteService(parts, logger, signal)
     this.tagKeys = new TagKeyRelay(parts, changes, logger)
     this.holder = new ShareHolder(keys.attestation, {
       parts,
@@ -65,6 +68,7 @@ export class ChartService {
       holder: this.holder,
       onTaken: (pack) => vault.inventory.map.queueCheck(pack),
       logger,
+      signal,
       changes,
     })
     this.packs = new PackCache(vault.blobs)
@@ -84,25 +88,30 @@ export class ChartService {
         signer: createSigner(keys.attestation),
         clock: parts.clock,
         logger,
+        signal,
       },
     )
     this.network = new ShareNetwork(parts, this.holder, { erasures: this.erasures, keeper }, logger)
     this.stager = new PackStager(parts, this.network, vault, logger)
   }
 
-  async start(): Promise<void> {
+  /** Call it once. */
+  async open(): Promise<void> {
     await this.store.start()
-    await this.erasures.start()
+    await this.erasures.open()
     this.network.start()
-    this.handoff.start()
+    this.handoff.listen()
+    this.#tasks.repeat(...this.erasures.background, ...this.handoff.background)
     this.stager.start()
     this.tagKeys.start()
     this.damage.start()
-    await this.notes.start()
+    await this.notes.open()
+    this.#tasks.repeat(...this.notes.background)
   }
 
-  async stop(): Promise<void> {
-    await Promise.all([this.handoff.stop(), this.erasures.stop()])
-    await Promise.all([this.notes.stop(), this.store.stop()])
+  /** Call it once the tasks have stopped. */
+  async close(): Promise<void> {
+    this.notes.close()
+    await this.store.stop()
   }
 }

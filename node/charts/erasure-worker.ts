@@ -23,7 +23,7 @@ import { isErasedInFormatOne } from '../../contracts/charts/read.ts'
 import { erasureList, erasures, packs } from '../../contracts/charts/tables.ts'
 import type { Changes } from '../../host/changes.ts'
 import { gently } from '../../host/gently.ts'
-import { CLEANUP_SCHEDULE, repeat } from '../../host/repeat.ts'
+import { CLEANUP_SCHEDULE, type Task } from '../../host/tasks.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { erasureReceiptBytes } from '../../primitives/calls/charts.ts'
 import { erasesUnregistered } from '../../primitives/calls/erasures.ts'
@@ -66,49 +66,51 @@ export interface ErasureWorkerParts extends CleanupParts {
   readonly signer: Signer
   /** Notified when the state changes. Without it, the worker polls. */
   readonly changes?: Changes
+  readonly signal: AbortSignal
 }
 
 export class ErasureWorker {
+  readonly background: readonly Task[]
   readonly #options: ErasureWorkerOptions
   readonly #parts: ErasureWorkerParts
   readonly #cursor: ErasureCursor
-  readonly #stop = new AbortController()
   /** The erasures before this position have lost their registered keys, and wait for an index. */
   #keysDestroyed = 0
-  #running: Promise<unknown> | undefined
 
   constructor(options: ErasureWorkerOptions, parts: ErasureWorkerParts) {
     this.#options = options
     this.#parts = parts
     this.#cursor = new ErasureCursor(join(options.directory, 'erasures'), parts.logger)
+    this.background = [
+      {
+        schedule: INDEXING,
+        failure: 'the key shares could not be listed',
+        pass: () => this.indexShares(),
+      },
+      {
+        schedule: POLLING,
+        failure: 'erasures could not be applied',
+        pass: () => this.applyNew(),
+        changes: parts.changes,
+        hasWorkLeft: () => this.#isBehind,
+      },
+      {
+        schedule: CLEANUP_SCHEDULE,
+        failure: 'old shares could not be deleted',
+        pass: () => this.cleanUp(),
+      },
+    ]
   }
 
-  async start(): Promise<void> {
-    if (this.#running !== undefined) return
+  /** Call it once, before the background tasks run. */
+  async open(): Promise<void> {
     await this.#cursor.load()
-    const { logger, changes } = this.#parts
-    const as = (failure: string) => ({ logger, signal: this.#stop.signal, failure })
-    const applying = {
-      ...as('erasures could not be applied'),
-      changes,
-      hasWorkLeft: () => this.#isBehind,
-    }
-    this.#running = Promise.all([
-      repeat(INDEXING, as('the key shares could not be listed'), () => this.indexShares()),
-      repeat(POLLING, applying, () => this.applyNew()),
-      repeat(CLEANUP_SCHEDULE, as('old shares could not be deleted'), () => this.cleanUp()),
-    ])
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
   }
 
   /** This node's signed statement that it has carried out an erasure. Undefined if it has not. */
   async receipt(erasure: Uint8Array): Promise<Uint8Array | undefined> {
     const deadline = performance.now() + RECEIPT_WAIT_MS
-    while (!this.#stop.signal.aborted) {
+    while (!this.#parts.signal.aborted) {
       if (this.#isDone(erasure)) {
         return this.#parts.signer.sign(erasureReceiptBytes(this.#options.chain, erasure))
       }
@@ -121,13 +123,12 @@ export class ErasureWorker {
   indexShares(): Promise<void> {
     const { shares, logger } = this.#parts
     const onDamaged = (error: unknown): void => logger.error({ error }, 'a share file is damaged')
-    return shares.completeIndex(gently(this.#stop.signal), onDamaged)
+    return shares.completeIndex(gently(this.#parts.signal), onDamaged)
   }
 
   /** Works through the list up to its end. While an index is incomplete, it only destroys keys. */
   async applyNew(): Promise<void> {
-    const { ledger, logger } = this.#parts
-    const { signal } = this.#stop
+    const { ledger, logger, signal } = this.#parts
     while (this.#isBehind) {
       if (!this.#isIndexed) return this.#destroyKeysAhead()
       const { listing } = this.#parts.shares.index
@@ -147,7 +148,7 @@ export class ErasureWorker {
 
   async cleanUp(): Promise<void> {
     await this.#removeEarlierFolders()
-    const count = await removeObsoleteShares(this.#parts, this.#stop.signal)
+    const count = await removeObsoleteShares(this.#parts, this.#parts.signal)
     if (count > 0) this.#parts.logger.info({ count }, 'obsolete share sets were deleted')
   }
 
@@ -193,7 +194,7 @@ export class ErasureWorker {
       if (scope.all) await notes.removeEnded(scope.subject)
     }
     await this.#removeEarlierFolders()
-    await blobs.removeErased(erased, this.#stop.signal)
+    await blobs.removeErased(erased, this.#parts.signal)
     cache.clear()
   }
 
@@ -206,7 +207,7 @@ export class ErasureWorker {
       for (const page of packsErasedAt(() => ledger.reader(), at)) {
         packed.push(page.flatMap((each) => erasedBlobs(ledger.reader(), each)))
         // The page may show later erasures and compactions too.
-        await ledger.whenFinal(this.#stop.signal)
+        await ledger.whenFinal(this.#parts.signal)
         for (const { pack, slots } of page) await this.#keepOnly(pack, new Set(slots))
         await setImmediate()
       }
@@ -217,7 +218,7 @@ export class ErasureWorker {
   }
 
   async #keepOnly(pack: Uint8Array, kept: ReadonlySet<number>): Promise<void> {
-    this.#stop.signal.throwIfAborted()
+    this.#parts.signal.throwIfAborted()
     if (kept.size === 0) return this.#parts.shares.delete(pack)
     const isClean = ({ set }: HeldSet): boolean =>
       set.slots.every((slot) => kept.has(slot) || set.erased.includes(slot))
@@ -242,7 +243,7 @@ export class ErasureWorker {
   /** Only format 1 has sealed keys, and the mailbox keeps each for the minutes of its permit. */
   async #removeSealedKeys(): Promise<void> {
     const { ledger, mailbox, recordOf } = this.#parts
-    await ledger.whenFinal(this.#stop.signal)
+    await ledger.whenFinal(this.#parts.signal)
     for await (const address of mailbox.keyAddresses()) {
       const record = recordOf(address.request)
       if (record && isErasedInFormatOne(ledger.reader(), record)) await mailbox.delete(address)
@@ -251,12 +252,12 @@ export class ErasureWorker {
 
   async #removeLeftOver(scope: ErasureScope): Promise<void> {
     const { ledger, shares } = this.#parts
-    const pause = gently(this.#stop.signal)
+    const pause = gently(this.#parts.signal)
     for (const pack of shares.index.packsOf(scope.subject)) {
       await pause()
       // Nothing leads from the log to a compaction that was undone, but it has the same keys.
       if (isRetired(ledger.reader(), pack)) {
-        await ledger.whenFinal(this.#stop.signal)
+        await ledger.whenFinal(this.#parts.signal)
         await shares.delete(pack)
       }
       const isRegistered = (): boolean => ledger.reader().get(packs, pack) !== undefined
@@ -270,6 +271,6 @@ export class ErasureWorker {
 
   #removeEarlierFolders(): Promise<void> {
     const own = { ...this.#options, key: this.#parts.signer.publicKey }
-    return removeEarlierFolders(own, this.#parts, this.#stop.signal)
+    return removeEarlierFolders(own, this.#parts, this.#parts.signal)
   }
 }

@@ -15,7 +15,7 @@
  * `pass` runs in the background while boxes wait. A release that lacks shares calls `fetch`.
  */
 import type { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { array, boolean, decode, encode, fixedBytes, struct, u32 } from '../../primitives/codec.ts'
 import type { Schema } from '../../primitives/codec.ts'
@@ -53,17 +53,22 @@ export interface HandoffParts {
   readonly onTaken: (pack: Uint8Array) => void
   readonly logger: Logger
   readonly changes?: Changes
+  readonly signal: AbortSignal
 }
 
 export class Handoff {
+  readonly background: readonly Task[]
   readonly #with: HandoffParts
-  readonly #stop = new AbortController()
   /** Node → the pack at which its last turn ended. Boxes that it refuses thus block no others. */
   readonly #cursors = new Map<number, Uint8Array | undefined>()
-  #running: Promise<void> | undefined
 
   constructor(collaborators: HandoffParts) {
     this.#with = collaborators
+    const { store, changes } = collaborators
+    const failure = 'key shares could not be handed over'
+    const pass = (): Promise<void> => this.pass()
+    const hasWorkLeft = (): boolean => store.index.awaitedNodes().next().done !== true
+    this.background = [{ schedule: SCHEDULE, failure, pass, changes, hasWorkLeft }]
   }
 
   /** Answers the other nodes. */
@@ -77,20 +82,6 @@ export class Handoff {
       if (this.#isVoter(from)) await this.#handOver(from, decode(wantedPacks, body))
       return encode(boolean, true)
     })
-  }
-
-  start(): void {
-    const { store, logger, changes } = this.#with
-    this.listen()
-    const failure = 'key shares could not be handed over'
-    const hasWorkLeft = (): boolean => store.index.awaitedNodes().next().done !== true
-    const context = { signal: this.#stop.signal, logger, failure, changes, hasWorkLeft }
-    this.#running ??= repeat(SCHEDULE, context, () => this.pass())
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
   }
 
   /** Gives a turn to each node that is back. The turn of one that has left deletes its boxes. */
@@ -117,7 +108,7 @@ export class Handoff {
   async #turnOf(node: number): Promise<void> {
     const { store, logger } = this.#with
     let count = 0
-    for (let pages = 0; pages < PAGES_PER_TURN && !this.#stop.signal.aborted; pages++) {
+    for (let pages = 0; pages < PAGES_PER_TURN && !this.#with.signal.aborted; pages++) {
       const page = store.index.boxesFor(node, PACKS_PER_PAGE, this.#cursors.get(node))
       const packs = page.map(({ pack }) => pack)
       this.#cursors.set(node, packs[PACKS_PER_PAGE - 1])
@@ -175,7 +166,7 @@ export class Handoff {
     answer: Schema<T>,
   ): Promise<T | undefined> {
     const { parts, logger } = this.#with
-    const options = { timeoutMs: TIMEOUT_MS[kind], signal: this.#stop.signal }
+    const options = { timeoutMs: TIMEOUT_MS[kind], signal: this.#with.signal }
     try {
       return decode(answer, await parts.network.sync.request(node, METHODS[kind], body, options))
     } catch (error) {

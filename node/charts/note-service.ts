@@ -6,7 +6,7 @@ import { consents } from '../../contracts/consent/tables.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { gently } from '../../host/gently.ts'
-import { pauseAfter } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { systemRandom } from '../../host/system.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { array, decode, encode, fixedBytes, optional } from '../../primitives/codec.ts'
@@ -50,44 +50,52 @@ const heldNote = optional(patientNote)
 
 type Parts = Pick<NodeParts, 'clock' | 'config' | 'executor' | 'network' | 'rules' | 'world'>
 
+const notesTask = (pauseMs: number, pass: Task['pass']): Task => ({
+  schedule: { firstMs: pauseMs, intervalMs: pauseMs, retryMs: pauseMs },
+  pass,
+  failure: "patients' notes could not be updated",
+  fieldsOf: (error) => ({ code: errorCode(error) }),
+  level: 'warn',
+})
+
 export class NoteService {
+  readonly background: readonly Task[]
   readonly #parts: Parts
   readonly #logger: Logger
+  readonly #signal: AbortSignal
   readonly #store: NoteStore
-  readonly #stopping = new AbortController()
-  #loops: Promise<void>[] | undefined
   #sweeping: Iterator<NoteHead> | undefined
   #turn = 0
 
-  constructor(parts: Parts, logger: Logger) {
+  constructor(parts: Parts, logger: Logger, signal: AbortSignal) {
     this.#parts = parts
     this.#logger = logger
+    this.#signal = signal
     const { dataDir } = parts.config
     const paths = {
       folder: join(dataDir, 'notes'),
       indexPath: join(dataDir, 'indexes', 'notes.db'),
     }
     this.#store = new NoteStore(paths, logger)
+    this.background = [
+      notesTask(SWEEP.pauseMs, () => this.#completeIndex(gently(signal))),
+      notesTask(SWEEP.pauseMs, () => this.#sweep()),
+      notesTask(POLL.pauseMs, () => this.#poll()),
+    ]
   }
 
-  async start(): Promise<void> {
-    if (this.#loops !== undefined) return
+  /** Opens the folder, and answers the other nodes. Call it before the background tasks run. */
+  async open(): Promise<void> {
     await this.#store.start()
     const limit = AbortSignal.timeout(INDEX_WAIT_MS)
     await this.#completeIndex(async () => limit.throwIfAborted()).catch((error: unknown) => {
       if (error !== limit.reason) throw error
     })
     this.#parts.network.sync.handle(METHOD, (_from, body) => this.#answer(decode(question, body)))
-    this.#loops = [
-      this.#repeat(SWEEP.pauseMs, () => this.#completeIndex(gently(this.#stopping.signal))),
-      this.#repeat(SWEEP.pauseMs, () => this.#sweep()),
-      this.#repeat(POLL.pauseMs, () => this.#poll()),
-    ]
   }
 
-  async stop(): Promise<void> {
-    this.#stopping.abort()
-    await Promise.all(this.#loops ?? [])
+  /** Call it once the background tasks have ended. */
+  close(): void {
     this.#store.index.close()
   }
 
@@ -177,7 +185,7 @@ export class NoteService {
 
   /** Returns the note that this node then holds for the consent. Undefined if it refuses this one. */
   async #take(note: PatientNote): Promise<PatientNote | undefined> {
-    const { signal } = this.#stopping
+    const signal = this.#signal
     const { consent } = note.body
     for (let n = 0; n < CATCH_UP.attempts && !signal.aborted; n++) {
       if (this.#reader.get(consents, consent) ?? this.#reader.get(directives, consent)) break
@@ -193,7 +201,7 @@ export class NoteService {
   }
 
   #requireRunning(): void {
-    if (!this.#stopping.signal.aborted) return
+    if (!this.#signal.aborted) return
     throw new SteleError({
       code: 'NODE_STOPPING',
       message: 'the node is stopping',
@@ -203,7 +211,7 @@ export class NoteService {
 
   async #sweep(): Promise<void> {
     this.#sweeping ??= this.#fromAnywhere()
-    for (let n = 0; n < SWEEP.notes && !this.#stopping.signal.aborted; n++) {
+    for (let n = 0; n < SWEEP.notes && !this.#signal.aborted; n++) {
       const next = this.#sweeping.next()
       if (next.done === true) {
         this.#sweeping = undefined
@@ -271,29 +279,13 @@ export class NoteService {
   }
 
   async #ask<T>(node: number, asked: Question, answer: Schema<T>): Promise<T | undefined> {
-    const options = { timeoutMs: TIMEOUT_MS, signal: this.#stopping.signal }
+    const options = { timeoutMs: TIMEOUT_MS, signal: this.#signal }
     try {
       const body = encode(question, asked)
       return decode(answer, await this.#parts.network.sync.request(node, METHOD, body, options))
     } catch (error) {
       this.#logger.debug({ node, code: errorCode(error) }, "no answer about patients' notes")
       return undefined
-    }
-  }
-
-  async #repeat(pauseMs: number, round: () => Promise<void>): Promise<void> {
-    const { signal } = this.#stopping
-    let startMs = -Infinity
-    while (!signal.aborted) {
-      try {
-        const waitMs = pauseAfter(pauseMs, startMs, performance.now())
-        await sleep(waitMs, undefined, { signal, ref: false })
-        startMs = performance.now()
-        await round()
-      } catch (error) {
-        if (!signal.aborted)
-          this.#logger.warn({ code: errorCode(error) }, "patients' notes could not be updated")
-      }
     }
   }
 }

@@ -9,7 +9,7 @@ import { readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { nodes } from '../../contracts/membership/tables.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { systemRandom } from '../../host/system.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import {
@@ -79,9 +79,11 @@ interface MonitorParts {
   readonly store: ShareStore
   readonly logger: Logger
   readonly metrics: MetricsRegister
+  readonly signal: AbortSignal
 }
 
 export class PackMonitor {
+  readonly background: readonly Task[]
   /** What an operator must look at, for the node's status. */
   problems: readonly string[] = []
   readonly #node: Pick<SteleNode, 'changes' | 'parts'>
@@ -90,47 +92,38 @@ export class PackMonitor {
   readonly #check: ShareCheck
   readonly #metrics: ReturnType<typeof createCustodyMetrics>
   readonly #logger: Logger
-  readonly #stop = new AbortController()
+  readonly #signal: AbortSignal
   readonly #reports = new Map<number, KnownReport>()
   #own = { changes: -1, version: NO_VERSION as Uint8Array }
   #custodianSeenAt = -Infinity
-  #running: Promise<unknown> | undefined
 
   constructor(
     node: Pick<SteleNode, 'changes' | 'parts'>,
-    { inventory, store, logger, metrics }: MonitorParts,
+    { inventory, store, logger, metrics, signal }: MonitorParts,
   ) {
     const { parts } = node
     this.#node = node
     this.#logger = logger
+    this.#signal = signal
     this.#metrics = createCustodyMetrics(metrics)
     this.#inventory = inventory
     this.#store = store
     this.#check = new ShareCheck({ node: parts.config.node, inventory, store, logger })
+    const schedule = { firstMs: 0, intervalMs: ROUND_MS, retryMs: ROUND_MS }
+    const failure = 'the key shares could not be checked'
+    this.background = [{ schedule, failure, pass: () => this.#round(signal) }]
   }
 
   get #reader(): Reader {
     return readerOf(this.#node.parts.world.view())
   }
 
-  start(): void {
-    if (this.#running !== undefined) return
-    const { network } = this.#node.parts
-    const { signal } = this.#stop
-    network.sync.handle(METHOD, (_from, body) =>
+  /** Answers the other nodes. */
+  listen(): void {
+    this.#node.parts.network.sync.handle(METHOD, (_from, body) =>
       Promise.resolve(encode(report, this.#ownReport(decode(version, body)))),
     )
     answerRenewals(this.#node.parts, this.#inventory)
-    this.#running = repeat(
-      { firstMs: 0, intervalMs: ROUND_MS, retryMs: ROUND_MS },
-      { signal, logger: this.#logger, failure: 'the key shares could not be checked' },
-      () => this.#round(signal),
-    )
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
   }
 
   /** Notes that the custodian of this node's institution is at work. */
@@ -243,7 +236,7 @@ export class PackMonitor {
     if (node === config.node) return this.#ownReport(known)
     if (!network.peers.connectedNodes().includes(node)) return undefined
     try {
-      const options = { timeoutMs: ASK_MS, maxBytes: 64 * LOST_MAX, signal: this.#stop.signal }
+      const options = { timeoutMs: ASK_MS, maxBytes: 64 * LOST_MAX, signal: this.#signal }
       const body = await network.sync.request(node, METHOD, encode(version, known), options)
       return decode(report, body, options)
     } catch (error) {

@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { readAccount, readerOf, readMember } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import type { Tasks } from '../../host/tasks.ts'
 import type { NodeKeys } from '../../keystore/keys.ts'
 import {
   array,
@@ -17,7 +18,6 @@ import {
 } from '../../primitives/codec.ts'
 import type { Infer, Schema } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { Logger } from '../../primitives/ports.ts'
 import { PART_COUNT } from '../../primitives/staff-directory-parts.ts'
 import { DIRECTORY_LIMITS } from '../../primitives/staff-directory.ts'
 import type { NodeParts } from '../runtime/node-parts.ts'
@@ -27,7 +27,8 @@ import { DirectoryStore } from './directory-store.ts'
 
 const TIMEOUT_MS = 4_000
 /** One peer is asked each time, in turn. */
-const POLL_MS = 5_000
+const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 5_000 }
+const FAILURE = 'a staff directory could not be stored'
 
 const document = bytes({ max: DIRECTORY_LIMITS.bytesMax })
 const question = variant({ heads: array(u32, { max: 0 }), get: u32, offer: document })
@@ -45,18 +46,16 @@ export class DirectoryService {
   readonly store: DirectoryStore
   readonly #keeper: DirectoryKeeper
   readonly #parts: Parts
-  readonly #logger: Logger
-  readonly #stopping = new AbortController()
-  readonly #running = new Set<Promise<unknown>>()
-  #timer: NodeJS.Timeout | undefined
+  readonly #tasks: Tasks
 
   constructor(
     keys: NodeKeys,
     format: DirectoryFormat,
-    { parts, logger }: { parts: Parts; logger: Logger },
+    { parts, tasks }: { parts: Parts; tasks: Tasks },
   ) {
     this.#parts = parts
-    this.#logger = logger
+    this.#tasks = tasks
+    const { logger } = tasks
     const { chain } = parts.rules
     const folder = join(parts.config.dataDir, format.name)
     this.store = new DirectoryStore({ format, folder, chain, secret: keys.attestation }, logger)
@@ -69,8 +68,8 @@ export class DirectoryService {
     })
   }
 
-  async start(): Promise<void> {
-    if (this.#timer !== undefined) return
+  /** Opens the folder, and begins the exchange with the other nodes. Call it once. */
+  async open(): Promise<void> {
     await this.store.start()
     const { sync, raft } = this.#parts.network
     sync.handle(this.store.format.name, (_from, body) => this.#answer(decode(question, body)))
@@ -79,17 +78,13 @@ export class DirectoryService {
     })
     for (const node of raft.reachable()) this.#inBackground(this.#pull(node))
     let turn = 0
-    this.#timer = setInterval(() => {
+    // A pass does not wait for its peer, so a slow one does not delay the others' turns.
+    const pass = async (): Promise<void> => {
       const peers = raft.reachable()
       const node = peers[turn++ % peers.length]
       if (node !== undefined) this.#inBackground(this.#pull(node))
-    }, POLL_MS).unref()
-  }
-
-  async stop(): Promise<void> {
-    clearInterval(this.#timer)
-    this.#stopping.abort()
-    await Promise.allSettled(this.#running)
+    }
+    this.#tasks.repeat({ schedule: SCHEDULE, failure: FAILURE, pass })
   }
 
   /**
@@ -154,21 +149,19 @@ export class DirectoryService {
     } catch (error) {
       const code = errorCode(error)
       if (code?.startsWith('DIRECTORY_') !== true) throw error
-      this.#logger.debug({ code }, "a peer's staff directory was not taken")
+      this.#tasks.logger.debug({ code }, "a peer's staff directory was not taken")
       return false
     }
   }
 
   #take(signed: Uint8Array): Promise<void> {
-    if (this.#stopping.signal.aborted)
+    if (this.#tasks.signal.aborted)
       throw new SteleError({ code: 'NODE_STOPPING', message: 'the node is stopping' })
-    const taking = this.#keeper.take(signed).finally(() => this.#running.delete(taking))
-    this.#running.add(taking)
-    return taking
+    return this.#tasks.track(this.#keeper.take(signed))
   }
 
   async #ask<T>(node: number, asked: Question, answer: Schema<T>): Promise<T | undefined> {
-    const { signal } = this.#stopping
+    const { signal } = this.#tasks
     const options = { timeoutMs: TIMEOUT_MS, maxBytes: DIRECTORY_LIMITS.bytesMax + 16, signal }
     try {
       const body = encode(question, asked)
@@ -177,15 +170,18 @@ export class DirectoryService {
         await this.#parts.network.sync.request(node, this.store.format.name, body, options),
       )
     } catch (error) {
-      this.#logger.debug({ node, code: errorCode(error) }, 'no answer about staff directories')
+      this.#tasks.logger.debug(
+        { node, code: errorCode(error) },
+        'no answer about staff directories',
+      )
       return undefined
     }
   }
 
   #inBackground(work: Promise<unknown>): void {
     work.catch((error: unknown) => {
-      if (this.#stopping.signal.aborted) return
-      this.#logger.warn({ code: errorCode(error) }, 'a staff directory could not be stored')
+      if (this.#tasks.signal.aborted) return
+      this.#tasks.logger.warn({ code: errorCode(error) }, FAILURE)
     })
   }
 }

@@ -1,6 +1,6 @@
 import { appendFile, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Schedule } from '../../host/repeat.ts'
+import type { Schedule } from '../../host/tasks.ts'
 import type { GossipVerdict } from '../../p2p/gossip.ts'
 import { TokenBucket } from '../../p2p/token-bucket.ts'
 import { maybeFromHex, toHex } from '../../primitives/bytes.ts'

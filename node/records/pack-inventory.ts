@@ -5,7 +5,7 @@ import type { Reader } from '../../contracts/index.ts'
 import { governanceTable } from '../../contracts/membership/tables.ts'
 import type { Changes } from '../../host/changes.ts'
 import { GENTLE } from '../../host/gently.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { decode } from '../../primitives/codec.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -30,6 +30,7 @@ export interface InventoryParts {
   readonly logger: Logger
   /** Notified when the state changes. Without it, the inventory polls. */
   readonly changes?: Changes
+  readonly signal: AbortSignal
 }
 
 /** Every member there has ever been. */
@@ -38,19 +39,21 @@ export function allMembers(reader: Reader): number[] {
 }
 
 export class PackInventory {
+  readonly background: readonly Task[]
   readonly db: PackDatabase
   readonly #parts: InventoryParts
   readonly #lock = new KeyedLock()
-  readonly #stop = new AbortController()
   #map: PackChanges
   #isOfThisChain = false
   #walk: AsyncGenerator<BuildStep> | undefined
-  #running: Promise<void> | undefined
 
   constructor(path: string, parts: InventoryParts) {
     this.#parts = parts
     this.db = new PackDatabase(path)
     this.#map = this.#newMap()
+    const { signal, changes } = parts
+    const failure = 'the map of packs could not be updated'
+    this.background = [{ schedule: SCHEDULE, failure, pass: () => this.complete(signal), changes }]
   }
 
   /** The committed state. */
@@ -75,18 +78,9 @@ export class PackInventory {
     return this.isBuilt && this.db.cursor('followed') === this.#parts.world.position.height
   }
 
-  start(): void {
-    const { signal } = this.#stop
-    const failure = 'the map of packs could not be updated'
-    const { logger, changes } = this.#parts
-    const context = { signal, logger, failure, changes }
-    this.#running ??= repeat(SCHEDULE, context, () => this.complete(signal))
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-    await this.#lock.run('map', async () => this.db.close())
+  /** Call it once the background task has ended. */
+  close(): Promise<void> {
+    return this.#lock.run('map', async () => this.db.close())
   }
 
   /** Resolves when the map is built, and has every block that was committed at the call. */
@@ -103,7 +97,7 @@ export class PackInventory {
   /** Follows the blocks up to the committed state. It does not wait for a build. */
   catchUp(): Promise<void> {
     return this.#lock.run('map', async () => {
-      this.#stop.signal.throwIfAborted()
+      this.#parts.signal.throwIfAborted()
       const isSound = !this.db.sql.isDamaged && (this.#isOfThisChain || this.#matchesChain())
       if (!isSound) this.#startOver()
       this.#isOfThisChain = true
@@ -174,7 +168,7 @@ export class PackInventory {
       while (steps.next().done !== true) if (performance.now() > end) return true
       return false
     }
-    do await setImmediate(undefined, { signal: this.#stop.signal })
+    do await setImmediate(undefined, { signal: this.#parts.signal })
     while (this.#write(slice))
   }
 
@@ -193,7 +187,7 @@ export class PackInventory {
   async #buildSlice(): Promise<void> {
     const from = this.db.cursor('build')
     if (from === undefined) return
-    const walk = this.#walk ?? walkForBuild(this.#parts.world, from, this.#stop.signal)
+    const walk = this.#walk ?? walkForBuild(this.#parts.world, from, this.#parts.signal)
     // If this slice fails, the next one starts from the cursor.
     this.#walk = undefined
     const end = performance.now() + GENTLE.workMs / 2

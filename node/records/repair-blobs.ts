@@ -1,5 +1,5 @@
 import type { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError, errorCode } from '../../primitives/error.ts'
 import type { Clock, Logger } from '../../primitives/ports.ts'
@@ -38,6 +38,7 @@ export interface BlobRepairPorts { readonly store: BlobStore; readonly reader: B
 
 /** Reads blobs wherever they are: what this node lacks, or has damaged, is read from another member and proved by the blob's id; damage is mended here. */
 export class BlobRepair {
+  readonly background: readonly Task[]
   readonly #options: BlobRepairOptions
   readonly #store: BlobStore
   readonly #reader: BlobReader
@@ -49,7 +50,6 @@ export class BlobRepair {
   /** Blobs being mended, by id. */
   readonly #mending = new Map<string, Promise<void>>()
   readonly #metrics: VaultMetrics | undefined
-  readonly #tidy: BlobRepairPorts['tidy']
   readonly #renewal: BlobRepairPorts['renewal']
   readonly #passes = new KeyedLock()
   #running: Promise<unknown> | undefined
@@ -63,8 +63,11 @@ export class BlobRepair {
     this.#clock = clock
     this.#logger = logger
     this.#metrics = metrics
-    this.#tidy = tidy
     this.#renewal = renewal
+    this.background = [
+      { schedule: RENEWAL, failure: 'copies could not be renewed', pass: () => this.#renew(), changes: renewal?.changes, hasWorkLeft: () => renewal?.isDue() === true },
+      { schedule: TIDY, failure: 'small blobs could not be grouped', pass: async () => tidy?.(this.#stop.signal) },
+    ]
   }
 
   /** Begins scrubbing and completing copies in the background; side by side, since a scrub may take days and a lost copy is not to wait for it. */
@@ -73,8 +76,6 @@ export class BlobRepair {
       this.#forEver(() => this.#scrub()),
       this.#forEver(() => this.#removeUnnamed()),
       this.#forEver(() => this.#passes.run('copies', () => this.#complete())),
-      repeat(RENEWAL, { signal: this.#stop.signal, logger: this.#logger, failure: 'copies could not be renewed', changes: this.#renewal?.changes, hasWorkLeft: () => this.#renewal?.isDue() === true }, () => this.#renew()),
-      repeat(TIDY, { signal: this.#stop.signal, logger: this.#logger, failure: 'small blobs could not be grouped' }, async () => this.#tidy?.(this.#stop.signal)),
     ])
   }
 

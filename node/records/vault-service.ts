@@ -1,4 +1,5 @@
 import { join } from 'node:path'
+import { Tasks } from '../../host/tasks.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { JOINT_MESSAGES_MAX } from '../../primitives/calls/anonymization.ts'
@@ -60,6 +61,9 @@ export class VaultService {
   readonly peers: VaultPeerHandler
   readonly trail: Trail
   readonly #node: SteleNode
+  readonly #tasks: Tasks
+  /** Stops before `blobs`, so that the archiver never takes a read that was cut off for a loss. */
+  readonly #archiving: Tasks
 
   constructor(node: SteleNode, keys: NodeKeys, logger: Logger, register: MetricsRegister = noMetrics) {
     const metrics = createVaultMetrics(register)
@@ -67,6 +71,8 @@ export class VaultService {
     const place = vaultPlaceOf(config, rules.chain)
     const { directory } = place
     this.#node = node
+    this.#tasks = new Tasks(logger)
+    this.#archiving = new Tasks(logger)
     this.store = new LocalBlobStore({ ...BLOB_STORE_DEFAULTS, directory, quotaBytes: BigInt(config.vault.bytesMax) }, { clock, logger, metrics, driver: driverOf(place, { logger, metrics }) })
     this.mailbox = new Mailbox({ ...MAILBOX_DEFAULTS, directory: join(config.dataDir, 'mailbox') }, { clock, logger, metrics })
     this.receipts = new StorageReceipts({ chain: rules.chain }, { store: this.store, signer: createSigner(keys.attestation) })
@@ -84,7 +90,7 @@ export class VaultService {
     }
     this.office = new PostOffice({ node: config.node, retryIntervalMs: RETRY_MS }, { mailbox: this.mailbox, client, mayPost, clock, logger, metrics })
     const reader = new BlobReader({ store: this.store, client })
-    this.inventory = new PackInventory(join(config.dataDir, 'indexes', 'packs.db'), { world, store: node.parts.store, changes: node.changes, logger })
+    this.inventory = new PackInventory(join(config.dataDir, 'indexes', 'packs.db'), { world, store: node.parts.store, changes: node.changes, logger, signal: this.#tasks.signal })
     this.copies = new RecordCopies({
       inventory: this.inventory,
       isKept: (blob) => this.trail.names(blob),
@@ -95,7 +101,7 @@ export class VaultService {
     })
     this.blobs = new BlobRepair({ ...BLOB_REPAIR_DEFAULTS, scrubPath: join(directory, 'scrub') }, { metrics, tidy: (signal) => this.tidy(signal), store: this.store, reader, repair: new VaultRepair({ store: this.store, client, logger }), copies: this.copies, renewal: { isDue: () => isRenewalDue(this.inventory), changes: node.changes }, clock, logger })
     this.trail = new Trail(config, {
-      world, store: node.parts.store, rules, blobs: this.store, reader: this.blobs, mailbox: this.mailbox, office: this.office, clock, logger,
+      world, store: node.parts.store, rules, blobs: this.store, reader: this.blobs, mailbox: this.mailbox, office: this.office, clock, logger, signal: this.#archiving.signal,
       askAll: (question) => client.nodes().map((peer) => network.sync.request(peer.node, TRAIL.method, question, { timeoutMs: TRAIL.timeoutMs })),
     })
     this.peers = new VaultPeerHandler({ store: this.store, mailbox: this.mailbox, receipts: this.receipts, mayPost, mayErase: (member, erasure) => this.mayErase(member, erasure), eraseDetails: (erasure) => this.trail.erase(erasure), clock, logger })
@@ -105,8 +111,9 @@ export class VaultService {
     await this.store.start()
     await this.mailbox.start()
     await this.office.start()
-    await this.trail.start()
-    this.inventory.start()
+    await this.trail.open()
+    this.#archiving.repeat(...this.trail.background)
+    this.#tasks.repeat(...this.inventory.background, ...this.blobs.background)
     this.blobs.start()
     const { rules, network } = this.#node.parts
     const voter = (from: number): { node: number; member: number } => {
@@ -128,9 +135,9 @@ export class VaultService {
   }
 
   async stop(): Promise<void> {
-    await this.trail.stop()
-    await this.blobs.stop()
-    await this.inventory.stop()
+    await this.#archiving.stop()
+    await Promise.all([this.#tasks.stop(), this.blobs.stop()])
+    await this.inventory.close()
     await this.office.stop()
     await this.mailbox.stop()
     await this.store.stop()

@@ -1,7 +1,7 @@
 /** Checks in the background what a start does not read, and decides when a start must read it all. */
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -29,7 +29,6 @@ export class StoreScrub {
   readonly #stateDirectory: string
   readonly #segments: LedgerScrub
   readonly #progress: Record<'ledger' | 'state', ProgressFile>
-  #running: Promise<unknown> | undefined
   readonly #pause = () => sleep(PAUSE_MS, undefined, { signal: this.#ports.signal })
 
   constructor(dataDir: string, ports: ScrubPorts) {
@@ -66,24 +65,17 @@ export class StoreScrub {
     for (const file of Object.values(this.#progress)) file.allow()
   }
 
-  /** Runs until the signal aborts. */
-  start(world: WorldState, onDamaged: (error: unknown) => void): void {
-    const context = { ...this.#ports, failure: 'the scrub of ledger or state failed' }
-    const run = (step: () => Promise<void>) =>
-      repeat(SCHEDULE, context, () =>
+  background(world: WorldState, onDamaged: (error: unknown) => void): Task[] {
+    const steps = [() => this.stepLedger(Date.now()), () => this.stepState(world, Date.now())]
+    return steps.map((step) => ({
+      schedule: SCHEDULE,
+      failure: 'the scrub of ledger or state failed',
+      pass: () =>
         step().catch((error: unknown) => {
           if (!isStoreDamage(error)) throw error
           onDamaged(error)
         }),
-      )
-    this.#running ??= Promise.all([
-      run(() => this.stepLedger(Date.now())),
-      run(() => this.stepState(world, Date.now())),
-    ])
-  }
-
-  async stopped(): Promise<void> {
-    await this.#running
+    }))
   }
 
   async stepLedger(nowMs: number): Promise<void> {

@@ -25,7 +25,7 @@ import { OwnKeys, REMOVED } from '../membership/own-keys.ts'
 import { RosterServer } from '../membership/roster-proof.ts'
 import { mustNotBeOutdated } from '../membership/start-check.ts'
 import { Changes } from '../../host/changes.ts'
-import { repeat } from '../../host/repeat.ts'
+import { Tasks } from '../../host/tasks.ts'
 import { REPEAT_SCHEDULE } from '../divergence/evidence.ts'
 import { StoreScrub, isStoreDamage } from '../repair/scrub.ts'
 import { servePeers } from './serve-peers.ts'
@@ -54,6 +54,7 @@ export class SteleNode {
   readonly #disk: DiskReadings
   readonly #leaderChanges = new LeaderChanges()
   readonly #stopping = new AbortController()
+  readonly #tasks: Tasks
   #parts: NodeParts | undefined
   #starting: Promise<void> | undefined
   #stopped: Promise<void> | undefined
@@ -68,6 +69,7 @@ export class SteleNode {
     this.#clock = clock
     this.startedAtMs = clock.nowMs()
     this.#executorClass = executorClass
+    this.#tasks = new Tasks(logger, { signal: this.#stopping.signal })
     this.#scrub = new StoreScrub(settings.config.dataDir, { fileSystem, logger, signal: this.#stopping.signal })
     const suspecting = (tell: typeof fatal) => (error: unknown): void => {
       this.#scrub.suspect(error)
@@ -141,7 +143,7 @@ export class SteleNode {
     parts.applier.onFlushed(() => this.changes.notify())
     await network.start()
     servePeers(parts, logger)
-    void repeat(REPEAT_SCHEDULE, { signal: this.#stopping.signal, logger, failure: 'evidence could not be gossiped again' }, async () => parts.evidence.repeat())
+    this.#tasks.repeat({ schedule: REPEAT_SCHEDULE, failure: 'evidence could not be gossiped again', pass: async () => parts.evidence.repeat() })
     pursuit.start()
     rosterPursuit.start()
     presence.start()
@@ -153,7 +155,7 @@ export class SteleNode {
     clocks.start()
     this.#expiryTimer = setInterval(() => { if (execution.releaseExpired()) driver.kick() }, EXPIRY_LOOK_MS).unref()
     if (this.#stopping.signal.aborted) return
-    this.#scrub.start(world, this.#mode.failed)
+    this.#tasks.repeat(...this.#scrub.background(world, this.#mode.failed))
     this.#mode.enter('normal')
     logger.info({ height: world.height, peer: network.host.peerId, listen: network.host.addresses() }, 'node started')
   }
@@ -247,7 +249,7 @@ export class SteleNode {
       ['applier', () => applier.settled()],
       ['snapshots', () => maker.stop()],
       ['verifier', () => verifier.stop()],
-      ['scrub', () => this.#scrub.stopped()],
+      ['scrub', () => this.#tasks.stop()],
       ['ledger', () => ledger.close()],
       ['state', () => world.close()],
       ['archives', () => this.#archives?.close()],

@@ -2,8 +2,8 @@
 import { setImmediate } from 'node:timers/promises'
 import { readParameters } from '../../contracts/membership/members.ts'
 import { indexes } from '../../contracts/search/tables.ts'
-import { repeat } from '../../host/repeat.ts'
-import type { Clock, Logger } from '../../primitives/ports.ts'
+import type { Task } from '../../host/tasks.ts'
+import type { Clock } from '../../primitives/ports.ts'
 import type { WorldState } from '../../state/world/world-state.ts'
 import { isSegmentNeeded, segmentAt } from '../chain/stored-segments.ts'
 import type { LedgerState } from '../records/final-state.ts'
@@ -22,35 +22,16 @@ export interface IndexCleanupParts {
   readonly blobs: Pick<RecordCopies, 'removeErased'>
   readonly keys: Pick<SearchKeyStore, 'dropBefore'>
   readonly clock: Pick<Clock, 'nowMs'>
-  readonly logger: Logger
+  readonly signal: AbortSignal
 }
 
-export class IndexCleanup {
-  readonly #parts: IndexCleanupParts
-  readonly #stop = new AbortController()
+export function indexCleanupTask(parts: IndexCleanupParts): Task {
+  const { world, ledger, inventory, blobs, keys, clock, signal } = parts
   /** Member → its dealing, and when this node first saw it. The ledger does not keep its time. */
-  readonly #seen = new Map<number, { readonly number: number; readonly sinceMs: number }>()
-  #running: Promise<void> | undefined
-
-  constructor(parts: IndexCleanupParts) {
-    this.#parts = parts
-  }
-
-  start(): void {
-    const failure = 'retired parts of the search index could not be deleted'
-    const options = { signal: this.#stop.signal, logger: this.#parts.logger, failure }
-    this.#running ??= repeat(SCHEDULE, options, () => this.pass())
-  }
-
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
-  }
+  const dealings = new Map<number, { readonly number: number; readonly sinceMs: number }>()
 
   /** The ledger lists every segment there ever was, so this goes by the node's own list. */
-  async #removeExpired(nowMs: number): Promise<void> {
-    const { inventory, ledger, blobs } = this.#parts
-    const { signal } = this.#stop
+  async function removeExpired(nowMs: number): Promise<void> {
     await inventory.complete(signal)
     for (let last: Uint8Array | undefined = Uint8Array.of(0); last !== undefined;) {
       const page = inventory.map.uses.segmentsAfter(last, ROWS_AT_ONCE)
@@ -68,20 +49,21 @@ export class IndexCleanup {
     }
   }
 
-  async pass(): Promise<void> {
-    const { world, ledger, keys, clock } = this.#parts
-    const { signal } = this.#stop
+  async function pass(): Promise<void> {
     const nowMs = clock.nowMs()
-    await this.#removeExpired(nowMs)
+    await removeExpired(nowMs)
     for await (const key of tableKeys(world, indexes, signal, () => setImmediate())) {
       const member = Buffer.from(key).readUInt32BE()
       const { number } = ledger.reader().get(indexes, member)!.dealing
-      const seen = this.#seen.get(member)
-      if (seen?.number !== number) this.#seen.set(member, { number, sinceMs: clock.nowMs() })
+      const seen = dealings.get(member)
+      if (seen?.number !== number) dealings.set(member, { number, sinceMs: clock.nowMs() })
       else if (nowMs > seen.sinceMs + readParameters(ledger.reader()).permitMsMax) {
         await ledger.whenFinal(signal)
         await keys.dropBefore(member, number)
       }
     }
   }
+
+  const failure = 'retired parts of the search index could not be deleted'
+  return { schedule: SCHEDULE, failure, pass }
 }

@@ -1,5 +1,5 @@
 /** A node's audit trail: its rows, proofs and sealed details, whether recent or archived. */
-import { repeat } from '../../host/repeat.ts'
+import type { Task } from '../../host/tasks.ts'
 import { decodeHeader } from '../../primitives/block.ts'
 import { decisionEvent } from '../../primitives/calls/access.ts'
 import { decode, encode, fixedBytes, oneOf, optional, struct } from '../../primitives/codec.ts'
@@ -45,6 +45,7 @@ export interface TrailPorts {
   readonly askAll: (question: Uint8Array) => Promise<Uint8Array>[]
   readonly clock: Pick<Clock, 'nowMs'>
   readonly logger: Logger
+  readonly signal: AbortSignal
 }
 
 function addressOf({ value }: Row): MailboxAddress {
@@ -53,15 +54,14 @@ function addressOf({ value }: Row): MailboxAddress {
 
 /** Each `row` is one of `auditBySubject`. */
 export class Trail {
+  readonly background: readonly Task[]
   readonly rows: TrailRows
   readonly archiver: Archiver
   readonly #ports: TrailPorts
   readonly #annexes: Record<AnnexKind, Annexes>
-  readonly #stop = new AbortController()
-  #running: Promise<void> | undefined
 
   constructor(options: { dataDir: string; partBytes?: number }, ports: TrailPorts) {
-    const { mailbox, logger } = ports
+    const { mailbox, logger, signal } = ports
     const sealed = new SealedRows(ports.blobs, ports.reader)
     const annexesOf = (kind: AnnexKind, source: Omit<AnnexSource, 'ask'>): Annexes => {
       const ask: AnnexSource['ask'] = (part) =>
@@ -84,22 +84,16 @@ export class Trail {
         accepts: (_, value) => value.length <= DETAILS_BYTES_MAX,
       }),
     }
-    const { signal } = this.#stop
     const forget = (row: Row) => mailbox.forget(addressOf(row))
-    const own = { rows: this.rows, sealed, annexes: Object.values(this.#annexes), forget, signal }
+    const own = { rows: this.rows, sealed, annexes: Object.values(this.#annexes), forget }
     this.archiver = new Archiver({ ...ports, ...own, pace: gently(signal) }, options.partBytes)
-  }
-
-  async start(schedule = SCHEDULE): Promise<void> {
-    for (const { keys } of Object.values(this.#annexes)) await keys.start()
     const failure = 'old audit entries could not be archived'
-    const context = { signal: this.#stop.signal, logger: this.#ports.logger, failure }
-    this.#running ??= repeat(schedule, context, () => this.archiver.run())
+    this.background = [{ schedule: SCHEDULE, failure, pass: () => this.archiver.run() }]
   }
 
-  async stop(): Promise<void> {
-    this.#stop.abort()
-    await this.#running
+  /** Call it before the background task runs. */
+  async open(): Promise<void> {
+    for (const { keys } of Object.values(this.#annexes)) await keys.start()
   }
 
   /** Whether the blob belongs to an archive. */

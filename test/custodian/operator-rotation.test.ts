@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { keysFromSeeds } from '../../client/account.ts'
-import { followOperatorKey } from '../../institution/core/operator-rotation.ts'
+import { Tasks } from '../../host/tasks.ts'
+import { operatorKeyTask } from '../../institution/core/operator-rotation.ts'
 import { signPublicKey, writeKeys } from '../../keystore/keys.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -28,14 +29,16 @@ t.test('a new key file is used once the ledger lists it, however much later', as
       return { items: [{ member: 1, operatorKey: toHex(ed25519KeyId(listed)) }] }
     },
   }
-  const stop = new AbortController()
-  const logger = { ...silentLogger, info: () => stop.abort() }
+  const switched = Promise.withResolvers()
+  const logger = { ...silentLogger, info: switched.resolve }
   const settings = { config: { operator, member: 1 }, passphrase: 'secret' }
-  const following = followOperatorKey(settings, { client, logger, signal: stop.signal })
+  const tasks = new Tasks(logger)
+  t.teardown(() => tasks.stop())
+  tasks.repeat(operatorKeyTask(settings, { client, logger, signal: tasks.signal }))
   // The first pass normally sees the old file. The test holds in either order.
   await sleep(1_300)
   renameSync(`${operator}.new`, operator)
-  await following
+  await switched.promise
   t.equal(asked, 2)
   t.equal(toHex(account.signer.publicKey), toHex(signPublicKey(seed(2))))
 })

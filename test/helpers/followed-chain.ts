@@ -41,7 +41,12 @@ export function followedChain(chain) {
     receipts: async (height) => (height < store.floor ? [] : store.block(height).receipts),
   }
   const open = (path = ':memory:') =>
-    new PackInventory(path, { world, store, logger: silentLogger })
+    new PackInventory(path, {
+      world,
+      store,
+      logger: silentLogger,
+      signal: new AbortController().signal,
+    })
   return { world, store, work, open }
 }
 

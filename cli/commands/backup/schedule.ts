@@ -4,7 +4,7 @@ import { basename, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { takeLock } from '../../../host/lock.ts'
 import { createLogger } from '../../../host/logger.ts'
-import { repeat } from '../../../host/repeat.ts'
+import { Tasks } from '../../../host/tasks.ts'
 import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { Progress } from '../../../node/backup/backup.ts'
 import { ownerOf } from '../../../node/backup/catalogue.ts'
@@ -90,12 +90,12 @@ export async function openSchedule(path: string, progress: Progress) {
 export async function serve(path: string, isJson: boolean): Promise<never> {
   const { config, backup, logger, run, isDone, report } = await openSchedule(path, () => undefined)
   reloadOnHangup(logger)
-  const stopping = new AbortController()
+  const tasks = new Tasks(logger)
   // An interrupted backup is harmless, and the next run removes it.
-  stopOnSignal({ stop: async () => stopping.abort() }, logger)
+  stopOnSignal({ stop: async () => void tasks.stop() }, logger)
   const intervalMs = surveyIntervalMs(config)
-  const context = { signal: stopping.signal, logger, failure: 'the backups could not be checked' }
-  void repeat({ firstMs: 0, intervalMs, retryMs: intervalMs }, context, report)
+  const schedule = { firstMs: 0, intervalMs, retryMs: intervalMs }
+  tasks.repeat({ schedule, failure: 'the backups could not be checked', pass: report })
   if (isJson) printJson({ to: backup.to, pid: process.pid })
   else print(`backing up to ${backup.to} every ${backup.everyHours} hours`)
   let done = { dueMs: 0, atMs: 0 }

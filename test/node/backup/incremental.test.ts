@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { listBackups, nameOf, newestIn } from '../../../node/backup/catalogue.ts'
 import { indexItems, withBases } from '../../../node/backup/changes.ts'
-import { watchBackups } from '../../../node/backup/metrics.ts'
+import { watchBackupsTask } from '../../../node/backup/metrics.ts'
 import { folderPlace } from '../../../node/backup/place.ts'
 import { expired } from '../../../node/backup/retention.ts'
 import { lastDueMs } from '../../../node/backup/scheduled.ts'
@@ -110,7 +110,9 @@ t.test('an absent, old, failed or unreadable status is a fault', async (t) => {
   t.match(await fault(), 'unreadable')
   await writeState(config, 'last-backup', { lastMs: 5_000, failure: 'ENOSPC' })
   const register = new PrometheusRegister({ processMetrics: false })
-  const logged = await new Promise((warn) => t.teardown(watchBackups(config, register, { warn })))
+  const logged = await new Promise((warn, reject) =>
+    watchBackupsTask(config, register, { warn }).pass().catch(reject),
+  )
   t.match(logged.fault, 'ENOSPC')
   t.match(
     await register.text(),

@@ -12,7 +12,7 @@ import { setYamlValue } from '../../../host/yaml-writer.ts'
 import { KEYSTORE_TEST_COST as cost } from '../../../keystore/keystore.ts'
 import { openBackup, readBackup } from '../../../node/backup/backup.ts'
 import { listBackups } from '../../../node/backup/catalogue.ts'
-import { watchBackups } from '../../../node/backup/metrics.ts'
+import { watchBackupsTask } from '../../../node/backup/metrics.ts'
 import { folderPlace } from '../../../node/backup/place.ts'
 import { runScheduled } from '../../../node/backup/scheduled.ts'
 import { verifyData } from '../../../node/verify/data.ts'
@@ -157,7 +157,8 @@ t.test('the doctor and the node say what is in the destination', LONG, async (t)
   async function node() {
     const register = new PrometheusRegister({ processMetrics: false })
     const { promise, resolve: warn } = Promise.withResolvers()
-    const { fault } = await promise.finally(watchBackups(schedule.config, register, { warn }))
+    await watchBackupsTask(schedule.config, register, { warn }).pass()
+    const { fault } = await promise
     return `${fault}\n${await register.text()}`
   }
   const MISSING = { code: 'BACKUP_DESTINATION_MISSING' }

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { dealings } from '../../../contracts/charts/tables.ts'
+import { Tasks } from '../../../host/tasks.ts'
 import { ErasureWorker } from '../../../node/charts/erasure-worker.ts'
 import { ShareCheck } from '../../../node/charts/share-check.ts'
 import { RecordCopies } from '../../../node/records/record-copies.ts'
@@ -72,7 +73,7 @@ async function scene(t) {
     logger,
   }
   const worker = (changes = {}) =>
-    new ErasureWorker({ directory, node: 1, chain: world.chain }, { ...parts, ...changes })
+    new ErasureWorker({ directory, node: 1, chain: world.chain }, { ...parts, signal, ...changes })
 
   async function blob() {
     const made = makeBlob(0, 100)
@@ -202,10 +203,12 @@ t.test('a pass that breaks off is repeated after a restart, a finished one is no
   async function passesOfRestart() {
     let passes = 0
     const removeErased = (...args) => (passes++, blobs.removeErased(...args))
-    const node = worker({ blobs: { removeErased } })
-    await node.start()
+    const tasks = new Tasks(silentLogger)
+    const node = worker({ blobs: { removeErased }, signal: tasks.signal })
+    await node.open()
+    tasks.repeat(...node.background)
     while ((await node.receipt(erasure)) === undefined);
-    await node.stop()
+    await tasks.stop()
     return passes
   }
   t.equal(await passesOfRestart(), 1)

@@ -50,12 +50,14 @@ async function startHolder(scene, id, folder) {
   const keeper = new BoxKeeper(parts, store)
   const network = new ShareNetwork(parts, holder, { keeper }, logger)
   const stager = new PackStager(parts, network, { replicator: { choose: () => [] } }, logger)
-  const handoff = new Handoff({ parts, store, keeper, holder, onTaken() {}, logger })
+  const { signal } = new AbortController()
+  const handoff = new Handoff({ parts, store, keeper, holder, onTaken() {}, logger, signal })
   const erasures = new ErasureWorker(
     { directory, node: id, chain: world.chain },
     {
       ledger: { reader: () => world.reader, async catchUp() {}, async whenFinal() {} },
       shares: store,
+      signal,
       inventory: { isBuilt: false },
       signer: signerOf(`node ${id}`),
       clock,

@@ -58,6 +58,7 @@ class Site {
       { directory, node: 1, chain: this.world.chain },
       {
         ...{ inventory, shares, clock, logger, signer: signerOf('node 1') },
+        signal: new AbortController().signal,
         ledger: { reader: () => inventory.reader, catchUp: nothing, whenFinal: nothing },
         blobs: new RecordCopies({ world: chain.world, inventory, store, ...clock }),
         notes: { removeEnded: nothing },
@@ -70,7 +71,7 @@ class Site {
   }
 
   async restart(meanwhile = () => {}, { killed = false } = {}) {
-    await this.inventory.stop()
+    await this.inventory.close()
     await (killed ? this.shares.index.close() : this.shares.stop())
     meanwhile()
     await this.start()
@@ -273,7 +274,7 @@ t.test('the map is built again if it is damaged, or does not match the chain', a
     other.world.fresh()
     for (let i = 0; i < patients; i++) await other.add()
     await other.settle()
-    await other.inventory.stop()
+    await other.inventory.close()
     await rebuilds('another history', () => cpSync(other.path('packs.db'), site.path('packs.db')))
   }
   const prune = () => (site.chain.store.floor = Number(site.world.height) + 1)

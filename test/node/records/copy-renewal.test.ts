@@ -2,6 +2,7 @@
 import t from 'tap'
 import { readMemberSet } from '../../../contracts/membership/members.ts'
 import { Changes } from '../../../host/changes.ts'
+import { Tasks } from '../../../host/tasks.ts'
 import { isRenewalDue, nodesStillCopying } from '../../../node/records/copy-renewal.ts'
 import { RecordCopies } from '../../../node/records/record-copies.ts'
 import { BLOB_REPAIR_DEFAULTS, BlobRepair } from '../../../node/records/repair-blobs.ts'
@@ -62,13 +63,14 @@ async function afterReplacement(t) {
   })
   const renewal = { isDue: () => isRenewalDue(inventory), changes: new Changes() }
   const blobs = new BlobRepair(BLOB_REPAIR_DEFAULTS, { copies, renewal, clock, logger })
-  t.teardown(() => blobs.stop().then(stop))
-  return { cluster, made, store, copies, blobs, copying }
+  const tasks = new Tasks(logger)
+  t.teardown(() => Promise.all([tasks.stop(), blobs.stop()]).then(stop))
+  return { cluster, made, store, copies, blobs, tasks, copying }
 }
 
 t.test('a replacement node fetches its copies, and is listed until it has them', async (t) => {
-  const { made, store, blobs, copying } = await afterReplacement(t)
-  blobs.start()
+  const { made, store, blobs, tasks, copying } = await afterReplacement(t)
+  tasks.repeat(...blobs.background)
   t.same(await eventually(copying, (listed) => !listed.includes(5)), [3])
   t.ok(await store.has(made.ref.blob))
 })

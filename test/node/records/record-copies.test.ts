@@ -38,7 +38,7 @@ t.test('a member\'s new node fetches the records its custodian holds keys of, an
   const { store, reader } = vaults[2]!
   let timeMs = 0
   const receipts = new StorageReceipts({ chain }, { store, signer: createSigner(random.bytes(32)) })
-  const inventory = new PackInventory(':memory:', { world, logger: silentLogger })
+  const inventory = new PackInventory(':memory:', { world, logger: silentLogger, signal: new AbortController().signal })
   const copies = new RecordCopies({ world, inventory, store, reader, self: 3, nodes: () => [1, 2, 3].map((node) => ({ node, member: node })), copies: () => 2, timeMs: () => timeMs, logger: silentLogger })
   t.same(await copies.complete(new AbortController().signal, async () => undefined), { fetched: 1, missing: 1 })
   t.same([await store.has(ours.ref.blob), await store.has(theirs.ref.blob)], [true, false])

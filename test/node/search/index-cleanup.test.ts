@@ -7,7 +7,7 @@ import { parameters as parametersTable } from '../../../contracts/membership/tab
 import { indexes, segments } from '../../../contracts/search/tables.ts'
 import { PackInventory } from '../../../node/records/pack-inventory.ts'
 import { RecordCopies } from '../../../node/records/record-copies.ts'
-import { IndexCleanup } from '../../../node/search/index-cleanup.ts'
+import { indexCleanupTask } from '../../../node/search/index-cleanup.ts'
 import { SEARCH_LIMITS } from '../../../primitives/calls/search.ts'
 import { silentLogger as logger } from '../../../primitives/ports.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
@@ -48,16 +48,16 @@ t.test('a retired segment goes after its last permit, and a live one stays', asy
   const nodes = () => [1, 2].map((node) => ({ node, member: node }))
   const timeMs = () => clock.nowMs()
   const ports = { world, store, reader, self: 1, nodes, copies: () => 2, timeMs, logger }
-  const inventory = new PackInventory(':memory:', { world, logger })
+  const { signal } = new AbortController()
+  const inventory = new PackInventory(':memory:', { world, logger, signal })
   const blobs = new RecordCopies({ ...ports, inventory })
   const dropped = []
-  const cleanup = new IndexCleanup({
-    ...{ world, inventory, blobs, clock, logger },
+  const cleanup = indexCleanupTask({
+    ...{ world, inventory, blobs, clock, signal },
     ledger: { reader: () => readerOf(world.view()), whenFinal: async () => {} },
     keys: { dropBefore: async (...args) => dropped.push(args) },
   })
   const held = () => Promise.all([live, retired].map(({ ref }) => store.has(ref.blob)))
-  const signal = new AbortController().signal
   const pause = async () => {}
 
   t.same(await blobs.complete(signal, pause), { fetched: 2, missing: 0 })

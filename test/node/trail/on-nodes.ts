@@ -11,7 +11,7 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { until } from '../../helpers/cluster.ts'
 import { bytes32 } from '../../helpers/contract-world.ts'
-import { NEVER, rowsIn } from './scene.ts'
+import { rowsIn } from './scene.ts'
 
 const PAGE = { atHeight: null, after: null, limit: 10, order: 'oldest' }
 
@@ -20,7 +20,8 @@ export async function archiveOnNodes(t, clinic, caller, [early, late]) {
   const vaults = []
   async function openVault(i) {
     vaults[i] = new VaultService(cluster.nodes[i], { attestation: bytes32('key') }, silentLogger)
-    await vaults[i].trail.start(NEVER)
+    // The test decides when to archive.
+    vaults[i].trail.background = []
     await vaults[i].start()
   }
   const { now } = Date

@@ -17,7 +17,6 @@ import { testDirectory } from '../../helpers/directory.ts'
 import { createCluster } from '../../vault/cluster.ts'
 import { createClock } from '../../vault/fixtures.ts'
 
-export const NEVER = { firstMs: 2 ** 30, intervalMs: 0, retryMs: 0 }
 export const subjectOf = (i) => bytes32(`subject ${i}`)
 export const rowsIn = (view, space) =>
   Array.fromAsync(view.range({ from: rowKey(space), to: spaceEnd(space) }))
@@ -52,7 +51,8 @@ export async function openScene(
       throw new SteleError({ code: 'P2P_UNREACHABLE', message: 'down' })
     }
     node.restart = async (dataDir = vault.directory) => {
-      await node.trail?.stop()
+      node.stopping?.abort()
+      node.stopping = new AbortController()
       node.trail = new Trail(
         { dataDir, ...options },
         {
@@ -64,17 +64,21 @@ export async function openScene(
           reader: { chunk },
           logger: silentLogger,
           rules,
+          signal: node.stopping.signal,
           askAll: (question) =>
             nodes.flatMap((other) => (other === node ? [] : ask(other, question))),
         },
       )
-      await node.trail.start(NEVER)
+      await node.trail.open()
     }
     await node.restart()
     nodes.push(node)
   }
   t.teardown(async () => {
-    for (const { trail, world } of nodes) await trail.stop().then(() => world.close())
+    for (const { stopping, world } of nodes) {
+      stopping.abort()
+      await world.close()
+    }
     await cluster.stop()
   })
   let height = 1
