@@ -1,11 +1,11 @@
 /** Decrypts a chart's entries with the custodian's own keys. */
-import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
 import { fetchChunks } from '../../client/blob-fetch.ts'
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
 import { parseDescriptor, type Descriptor } from '../../client/packs/descriptor.ts'
 import { entryContent, type OpenedEntry } from '../../client/packs/open-entries.ts'
+import { FULL_SPEED, gently } from '../../host/gently.ts'
 import { concatBytes, toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
@@ -18,7 +18,6 @@ import type { PackKeyStore } from './pack-key-store.ts'
 
 /** Of a larger resource, only the descriptor is read. */
 const RESOURCE_BYTES_MAX = 16 * 1024 * 1024
-const ENTRIES_PER_PAUSE = 128
 const PACKS_PER_REQUEST = 512
 const DOWNLOADS_AT_ONCE = 8
 
@@ -46,11 +45,11 @@ export async function* readEntries(
   parts: ReadParts,
   entries: readonly ChartEntry[],
 ): AsyncGenerator<ReadEntry> {
-  let count = 0
+  const pause = gently(parts.signal, FULL_SPEED)
   for await (const { entry, open } of findEntries(parts, entries)) {
     const read = await contentOf(parts, open).catch(unlessDamaged)
     if (read !== undefined) yield { entry, ...read }
-    if (++count % ENTRIES_PER_PAUSE === 0) await setImmediate(undefined, { signal: parts.signal })
+    await pause()
   }
 }
 

@@ -4,7 +4,7 @@ import { fromJson, idOf, isResource, mergeItems, toJson } from '../../custodian-
 import type { Item, ItemJson } from '../../custodian-api/labels/items.ts'
 import { QUALIFIER } from '../../custodian-api/labels/names.ts'
 
-export const ITEMS_PER_FRAME = 1_000
+const ITEMS_PER_FRAME = 1_000
 
 /** Where a recovery finds an item: nowhere yet, in the memo of an entry, or in a backup copy. */
 export type Place = 'unsaved' | 'packed' | 'copied'

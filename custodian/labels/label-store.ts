@@ -1,13 +1,13 @@
 /** Keeps each account's labels as a log on disk, and those in use folded in memory. */
 import { randomUUID } from 'node:crypto'
-import { setImmediate } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
+import { FULL_SPEED, gently } from '../../host/gently.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { diskError } from '../../storage/disk.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { withoutRecords, type RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
-import { AccountLabels, addFrames, ITEMS_PER_FRAME } from './account-labels.ts'
+import { AccountLabels, addFrames } from './account-labels.ts'
 import type { Frame, Mark, Place } from './account-labels.ts'
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
 import {
@@ -112,9 +112,10 @@ export class LabelStore {
   add(account: Uint8Array, labels: RememberedLabels, place: Place): Promise<void> {
     return this.#use(account, async (loaded) => {
       const added: Item[] = []
-      for (const [i, item] of itemsOf(labels).entries()) {
+      const pause = gently(undefined, FULL_SPEED)
+      for (const item of itemsOf(labels)) {
         if (loaded.state.add(item, place)) added.push(item)
-        if ((i + 1) % ITEMS_PER_FRAME === 0) await setImmediate()
+        await pause()
       }
       if (added.length > 0)
         await this.#append(

@@ -1,6 +1,6 @@
 /** Checks that this node has the shares it signed for, and lists on disk those that it has lost. */
-import { setImmediate } from 'node:timers/promises'
 import { dealings } from '../../contracts/charts/tables.ts'
+import { FULL_SPEED, gently } from '../../host/gently.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
@@ -121,9 +121,10 @@ export class ShareCheck {
     const { inventory } = this.#parts
     const { map } = inventory
     const numbers: (number | undefined)[] = []
+    const pause = gently(undefined, FULL_SPEED)
     for (const pack of packs) {
       numbers.push(map.index.has(toHex(pack)) ? await this.#lostDealing(pack) : undefined)
-      if (numbers.length % 8 === 0) await setImmediate()
+      await pause()
     }
     // Or the shares of a pack that was just erased would count as lost.
     await inventory.catchUp()

@@ -1,4 +1,5 @@
 /** Evaluates a query on one institution's segments. It does not judge consent. */
+import type { Pause } from '../../host/gently.ts'
 import { compareBytes, equalBytes } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { byAccount } from '../../privacy/search/by-account.ts'
@@ -8,7 +9,6 @@ import type { Item, Token } from '../../privacy/search/segment.ts'
 import { EVERYONE } from './candidates.ts'
 import type { Candidates, HasCandidate } from './candidates.ts'
 import type { OpenPart, OpenSegment } from './open-segment.ts'
-import type { Pause } from './pacer.ts'
 
 export interface Match {
   readonly subject: Uint8Array

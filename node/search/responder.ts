@@ -3,6 +3,7 @@ import { LRUCache } from 'lru-cache'
 import { readerOf } from '../../contracts/index.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
 import { indexes } from '../../contracts/search/tables.ts'
+import { FULL_SPEED, gently, type Pause } from '../../host/gently.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import { blindedHash } from '../../primitives/calls/search.ts'
@@ -32,8 +33,6 @@ import type { SearchKeyStore } from './key-store.ts'
 import { matchesIn } from './matches.ts'
 import type { Match } from './matches.ts'
 import { openSegment } from './open-segment.ts'
-import { pacer } from './pacer.ts'
-import type { Pause } from './pacer.ts'
 import { noPermit } from './permit.ts'
 import type { SearchPermit } from './permit.ts'
 import type { SegmentCache } from './segment-cache.ts'
@@ -96,7 +95,7 @@ export class SearchResponder {
     if (elements.some((element) => element.every((byte) => byte === 0)))
       throw searchError('SEARCH_POINT_INVALID', 'an element is the identity')
     const group = await loadGroup()
-    const pause = pacer()
+    const pause = gently(undefined, FULL_SPEED)
     const answer: Evaluations = []
     for (const [i, { member, dealing }] of permit.targets.entries()) {
       const shares = await this.#shares(member, dealing)
@@ -128,7 +127,7 @@ export class SearchResponder {
     // By the block's time, honest nodes at one height agree on whether a consent has ended.
     const { timeMs } = store.block(height)!.header
     const sources = sourcesAt(reader, timeMs)
-    const pause = pacer()
+    const pause = gently(undefined, FULL_SPEED)
     const { after, queries } = this.#cursors.resume(sources, permit, question.query, question.after)
     const candidates = await candidatesOf(inventory, sources, permit).catch((error: unknown) => {
       logger.warn(

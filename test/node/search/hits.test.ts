@@ -3,11 +3,11 @@ import t from 'tap'
 import { sourcesAt } from '../../../contracts/access/sources.ts'
 import { openSearchOf } from '../../../contracts/search/hits.ts'
 import { handleKeys } from '../../../contracts/search/tables.ts'
+import { FULL_SPEED, gently } from '../../../host/gently.ts'
 import { SearchCursors } from '../../../node/search/cursors.ts'
 import { pageOf } from '../../../node/search/hit-pages.ts'
 import { matchesIn } from '../../../node/search/matches.ts'
 import { asOnePart } from '../../../node/search/open-segment.ts'
-import { pacer } from '../../../node/search/pacer.ts'
 import { concatBytes, toHex } from '../../../primitives/bytes.ts'
 import { sha256 } from '../../../primitives/hash.ts'
 import { openHandle } from '../../../privacy/search/handle.ts'
@@ -41,7 +41,7 @@ t.test('only the newest segment with a patient speaks for the identifiers', asyn
     ),
   ]
   const found = await Array.fromAsync(
-    matchesIn(segments, [{ field: 'identifier', clause: 0 }], pacer()),
+    matchesIn(segments, [{ field: 'identifier', clause: 0 }], gently(undefined, FULL_SPEED)),
   )
   t.same(
     found.map(({ subject, flagged }) => [subject[0], flagged]),
@@ -66,7 +66,7 @@ t.test('pages hold permitted, current hits, and one decision opens each handle',
   const permitted = names.map((name) => item(name))
   const page = (items, after, limit) => {
     const matchesOf = () => [{ subject: patient.account, items, flagged: false }]
-    return pageOf(sources, permit, { after, limit }, matchesOf, pacer())
+    return pageOf(sources, permit, { after, limit }, matchesOf, gently(undefined, FULL_SPEED))
   }
   const keysOf = ({ handle }) => openHandle(reader.get(handleKeys, 1), event.search, handle).keys
   const all = [...permitted, item('psy'), item('stale', 0)]
@@ -155,7 +155,13 @@ t.test('a page names an index with a gap, and one that fails half way', async (t
   async function page(...matches) {
     const sources = sourcesAt(world.reader, world.timeMs)
     const permit = { ...event, open: openSearchOf(sources, event.requester, event.search) }
-    const { handles, skipped } = await pageOf(sources, permit, { limit: 9 }, () => matches, pacer())
+    const { handles, skipped } = await pageOf(
+      sources,
+      permit,
+      { limit: 9 },
+      () => matches,
+      gently(undefined, FULL_SPEED),
+    )
     return [handles.length, skipped]
   }
   t.same(await page(match), [1, []])
