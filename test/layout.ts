@@ -195,6 +195,8 @@ const GATEWAY_ROWS = [
 
 const CUSTODIAN_ROWS = [
   ['custodian.ts'],
+  ['readiness.ts'],
+  ['services.ts'],
   ['server'],
   ['health'],
   ['claims', 'record-proofs', 'studies'],

@@ -1,0 +1,49 @@
+/** Runs the checks of the custodian's /readyz, and takes the readings for its metrics. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { PATIENTS_LOST } from '../custodian-api/errors.ts'
+import { checkNode, checkStorage, PROBE_MS } from '../institution/core/health-checks.ts'
+import type { HealthCheck } from '../institution/core/health-checks.ts'
+import { builtPart } from './lookup/build.ts'
+import type { CustodianReadings } from './health/metrics.ts'
+import type { Services } from './services.ts'
+
+const KEYS_GONE =
+  'CUSTODIAN_KEYS_GONE: `dataDir` has lost its key store; mount its volume and restart, or run stele custody recover'
+const NOT_APPLIED = 'not applied yet; no key is released until they are'
+
+export async function checkReadiness(
+  services: Services,
+  show: (readings: Omit<CustodianReadings, 'counts'>) => void,
+): Promise<HealthCheck[]> {
+  const { config, keyCheck } = services
+  const node = await checkNode(services.client)
+  // Just after a start, these three are about to complete.
+  const waitMs = node.ok ? PROBE_MS : 0
+  const [isLacking, isApplied] = await Promise.all([
+    services.patients.isLacking(waitMs),
+    services.erasures.applied(waitMs).then(
+      () => true,
+      () => false,
+    ),
+    Promise.race([keyCheck.compared, sleep(waitMs, undefined, { ref: false })]),
+  ])
+  const hasFolder = existsSync(join(config.dataDir, 'keys', 'check'))
+  show({
+    repair: services.repair.progress,
+    unlinked: services.linker.unlinked,
+    lookupsBuilt: builtPart(services.keys.stores),
+    foreignCompactions: services.compactor.foreign,
+    keysMissing: isLacking === true || keyCheck.isMissing === true,
+  })
+  const found = isLacking ? PATIENTS_LOST : 'none found missing'
+  const patientsText = isLacking === undefined ? 'not compared with the ledger yet' : found
+  return [
+    node,
+    await checkStorage(config.dataDir),
+    { name: 'erasures', ok: isApplied, text: isApplied ? 'applied' : NOT_APPLIED },
+    { name: 'patients', ok: isLacking === false, text: patientsText },
+    hasFolder ? keyCheck.result : { name: 'keys', ok: false, text: KEYS_GONE },
+  ]
+}

@@ -1,0 +1,131 @@
+/** Constructs the custodian's services, connects them, and lists their background tasks. */
+import type { Logger } from '../primitives/ports.ts'
+import type { Client } from '../client/create-client.ts'
+import { Changes } from '../host/changes.ts'
+import type { Task } from '../host/tasks.ts'
+import { announceTask } from './server/announcer.ts'
+import { Backups } from './backup/backups.ts'
+import { Compactor } from './compaction/compactor.ts'
+import type { CustodianConfig } from '../custodian-api/config/config.ts'
+import { dueErasuresTask } from './erasure/due-erasures.ts'
+import { withoutMergedDuplicates } from './patients/duplicates.ts'
+import { ErasureFollower } from './erasure/erasure-follower.ts'
+import { foreignDealingsTask } from './repair/foreign-dealings.ts'
+import { Genomes } from './genomics/genomes.ts'
+import { KeyCheck } from './health/key-check.ts'
+import { PatientGuard } from './health/lost-patients.ts'
+import { Linker } from './links/linker.ts'
+import { lookupsTask } from './lookup/build.ts'
+import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
+import { Updates } from './updates/updates.ts'
+import { PackRepair } from './repair/pack-repair.ts'
+import { Indexer } from './search/indexer.ts'
+import { tagKeysTask } from './release/tag-key-giver.ts'
+import { Tombstones } from './tombstones/tombstones.ts'
+import { watchNodeTask } from './server/watch-node.ts'
+import type { CustodianKeys } from './stores/master-key.ts'
+
+const ERASURE_POLL_MS = 1_000
+/** The pause between two waits for the node. No work that it wakes has a shorter interval. */
+const WATCH_PAUSE_MS = 1_000
+/** How long a request waits for the erasures after a start. It is below the caller's timeout. */
+const ERASURE_WAIT_MS = 5_000
+
+interface ServiceParts {
+  readonly config: CustodianConfig
+  readonly masterKey: Uint8Array
+  readonly client: Client
+  readonly keys: CustodianKeys
+  readonly logger: Logger
+  readonly signal: AbortSignal
+}
+
+export type Services = ReturnType<typeof createServices>
+
+/** `respond` answers a request inside this process. Updates send theirs through it. */
+export function createServices(
+  { config, masterKey, client, keys, logger, signal }: ServiceParts,
+  respond: (request: Uint8Array) => Promise<Uint8Array>,
+) {
+  const { dataDir: directory, member } = config
+  const { packs } = keys
+  const changes = new Changes()
+  /** Await this before any key leaves. */
+  const erasuresApplied = (): Promise<void> => erasures.applied(ERASURE_WAIT_MS)
+  async function mayAnswer(): Promise<void> {
+    await Promise.all([erasuresApplied(), patients.requireAll(ERASURE_WAIT_MS)])
+  }
+  const options = { directory, member }
+  const parts = { client, keys, packs, changes, erasuresApplied, logger, signal }
+
+  const keyCheck = new KeyCheck({ directory, client, packs, logger, signal })
+  const patients = new PatientGuard({ ...options, client, packs }, parts)
+  const backups = new Backups({ member }, { client, keys, logger, signal })
+  keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
+  const genomes = new Genomes({ member }, { client, packs, logger, signal })
+  const erasures = new ErasureFollower(
+    { ...options, pollMs: ERASURE_POLL_MS },
+    {
+      ...parts,
+      alsoErase: (erased) => indexer.erase(erased),
+      eraseLinked: (subject) => linker.eraseLinked(subject),
+      onApplied(subject) {
+        backups.changed(subject)
+        genomes.forget(subject)
+        tombstones.changes.notify()
+      },
+    },
+  )
+  const tombstones = new Tombstones({ client, keys, member, backups, mayAnswer, logger, signal })
+  const indexer = new Indexer({ ...options, masterKey }, parts)
+  const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
+    updates.requireRunning()
+    return respond(request)
+  })
+  const updates = new Updates({ client, door, member, packs }, signal)
+  const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
+  const compactor = new Compactor({ ...options, masterKey }, parts)
+  const linker = new Linker({ directory, masterKey }, parts)
+
+  function onUndone(): void {
+    backups.rescan()
+    indexer.rescan()
+    keys.patients.labels.unsettle()
+  }
+  const withTasks = [erasures, patients, backups, tombstones, repair, compactor, indexer, linker]
+  const background: readonly Task[] = [
+    lookupsTask(keys.stores, logger),
+    watchNodeTask(WATCH_PAUSE_MS, parts),
+    ...withTasks.flatMap((service) => service.background),
+    dueErasuresTask(config, { ...parts, onUndone }),
+    foreignDealingsTask(options, { ...parts, repair }),
+    tagKeysTask(config, parts),
+    announceTask(config, { client, logger, signal }),
+  ]
+
+  return {
+    ...parts,
+    config,
+    keyCheck,
+    patients,
+    backups,
+    genomes,
+    erasures,
+    tombstones,
+    indexer,
+    updates,
+    repair,
+    compactor,
+    linker,
+    background,
+    mayAnswer,
+    distinct: (accounts: Uint8Array[]) => withoutMergedDuplicates(client, keys.patients, accounts),
+    /** Loads what the services have stored. Call it once the key store has started. */
+    async open(): Promise<void> {
+      await repair.journal.load()
+      await indexer.open()
+      await linker.open()
+      await erasures.open()
+    },
+  }
+}
