@@ -1,11 +1,11 @@
 /** The routes of Bulk Data `$export`: kick-off, status, download and deletion. */
 import { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
-import { requireScope } from '../../auth/caller.ts'
+import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, refuseApplications } from '../http.ts'
-import { ExportJobs, type Job } from './jobs.ts'
+import { ExportJobs, type ExportJob } from './jobs.ts'
 import { postedParameters } from './request.ts'
 import { OUTCOMES } from './run.ts'
 import { download } from './spool.ts'
@@ -16,7 +16,8 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
   const jobs = context.service(ExportJobs)
   await jobs.load()
   const baseUrl = baseUrlOf(context)
-  const urlOf = ({ id }: Job): string => `${baseUrl}/_export/${id}`
+  const urlOf = ({ id }: ExportJob): string => `${baseUrl}/_export/${id}`
+  const jobOf = ({ grant }: Caller, id: string): ExportJob => jobs.table.get(grant.profile.id, id)
   const onRequest = async (request: FastifyRequest) =>
     refuseApplications(await authenticate(context, request))
   const options = { onRequest, exposeHeadRoute: false }
@@ -41,7 +42,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
   }
 
   app.get<JobRoute>('/fhir/_export/:id', options, async (request, reply) => {
-    const job = jobs.get(await authenticate(context, request), request.params.id)
+    const job = jobOf(await authenticate(context, request), request.params.id)
     if (job.failure !== undefined) throw new Refusal(500, job.failure.code, job.failure.message)
     if (job.expiresMs === undefined) {
       const headers = { 'x-progress': `${job.percent}% complete`, 'retry-after': '1' }
@@ -62,7 +63,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
 
   app.get<JobRoute>('/fhir/_export/:id/:file', options, async (request, reply) => {
     const caller = await authenticate(context, request)
-    const job = jobs.get(caller, request.params.id)
+    const job = jobOf(caller, request.params.id)
     const type = job.parts.find((each) => `${each}.ndjson` === request.params.file)
     if (type === undefined || job.expiresMs === undefined || job.failure !== undefined)
       throw notFound('the export has no such file')
@@ -74,7 +75,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
   })
 
   app.delete<JobRoute>('/fhir/_export/:id', options, async (request, reply) => {
-    await jobs.remove(jobs.get(await authenticate(context, request), request.params.id))
+    await jobs.table.remove(jobOf(await authenticate(context, request), request.params.id).id)
     return reply.code(202).send()
   })
 }
