@@ -142,7 +142,10 @@ function sumOf(a: Readonly<Counts>, b: Readonly<Counts>): Counts {
   return { ...a, ...Object.fromEntries(sums) }
 }
 
-async function isOnChain(client: Parts['client'], { block }: Checkpoint): Promise<boolean> {
+export async function isOnChain(
+  client: Parts['client'],
+  { block }: Pick<Checkpoint, 'block'>,
+): Promise<boolean> {
   try {
     const { summary } = await retry(client, () =>
       client.call('chain_block', { height: block.height }),

@@ -11,7 +11,7 @@ import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { startNode } from '../../cli/devnet/dev-network.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { allReady } from '../../cli/devnet/ready.ts'
-import { getChartLog, grantConsent } from '../../client/actions/index.ts'
+import { erasePatient, getChartLog, grantConsent } from '../../client/actions/index.ts'
 import { decideHeldMessage } from '../../client/portal/feed.ts'
 import * as tables from '../../contracts/charts/compaction-tables.ts'
 import { progress } from '../../contracts/charts/volumes/tables.ts'
@@ -20,6 +20,7 @@ import { itemsOf, textOf } from '../../custodian-api/labels/items.ts'
 import { CustodianKeys, openMasterKey } from '../../custodian/stores/master-key.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
+import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { LOAD_LIMITS } from '../../gateway/fhir/write/load.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { awaitIndex } from '../../institution/ingest/flush-index.ts'
@@ -246,6 +247,20 @@ await t.test(
   },
 )
 
+async function startImport(body) {
+  const headers = { 'content-type': 'application/fhir+ndjson', prefer: 'respond-async' }
+  const started = await net.fhir(MEMBER, 'POST', '$import', body, headers)
+  assert.equal(started.status, 202, started.text)
+  return started.headers.get('content-location')
+}
+const until = (ask) => poll(ask, { until: Boolean, pauseMs: 10 })
+const endOf = (job) =>
+  poll(() => net.fhir(MEMBER, 'GET', job), { until: ({ status }) => status !== 202, pauseMs: 50 })
+const countsOf = ({ json, text }) =>
+  json.parameter?.slice(0, 5).map(({ valueInteger }) => valueInteger) ?? text
+const filesOf = (store) => globSync(join(folder, 'gateway', store, 'files/*/*'))
+const ndjsonOf = (resources) => resources.map((each) => JSON.stringify(each)).join('\n')
+
 await t.test('a bulk import continues after a kill of the gateway', LONG, async (t) => {
   const count = bySize({ usual: 20, full: 1000 })
   // Enough lines for the import to outlast its first checkpoint.
@@ -257,34 +272,19 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
   const body = range(size)
     .flatMap((at) => charts.map((chart) => JSON.stringify(chart[at])))
     .join('\n')
-  const start = async () => {
-    const headers = { 'content-type': 'application/fhir+ndjson', prefer: 'respond-async' }
-    const started = await net.fhir(MEMBER, 'POST', '$import', body, headers)
-    assert.equal(started.status, 202, started.text)
-    return started.headers.get('content-location')
-  }
-  const until = (ask) => poll(ask, { until: Boolean, pauseMs: 10 })
-  const checkpoints = () => globSync(join(folder, 'gateway/import-checkpoints/files/*/*'))
+  const checkpoints = () => filesOf('import-checkpoints')
 
-  const job = await start()
+  const job = await startImport(body)
   await until(async () => checkpoints().length > 0)
   await net.restartGateway(MEMBER)
-  t.equal((await net.fhir(MEMBER, 'GET', job)).status, 404)
-  const again = await start()
-  const progress = async () => (await net.fhir(MEMBER, 'GET', again)).headers.get('x-progress')
+  const progress = async () => (await net.fhir(MEMBER, 'GET', job)).headers.get('x-progress')
   await until(async () => (await progress()) !== 'sorting by patient')
   await custodian().stop()
   t.equal(custodian().process.exitCode, 0, 'a custodian stops in the middle')
   network.custodians[MEMBER - 1] = await startCustodian(folder)
-  const { status, json, text } = await until(async () => {
-    const answer = await net.fhir(MEMBER, 'GET', again)
-    return answer.status !== 202 && answer
-  })
-  t.equal(status, 200, text)
-  t.match(text, 'this continued an earlier import')
-  const [created, updated, unchanged, refused] = json.parameter.map((each) => each.valueInteger)
-  t.same([created + unchanged, updated, refused], [size * count, 0, 0])
+  t.same(countsOf(await endOf(job)), [size * count, 0, 0, 0, count], 'as without the kill')
   t.same(checkpoints(), [])
+  await until(async () => filesOf('bulk-import-bodies').length === 0)
 
   const stored = async ([{ identifier }, , { id }]) => {
     const accounts = await door.findAccounts(toIdentity({ identifiers: identifier }))
@@ -299,6 +299,60 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
     charts.map(() => [1, size, 200]),
     'each patient and each record once',
   )
+})
+
+await t.test('a new bulk import continues a cancelled one', LONG, async (t) => {
+  const body = ndjsonOf(range(30).flatMap((n) => chartOf(2000 + n, 3)))
+  const job = await startImport(body)
+  await until(async () => filesOf('import-checkpoints').length > 0)
+  t.equal((await net.fhir(MEMBER, 'DELETE', job)).status, 202)
+  t.equal((await net.fhir(MEMBER, 'GET', job)).status, 404)
+  await until(async () => filesOf('bulk-import-bodies').length === 0)
+  const report = await endOf(await startImport(body))
+  t.match(report.text, 'this continued an earlier import')
+  const [created, updated, unchanged, refused] = countsOf(report)
+  t.same([created + unchanged, updated, refused], [90, 0, 0])
+})
+
+await t.test('a resumed import has no lost scope, and no erased patient', LONG, async (t) => {
+  const erased = await enrolPatient(net, MEMBER, null)
+  const identityOf = (value) => toIdentity({ identifiers: [{ system: SYSTEM, value }] })
+  await door.claimIdentity(erased.subject, identityOf('erased'), 'add')
+  // Without dates, so that her tombstone would take them for new care.
+  const linesOf = (id) => {
+    const about = { subject: { reference: `Patient/${id}` }, code: { text: 'Cough' } }
+    return [
+      { resourceType: 'Patient', id, identifier: [{ system: SYSTEM, value: id }] },
+      { resourceType: 'Observation', status: 'final', ...about },
+      { resourceType: 'Condition', ...about },
+    ]
+  }
+  // She comes by her record number, and by her account's id. The third patient is new.
+  const body = ndjsonOf(['erased', erased.id, 'ab'.repeat(32)].flatMap(linesOf))
+  const { child, config } = net.gateway(MEMBER)
+  // A frozen custodian keeps the import from storing anything before the kill.
+  custodian().process.kill('SIGSTOP')
+  const job = await startImport(body).finally(() => {
+    child.process.kill('SIGKILL')
+    custodian().process.kill('SIGCONT')
+  })
+  await erasePatient(erased.client)
+  await until(async () => (await door.findAccounts(identityOf('erased'))).length === 0)
+  const { clients } = loadGatewayConfig(config)
+  const scopes = 'system/Patient.cruds system/Observation.cruds'
+  await net.restartGateway(MEMBER, {
+    clients: clients.map((each) => (each.tokenFile ? { ...each, scopes } : each)),
+  })
+
+  t.same(countsOf(await endOf(job)), [2, 0, 0, 7, 1])
+  t.same(await door.findAccounts(identityOf('erased')), [])
+  const { text } = await eventually(
+    () => endOf(job),
+    (report) => report.text.includes('line 1: the text was deleted'),
+  )
+  t.notMatch(text, 'Patient/erased')
+  await net.restartGateway(MEMBER, { clients })
+  t.equal((await endOf(job)).text, text, 'the report outlasts a restart')
 })
 
 await t.test('the custodian recovers right after acknowledged writes', LONG, async (t) => {

@@ -4,6 +4,7 @@ import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import t from 'tap'
+import { chartOf } from '../../bench/capacity/export.ts'
 import { startChild } from '../../cli/devnet/children.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { keysFromSeeds } from '../../client/account.ts'
@@ -218,6 +219,11 @@ for (const round of [1, 2])
         enrol: true,
       }),
     ])
+    const bulk = await succeed(standby, '$import', {
+      method: 'POST',
+      headers: { 'content-type': 'application/fhir+ndjson', prefer: 'respond-async' },
+      body: [...chartOf(round, 3).map((each) => JSON.stringify(each)), '{"broken'].join('\n'),
+    })
 
     const killedMs = performance.now()
     await stop(active)
@@ -244,6 +250,12 @@ for (const round of [1, 2])
       ({ result, error }) => Boolean(result ?? error),
     )
     t.equal(imported.error, undefined, 'the import ends')
+    const report = await eventually(
+      () => ask(active, bulk.headers.get('content-location')),
+      ({ status }) => status !== 202,
+    )
+    const counts = report.json.parameter?.slice(0, 5).map(({ valueInteger }) => valueInteger)
+    t.same(counts ?? report.text, [3, 0, 0, 1, 1], 'the bulk import ends')
     t.same(await sendAll(active.mllp, resultOf(person, 10 + round)), ['AA'])
     await allHeard()
   })

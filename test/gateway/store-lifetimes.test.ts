@@ -10,6 +10,7 @@ import { GatewayContext } from '../../gateway/core/context.ts'
 import { Sweeper } from '../../gateway/core/sweeper.ts'
 import { serveFhir } from '../../gateway/fhir-routes.ts'
 import { partsOf } from '../../gateway/fhir/export/spool.ts'
+import { ImportJobs } from '../../gateway/fhir/import/jobs.ts'
 import { PARTS } from '../../gateway/portal-routes.ts'
 import { listEnd } from '../../node/charts/erasure-state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -34,6 +35,21 @@ const valuesOf = (patient, word) => ({
     [`lab Patient/${word}`]: patient,
   },
   beacon: { [patient.slice(0, 8)]: { counted: { [patient]: 1 } } },
+  'bulk-import-journal': {
+    [`${patient.slice(0, 8)} 0`]: {
+      patients: [patient],
+      receivedMs: 1,
+      end: { stored: { results: [{ issue: { diagnostics: word } }, { warnings: [word] }] } },
+    },
+  },
+  'bulk-import-bodies': { [`${patient.slice(0, 8)} 0`]: word },
+  'bulk-imports': {
+    [patient.slice(0, 8)]: {
+      id: patient.slice(0, 8),
+      expiresMs: LATER,
+      report: { issue: [{ diagnostics: `line 1: ${word}`, expression: [word] }] },
+    },
+  },
   claims: { [word]: { patient, record: 'claim', claim: { memberId: word } } },
   connections: {
     [word]: [{ id: 'id', owner: { account: 'doctor' }, charts: [{ account: patient }] }],
@@ -152,7 +168,12 @@ t.test(
       }
     }
     t.ok(count > 50)
-    const known = ['core/store', 'portal/imports', 'studies/earlier-tables', 'studies/site-series']
+    const known = [
+      'core/store',
+      'portal/imports/imports',
+      'studies/earlier-tables',
+      'studies/site-series',
+    ]
     t.same(
       rawTables.sort(),
       known.map((name) => `gateway/${name}.ts`),
@@ -179,6 +200,8 @@ t.test('an erased patient leaves every store, and the others stay', SLOW, async 
   const api = new PortalApi(Fastify(), context)
   for (const serve of PARTS) await serve(api, context)
   await serveFhir(Fastify(), context)
+  // The start deletes the body of an import that has ended, so the jobs get theirs only now.
+  for (const job of context.service(ImportJobs).table.all.values()) job.pages = 1
   // Its parent opens it when that is needed.
   const isOpen = (name) => context.sweeps.has(name) || name === 'wallet-copy-ids'
   await eventually(

@@ -13,6 +13,7 @@ import { collectSetup, type ConfigPaths } from './setup.ts'
  */
 const LEFT_OUT = new Set([
   ...['exports', 'export-parts', 'imports', 'import-files', 'transactions'],
+  ...['bulk-imports', 'bulk-import-bodies', 'bulk-import-journal'],
   ...['oauth-grants', 'connections', 'nonces', COMPARED],
 ])
 

@@ -49,19 +49,21 @@ export const partsOf = (context: GatewayContext): Promise<Store<Line[]>> =>
     without: (lines, ended) => lines.filter((line) => !isErased(line, ended)),
   })
 
-async function requireRoom({ config }: GatewayContext, characters: number): Promise<void> {
+/** Whether one job may store this much. */
+export async function hasRoom({ config }: GatewayContext, characters: number): Promise<boolean> {
+  if (characters <= LARGE.characters) return true
   // PostgreSQL does not tell how much room it has.
-  if (config.database !== undefined) {
-    if (characters <= (config.database.exportGiB ?? 16) * 1024 ** 3) return
-    throw new Refusal(413, 'EXPORT_TOO_LARGE', 'the export exceeds database.exportGiB; narrow it')
-  }
+  if (config.database) return characters <= (config.database.exportGiB ?? 16) * 1024 ** 3
   const { bavail, blocks } = await statfs(config.file(config.dataDir))
-  if (bavail < LARGE.freeShare * blocks)
-    throw new Refusal(
-      413,
-      'EXPORT_TOO_LARGE',
-      "the gateway's disk has no room for this export; narrow it",
-    )
+  return bavail >= LARGE.freeShare * blocks
+}
+
+async function requireRoom(context: GatewayContext, characters: number): Promise<void> {
+  if (await hasRoom(context, characters)) return
+  const cause = context.config.database
+    ? 'the export exceeds database.exportGiB'
+    : "the gateway's disk has no room for this export"
+  throw new Refusal(413, 'EXPORT_TOO_LARGE', `${cause}; narrow it`)
 }
 
 export class SpoolWriter {
@@ -100,7 +102,7 @@ export class SpoolWriter {
       return { lines, number: this.#job.parts.push(type) - 1 }
     })
     return (this.#writing = this.#writing.then(async () => {
-      if (this.#characters > LARGE.characters) await requireRoom(this.#context, this.#characters)
+      await requireRoom(this.#context, this.#characters)
       await this.#save()
       const store = await partsOf(this.#context)
       for (const { lines, number } of closed) await store.put(`${this.#job.id} ${number}`, lines)

@@ -1,17 +1,22 @@
-/** `POST $import`: takes an NDJSON body, and answers with its report or with a status URL. */
+/** `POST $import`: takes an NDJSON body, and answers with its report or with the URL of a job. */
+import { randomUUID } from 'node:crypto'
 import type { FastifyReply, FastifyRequest } from 'fastify'
-import type { Caller } from '../../auth/caller.ts'
+import { throughOutage } from '../../../institution/load/pace.ts'
+import { callerOf, type Caller, type Grant } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { longBody } from '../../core/long-body.ts'
-import { forbidden, refusalOf } from '../../core/refusal.ts'
+import { forbidden } from '../../core/refusal.ts'
+import { Position } from '../../rollback/position.ts'
 import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
 import { asRefusal } from '../write/refusals.ts'
 import { mayWriteSomething } from '../write/write.ts'
-import { ImportJobs, type ImportJob } from './jobs.ts'
+import { ImportJobs, interrupted, setReport, type ImportJob } from './jobs.ts'
+import { openJournal } from './journal.ts'
 import { BulkImport } from './run.ts'
 
 /** A smaller import that a caller waits for starts again, so that its report lists every issue. */
 const RESUMED_LINES_MIN = 100_000
+const SORTING = 'sorting by patient'
 
 export async function bulkImport(
   context: GatewayContext,
@@ -21,23 +26,25 @@ export async function bulkImport(
   const caller = await authenticate(context, request)
   // Otherwise a client that only reads could fill the disk with lines that are all refused.
   if (!mayWriteSomething(caller)) throw forbidden('the token has no scope to write a record')
-  const isAsync = /\brespond-async\b/i.test(String(request.headers['prefer']))
   const jobs = context.service(ImportJobs)
-  const job = jobs.start(caller)
-  const run = new BulkImport(context, caller)
-  try {
-    await run.read(longBody(request.raw))
-  } catch (error) {
-    jobs.remove(job)
-    await run.close()
-    reply.header('connection', 'close')
-    throw asRefusal(error) ?? error
+  const owner = caller.grant.profile.id
+  const receive = (body: AsyncIterable<Uint8Array>): Promise<BulkImport> =>
+    read(context, caller, body).catch((error: unknown) => {
+      reply.header('connection', 'close')
+      throw error
+    })
+  if (!/\brespond-async\b/i.test(String(request.headers['prefer']))) {
+    const report = await jobs.table.during(owner, async () =>
+      store(context, caller, await receive(longBody(request.raw)), {}),
+    )
+    return sendFhir(reply, 200, report)
   }
-  const report = store(context, caller, run, { job, isAsync }).finally(() => run.close())
-  if (!isAsync) return sendFhir(reply, 200, await report.finally(() => jobs.remove(job)))
-  context.spawn('import', async () => {
-    const result = await report.catch((error: unknown) => refusalOf(error, context.logger))
-    job.end = { result, timeMs: Date.now() }
+
+  const receivedMs = context.institution.client.nowMs()
+  const job = { id: randomUUID(), owner, receivedMs, pages: 0, batches: 0, progress: SORTING }
+  await jobs.table.start(job, async () => {
+    const run = await receive(jobs.keepBody(job, caller.grant, longBody(request.raw)))
+    return async (signal) => setReport(job, await store(context, caller, run, { job, signal }))
   })
   return reply
     .code(202)
@@ -45,26 +52,67 @@ export async function bulkImport(
     .send()
 }
 
+/** `grant` has only the scopes that the client's registration still allows. */
+export async function resumeImport(
+  context: GatewayContext,
+  job: ImportJob,
+  grant: Grant,
+  signal: AbortSignal,
+): Promise<void> {
+  job.progress = SORTING
+  const caller = await throughOutage(() => callerOf(context, grant), signal)
+  if (!mayWriteSomething(caller)) throw forbidden('the client has lost its scopes to write records')
+  // In data that has gone back in time, a job may run that has long ended or been cancelled.
+  const position = context.service(Position)
+  await throughOutage(() => position.require(), signal)
+  if ((position.wentBackMs ?? 0) > job.receivedMs) throw interrupted()
+  const run = await read(context, caller, context.service(ImportJobs).readBody(job, signal))
+  setReport(job, await store(context, caller, run, { job, signal }))
+}
+
+async function read(
+  context: GatewayContext,
+  caller: Caller,
+  body: AsyncIterable<Uint8Array>,
+): Promise<BulkImport> {
+  const run = new BulkImport(context, caller)
+  try {
+    await run.read(body)
+    return run
+  } catch (error) {
+    await run.close()
+    throw asRefusal(error) ?? error
+  }
+}
+
+/** Returns the report, and closes `run`. Without a job, the caller is waiting. */
 async function store(
   context: GatewayContext,
   caller: Caller,
   run: BulkImport,
-  { job, isAsync }: { job: ImportJob; isAsync: boolean },
+  { job, signal = new AbortController().signal }: { job?: ImportJob; signal?: AbortSignal },
 ): Promise<object> {
-  const size = await run.sort()
-  const checkpoints = await context.service(ImportJobs).checkpoints()
-  const key = JSON.stringify([job.owner, caller.grant.scope, size])
-  const isResumable = isAsync || size.lines >= RESUMED_LINES_MIN
-  const report = await run.store(size, {
-    signal: job.cancel.signal,
-    isAsync,
-    saved: isResumable ? await checkpoints.get(key) : undefined,
-    async save(checkpoint) {
-      if (isResumable) await checkpoints.put(key, { ...checkpoint, timeMs: Date.now() })
-    },
-    onProgress: (text) => (job.progress = text),
-    once: (_batch, storeBatch) => storeBatch(),
-  })
-  if (isResumable) await checkpoints.delete(key)
-  return report
+  try {
+    const size = await run.sort()
+    const checkpoints = await context.service(ImportJobs).checkpoints()
+    const key = JSON.stringify([caller.grant.profile.id, caller.grant.scope, size])
+    const isResumable = job !== undefined || size.lines >= RESUMED_LINES_MIN
+    const found = { key, saved: isResumable ? await checkpoints.get(key) : undefined }
+    // A resumed job passes over its own checkpoints, which lack the issues that its journal has.
+    const earlier = job ? (job.earlier ??= found) : found
+    const report = await run.store(size, {
+      signal,
+      isAsync: job !== undefined,
+      saved: earlier.key === key ? earlier.saved : undefined,
+      async save(checkpoint) {
+        if (isResumable) await checkpoints.put(key, { ...checkpoint, timeMs: Date.now() })
+      },
+      onProgress: (text) => job && (job.progress = text),
+      once: job ? await openJournal(context, caller, job, signal) : (_batch, write) => write(),
+    })
+    if (isResumable) await checkpoints.delete(key)
+    return report
+  } finally {
+    await run.close()
+  }
 }

@@ -1,71 +1,221 @@
-/** The bulk imports that are running, and the reports of those that ran in the background. */
-import { randomUUID } from 'node:crypto'
+/**
+ * A bulk import in the background as a job: its limits, and what it stores so that it can resume.
+ * That is its body as it arrived, and a journal with the results of each batch of lines (ADR 0112).
+ *
+ * Only the journal knows the patients. An erasure in one of their charts therefore deletes the whole
+ * body and all texts of the report. The import goes on, but cannot resume after that.
+ */
 import type { Checkpoint } from '../../../institution/load/store-parts.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
-import type { Caller } from '../../auth/caller.ts'
+import type { Grant } from '../../auth/caller.ts'
+import { Tokens } from '../../auth/tokens.ts'
+import { Clients } from '../../clients/clients.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { JobTable, type Job } from '../../core/jobs.ts'
 import { NO_PATIENTS } from '../../core/lifetime.ts'
-import { notFound, Refusal } from '../../core/refusal.ts'
+import { Refusal } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
+import { hasRoom } from '../export/spool.ts'
+import type { StoredBatch } from './run.ts'
 
-/** Each has a thread. */
+/** Each has a thread that sorts. */
 const RUNNING_MAX = 16
 const REPORTS_MAX = 100
-const KEPT_MS = 7 * DAY_MS
+const CHECKPOINT_KEPT_MS = 7 * DAY_MS
+const PAGE_BYTES = 1024 * 1024
+/** An issue may quote a very long value. */
+const VALUE_BYTES_MAX = 512 * 1024 * 1024
+const TEXT_DELETED = 'the text was deleted, because data of a patient in this import was erased'
 
-export interface ImportJob {
-  readonly id: string
-  readonly owner: string
-  readonly cancel: AbortController
+/** Its owner is the id of the caller's profile. */
+export interface ImportJob extends Job {
+  /** When the body began to arrive. */
+  readonly receivedMs: number
+  /** How many pages of the body and entries of the journal may exist. */
+  pages: number
+  batches: number
+  /** Set while the whole body is stored. It holds no token. */
+  grant?: Grant
+  /** The checkpoint of an earlier import of the same body. The journal begins there. */
+  earlier?: { readonly key: string; readonly saved: Checkpoint | undefined }
+  hasErasure?: true
   progress: string
-  end?: { readonly timeMs: number; readonly result: object | Refusal }
+  report?: object
 }
 
-/** A job ends with this process, like its body. Only its checkpoint lasts. */
+export interface JournalEntry extends Pick<ImportJob, 'receivedMs'> {
+  readonly batch: string
+  /** The batch has stored nothing before this time, nor up to this block. */
+  readonly begun: { readonly timeMs: number; readonly height: number }
+  readonly patients: readonly string[]
+  readonly end?: { readonly stored: StoredBatch; readonly block: Checkpoint['block'] }
+}
+
+type Resume = (job: ImportJob, grant: Grant, signal: AbortSignal) => Promise<void>
+
+const busy = (): Refusal =>
+  new Refusal(503, 'GATEWAY_UNAVAILABLE', 'too many imports are in progress; try again')
+export const interrupted = (): Refusal =>
+  new Refusal(
+    500,
+    'GATEWAY_UNAVAILABLE',
+    'the gateway stopped, and the import cannot resume; send the body again, without any patient who was erased since',
+  )
+
 export class ImportJobs {
+  readonly table: JobTable<ImportJob>
   readonly #context: GatewayContext
-  readonly #jobs = new Map<string, ImportJob>()
+  /** The resumed jobs that have yet to read their body. An erasure leaves its deletion to them. */
+  readonly #unread = new WeakSet<ImportJob>()
+  #resume: Resume | undefined
 
   constructor(context: GatewayContext) {
     this.#context = context
-  }
-
-  start({ grant }: Caller): ImportJob {
-    const ended = [...this.#jobs.values()].filter(({ end }) => end !== undefined)
-    if (this.#jobs.size - ended.length >= RUNNING_MAX)
-      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'too many imports are in progress; try again')
-    if (ended.length >= REPORTS_MAX) this.remove(ended[0]!)
-    const job = {
-      id: randomUUID(),
-      owner: grant.profile.id,
-      cancel: new AbortController(),
-      progress: 'sorting by patient',
-    }
-    this.#jobs.set(job.id, job)
-    return job
-  }
-
-  get({ grant }: Caller, id: string): ImportJob {
-    const job = this.#jobs.get(id)
-    if (job?.owner !== grant.profile.id || job.cancel.signal.aborted)
-      throw notFound('there is no such import; after a restart, send the same body to continue it')
-    return job
-  }
-
-  remove({ id }: ImportJob): void {
-    this.#jobs.delete(id)
-  }
-
-  checkpoints(): Promise<Store<Checkpoint & { readonly timeMs: number }>> {
-    return this.#context.store('import-checkpoints', {
-      ...NO_PATIENTS,
-      expiresAt: ({ timeMs }) => timeMs + KEPT_MS,
+    this.table = new JobTable<ImportJob>(context, {
+      name: 'import',
+      limits: [{ of: 'running', gateway: RUNNING_MAX, refusal: busy }],
+      keptMs: DAY_MS,
+      endedMax: REPORTS_MAX,
+      unknown: 'there is no such import; an import expires a day after it ends',
+      interrupted,
+      open: (expiry) =>
+        context.store('bulk-imports', {
+          bytesMax: VALUE_BYTES_MAX,
+          patientsOf: 'dependent',
+          ...expiry,
+        }),
+      resume: (job) => {
+        const grant = job.grant && context.service(Tokens).renewGrant(job.grant)
+        this.#unread.add(job)
+        return grant && ((signal) => this.#resume!(job, grant, signal))
+      },
+      discard: async (job, isAll) => {
+        await this.#deleteBody(job)
+        // Otherwise the journal stays, because an erasure finds the report through it.
+        if (isAll) await deleteNumbered(await this.journal(), job.id, job.batches)
+      },
     })
   }
 
-  async dropOldReports(): Promise<void> {
-    // A report may quote the input, so it goes sooner.
-    for (const job of this.#jobs.values())
-      if (job.end !== undefined && job.end.timeMs < Date.now() - DAY_MS) this.remove(job)
+  async load(resume: Resume): Promise<void> {
+    this.#resume = resume
+    const clients = this.#context.service(Clients)
+    clients.onChange(async () => {
+      for (const { id, owner } of this.table.all.values())
+        if (clients.wasRemoved({ id: owner })) await this.table.cancel(id)
+    })
+    await this.table.load()
+    this.#context.keepSwept(this.checkpoints(), this.journal())
   }
+
+  /** Passes the body on, and stores it if the grant can be renewed and there is room. */
+  async *keepBody(
+    job: ImportJob,
+    grant: Grant,
+    body: AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array> {
+    const store = await this.#bodies()
+    let isKept = this.#context.service(Tokens).renewGrant(grant) !== undefined
+    let characters = 0
+    for await (const page of pagesOf(body)) {
+      yield page
+      if (!isKept) continue
+      const text = page.toString('base64')
+      isKept = await hasRoom(this.#context, (characters += text.length))
+      if (isKept) await store.put(await this.nextKey(job, 'pages'), text)
+      else await this.#deleteBody(job)
+    }
+    if (isKept) job.grant = grant
+    await this.table.save(job)
+  }
+
+  async *readBody(job: ImportJob, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const store = await this.#bodies()
+    for (let number = 0; number < job.pages; number++) {
+      signal.throwIfAborted()
+      const text = await store.get(`${job.id} ${number}`)
+      if (text === undefined) throw interrupted()
+      yield Buffer.from(text, 'base64')
+    }
+    this.#unread.delete(job)
+    if (job.hasErasure) await this.#deleteBody(job)
+  }
+
+  /** The job counts a value before it is written, so a crash leaves none that is not counted. */
+  async nextKey(job: ImportJob, counter: 'pages' | 'batches'): Promise<string> {
+    const number = job[counter]++
+    await this.table.save(job)
+    return `${job.id} ${number}`
+  }
+
+  journal(): Promise<Store<JournalEntry>> {
+    return this.#context.store<JournalEntry>('bulk-import-journal', {
+      bytesMax: VALUE_BYTES_MAX,
+      patientsOf: ({ patients }) => patients,
+      without: async (entry, ended, key) => {
+        if (entry.patients.every((each) => ended.erasedAtMs(each) < entry.receivedMs)) return entry
+        await this.#followErasure(key.split(' ', 1)[0]!)
+        return withoutTexts({ ...entry, patients: [] })
+      },
+    })
+  }
+
+  /** They let a new import of the same body continue one that has failed or was cancelled. */
+  checkpoints(): Promise<Store<Checkpoint & { readonly timeMs: number }>> {
+    return this.#context.store('import-checkpoints', {
+      ...NO_PATIENTS,
+      expiresAt: ({ timeMs }) => timeMs + CHECKPOINT_KEPT_MS,
+    })
+  }
+
+  async #followErasure(id: string): Promise<void> {
+    await this.table.edit(id, (job) => {
+      job.hasErasure = true
+      delete job.grant
+      if (job.report) setReport(job, job.report)
+    })
+    const job = this.table.all.get(id)
+    if (job && !this.#unread.has(job)) await this.#deleteBody(job)
+  }
+
+  async #deleteBody({ id, pages }: ImportJob): Promise<void> {
+    await deleteNumbered(await this.#bodies(), id, pages)
+  }
+
+  #bodies(): Promise<Store<string>> {
+    return this.#context.store('bulk-import-bodies', {
+      bytesMax: VALUE_BYTES_MAX,
+      patientsOf: 'dependent',
+    })
+  }
+}
+
+export function setReport(job: ImportJob, report: object): void {
+  job.report = job.hasErasure ? withoutTexts(report) : report
+}
+
+/** Leaves out of a report or a batch's results all that may quote the input. Line numbers stay. */
+function withoutTexts<T extends object>(value: T): T {
+  return JSON.parse(JSON.stringify(value), (name, each: unknown) => {
+    if (name === 'diagnostics')
+      return (/^line \d+: /.exec(each as string)?.[0] ?? '') + TEXT_DELETED
+    if (name === 'warnings') return []
+    return name === 'expression' || name === 'fault' ? undefined : each
+  }) as T
+}
+
+async function deleteNumbered<T>(store: Store<T>, id: string, count: number): Promise<void> {
+  for (let number = 0; number < count; number++) await store.delete(`${id} ${number}`)
+}
+
+async function* pagesOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
+  const chunks: Uint8Array[] = []
+  let bytes = 0
+  for await (const chunk of body) {
+    chunks.push(chunk)
+    if ((bytes += chunk.length) < PAGE_BYTES) continue
+    yield Buffer.concat(chunks.splice(0))
+    bytes = 0
+  }
+  if (bytes > 0) yield Buffer.concat(chunks)
 }

@@ -11,6 +11,7 @@ import {
 } from '../../../institution/load/store-parts.ts'
 import { faultWarning } from '../../../interop/fhir/imperfect.ts'
 import { WarningList } from '../../../interop/fhir/warnings.ts'
+import { sha256Hex } from '../../../primitives/hash.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, Refusal, tooLarge } from '../../core/refusal.ts'
@@ -22,7 +23,7 @@ import { judgeLines, type JudgedLine } from './judge-lines.ts'
 import { linesOf, readLines, type LineNote } from './lines.ts'
 import { divideLines } from './parts.ts'
 import { refusedRepeats } from './repeats.ts'
-import { refusedLine, storeLines, type LineResult } from './store-lines.ts'
+import { refusedLine, storeLines, type Around, type LineResult } from './store-lines.ts'
 import { noPatient } from '../write/refusals.ts'
 import { groupedWarnings, warningOf, writeWarning } from '../write/responses.ts'
 import { BODY_BYTES_MAX } from '../write/routes.ts'
@@ -55,7 +56,10 @@ export interface ImportControl {
    * Every write passes here, and the report is made of what it returns. The same body must give the
    * same batches under the same names: a resumed job answers for those that it has stored before.
    */
-  readonly once: (batch: string, store: () => Promise<StoredBatch>) => Promise<StoredBatch>
+  readonly once: (
+    batch: string,
+    store: (around?: Around) => Promise<StoredBatch>,
+  ) => Promise<StoredBatch>
 }
 
 /** Call `read`, `sort` and `store` in this order, and `close` in any case. */
@@ -181,15 +185,22 @@ export class BulkImport {
         tooLarge(`resources that refer to each other may be at most ${limit}`),
       )
     }
-    for (const [index, batch] of divided.parts.entries()) {
-      const name = `${lines[0]!.number} ${index}`
-      const { results, enrolled } = await control.once(name, () => this.#storeBatch(batch, control))
+    for (const batch of divided.parts) {
+      const numbers = batch.map(({ number }) => number).join()
+      const name = `${lines[0]!.number} ${sha256Hex(Buffer.from(numbers))}`
+      const { results, enrolled } = await control.once(name, (around) =>
+        this.#storeBatch(batch, control, around),
+      )
       counts['enrolled'] = (counts['enrolled'] ?? 0) + enrolled
       results.forEach((result, at) => this.#note(counts, batch[at]!.number, result))
     }
   }
 
-  async #storeBatch(lines: readonly JudgedLine[], control: ImportControl): Promise<StoredBatch> {
+  async #storeBatch(
+    lines: readonly JudgedLine[],
+    control: ImportControl,
+    around?: Around,
+  ): Promise<StoredBatch> {
     const { signal } = this.#context
     let enrolled = 0
     const attempt = async (): Promise<LineResult[]> => {
@@ -202,6 +213,7 @@ export class BulkImport {
         this.#caller,
         lines.map((line) => ({ ...line, bytes: this.#sorted.read(line).bytes })),
         (count) => (enrolled += count),
+        around,
       )
     }
     const results = await (control.isAsync ? throughOutage(attempt, signal) : attempt())

@@ -8,8 +8,9 @@ import type { Refusal } from '../../core/refusal.ts'
 import { outcomeOfRefusal, type OutcomeIssue } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import { importedWrite, uuidFrom, type Imported } from '../write/imported.ts'
+import type { Written } from '../write/results.ts'
 import { transact } from '../write/transact.ts'
-import { writeOf } from '../write/write.ts'
+import { writeOf, type Write } from '../write/write.ts'
 import type { JudgedLine } from './judge-lines.ts'
 
 export type LineResult =
@@ -19,6 +20,10 @@ export type LineResult =
       readonly fault: Fault | undefined
       readonly warnings: readonly string[]
     }
+
+type Results = Promise<ReadonlyMap<Write, Written>>
+/** Lets a job refuse writes before `store`, and correct their results after it. */
+export type Around = (writes: readonly Write[], store: () => Results) => Results
 
 export const refusedLine = (refusal: Refusal): LineResult => ({
   outcome: 'refused',
@@ -31,6 +36,7 @@ export async function storeLines(
   caller: Caller,
   lines: readonly (JudgedLine & { readonly bytes: Uint8Array })[],
   onEnrolled: (count: number) => void,
+  around: Around = (_writes, store) => store(),
 ): Promise<LineResult[]> {
   const imported: Imported[] = []
   for (const { bytes } of lines) imported.push(await writeOfLine(caller, bytes))
@@ -40,10 +46,10 @@ export async function storeLines(
     const patient = owner === lines[patientAt]?.owner ? writes[patientAt] : undefined
     writes[at]!.inExport = { floor, hasItsFiles, patient }
   })
-  const written = await transact(context, caller, writes, {
-    isAtomic: false,
-    isImport: true,
-  }).finally(() => onEnrolled(writes.filter(({ enrolled }) => enrolled?.isNew).length))
+  const store = () => transact(context, caller, writes, { isAtomic: false, isImport: true })
+  const written = await around(writes, store).finally(() =>
+    onEnrolled(writes.filter(({ enrolled }) => enrolled?.isNew).length),
+  )
   return imported.map(({ write, fault }) => {
     if (write.refusal !== undefined) return refusedLine(write.refusal)
     const { status, isChanged, warnings } = written.get(write)!

@@ -150,6 +150,7 @@ class Run {
       isUnlabelled: ({ type, resource, inExport }) =>
         isBundleOpen && !inExport?.floor && labeller.judge(type, resource).confidentiality === 'U',
     })
+    for (const { write, homes } of placed) write.homes = homes
     if (open.length === 1) await deferUpload(context, placed, mayStandAlone)
     const homed = placed.filter(({ homes }) => homes.size > 0)
     const alone = placed

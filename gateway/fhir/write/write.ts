@@ -56,6 +56,8 @@ export interface Write {
   readonly isCopy?: boolean
   /** Set once it is known that this write will not be stored. */
   refusal?: Refusal | undefined
+  /** The accounts, in hex, whose charts it was meant for in its last attempt. */
+  homes?: Iterable<string>
   /** Its id is an older alias of somebody else, and becomes an alias of the caller's own. */
   hidesOlder?: boolean
   /** The account that was found or made for a Patient who had none when the request began. */

@@ -1,0 +1,132 @@
+/**
+ * Notes when each batch of a bulk import begins, and its results when it ends.
+ *
+ * A resumed import goes through its whole body again. A batch that had ended is answered from the
+ * journal, so it overwrites nothing that was written since. A batch that had only begun is repeated,
+ * and what its first run stored is counted as if the repetition had stored it.
+ */
+import { splitNotes } from '../../../custodian-api/patients/patient-identity.ts'
+import { throughOutage } from '../../../institution/load/pace.ts'
+import { isOnChain, type Checkpoint } from '../../../institution/load/store-parts.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import type { Caller } from '../../auth/caller.ts'
+import type { GatewayContext } from '../../core/context.ts'
+import { Refusal } from '../../core/refusal.ts'
+import { isLedgerId } from '../ids.ts'
+import { Lookups } from '../write/lookups.ts'
+import { identityOf } from '../write/patients.ts'
+import type { Written } from '../write/results.ts'
+import { refusing, type Write } from '../write/write.ts'
+import { ImportJobs, interrupted, type ImportJob } from './jobs.ts'
+import type { ImportControl } from './run.ts'
+
+export async function openJournal(
+  context: GatewayContext,
+  caller: Caller,
+  job: ImportJob,
+  signal: AbortSignal,
+): Promise<ImportControl['once']> {
+  const { client } = context.institution
+  const jobs = context.service(ImportJobs)
+  const entries = await jobs.journal()
+
+  /** The key of each batch that an earlier run has begun. */
+  const keys = new Map<string, string>()
+  let last: Checkpoint['block'] | undefined
+  for (let number = 0; number < job.batches; number++) {
+    signal.throwIfAborted()
+    const key = `${job.id} ${number}`
+    const entry = await entries.get(key)
+    if (entry) keys.set(entry.batch, key)
+    if (entry?.end && entry.end.block.height > (last?.height ?? -1)) last = entry.end.block
+  }
+  // A recovery of the chain may have discarded what the journal calls stored.
+  if (last && !(await throughOutage(() => isOnChain(client, { block: last }), signal)))
+    throw interrupted()
+
+  async function head(): Promise<Checkpoint['block']> {
+    const { committed } = await throughOutage(() => client.call('chain_head', {}), signal)
+    return { height: committed.height, hash: committed.hash }
+  }
+
+  return async (batch, store) => {
+    signal.throwIfAborted()
+    const key = keys.get(batch) ?? (await jobs.nextKey(job, 'batches'))
+    const earlier = await entries.get(key)
+    if (earlier?.end) return earlier.end.stored
+
+    const begun = earlier?.begun ?? { timeMs: client.nowMs(), height: (await head()).height }
+    const entry = { batch, begun, receivedMs: job.receivedMs, patients: [] }
+    await entries.put(key, entry)
+    const patients = new Set<string>()
+    let enrolled: number | undefined
+    const result = await store(async (writes, transact) => {
+      const named = await screenPatients(context, caller, writes, job.receivedMs)
+      const written = await transact()
+      for (const each of [...named, ...writes.flatMap(({ homes = [] }) => [...homes])])
+        patients.add(each)
+      if (earlier === undefined) return written
+      enrolled = await countEnrolled(context, [...written.keys()], begun.height)
+      return new Map([...written].map(([write, each]) => [write, changedSince(each, begun.timeMs)]))
+    })
+    patients.delete(toHex(client.signer().id))
+    const end = {
+      stored: { ...result, enrolled: enrolled ?? result.enrolled },
+      block: await head(),
+    }
+    await entries.put(key, { ...entry, patients: [...patients], end })
+    return end.stored
+  }
+}
+
+/**
+ * Refuses each Patient who was erased after the body arrived, and with her the lines that cite her.
+ * Her tombstone alone would take a line without a date for new care, and enrol her again.
+ * Returns the accounts of the Patients, because a refused line has no home but may be quoted.
+ */
+async function screenPatients(
+  context: GatewayContext,
+  caller: Caller,
+  writes: readonly Write[],
+  receivedMs: number,
+): Promise<string[]> {
+  const { client, door: custodian } = context.institution
+  const lookups = new Lookups(context, caller)
+  const accounts: Uint8Array[] = []
+  for (const write of writes.filter(({ type }) => type === 'Patient'))
+    await refusing([write], async () => {
+      const identity = await identityOf(lookups, write)
+      const former = await custodian.tombstones({ kind: 'person', value: splitNotes(identity) })
+      // Her account's id may be all that names her. The answer covers every account but the first.
+      const byId = isLedgerId(write.id ?? '')
+        ? await custodian.tombstones({
+            kind: 'accounts',
+            value: [client.signer().id, fromHex(write.id!)],
+          })
+        : []
+      const erased = [...former, ...byId].filter(({ erasedMs }) => erasedMs >= receivedMs)
+      accounts.push(...erased.map(({ account }) => account))
+      if (erased.length > 0)
+        throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'this patient was erased during the import')
+      accounts.push(...(await custodian.findAccounts(identity)))
+    })
+  return accounts.map(toHex)
+}
+
+/** How many accounts of the stored Patients are newer than the block. */
+async function countEnrolled(
+  { institution: { client } }: GatewayContext,
+  writes: readonly Write[],
+  height: number,
+): Promise<number> {
+  const patients = writes.filter(({ type }) => type === 'Patient')
+  let count = 0
+  for (const account of new Set(patients.flatMap(({ homes = [] }) => [...homes])))
+    if ((await client.callSigned('identity_account', { account })).enrolledAt > height) count++
+  return count
+}
+
+function changedSince(written: Written, timeMs: number): Written {
+  if (written.isChanged || !(Date.parse(written.lastUpdated ?? '') >= timeMs)) return written
+  return { ...written, isChanged: true, status: written.version === 1 ? 201 : 200 }
+}
