@@ -21,6 +21,8 @@ import { CustodianKeys, openMasterKey } from '../../custodian/stores/master-key.
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
+import { Store } from '../../gateway/core/store.ts'
+import { deriveSecret, gatewayKeyOf } from '../../gateway/database/key.ts'
 import { LOAD_LIMITS } from '../../gateway/fhir/write/load.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { awaitIndex } from '../../institution/ingest/flush-index.ts'
@@ -261,6 +263,16 @@ const countsOf = ({ json, text }) =>
 const filesOf = (store) => globSync(join(folder, 'gateway', store, 'files/*/*'))
 const ndjsonOf = (resources) => resources.map((each) => JSON.stringify(each)).join('\n')
 
+/** As if the kill had come between a batch's commit and the note of its results. */
+async function loseOneResult() {
+  const config = loadGatewayConfig(net.gateway(MEMBER).config)
+  const key = await gatewayKeyOf(config, readFileSync(config.file('passphrase'), 'utf8').trim())
+  const directory = join(folder, 'gateway/bulk-import-journal')
+  const journal = await Store.open({ directory }, deriveSecret(key, 'store bulk-import-journal'))
+  const [name, entry] = (await Array.fromAsync(journal.entries())).find(([, { end }]) => end)
+  await journal.put(name, { ...entry, end: undefined })
+}
+
 await t.test('a bulk import continues after a kill of the gateway', LONG, async (t) => {
   const count = bySize({ usual: 20, full: 1000 })
   // Enough lines for the import to outlast its first checkpoint.
@@ -276,6 +288,8 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
 
   const job = await startImport(body)
   await until(async () => checkpoints().length > 0)
+  await kill(net.gateway(MEMBER).child)
+  await loseOneResult()
   await net.restartGateway(MEMBER)
   const progress = async () => (await net.fhir(MEMBER, 'GET', job)).headers.get('x-progress')
   await until(async () => (await progress()) !== 'sorting by patient')
