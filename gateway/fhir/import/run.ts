@@ -69,7 +69,7 @@ export class BulkImport {
   readonly #sorted = new SortedExport<LineNote>()
   /** A byte for each line, as its place in `OUTCOMES` plus one. */
   readonly #outcomes: Uint8Array[] = []
-  readonly #errors: OutcomeIssue[] = []
+  readonly #errorsByLine = new Map<number, OutcomeIssue>()
   readonly #warnings = new WarningList()
   #unreadable = 0
 
@@ -122,11 +122,15 @@ export class BulkImport {
     await this.#sorted.close()
   }
 
-  /** A line that goes to several patients counts once, and a refusal wins. False for a repeat. */
+  /**
+   * A line that goes to several patients counts once, by the first of its outcomes in `OUTCOMES`.
+   * So it counts as refused only if no chart takes it. Returns false if an earlier outcome stands.
+   */
   #count(counts: Counts, line: number, outcome: (typeof OUTCOMES)[number]): boolean {
     const page = (this.#outcomes[Math.floor(line / PAGE_LINES)] ??= new Uint8Array(PAGE_LINES))
     const earlier = OUTCOMES[page[line % PAGE_LINES]! - 1]
-    if (earlier !== undefined && outcome !== 'refused') return false
+    if (earlier !== undefined && OUTCOMES.indexOf(earlier) <= OUTCOMES.indexOf(outcome))
+      return false
     if (earlier !== undefined) counts[earlier] = (counts[earlier] ?? 0) - 1
     counts[outcome] = (counts[outcome] ?? 0) + 1
     page[line % PAGE_LINES] = OUTCOMES.indexOf(outcome) + 1
@@ -137,10 +141,14 @@ export class BulkImport {
     if (!this.#count(counts, line, result.outcome)) return
     if (result.outcome === 'refused') {
       const { issue } = result
-      if (this.#errors.length < ISSUES_MAX)
-        this.#errors.push({ ...issue, diagnostics: `line ${line}: ${issue.diagnostics}` })
+      if (this.#errorsByLine.size < ISSUES_MAX)
+        this.#errorsByLine.set(line, {
+          ...issue,
+          diagnostics: `line ${line}: ${issue.diagnostics}`,
+        })
       return
     }
+    this.#errorsByLine.delete(line)
     if (result.fault) this.#warnings.add(faultWarning(`line ${line}: it`, result.fault))
     for (const each of result.warnings) this.#warnings.add(writeWarning(`line ${line}`, each))
   }
@@ -221,7 +229,11 @@ export class BulkImport {
   }
 
   #report(counts: Counts, warnings: readonly string[]): object {
-    const issues = [...this.#errors, ...warnings.map(warningOf), ...groupedWarnings(this.#warnings)]
+    const issues = [
+      ...this.#errorsByLine.values(),
+      ...warnings.map(warningOf),
+      ...groupedWarnings(this.#warnings),
+    ]
     const parameter = [
       ...[...OUTCOMES, 'enrolled'].map((name) => ({ name, valueInteger: counts[name] ?? 0 })),
       ...(issues.length === 0 ? [] : [{ name: 'outcome', resource: outcomeOf(issues) }]),
