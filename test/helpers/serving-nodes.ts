@@ -19,10 +19,10 @@ const consensus = { tickMs: 100, electionTicks: 30 }
 
 // A node keeps its chart service to itself.
 const services = []
-const { start } = ChartService.prototype
-ChartService.prototype.start = function () {
+const { open } = ChartService.prototype
+ChartService.prototype.open = function () {
   services.push(this)
-  return start.call(this)
+  return open.call(this)
 }
 
 /** Fits `startChartNetwork`. */
