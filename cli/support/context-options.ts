@@ -18,7 +18,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { chainIdOf } from '../../primitives/genesis.ts'
 import type { Context } from './context-file.ts'
 import { say } from './output.ts'
-import { type ContextNeeds, type Target, selectedContext } from './context-selection.ts'
+import { type ContextNeeds, type ContextSelection, selectedContext } from './context-selection.ts'
 
 export const RPC_VARIABLE = 'STELE_RPC'
 
@@ -89,15 +89,15 @@ async function fillIn(command: Command, needs: ContextNeeds): Promise<void> {
 }
 
 /** The options that the user gave, without defaults. */
-function givenOptions(command: Command, { nodes }: ContextNeeds): Target {
-  const { rpc, ...others } = command.opts<Target>()
+function givenOptions(command: Command, { nodes }: ContextNeeds): ContextSelection {
+  const { rpc, ...others } = command.opts<ContextSelection>()
   if (command.getOptionValueSource('rpc') === 'cli') return { ...others, rpc: rpc! }
   const variable = nodes === 'one' ? process.env[RPC_VARIABLE] : undefined
   return { ...others, ...(variable !== undefined && { rpc: variable }) }
 }
 
 /** The selected context, unless the given options name another network or need nothing from it. */
-async function usableContext(given: Target): Promise<Context | undefined> {
+async function usableContext(given: ContextSelection): Promise<Context | undefined> {
   const isAsked = (given.context ?? given.as) !== undefined
   if (!isAsked && (given.config !== undefined || typeof given.rpc === 'string')) return undefined
 
@@ -116,7 +116,10 @@ async function usableContext(given: Target): Promise<Context | undefined> {
 }
 
 /** The first given option that belongs to another chain. Only the last resort asks a node. */
-async function foreignOption(context: Context, given: Target): Promise<string | undefined> {
+async function foreignOption(
+  context: Context,
+  given: ContextSelection,
+): Promise<string | undefined> {
   const { wallet, config, genesis, rpc } = given
   const chains = new Map<string, string | undefined>()
   if (genesis !== undefined) chains.set('--genesis', chainOfGenesis(genesis))
@@ -138,10 +141,10 @@ export const chainOfGenesis = (path: string): string => toHex(chainIdOf(readGene
 
 function valuesFrom(
   context: Context,
-  given: Target,
+  given: ContextSelection,
   { nodes }: ContextNeeds,
   actor: 'person' | 'institution' | undefined,
-): Target {
+): ContextSelection {
   if (nodes === 'one') return given.rpc === undefined ? { rpc: context.rpc[0]! } : {}
   const rpc = given.rpc === undefined ? { rpc: context.rpc, addsAnnounced: true } : {}
   if (actor === 'institution') {

@@ -13,7 +13,7 @@ export interface ContextNeeds {
 }
 
 /** The options that say which network a command talks to, and as whom. */
-export interface Target {
+export interface ContextSelection {
   readonly context?: string
   readonly as?: string
   readonly rpc?: string | readonly string[]
@@ -26,7 +26,7 @@ export interface Target {
 }
 
 /** A damaged file does not stop a command line that names its own network. */
-export function selectedContext(given: Target): Context | undefined {
+export function selectedContext(given: ContextSelection): Context | undefined {
   try {
     return findContext(readContexts(), given.context)
   } catch (error) {

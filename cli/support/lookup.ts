@@ -10,11 +10,11 @@ import { DEFAULT_RPC, openDesk, openNodes, openPerson } from './command-options.
 import type { Person, PersonOptions } from './command-options.ts'
 import type { Context } from './context-file.ts'
 import { selectedContext } from './context-selection.ts'
-import type { ContextNeeds, Target } from './context-selection.ts'
+import type { ContextNeeds, ContextSelection } from './context-selection.ts'
 import { onlyMatch, Reference } from './references.ts'
 import { usage } from './usage.ts'
 
-export interface LookupOptions extends Target {
+export interface LookupOptions extends ContextSelection {
   readonly subject?: Uint8Array
   readonly anonymous?: boolean
   readonly relation?: number | Reference

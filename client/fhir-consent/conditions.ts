@@ -29,7 +29,7 @@ const DOUBTFUL_MAX = 16
 const LITERAL = /^(?:https?:\/\/[^?#]+\/)?([A-Z][A-Za-z]*)\/([^/?#\s]+)(\/_history\/[^/?#]+)?$/
 const BY_IDENTIFIER = /^[A-Z][A-Za-z]*\?identifier=[^|]*\|./
 
-export interface Reading {
+export interface ProvisionContext {
   tagOf(meaning: TagMeaning): Uint8Array
   warn(at: Element, message: string): void
 }
@@ -70,7 +70,7 @@ function anyOf(at: Element, parts: readonly Part[]): Condition {
   return condition
 }
 
-const tagged = (meanings: readonly TagMeaning[], { tagOf }: Reading): Part => ({
+const tagged = (meanings: readonly TagMeaning[], { tagOf }: ProvisionContext): Part => ({
   kinds: meanings.map(({ kind }) => kind),
   tags: meanings.map(tagOf),
 })
@@ -81,7 +81,7 @@ export const topicMeaning = (value: string): TagMeaning => ({
   value,
 })
 
-function labelPart({ system, code, at }: Coded, reading: Reading): Part {
+function labelPart({ system, code, at }: Coded, reading: ProvisionContext): Part {
   if (currentSystem(system) === SYSTEMS.confidentiality)
     return { level: at.child('code').oneOf(CONFIDENTIALITIES) }
   const isActCode = currentSystem(system) === SYSTEMS.actCode
@@ -99,7 +99,7 @@ function labelPart({ system, code, at }: Coded, reading: Reading): Part {
   return { ...tagged([topicMeaning(topic)], reading), doubtful }
 }
 
-export function readLabels(labels: Element, reading: Reading, isDeny = false): Condition {
+export function readLabels(labels: Element, reading: ProvisionContext, isDeny = false): Condition {
   const parts = labels.list().map((each) => {
     const coded = each.coding()
     const part = labelPart(coded, reading)
@@ -111,7 +111,7 @@ export function readLabels(labels: Element, reading: Reading, isDeny = false): C
   return anyOf(labels, parts)
 }
 
-function spelledPart(meaning: TagMeaning, at: Element, reading: Reading): Part {
+function spelledPart(meaning: TagMeaning, at: Element, reading: ProvisionContext): Part {
   const misspelling = findMisspelling(meaning)
   if (misspelling === undefined) return tagged(withCanonicalCodes([meaning], Infinity), reading)
   const { rule, didYouMean } = misspelling
@@ -119,7 +119,7 @@ function spelledPart(meaning: TagMeaning, at: Element, reading: Reading): Part {
   throw at.refusal(didYouMean ? `${reason}; did you mean ${quoted(didYouMean)}?` : reason)
 }
 
-function classPart({ system, code, at }: Coded, reading: Reading): Part {
+function classPart({ system, code, at }: Coded, reading: ProvisionContext): Part {
   if (system === CONSENT_URIS.class) return { class: at.child('code').oneOf(COARSE_CLASSES) }
   if (system === RESOURCE_TYPE_SYSTEM)
     return spelledPart({ kind: 'type', system, value: code }, at, reading)
@@ -129,12 +129,12 @@ function classPart({ system, code, at }: Coded, reading: Reading): Part {
   )
 }
 
-export function readClasses(classes: Element, reading: Reading): Condition {
+export function readClasses(classes: Element, reading: ProvisionContext): Condition {
   const parts = classes.list().map((each) => classPart(each.coding(), reading))
   return anyOf(classes, parts)
 }
 
-function codePart({ system, code, at }: Coded, reading: Reading): Part {
+function codePart({ system, code, at }: Coded, reading: ProvisionContext): Part {
   if (system === CONSENT_URIS.tag)
     return { kinds: ['code'], tags: [at.child('code').hex(TAG_BYTES)] }
   if (system === RESOURCE_TYPE_SYSTEM || system === CONSENT_URIS.class)
@@ -147,14 +147,14 @@ function codePart({ system, code, at }: Coded, reading: Reading): Part {
   return spelledPart({ kind, system, value: code }, at, reading)
 }
 
-export function readCodes(codes: Element, reading: Reading): Condition {
+export function readCodes(codes: Element, reading: ProvisionContext): Condition {
   const codings = codes.list().flatMap((each) => each.codings())
   if (codings.length > 2 * DIRECTIVE_LIMITS.tagsMax) throw codes.refusal('has too many codings')
   const parts = codings.map((each) => codePart(each, reading))
   return anyOf(codes, parts)
 }
 
-export function readDates(period: Element, { tagOf }: Reading): Condition {
+export function readDates(period: Element, { tagOf }: ProvisionContext): Condition {
   const { tags, doubtful } = readDataPeriod(period)
   // All three kinds, so that the ledger does not show how precise the period is.
   return anyOf(period, [
@@ -166,7 +166,7 @@ export function readDates(period: Element, { tagOf }: Reading): Condition {
 function referencePart(
   at: Element,
   kinds: readonly ('author' | 'encounter' | 'instance')[],
-  reading: Reading,
+  reading: ProvisionContext,
 ): Part {
   const { name, identifier, isLiteral } = at.target('Practitioner')
   if (!isLiteral && identifier?.system === CONSENT_URIS.tag)
@@ -196,7 +196,7 @@ const KINDS_BY_MEANING = {
   related: ['encounter', 'instance'],
 } as const
 
-export function readData(data: Element, reading: Reading): Condition {
+export function readData(data: Element, reading: ProvisionContext): Condition {
   const parts = data.list().map((each) => {
     const meaning = each.only(['meaning', 'reference']).child('meaning')
     const kinds = KINDS_BY_MEANING[meaning.oneOf(['instance', 'related', 'authoredby'])]
@@ -209,7 +209,7 @@ export function readData(data: Element, reading: Reading): Condition {
 export function readAuthors(
   actors: Element,
   references: readonly Element[],
-  reading: Reading,
+  reading: ProvisionContext,
 ): Condition {
   const parts = references.map((each) => referencePart(each, ['author'], reading))
   return anyOf(actors, parts)

@@ -16,7 +16,7 @@ export interface Coded {
   readonly at: Element
 }
 
-export interface Target {
+export interface ConsentReference {
   /** `Reference.reference`, or else `Type?identifier=system|value`. */
   readonly name: string
   readonly isLiteral: boolean
@@ -123,7 +123,7 @@ export class Element {
   }
 
   /** A Reference. `type` is that of a target which has only an identifier. */
-  target(type: string): Target {
+  target(type: string): ConsentReference {
     const literal = this.only(REFERENCE).child('reference').optionalText()
     const at = this.child('identifier')
     const identifier = at.isPresent

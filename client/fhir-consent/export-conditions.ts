@@ -19,7 +19,7 @@ import {
   readLabels,
   topicMeaning,
 } from './conditions.ts'
-import type { Reading } from './conditions.ts'
+import type { ProvisionContext } from './conditions.ts'
 import { guessDataPeriod } from './data-period.ts'
 import { Element } from './element.ts'
 import type { Coding, Extension, FhirProvision, Reference } from './resource.ts'
@@ -108,12 +108,12 @@ function extensionOf(url: string, condition: Condition, tags: TagDictionary): Ex
 }
 
 export function writeConditions(rule: Rule, tags: TagDictionary): WrittenConditions {
-  const reading: Reading = { tagOf: (meaning) => tags.tagOf(meaning), warn: () => {} }
+  const reading: ProvisionContext = { tagOf: (meaning) => tags.tagOf(meaning), warn: () => {} }
   /** `json`, if `read` gives the condition back for it. */
   const exact = <Json>(
     condition: Condition,
     json: Json,
-    read: (at: Element, reading: Reading) => Condition,
+    read: (at: Element, reading: ProvisionContext) => Condition,
   ): Json | undefined => {
     if (json === undefined) return undefined
     const bytesOf = (each: Condition): Uint8Array =>
@@ -140,7 +140,7 @@ export function writeConditions(rule: Rule, tags: TagDictionary): WrittenConditi
     const place = <Name extends keyof Filters>(
       name: Name,
       write: () => Filters[Name] | undefined,
-      read: (at: Element, reading: Reading) => Condition,
+      read: (at: Element, reading: ProvisionContext) => Condition,
     ): boolean => {
       const json = filters[name] === undefined ? exact(each, write(), read) : undefined
       if (json !== undefined) filters[name] = json

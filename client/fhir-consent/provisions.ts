@@ -19,7 +19,7 @@ import {
   readDates,
   readLabels,
 } from './conditions.ts'
-import type { Reading } from './conditions.ts'
+import type { ProvisionContext } from './conditions.ts'
 import type { Element } from './element.ts'
 import { readPeriod } from './periods.ts'
 import { CONSENT_URIS, currentSystem, FHIR_ACTIONS, SYSTEMS } from './vocabulary.ts'
@@ -43,7 +43,7 @@ export const PROVISION_ELEMENTS = ['type', 'period', ...LIMITING_ELEMENTS, 'prov
 
 const FILTERS = { class: readClasses, code: readCodes, dataPeriod: readDates, data: readData }
 
-export interface Compiling extends Reading, ActorOptions {
+export interface Compiling extends ProvisionContext, ActorOptions {
   /** The ledger has only a hash of a local purpose, so its spelling must be kept for export. */
   rememberPurpose(system: string, code: string): void
 }

@@ -16,13 +16,13 @@ import { planTerms } from './query.ts'
 import type { ParsedQuery, PlannedTerm } from './query.ts'
 import type { OpenSearchInput, SearchOptions } from './types.ts'
 
-export interface Target extends SearchIndex {
+export interface MemberIndex extends SearchIndex {
   readonly member: number
 }
 
 export interface Permit {
   readonly event: SearchedEvent
-  readonly targets: readonly Target[]
+  readonly targets: readonly MemberIndex[]
   readonly terms: readonly PlannedTerm[]
   readonly cover: ParsedQuery['cover']
   /** By target, then by term, then by segment. */
@@ -39,7 +39,7 @@ export async function requestPermit(
   group: Group,
   asked: Pick<OpenSearchInput, 'kind' | 'purpose'> & {
     readonly query: ParsedQuery
-    readonly targets: readonly Target[]
+    readonly targets: readonly MemberIndex[]
   },
   options: SearchOptions,
 ): Promise<Permit> {

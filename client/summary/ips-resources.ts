@@ -1,5 +1,5 @@
 /** Copies from a record what the summary shows of it. The rest may tell of records that are left out. */
-import { hasFlag, ownTitle, type Reading } from './items.ts'
+import { hasFlag, ownTitle, type RecordFacts } from './items.ts'
 import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { firstOfEach } from './lines.ts'
 import { containedIn, type Entry, type Links } from './links.ts'
@@ -70,7 +70,7 @@ interface Target {
   add(resource: Json): Json
 }
 
-function medicineParts(reading: Reading, shown: Json, { links, add }: Target): Json {
+function medicineParts(reading: RecordFacts, shown: Json, { links, add }: Target): Json {
   const { json = {}, title } = reading
   const drug = links.target(reading, json['medicationReference'])
   const named = drug && { code: { text: title }, ...shownOf(drug) }
@@ -92,7 +92,7 @@ function medicineParts(reading: Reading, shown: Json, { links, add }: Target): J
 }
 
 /** Keeps a result about someone else from becoming the patient's own. */
-function focusOf(reading: Reading, links: Links<Entry>): Json[] {
+function focusOf(reading: RecordFacts, links: Links<Entry>): Json[] {
   const { focus, subject } = reading.json!
   return listOf(focus ?? subject).map((each) => {
     const display = textAt(each, 'display') || ownTitle(links.target(reading, each) ?? {})
@@ -101,7 +101,7 @@ function focusOf(reading: Reading, links: Links<Entry>): Json[] {
 }
 
 /** What the IPS requires and the record lacks is given as unknown. */
-export function ipsResource(reading: Reading, target: Target): Json {
+export function ipsResource(reading: RecordFacts, target: Target): Json {
   const { json = {}, kind, title, concept, source } = reading
   const shown = shownOf(json)
   const tags = valuesAt(json, 'meta.tag').filter((tag) => hasFlag(reading, textAt(tag, 'code')))

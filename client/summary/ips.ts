@@ -3,7 +3,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { ChartResource } from '../charts/types.ts'
 import type { ReadOptions } from './flags.ts'
 import { ipsPatient, ipsResource, SOURCE } from './ips-resources.ts'
-import { entryOf, read, type Reading } from './items.ts'
+import { entryOf, read, type RecordFacts } from './items.ts'
 import { compare, objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { codeKeys, firstOfEach, nameOf, sameThings, sourceOf } from './lines.ts'
 import { isCited, Links, type Entry } from './links.ts'
@@ -46,16 +46,20 @@ function narrative(lines: readonly string[]): Json {
 }
 
 /** The records that the current lines and the conflicts rest on. */
-function evidenceOf(summary: Summary, readings: readonly Reading[], nowMs: number): Set<Reading> {
+function evidenceOf(
+  summary: Summary,
+  readings: readonly RecordFacts[],
+  nowMs: number,
+): Set<RecordFacts> {
   const keyOf = ({ source, record, date, text }: Source): string =>
     JSON.stringify([source, record, date, text])
   const bySource = groupBy(readings, (each) => keyOf(sourceOf(each)))
-  const behind = (records: readonly Source[]): Reading[] =>
+  const behind = (records: readonly Source[]): RecordFacts[] =>
     records.flatMap((each) => bySource.get(keyOf(each)) ?? [])
-  const spelling = (each: Reading): string => `${nameOf(each)} ${codeKeys(each)}`
+  const spelling = (each: RecordFacts): string => `${nameOf(each)} ${codeKeys(each)}`
   const { allergies, medicines, problems, notes, results, conflicts } = summary
   const disputed = new Set(conflicts.flatMap(({ records }) => behind(records)))
-  const renewal = (one: Reading): string =>
+  const renewal = (one: RecordFacts): string =>
     [one.source, one.type, spelling(one), sourceOf(one).text].join()
   const listed = [...allergies, ...medicines, ...problems, ...notes].flatMap((fact) => {
     const all = behind(fact.records)

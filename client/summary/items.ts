@@ -14,7 +14,7 @@ import { text } from './words.ts'
 export type Kind = (typeof KINDS)[number][1] | 'vitals' | 'other'
 
 /** What one record says. */
-export interface Reading extends Entry {
+export interface RecordFacts extends Entry {
   readonly kind: Kind
   /** What sort of record it is, such as "Prescription". */
   readonly type: string
@@ -32,7 +32,7 @@ export interface Reading extends Entry {
   readonly flags: readonly Flag[]
 }
 
-export interface Item extends Reading {
+export interface Item extends RecordFacts {
   /** The same after the chart is read again. */
   readonly key: string
   readonly resource: ChartResource
@@ -160,7 +160,7 @@ function focusFlags(entry: Entry, links: Links<Entry>): Flag[] {
   })
 }
 
-export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): Reading {
+export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): RecordFacts {
   const { json } = entry
   const own = json ?? {}
   const name = textOf(own['resourceType'])
@@ -182,7 +182,7 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   return { kind, type, title, value, date, ms, concept, strength, flags, ...entry }
 }
 
-export const hasFlag = ({ flags }: Reading, ...codes: readonly string[]): boolean =>
+export const hasFlag = ({ flags }: RecordFacts, ...codes: readonly string[]): boolean =>
   flags.some(({ code }) => codes.includes(code))
 
 export const entryOf = (resource: ChartResource): Entry => ({

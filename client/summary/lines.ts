@@ -2,7 +2,7 @@
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Flag } from './flags.ts'
-import type { Reading } from './items.ts'
+import type { RecordFacts } from './items.ts'
 import { distinct, joined, textAt, textsAt, valuesAt } from './json.ts'
 import type { Conflict, Fact, Source } from './types.ts'
 import { codesOf, conceptOrCode, dateWords, folded } from './values.ts'
@@ -16,7 +16,7 @@ const VAGUE_CODES = `unk oth other misc 0 261665006 74964007 416098002 419199007
   196411000000103 196421000000109 196461000000101 196471000000108`.replaceAll(/\s+/g, '|')
 const VAGUE = new RegExp(String.raw`NullFlavor|data-absent|atc\|.{0,6}$|\|(?:${VAGUE_CODES})$`, 'i')
 
-const codingsOf = ({ concept }: Reading): Fact['codes'] =>
+const codingsOf = ({ concept }: RecordFacts): Fact['codes'] =>
   valuesAt(concept, 'coding').flatMap((coding) => {
     const system = textAt(coding, 'system')
     const code = textAt(coding, 'code')
@@ -24,7 +24,7 @@ const codingsOf = ({ concept }: Reading): Fact['codes'] =>
   })
 
 /** One for each system, with all its codes: a combination drug also lists those of its parts. */
-export function codeKeys(reading: Reading): string[] {
+export function codeKeys(reading: RecordFacts): string[] {
   const codings = codingsOf(reading).filter(({ system, code }) => !VAGUE.test(`${system}|${code}`))
   const bySystem = groupBy(codings, ({ system }) => system || reading.source)
   return [...bySystem].map(([system, all]) => `${system}|${distinct(textsAt(all, 'code')).sort()}`)
@@ -34,13 +34,13 @@ export function codeKeys(reading: Reading): string[] {
 const FLUID = /\b(?:csf|cerebrospinal|urine|pleural|peritoneal|ascitic|synovial|stool)\b/i
 
 /** A LOINC code has its specimen in it. */
-function fluidOf({ json, concept }: Reading): string[] {
+function fluidOf({ json, concept }: RecordFacts): string[] {
   const fluid = FLUID.exec(textAt(json, 'specimen.display'))?.[0]
   return fluid && !textsAt(concept, 'coding.system').includes('http://loinc.org') ? [fluid] : []
 }
 
 /** With the side of the body, the fluid tested, or the substances that only an allergy's reactions name. */
-export function nameOf(reading: Reading): string {
+export function nameOf(reading: RecordFacts): string {
   const { title, type, json, kind } = reading
   if (title === type) return text.unnamed(type)
   const more = valuesAt(json, kind === 'allergies' ? 'reaction.substance' : 'bodySite')
@@ -55,12 +55,13 @@ export const nameKey = (name: string): string =>
   folded(name.replaceAll(/(?<=\d)(?=\p{L})/gu, ' ')) + (name.match(/[+%#]|-(?!\w)/g) ?? []).join('')
 
 /** Groups records that share a name or a code, in their order. */
-export function sameThings<T extends Reading>(readings: readonly T[], isResult = false): T[][] {
-  const spellingOf = (each: Reading): string =>
+export function sameThings<T extends RecordFacts>(readings: readonly T[], isResult = false): T[][] {
+  const spellingOf = (each: RecordFacts): string =>
     `${each.source} ${nameOf(each)} ${textsAt(each.concept, 'coding.system')} ${codesOf(each.concept)}`
   const spellings = groupBy(readings, (one) => (one.title === one.type ? one : spellingOf(one)))
-  const parents = new Map<Reading, Reading>()
-  const rootOf = (each: Reading): Reading => (parents.has(each) ? rootOf(parents.get(each)!) : each)
+  const parents = new Map<RecordFacts, RecordFacts>()
+  const rootOf = (each: RecordFacts): RecordFacts =>
+    parents.has(each) ? rootOf(parents.get(each)!) : each
   const uses = ([...spellings.values()] as [T, ...T[]][]).flatMap(([one, ...same]) => {
     for (const each of same) parents.set(each, one)
     const codes = codeKeys(one)
@@ -88,17 +89,17 @@ export const firstOfEach = <T>(all: readonly T[], keyOf: (each: T) => string): T
 export const flagWords = (flags: readonly Flag[]): string =>
   distinct(flags.map(({ words }) => words)).join(', ')
 
-export const whenOf = ({ date, kind }: Reading): string =>
+export const whenOf = ({ date, kind }: RecordFacts): string =>
   dateWords(date, { withTime: kind === 'results' || kind === 'vitals' }) || text.summary.undated
 
-export const placeOf = (reading: Reading): string => `(${reading.source}, ${whenOf(reading)})`
+export const placeOf = (reading: RecordFacts): string => `(${reading.source}, ${whenOf(reading)})`
 
-export function sourceOf({ source, record, date, value, flags }: Reading): Source {
+export function sourceOf({ source, record, date, value, flags }: RecordFacts): Source {
   return { source, record, date, text: joined([flagWords(flags), value], ', ') }
 }
 
 /** One record on a line. What negates it comes first. */
-export function recordWords(reading: Reading): string {
+export function recordWords(reading: RecordFacts): string {
   const { flags, value, type, json } = reading
   const name = joined([flagWords(flags.filter(({ negates }) => negates)), nameOf(reading)], ': ')
   const event = /Dispense|Administration/.test(textAt(json, 'resourceType')) ? type : ''
@@ -107,7 +108,11 @@ export function recordWords(reading: Reading): string {
   return `${joined([name, event, rest, ...why, value], ', ')} ${placeOf(reading)}`
 }
 
-export function factOf(lead: Reading, all: readonly Reading[], line = recordWords(lead)): Fact {
+export function factOf(
+  lead: RecordFacts,
+  all: readonly RecordFacts[],
+  line = recordWords(lead),
+): Fact {
   const { kind, date, flags } = lead
   const records = all.map(sourceOf)
   const name = nameOf(lead)
@@ -115,7 +120,11 @@ export function factOf(lead: Reading, all: readonly Reading[], line = recordWord
   return { text: line, kind, name, codes, date, flags, remarks: [], records }
 }
 
-export function conflictOf(kind: Conflict['kind'], one: Reading, others: Reading[]): Conflict {
+export function conflictOf(
+  kind: Conflict['kind'],
+  one: RecordFacts,
+  others: RecordFacts[],
+): Conflict {
   const words = text.summary.sides(recordWords(one), distinct(others.map(recordWords)))
   const records = [one, ...others].map(sourceOf)
   return { text: `${text.summary.conflicts[kind]}: ${words}`, kind, records }

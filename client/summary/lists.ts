@@ -2,7 +2,7 @@
 import { groupBy } from '../../primitives/group-by.ts'
 import { dosagesOf, endOf, lastDayOf } from './course.ts'
 import { dosageKey } from './dosage.ts'
-import { hasFlag, reactionsOf, valueOf, type Kind, type Reading } from './items.ts'
+import { hasFlag, reactionsOf, valueOf, type Kind, type RecordFacts } from './items.ts'
 import { compare, distinct, joined, textAt, textsAt } from './json.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameKey, nameOf } from './lines.ts'
 import { placeOf, recordWords, sameThings } from './lines.ts'
@@ -13,9 +13,9 @@ import { inEnglish, text } from './words.ts'
 
 /** Something current. Lists have the newest first. */
 interface Thing {
-  readonly lead: Reading
-  readonly current: readonly Reading[]
-  readonly all: readonly Reading[]
+  readonly lead: RecordFacts
+  readonly current: readonly RecordFacts[]
+  readonly all: readonly RecordFacts[]
   readonly isDisputed: boolean
 }
 
@@ -24,11 +24,11 @@ const GRAVE =
   /ana(?:ph|f)[yi]la|angio.?o?edema|stevens.johnson|epidermal necrolysis|\b(?:39579001|41291007)\b/i
 
 /** When it was last stated. An onset may lie long before that. */
-const statedMs = ({ json, ms }: Reading): number =>
+const statedMs = ({ json, ms }: RecordFacts): number =>
   Math.max(ms, instantOf(textAt(json, 'recordedDate', 'dateAsserted')))
 
 /** Whether a record says that what `lead` calls current is not so. An earlier episode does not. */
-function disputes(other: Reading, lead: Reading, nowMs: number): boolean {
+function disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean {
   if (hasFlag(other, 'entered-in-error', 'cancelled', 'do-not-perform')) return false
   if (hasFlag(other, 'refuted') || other.kind === 'allergies') return true
   if (other.kind === 'medicines' && !hasFlag(other, 'stopped', 'not-taken')) return false
@@ -38,7 +38,7 @@ function disputes(other: Reading, lead: Reading, nowMs: number): boolean {
   return ms >= statedMs(lead) || ms === -Infinity
 }
 
-function addDenial(all: Reading[], things: readonly Thing[], summary: Summary): void {
+function addDenial(all: RecordFacts[], things: readonly Thing[], summary: Summary): void {
   const lead = all[0]!
   const denied = deniedBy(lead)!
   const date = textAt(lead.json, 'recordedDate') || lead.date
@@ -54,9 +54,9 @@ function addDenial(all: Reading[], things: readonly Thing[], summary: Summary): 
 }
 
 /** Returns what is current, and adds the rest to the summary. */
-function reconcile(readings: readonly Reading[], nowMs: number, summary: Summary): Thing[] {
+function reconcile(readings: readonly RecordFacts[], nowMs: number, summary: Summary): Thing[] {
   const things: Thing[] = []
-  const denials: Reading[][] = []
+  const denials: RecordFacts[][] = []
   for (const all of sameThings(readings)) {
     const by = Object.fromEntries(groupBy(all, (each) => standingOf(each, nowMs)))
     const { current = [], denial = [], note = [], past = [] } = by
@@ -148,7 +148,7 @@ const isSocial = ({ name, codes }: Fact): boolean =>
   SOCIAL.test(name) ||
   codes.some(({ system, code }) => /icd-10/i.test(system) && /^Z(?:5[5-9]|6[0-5])/.test(code))
 
-export function addLists(readings: readonly Reading[], nowMs: number, summary: Summary): void {
+export function addLists(readings: readonly RecordFacts[], nowMs: number, summary: Summary): void {
   const byKind = groupBy(readings, ({ kind }) => kind)
   const thingsOf = (kind: Kind): Thing[] => reconcile(byKind.get(kind) ?? [], nowMs, summary)
   for (const each of thingsOf('allergies')) summary.allergies.push(allergyOf(each))

@@ -1,6 +1,6 @@
 /** The latest result of each test, with its range and trend. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { hasFlag, type Reading } from './items.ts'
+import { hasFlag, type RecordFacts } from './items.ts'
 import { compare, distinct, joined, textAt, textsAt } from './json.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameOf, placeOf } from './lines.ts'
 import { sameThings, sourceOf, whenOf } from './lines.ts'
@@ -16,24 +16,24 @@ const COMMENT_MAX = 120
 const VOID = ['entered-in-error', 'cancelled', 'withdrawn']
 /** What laboratories write in the place of a value. */
 const NO_VALUE = /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?$/i
-export const holds = (each: Reading): boolean =>
+export const holds = (each: RecordFacts): boolean =>
   each.value !== '' &&
   !NO_VALUE.test(each.value) &&
   !each.value.startsWith(text.noResult('')) &&
   !hasFlag(each, ...VOID)
-const focusOf = ({ flags }: Reading): string =>
+const focusOf = ({ flags }: RecordFacts): string =>
   flagWords(flags.filter(({ code }) => code === 'other-subject'))
-export const rankOf = (each: Reading): number =>
+export const rankOf = (each: RecordFacts): number =>
   hasFlag(each, 'corrected', 'amended') ? 2 : hasFlag(each, 'preliminary', 'registered') ? 0 : 1
 
 /** A result that has only a day, or no readable date, may be the later one. */
-const mayBeLatest = ({ ms, date }: Reading, newest: Reading): boolean =>
+const mayBeLatest = ({ ms, date }: RecordFacts, newest: RecordFacts): boolean =>
   [newest.ms, -Infinity].includes(ms) ||
   newest.date.startsWith(date) ||
   date.startsWith(newest.date)
 
 /** Two values of one day may be two samples, and a final value is no rival of an early one. */
-const isRival = (one: Reading, lead: Reading): boolean =>
+const isRival = (one: RecordFacts, lead: RecordFacts): boolean =>
   hasFlag(one, 'possible-duplicate') ||
   (one.ms === lead.ms && one.date.length > 10 && rankOf(one) === rankOf(lead))
 
@@ -47,12 +47,12 @@ function trendOf(now: Measure | null, before: Measure | null = null): Result['tr
 }
 
 /** The start of the laboratory's comment, such as "haemolysed". */
-function commentOf({ json }: Reading): string {
+function commentOf({ json }: RecordFacts): string {
   const whole = textsAt(json, 'note.text').join(' ').replaceAll(/\s+/g, ' ')
   return whole && `“${whole.slice(0, COMMENT_MAX)}${whole.length > COMMENT_MAX ? '…' : ''}”`
 }
 
-function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert): Result[] {
+function resultOf(all: readonly RecordFacts[], summary: Summary, convert?: Convert): Result[] {
   const valid = all.filter(holds).sort((a, b) => compare(b.ms, a.ms) || rankOf(b) - rankOf(a))
   const lead = valid[0]
   const top = all[0]!
@@ -61,14 +61,14 @@ function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert):
     summary[hasFlag(top, ...VOID) ? 'past' : 'notes'].push(factOf(top, [top]))
   if (lead === undefined) return []
   const own = quantityOf(lead.json!)
-  const measure = ({ json }: Reading): Measure | null => {
+  const measure = ({ json }: RecordFacts): Measure | null => {
     const quantity = quantityOf(json!)
     const unit = unitKey(own)
     const value = numberAs(quantity, unit, convert)
     const comparator = textAt(quantity, 'comparator')
     return Number.isFinite(value) ? { value, comparator, unit } : null
   }
-  const shown = (each: Reading): string =>
+  const shown = (each: RecordFacts): string =>
     quantityWords({ ...measure(each), unit: unitWords(own) }) || each.value
   const tied = valid.filter((each) => mayBeLatest(each, lead))
   const others = firstOfEach(tied, shown).slice(1)
@@ -103,7 +103,7 @@ function resultOf(all: readonly Reading[], summary: Summary, convert?: Convert):
 }
 
 /** Abnormal results come first, and then the newest. */
-export function addResults(readings: Reading[], summary: Summary, convert?: Convert): void {
+export function addResults(readings: RecordFacts[], summary: Summary, convert?: Convert): void {
   const results = readings.filter(({ kind }) => kind === 'results' || kind === 'vitals')
   // A report may have the code of its only result.
   for (const own of groupBy(results, (each) => each.type + focusOf(each)).values())

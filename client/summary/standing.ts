@@ -1,6 +1,6 @@
 /** Decides whether an allergy, a medicine or a problem holds today. In doubt, it does. */
 import { lastDayOf, statusOf } from './course.ts'
-import { hasFlag, type Reading } from './items.ts'
+import { hasFlag, type RecordFacts } from './items.ts'
 import { textsAt } from './json.ts'
 import { codesOf, DAY_MS, folded, instantOf } from './values.ts'
 
@@ -23,7 +23,7 @@ const DENIALS = Object.entries({
 })
 
 /** What a statement such as "no known drug allergy" denies. Undefined for any other record. */
-export function deniedBy({ concept, title }: Reading): string | undefined {
+export function deniedBy({ concept, title }: RecordFacts): string | undefined {
   if (/\b(?:except|but|other than|apart)\b/i.test(title)) return undefined
   const texts = [...codesOf(concept).filter((code) => /^(?:\d|no-|nk)/i.test(code)), title]
   const plain = texts.map((each) => folded(each.replaceAll(/\(nk\w?a\)|\./gi, '')))
@@ -31,14 +31,17 @@ export function deniedBy({ concept, title }: Reading): string | undefined {
 }
 
 /** An allergy without a category may be of any. */
-export function contradicts(denied: string, { json, title }: Reading): boolean {
+export function contradicts(denied: string, { json, title }: RecordFacts): boolean {
   if (denied === 'any' || denied === 'nothing') return denied === 'any'
   if (denied === 'latex') return /latex/i.test(title)
   const categories = textsAt(json, 'category').map((each) => each.replace('biologic', 'medication'))
   return categories.length === 0 || categories.includes(denied)
 }
 
-export function standingOf(one: Reading, nowMs: number): 'current' | 'denial' | 'note' | 'past' {
+export function standingOf(
+  one: RecordFacts,
+  nowMs: number,
+): 'current' | 'denial' | 'note' | 'past' {
   const { json = {}, ms, flags } = one
   const status = statusOf(json['clinicalStatus'] ?? json['status'])
   const type = json['resourceType']

@@ -31,7 +31,7 @@ import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { VOLUME_LIMITS } from '../../primitives/calls/volumes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { VOLUMES_PROTOCOL } from '../../primitives/protocol.ts'
-import { originsOf, placeFinder, type Place } from '../charts/placement.ts'
+import { originsOf, placeFinder, type Placement } from '../charts/placement.ts'
 import { detailsRecipients } from '../charts/read.ts'
 import { dealings } from '../charts/tables.ts'
 import { ChartIndex } from '../charts/volumes/chart-index.ts'
@@ -121,7 +121,7 @@ function recipientsOf(sources: UseSources, { subject, subjectId }: Authority): U
   return [...detailsRecipients(sources, subject), ...representatives].slice(0, RECIPIENTS_MAX)
 }
 
-interface Placed extends Place {
+interface Placed extends Placement {
   readonly name: string
   readonly entry: ChartEntry
   readonly ground: Ground
@@ -134,7 +134,11 @@ interface Page {
   readonly more: boolean
 }
 
-const loggedPlace = ({ pack: { pack, root }, slot }: ChartEntry): Place => ({ pack, root, slot })
+const loggedPlace = ({ pack: { pack, root }, slot }: ChartEntry): Placement => ({
+  pack,
+  root,
+  slot,
+})
 
 const byPack = (places: readonly Placed[]): Placed[][] => [
   ...groupBy(places, ({ name }) => name).values(),

@@ -8,7 +8,7 @@ import type { Reader } from '../runtime/table.ts'
 import { compactions, moves, origins } from './compaction-tables.ts'
 import { packs } from './tables.ts'
 
-export interface Place {
+export interface Placement {
   readonly pack: Uint8Array
   readonly root: Uint8Array
   readonly slot: number
@@ -24,7 +24,9 @@ function once<T>(read: (id: Uint8Array) => T): (id: Uint8Array) => T {
 }
 
 /** The pack that a decision names for an entry. Keep the function for one state only. */
-export function placeFinder(reader: Reader): (entry: Pick<ChartEntry, 'pack' | 'slot'>) => Place {
+export function placeFinder(
+  reader: Reader,
+): (entry: Pick<ChartEntry, 'pack' | 'slot'>) => Placement {
   const moveOf = once((pack) => reader.get(moves, pack))
   const targetOf = once((pack) => {
     const { state, activation } = reader.get(compactions, pack)!

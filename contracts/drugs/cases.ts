@@ -6,15 +6,20 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { DRUG_LIMITS } from '../../primitives/calls/drugs.ts'
 import { countHolders } from './counts.ts'
-import type { Draft } from './draft.ts'
+import type { StateDraft } from './draft.ts'
 import { cases, type CaseCount, type ItemRow } from './tables.ts'
 
 /** The item, if it is a case, and the cases in it at any depth. */
-export const casesIn = (draft: Draft, id: Uint8Array, item: ItemRow): readonly CaseCount[] =>
+export const casesIn = (draft: StateDraft, id: Uint8Array, item: ItemRow): readonly CaseCount[] =>
   (item.level > 0 ? draft.getList(cases, id) : undefined) ?? []
 
 /** Adds the item's cases to the holdings of their lots, or takes them away. */
-export function countCases(draft: Draft, id: Uint8Array, item: ItemRow, sign: 1 | -1): boolean {
+export function countCases(
+  draft: StateDraft,
+  id: Uint8Array,
+  item: ItemRow,
+  sign: 1 | -1,
+): boolean {
   const counts = casesIn(draft, id, item).map(({ lot, listed }) => ({ lot, count: listed }))
   return countHolders(
     draft,
@@ -25,7 +30,7 @@ export function countCases(draft: Draft, id: Uint8Array, item: ItemRow, sign: 1 
 }
 
 /** Starts to follow a case that has just been filled, or that version 1 stored. */
-export function followCase(draft: Draft, id: Uint8Array, item: ItemRow): boolean {
+export function followCase(draft: StateDraft, id: Uint8Array, item: ItemRow): boolean {
   const { lot, level, contents } = item
   if (lot === null || level === 0 || draft.getList(cases, id) !== undefined) return true
   const listed = contents.some((content) => equalBytes(content.lot, lot)) ? 0 : 1
@@ -35,7 +40,7 @@ export function followCase(draft: Draft, id: Uint8Array, item: ItemRow): boolean
 
 /** Adds `moved` to the cases in a container, or takes them away. */
 export function moveCases(
-  draft: Draft,
+  draft: StateDraft,
   container: Uint8Array,
   moved: readonly CaseCount[],
   sign: 1 | -1,

@@ -10,7 +10,7 @@ import { settingsOf } from '../features/tables.ts'
 import { call, defineContract, pass } from '../runtime/contract.ts'
 import type { ApplyContext, Call, Checked, CheckContext } from '../runtime/contract.ts'
 import { DRUGS_CODES, refuse } from './codes.ts'
-import { Draft } from './draft.ts'
+import { StateDraft } from './draft.ts'
 import { isAmong, ownerOf, partnersOf, takesPart } from './partners.ts'
 import { runStep, type Sender } from './steps.ts'
 import { items, lots, orders, products, recallCount, recalls } from './tables.ts'
@@ -51,7 +51,7 @@ const record = partnerCall({
   check(context, { steps }, sender) {
     const count = steps.reduce((sum, { action }) => sum + itemCount(action), 0)
     if (count > DRUG_LIMITS.itemsMax) return refuse('DRUG_TOO_LARGE')
-    const draft = new Draft(context)
+    const draft = new StateDraft(context)
     const fulfilled: Uint8Array[] = []
     for (const step of steps) {
       const outcome = runStep(draft, sender, step)

@@ -1,6 +1,6 @@
 /** Keeps the units for each lot, member and site in step with the outermost items. */
 import { DRUG_LIMITS } from '../../primitives/calls/drugs.ts'
-import type { Draft } from './draft.ts'
+import type { StateDraft } from './draft.ts'
 import { holdings, lots, stock, stockCounts, stockLists } from './tables.ts'
 import type { Content, ItemRow } from './tables.ts'
 
@@ -13,7 +13,7 @@ type Units = Pick<Content, 'lot' | 'count'>
  * if a lot would have too many holders.
  */
 export function countHolders(
-  draft: Draft,
+  draft: StateDraft,
   item: ItemRow,
   counts: readonly Units[],
   sign: 1 | -1,
@@ -41,7 +41,7 @@ export function countHolders(
 }
 
 /** As `countHolders` for the item's contents, which are also the stock of its site. */
-export function count(draft: Draft, item: ItemRow, sign: 1 | -1): boolean {
+export function count(draft: StateDraft, item: ItemRow, sign: 1 | -1): boolean {
   const { state, holder, site, contents } = item
   const fits = countHolders(draft, item, contents, sign)
   if (state !== 'held') return fits

@@ -6,23 +6,27 @@
 import { equalBytes } from '../../primitives/bytes.ts'
 import { DRUG_LIMITS } from '../../primitives/calls/drugs.ts'
 import { isHeld } from '../coin/ledger.ts'
-import type { Draft } from './draft.ts'
+import type { StateDraft } from './draft.ts'
 import { deliveries, lots, orders, type Delivery, type ItemRow } from './tables.ts'
 
 /** The coins of a fulfilled order move only after the call's last step, so the counts decide too. */
-function isOpen(draft: Draft, id: Uint8Array): boolean {
+function isOpen(draft: StateDraft, id: Uint8Array): boolean {
   const { received, quantity } = draft.get(orders, id)!
   return received < quantity && isHeld(draft, id)
 }
 
-export const deliveriesOf = (draft: Draft, id: Uint8Array): Delivery[] =>
+export const deliveriesOf = (draft: StateDraft, id: Uint8Array): Delivery[] =>
   (draft.getList(deliveries, id) ?? []).filter(({ order }) => isOpen(draft, order))
 
 const isSame = (a: Delivery, b: Delivery): boolean =>
   equalBytes(a.order, b.order) && equalBytes(a.lot, b.lot)
 
 /** Replaces the item's entries for the same order and lot. Returns false if there are too many. */
-export function putDeliveries(draft: Draft, id: Uint8Array, changed: readonly Delivery[]): boolean {
+export function putDeliveries(
+  draft: StateDraft,
+  id: Uint8Array,
+  changed: readonly Delivery[],
+): boolean {
   const open = changed.filter(({ order }) => isOpen(draft, order))
   if (open.length === 0) return true
   const kept = deliveriesOf(draft, id).filter((each) => !open.some((other) => isSame(each, other)))
@@ -36,7 +40,7 @@ export function voided(delivery: Delivery, { steps }: ItemRow): Delivery {
 }
 
 /** The item's entries that a shipment to `to` returns: to the seller, or to the manufacturer. */
-export function returnedTo(draft: Draft, id: Uint8Array, to: number): Delivery[] {
+export function returnedTo(draft: StateDraft, id: Uint8Array, to: number): Delivery[] {
   return deliveriesOf(draft, id).filter(({ order, lot, count }) => {
     const { buyer, seller } = draft.get(orders, order)!
     const isBack = to === seller || (to !== buyer && to === draft.get(lots, lot)!.manufacturer)
@@ -45,7 +49,11 @@ export function returnedTo(draft: Draft, id: Uint8Array, to: number): Delivery[]
 }
 
 /** Returns false if the container would have too many entries. */
-export function packDeliveries(draft: Draft, container: Uint8Array, child: Uint8Array): boolean {
+export function packDeliveries(
+  draft: StateDraft,
+  container: Uint8Array,
+  child: Uint8Array,
+): boolean {
   const added = deliveriesOf(draft, child).filter(({ count }) => count > 0)
   const sums = added.map((delivery) => {
     const before = draft.getList(deliveries, container)?.find((each) => isSame(each, delivery))
@@ -61,7 +69,7 @@ export function packDeliveries(draft: Draft, container: Uint8Array, child: Uint8
 }
 
 /** `child` is the stored row, which has not changed since its packing. */
-export function unpackDeliveries(draft: Draft, id: Uint8Array, child: ItemRow): boolean {
+export function unpackDeliveries(draft: StateDraft, id: Uint8Array, child: ItemRow): boolean {
   const { container, position } = child.parent!
   const shares: Delivery[] = []
   const rests: Delivery[] = []

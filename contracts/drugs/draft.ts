@@ -9,7 +9,7 @@ type ListTable<V> = Table<[Uint8Array], readonly V[]>
 /** Four entries of a list cost less than one row. */
 const rowsOf = (entries: number): number => entries >>> 2
 
-export class Draft implements Reader {
+export class StateDraft implements Reader {
   readonly #base: Reader
   readonly #keepsReads: boolean
   readonly #rows = new Map<string, { readonly value: unknown; write?(target: Target): void }>()

@@ -16,7 +16,7 @@ import {
   unpackDeliveries,
   voided,
 } from './deliveries.ts'
-import type { Draft } from './draft.ts'
+import type { StateDraft } from './draft.ts'
 import { eventBy } from './events.ts'
 import { isAmong, lotFault, ownerOf, partnersOf, type DrugSettings } from './partners.ts'
 import {
@@ -61,7 +61,7 @@ function demand(holds: unknown, code: DrugCode): asserts holds {
 }
 
 /** After a refusal, the caller must drop the draft. A step that is recorded already does nothing. */
-export function runStep(draft: Draft, sender: Sender, step: DrugStep): StepOutcome {
+export function runStep(draft: StateDraft, sender: Sender, step: DrugStep): StepOutcome {
   const run = new StepRun(draft, sender, step)
   try {
     run.all()
@@ -76,14 +76,14 @@ class StepRun {
   at: number | 'container' | undefined
   fulfilled: Uint8Array | undefined
   readonly #partners = new Set<number>()
-  readonly #draft: Draft
+  readonly #draft: StateDraft
   readonly #sender: Sender
   readonly #step: DrugStep
   readonly #isV2: boolean
   /** Another member recorded the event's hash first. */
   #isLater = false
 
-  constructor(draft: Draft, sender: Sender, step: DrugStep) {
+  constructor(draft: StateDraft, sender: Sender, step: DrugStep) {
     this.#draft = draft
     this.#sender = sender
     this.#step = step

@@ -7,7 +7,7 @@ import { QUALIFIER } from '../../custodian-api/labels/names.ts'
 const ITEMS_PER_FRAME = 1_000
 
 /** Where a recovery finds an item: nowhere yet, in the memo of an entry, or in a backup copy. */
-export type Place = 'unsaved' | 'packed' | 'copied'
+export type BackupState = 'unsaved' | 'packed' | 'copied'
 
 /** The last complete backup. */
 export interface Mark {
@@ -29,7 +29,7 @@ export interface Recovery {
 
 export type Frame =
   | Recovery
-  | { readonly kind: 'add'; readonly place: Place; readonly items: readonly ItemJson[] }
+  | { readonly kind: 'add'; readonly place: BackupState; readonly items: readonly ItemJson[] }
   | { readonly kind: 'packed'; readonly ids: readonly string[] }
   | {
       readonly kind: 'copied'
@@ -42,15 +42,15 @@ export type Frame =
 
 export function* addFrames(
   items: Iterable<Item>,
-  placeOf: (item: Item) => Place,
+  placeOf: (item: Item) => BackupState,
 ): Generator<Frame> {
-  const waiting: Record<Place, ItemJson[]> = { copied: [], packed: [], unsaved: [] }
+  const waiting: Record<BackupState, ItemJson[]> = { copied: [], packed: [], unsaved: [] }
   for (const item of items) {
     const place = placeOf(item)
     if (waiting[place].push(toJson(item)) === ITEMS_PER_FRAME)
       yield { kind: 'add', place, items: waiting[place].splice(0) }
   }
-  for (const place of Object.keys(waiting) as Place[])
+  for (const place of Object.keys(waiting) as BackupState[])
     if (waiting[place].length > 0) yield { kind: 'add', place, items: waiting[place] }
 }
 
@@ -67,7 +67,7 @@ export class AccountLabels {
   recovery: Recovery = { kind: 'recovery', isPartial: false, asOfMs: 0 }
 
   /** Returns whether the log needs the item. */
-  add(item: Item, place: Place): boolean {
+  add(item: Item, place: BackupState): boolean {
     const id = idOf(item)
     const isNew = this.graph.add(item)
     if (place === 'copied') this.copied.add(id)

@@ -8,7 +8,7 @@ import { diskError } from '../../storage/disk.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { withoutRecords, type RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
 import { AccountLabels, addFrames } from './account-labels.ts'
-import type { Frame, Mark, Place } from './account-labels.ts'
+import type { Frame, Mark, BackupState } from './account-labels.ts'
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
 import {
   covers,
@@ -109,7 +109,7 @@ export class LabelStore {
   }
 
   /** On disk when this returns. */
-  add(account: Uint8Array, labels: RememberedLabels, place: Place): Promise<void> {
+  add(account: Uint8Array, labels: RememberedLabels, place: BackupState): Promise<void> {
     return this.#use(account, async (loaded) => {
       const added: Item[] = []
       const pause = gently(undefined, FULL_SPEED)
@@ -237,7 +237,7 @@ export class LabelStore {
       await this.#migrate(loaded)
       const rest = itemsOf(withoutRecords(labelsOf([...graph.items()]), records))
       // A verdict that stays may have been in the memo of an erased entry alone.
-      const placeOf = (item: Item): Place =>
+      const placeOf = (item: Item): BackupState =>
         !isResource(item) || copied.has(idOf(item)) || unsaved.has(idOf(item)) ? 'copied' : 'packed'
       await this.#rewrite(
         account,

@@ -33,7 +33,7 @@ import { CurrentChart } from './current-chart.ts'
 import type { Drafted } from './drafts.ts'
 import type { SentConversion } from '../../institution/updates/messages.ts'
 import { WorkingView } from './working-view.ts'
-import { type Draft } from '../../institution/writes/pack-import.ts'
+import { type ResourceDraft } from '../../institution/writes/pack-import.ts'
 
 export interface Update {
   readonly run: ImportRun
@@ -86,7 +86,7 @@ export function applyUpdates<Input>(
     }
     const resolve = resolverOf(drafted.flatMap(({ planned }) => planned))
     // An original also holds what changes no record, which storing would never look at.
-    const forbidden = new Set<Draft>()
+    const forbidden = new Set<ResourceDraft>()
     for (const { planned, changed } of drafted) {
       const options = { format: 2, resolve } as const
       const allowed = new Set(await collectable(parts, view.home.scope, planned, options))

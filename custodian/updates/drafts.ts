@@ -18,10 +18,10 @@ import { atLeast, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
 import { linkDrafts } from './link-drafts.ts'
 import type { SentConversion } from '../../institution/updates/messages.ts'
 import { nameOf, type Known, type WorkingView } from './working-view.ts'
-import { type Draft } from '../../institution/writes/pack-import.ts'
+import { type ResourceDraft } from '../../institution/writes/pack-import.ts'
 
 export interface Drafted {
-  readonly changed: readonly (Known & { readonly draft: Draft })[]
+  readonly changed: readonly (Known & { readonly draft: ResourceDraft })[]
   /** These too, and the resources of the input that change nothing. */
   readonly planned: readonly PlannedResource[]
   /** Those of `planned` that continue no stored record, and so may go into the directory. */
@@ -106,7 +106,7 @@ export async function draftUpdate(
     const floor = taken | (conversion.floors?.get(own.resourceType) ?? 0)
     // The importer puts the versions of a record in the order of this time.
     const changedMs = Math.max(own.changedMs ?? 0, before?.changedMs ?? 0)
-    const draft: Draft = {
+    const draft: ResourceDraft = {
       ...atLeast(own, name === original ? sentLevel | floor : floor),
       name: before?.name ?? (fits ? stable : `${own.resourceType}/${toHex(record)}`),
       ...(changedMs > 0 && { changedMs }),

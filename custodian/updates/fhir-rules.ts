@@ -14,7 +14,7 @@ import { findBar } from '../../institution/charts/version-rules.ts'
 import { openChart, untilStored, type Update } from './apply-updates.ts'
 import { type CurrentChart } from './current-chart.ts'
 import { atLeast, jsonOf, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
-import type { Draft } from '../../institution/writes/pack-import.ts'
+import type { ResourceDraft } from '../../institution/writes/pack-import.ts'
 
 /** For each result, whether it would replace a newer one. */
 export async function findLate(
@@ -35,7 +35,7 @@ export async function findLate(
 /** Stores the resources of a FHIR request, with its Patient merged into the stored one. False if overtaken. */
 export async function storeJoined(
   { run, subject }: Update,
-  sent: readonly Draft[],
+  sent: readonly ResourceDraft[],
 ): Promise<boolean> {
   const { parts, route, chart } = await openChart(run, subject)
   const resources = await Promise.all(sent.map((each) => written(chart, each)))
@@ -45,7 +45,7 @@ export async function storeJoined(
 }
 
 /** It keeps the digest of what was sent: whether it makes a version must not tell what is stored. */
-async function written(chart: CurrentChart, sent: Draft): Promise<Draft> {
+async function written(chart: CurrentChart, sent: ResourceDraft): Promise<ResourceDraft> {
   if (sent.joins === undefined) return sent
   const [current] = await chart.read(chart.stored.find(chart.scope, sent).packed.slice(-1))
   if (current?.resource['resourceType'] !== 'Patient') return sent
@@ -79,7 +79,7 @@ async function joined(
   chart: CurrentChart,
   sent: PlannedResource,
   nowMs: number,
-): Promise<Draft | undefined> {
+): Promise<ResourceDraft | undefined> {
   const { stored, scope } = chart
   const place = stored.find(scope, sent)
   const incoming = jsonOf(sent)

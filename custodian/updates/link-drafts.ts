@@ -5,9 +5,9 @@ import { originOf } from '../../interop/updates/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { InputLinks } from '../../institution/links/input-links.ts'
 import type { Known, WorkingView } from './working-view.ts'
-import type { Draft } from '../../institution/writes/pack-import.ts'
+import type { ResourceDraft } from '../../institution/writes/pack-import.ts'
 
-type Changed = Omit<Known, 'draft'> & { draft: Draft }
+type Changed = Omit<Known, 'draft'> & { draft: ResourceDraft }
 
 /**
  * Storing sees only what changes in one account. `planned` also has the unchanged records and those

@@ -2,7 +2,7 @@
 import type { StudyEvent } from '../../client/studies/study-types.ts'
 import { courseDays, daysIn, endOf, lastDayOf, startOf } from '../../client/summary/course.ts'
 import { statusOf } from '../../client/summary/course.ts'
-import { hasFlag, type Reading } from '../../client/summary/items.ts'
+import { hasFlag, type RecordFacts } from '../../client/summary/items.ts'
 import { textAt, valuesAt, type Json } from '../../client/summary/json.ts'
 import { numberIn } from '../../client/summary/quantities.ts'
 import { standingOf } from '../../client/summary/standing.ts'
@@ -34,7 +34,7 @@ interface Context {
   readonly nowMs: number
 }
 
-export function daysOf(event: StudyEvent, reading: Reading, context: Context): EventDays {
+export function daysOf(event: StudyEvent, reading: RecordFacts, context: Context): EventDays {
   const { recorded, visit, birth, replaced, today, nowMs } = context
   const json = reading.json!
   // The summary's date prefers the day of recording or issue to these.
@@ -103,7 +103,7 @@ function impliedEnd(json: Json, start: Span): Span | undefined {
   return days > 0 ? { first: start.first + days - 1, last: start.last + days - 1 } : undefined
 }
 
-function lastDateOf(event: StudyEvent, { json = {}, date }: Reading, nowMs: number): string {
+function lastDateOf(event: StudyEvent, { json = {}, date }: RecordFacts, nowMs: number): string {
   if (event === 'visit') return textAt(json, 'period.end')
   if (event === 'medicine') return lastDayOf(json) || (endOf(json, nowMs) ?? '')
   if (event === 'diagnosis' || event === 'allergy') return endOf(json, nowMs) ?? ''

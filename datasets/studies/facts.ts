@@ -1,6 +1,6 @@
 /** Reduces FHIR resources to the events that a study can ask about, as the chart summary reads them. */
 import type { StudyEvent } from '../../client/studies/study-types.ts'
-import { hasFlag, read, type Reading } from '../../client/summary/items.ts'
+import { hasFlag, read, type RecordFacts } from '../../client/summary/items.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../client/summary/json.ts'
 import { isCited, Links, type Entry } from '../../client/summary/links.ts'
 import { patientOf } from '../../client/summary/patient.ts'
@@ -181,7 +181,7 @@ const isSuspected = (json: Json): boolean =>
       textAt(each, 'valueCoding.code') === 'V',
   )
 
-function hasHappened(event: StudyEvent, reading: Reading): boolean {
+function hasHappened(event: StudyEvent, reading: RecordFacts): boolean {
   const json = reading.json!
   if (reading.flags.some(({ negates }) => negates)) return false
   if (hasFlag(reading, ...NOT_YET, 'other-subject') || json['intent'] === 'option') return false
@@ -225,11 +225,16 @@ const termsOf = (codings: readonly Coding[]): string[] =>
 const isLoose = (term: string): boolean => !NEEDS_OWN_RECORD.test(term)
 
 /** The code of any other allergy may be that of a medicine. */
-const namesAllergy = ({ json }: Reading): boolean =>
+const namesAllergy = ({ json }: RecordFacts): boolean =>
   /allerg|intoleran/i.test(conceptWords(json!['code'])) ||
   textsAt(json, 'category').some((each) => each === 'food' || each === 'environment')
 
-function eventsOf(event: StudyEvent, codes: Coding[], reading: Reading, days: EventDays): Fact[] {
+function eventsOf(
+  event: StudyEvent,
+  codes: Coding[],
+  reading: RecordFacts,
+  days: EventDays,
+): Fact[] {
   const json = reading.json!
   const own = event === 'visit' ? visitCodings(json) : []
   const terms = termsOf([...codes, ...own, ...codingsAt(reading.concept, 'coding')])
@@ -247,7 +252,7 @@ function eventsOf(event: StudyEvent, codes: Coding[], reading: Reading, days: Ev
 }
 
 /** An observation and each of its components. */
-function resultsOf(fact: Fact, reading: Reading): Fact[] {
+function resultsOf(fact: Fact, reading: RecordFacts): Fact[] {
   const json = reading.json!
   const isFamily = isFamilyHistory(json['code']) || isFamilyHistory(json['category'])
   return [json, ...valuesAt(json, 'component').map(objectOf)].map((part) => {

@@ -1,6 +1,6 @@
 /** Runs a document's events through the contract's rules, and cuts them into calls that fit. */
 import { DRUGS_CODES, type DrugCode } from '../../contracts/drugs/codes.ts'
-import { Draft } from '../../contracts/drugs/draft.ts'
+import { StateDraft } from '../../contracts/drugs/draft.ts'
 import { eventAt, eventBy } from '../../contracts/drugs/events.ts'
 import { lotFault, ownerOf, partnersOf } from '../../contracts/drugs/partners.ts'
 import { runStep, type Sender } from '../../contracts/drugs/steps.ts'
@@ -52,7 +52,7 @@ export async function plan(
   const ids = named.map(idOf)
   await rows.read((reader) => ids.map((id) => reader.get(items, id)))
 
-  const state = new Draft(rows.reader, { keepsReads: false })
+  const state = new StateDraft(rows.reader, { keepsReads: false })
   const batches: Batch[] = []
   // EPCIS gives the events of a document no order.
   for (const event of open.toSorted((a, b) => a.timeMs - b.timeMs)) {
@@ -75,7 +75,7 @@ export async function plan(
       const count = itemCount(action)
       const step = { ...factsOf(event), offset, isLast: count === left.length, action }
       const { draft, outcome } = await rows.read(() => {
-        const attempt = new Draft(state)
+        const attempt = new StateDraft(state)
         return { draft: attempt, outcome: runStep(attempt, ledger, step) }
       })
       if ('code' in outcome) {

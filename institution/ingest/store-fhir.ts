@@ -13,7 +13,7 @@ import type { RecordScope } from '../charts/record-lookup.ts'
 import { forgetStoredChart, readStoredChart, type ChartRecord } from '../charts/stored-chart.ts'
 import { TaggedChart, jsonOf } from '../charts/tagged-chart.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
-import type { Draft } from '../writes/pack-import.ts'
+import type { ResourceDraft } from '../writes/pack-import.ts'
 
 const RESULTS: readonly unknown[] = ['Observation', 'DiagnosticReport']
 const UNFINISHED: readonly unknown[] = ['registered', 'partial', 'preliminary']
@@ -56,7 +56,7 @@ export async function lateAmong<T extends { place: ChartRecord; resource: Resour
 export async function storeWrites(
   run: ImportRun,
   route: Omit<Route, 'patient'>,
-  resources: readonly Draft[],
+  resources: readonly ResourceDraft[],
 ): Promise<void> {
   if (resources.every(({ joins }) => joins === undefined)) await run.storePacks(route, resources)
   else if (!(await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)))
@@ -108,7 +108,7 @@ const namingOf = ({ name, digest, former }: Naming): Naming => ({
 async function settleOthers(
   { parts, options }: ImportRun,
   subject: Uint8Array,
-  written: readonly Draft[],
+  written: readonly ResourceDraft[],
 ): Promise<void> {
   const all = written.filter(
     (each) => AFFECTING_TYPES.has(each.resourceType) && mayAffectOthers(jsonOf(each)),

@@ -6,7 +6,7 @@ import type { JsonObject } from '../../interop/fhir/json.ts'
 import { ImportPlan } from '../../interop/fhir/plan.ts'
 import { Planner } from '../../interop/fhir/planner.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
-import { placeOf, type Place, type RawResource } from '../../interop/fhir/source.ts'
+import { placeOf, type SourcePosition, type RawResource } from '../../interop/fhir/source.ts'
 import type { Warn } from '../../interop/fhir/warnings.ts'
 import { DIRECTORY_TYPES } from '../../interop/labels/elements.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
@@ -46,7 +46,7 @@ export const readPart = (sorted: SortedExport<Origin>, part: IndexedPart): Part 
 })
 
 /** Where the part's own Patients are, or else its first line. A shared number can join strangers. */
-export function placesOf({ lines }: Part): Place[] {
+export function placesOf({ lines }: Part): SourcePosition[] {
   const own = lines.filter(({ role }) => role === 'own').map(({ note }) => note)
   const patients = own.filter(({ resourceType }) => resourceType === 'Patient')
   return (patients.length > 0 ? patients : own.slice(0, 1)).map(placeOf)

@@ -4,7 +4,7 @@ import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { lowerThreadPriority, serveThread } from '../../host/thread.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { ImportPlan, PlannedPatient } from '../../interop/fhir/plan.ts'
-import type { Place } from '../../interop/fhir/source.ts'
+import type { SourcePosition } from '../../interop/fhir/source.ts'
 import type { ImportWarning } from '../../interop/fhir/warnings.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
@@ -29,7 +29,7 @@ export interface StoreSettings {
 }
 
 /** A patient, or other resources, that the load had to pass over. */
-export interface Skipped extends Place, Pick<SteleError, 'code' | 'message' | 'details'> {
+export interface Skipped extends SourcePosition, Pick<SteleError, 'code' | 'message' | 'details'> {
   readonly patient?: string
 }
 

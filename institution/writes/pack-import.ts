@@ -74,7 +74,7 @@ export interface WrittenResource extends FhirResource, Pick<Linkable, 'madeInto'
   readonly moreTags?: readonly TagMeaning[]
 }
 
-export type Draft = PlannedResource & WrittenResource
+export type ResourceDraft = PlannedResource & WrittenResource
 
 interface EntryMaker {
   readonly tagOf: Tagger

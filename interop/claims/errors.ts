@@ -20,19 +20,19 @@ export const CLAIM_FILE_ERRORS = {
 } as const
 
 /** An X12 segment by its position in the file, from 1, or the path of a field. */
-export type Place =
+export type ClaimPosition =
   | { readonly segment: string; readonly position: number; readonly element?: string }
   | { readonly field: string }
 
-export type Warn = (place: Place, rule: string) => void
+export type Warn = (place: ClaimPosition, rule: string) => void
 
-export const describe = (place: Place): string =>
+export const describe = (place: ClaimPosition): string =>
   'field' in place ? place.field : `${place.element ?? place.segment} (segment ${place.position})`
 
 /** `rule` continues a sentence that starts with the place. It must quote no text of the file. */
 export const refusal = (
   code: keyof typeof CLAIM_FILE_ERRORS,
-  place: Place,
+  place: ClaimPosition,
   rule: string,
 ): SteleError => {
   // A whole document, such as "the file", is no field.
@@ -40,5 +40,5 @@ export const refusal = (
   return new SteleError({ code, message: `${describe(place)} ${rule}`, details })
 }
 
-export const invalid = (place: Place, rule: string): SteleError =>
+export const invalid = (place: ClaimPosition, rule: string): SteleError =>
   refusal('CLAIM_FILE_INVALID', place, rule)

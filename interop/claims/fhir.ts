@@ -1,6 +1,6 @@
 /** Finds the resources of a FHIR file, and reads their fields while keeping each field's path. */
 import { asList, asObject } from '../fhir/json.ts'
-import { invalid, type Place } from './errors.ts'
+import { invalid, type ClaimPosition } from './errors.ts'
 import type { Cents, Party } from './model.ts'
 import { SYSTEMS } from './systems.ts'
 import { parseCents } from './values.ts'
@@ -41,7 +41,7 @@ export class Field {
   }
 
   /** The value of a Money or a Quantity. */
-  amount(parse: (text: string, place: Place) => number = parseCents): Cents | undefined {
+  amount(parse: (text: string, place: ClaimPosition) => number = parseCents): Cents | undefined {
     const { string, place } = this.at('value')
     return this.exists ? parse(string, place) : undefined
   }

@@ -1,5 +1,5 @@
 /** Exact amounts, quantities and dates, and the limits that both formats share. */
-import { invalid, refusal, type Place } from './errors.ts'
+import { invalid, refusal, type ClaimPosition } from './errors.ts'
 import type { Cents, Claim, Days } from './model.ts'
 
 /** Fifteen digits pass through a JSON number unchanged. */
@@ -8,7 +8,7 @@ const DECIMAL = /^([+-]?)(?=\.?\d)(\d{0,30})(?:\.(\d{0,30}))?(?:e([+-]?\d{1,2}))
 const LIST_LIMITS = { lines: 999, diagnoses: 100, records: 100 } as const
 
 /** Decimal text as a whole number of `10 ** -decimals`. */
-function scaled(text: string, decimals: number, place: Place): number {
+function scaled(text: string, decimals: number, place: ClaimPosition): number {
   const refuse = (rule: string): Error => refusal('CLAIM_FILE_AMOUNT', place, rule)
   const match = DECIMAL.exec(text)
   if (match === null) throw refuse(text === '' ? 'is missing' : 'is not a number like 1234.50')
@@ -22,15 +22,15 @@ function scaled(text: string, decimals: number, place: Place): number {
   return Number(sign === '-' ? -value : value)
 }
 
-export const parseCents = (text: string, place: Place): Cents => scaled(text, 2, place)
+export const parseCents = (text: string, place: ClaimPosition): Cents => scaled(text, 2, place)
 
-export function parseCharge(text: string, place: Place): Cents {
+export function parseCharge(text: string, place: ClaimPosition): Cents {
   const cents = parseCents(text, place)
   if (cents < 0) throw refusal('CLAIM_FILE_AMOUNT', place, 'must not be negative')
   return cents
 }
 
-export function parseUnits(text: string, place: Place): number {
+export function parseUnits(text: string, place: ClaimPosition): number {
   const thousandths = scaled(text, 3, place)
   if (thousandths <= 0) throw refusal('CLAIM_FILE_AMOUNT', place, 'must be above zero')
   return thousandths / 1000
@@ -48,14 +48,19 @@ export function formatCents(cents: Cents): string {
 }
 
 /** `place` is blamed for an overflow. */
-export function sum(amounts: readonly Cents[], place: Place): Cents {
+export function sum(amounts: readonly Cents[], place: ClaimPosition): Cents {
   const total = amounts.reduce((all, each) => all + BigInt(each), 0n)
   if (String(total < 0n ? -total : total).length <= DIGITS_MAX) return Number(total)
   throw refusal('CLAIM_FILE_AMOUNT', place, 'has parts whose sum is too large')
 }
 
 /** Refuses a total that is not the sum of `parts`, which `what` names. */
-export function balance(total: Cents, parts: readonly Cents[], place: Place, what: string): void {
+export function balance(
+  total: Cents,
+  parts: readonly Cents[],
+  place: ClaimPosition,
+  what: string,
+): void {
   const found = sum(parts, place)
   if (found === total) return
   const rule = `is ${formatCents(total)}, but ${what} is ${formatCents(found)}`
@@ -68,7 +73,7 @@ export function dayOf(text: string): string | undefined {
   return day !== undefined && new Date(day).toJSON()?.startsWith(day) ? day : undefined
 }
 
-export function serviceDays(first: string, last: string, place: Place): Days {
+export function serviceDays(first: string, last: string, place: ClaimPosition): Days {
   const date = dayOf(first)
   const endDate = dayOf(last)
   if (date === undefined || endDate === undefined)
@@ -78,20 +83,20 @@ export function serviceDays(first: string, last: string, place: Place): Days {
 }
 
 /** Billing systems often drop the leading zero. */
-export function revenueCodeOf(text: string, place: Place): string {
+export function revenueCodeOf(text: string, place: ClaimPosition): string {
   if (!/^\d{3,4}$/.test(text)) throw invalid(place, 'must be a revenue code of four digits')
   return text.padStart(4, '0')
 }
 
 export const unique = <T>(items: readonly T[]): T[] => [...new Set(items)]
 
-export function limited<T>(items: T[], kind: keyof typeof LIST_LIMITS, place: Place): T[] {
+export function limited<T>(items: T[], kind: keyof typeof LIST_LIMITS, place: ClaimPosition): T[] {
   if (items.length <= LIST_LIMITS[kind]) return items
   throw refusal('CLAIM_FILE_TOO_LARGE', place, `has more than ${LIST_LIMITS[kind]} ${kind}`)
 }
 
 /** The rules of a claim in either format. */
-export function checked(claim: Claim, place: Place): Claim {
+export function checked(claim: Claim, place: ClaimPosition): Claim {
   const { lines, records, currency } = claim
   if (lines.length === 0) throw invalid(place, 'has no service line')
   if (unique(lines.map(({ number }) => number)).length < lines.length)

@@ -1,5 +1,5 @@
 /** Splits X12 text into segments and transaction sets, and checks the envelopes. */
-import { invalid, refusal, type Place, type Warn } from './errors.ts'
+import { invalid, refusal, type ClaimPosition, type Warn } from './errors.ts'
 import type { Cents } from './model.ts'
 import { parseCents } from './values.ts'
 
@@ -18,7 +18,7 @@ export class Segment {
     this.separator = separator
   }
 
-  place(index?: number): Place {
+  place(index?: number): ClaimPosition {
     const place = { segment: this.tag, position: this.position }
     if (index === undefined) return place
     return { ...place, element: this.tag + String(index).padStart(2, '0') }
@@ -139,7 +139,8 @@ export function readSets(
   text: string,
   readerOf: (header: Segment, version: string) => (set: Loop) => void,
 ): void {
-  const refuse = (place: Place, rule: string): Error => refusal('CLAIM_FILE_ENVELOPE', place, rule)
+  const refuse = (place: ClaimPosition, rule: string): Error =>
+    refusal('CLAIM_FILE_ENVELOPE', place, rule)
   const open: { segments: [Segment, ...Segment[]]; read?: (set: Loop) => void }[] = []
   for (const segment of segmentsOf(text)) {
     const current = ENVELOPES[open.length - 1]

@@ -3,7 +3,7 @@ import { asObject, asText } from '../fhir/json.ts'
 import type { ColumnMapping, Mapping } from './mapping.ts'
 import { valuesAlong, type PathStep } from './path.ts'
 
-export interface Reading {
+export interface QuantityValue {
   readonly value: unknown
   /** `<`, `<=`, `>=` or `>`: the true value lies beyond this one. */
   readonly comparator?: string | undefined
@@ -14,7 +14,7 @@ export interface Reading {
 export const isBound = (value: unknown): boolean =>
   typeof value === 'string' && /^\s*(?:[<>]=?|[≤≥])\s*-?[.,]?\d/.test(value)
 
-export function readingsAlong(root: unknown, path: readonly PathStep[]): Reading[] {
+export function readingsAlong(root: unknown, path: readonly PathStep[]): QuantityValue[] {
   if (path.length < 2 || path.at(-1)!.name !== 'value')
     return valuesAlong(root, path).map((value) => ({ value }))
   return valuesAlong(root, path.slice(0, -1)).flatMap((parent) => {

@@ -13,7 +13,7 @@ import {
 } from './person.ts'
 import { areTwoServers, localName } from './references.ts'
 import type { Identifier } from './search.ts'
-import { placeOf, type Place } from './source.ts'
+import { placeOf, type SourcePosition } from './source.ts'
 import type { Warn } from './warnings.ts'
 
 /** One statement about a patient: a Patient resource, a contained one, or a reference. */
@@ -32,7 +32,7 @@ export interface Mention {
   readonly links?: readonly { readonly other: number; readonly isMerge: boolean }[]
   /** It says which version it is, so one field may have been corrected. */
   readonly isVersion?: boolean
-  readonly place?: Place & { readonly entry: number }
+  readonly place?: SourcePosition & { readonly entry: number }
 }
 
 /** One person, with everything that the files say about them. */

@@ -22,7 +22,7 @@ import {
 } from './planner.ts'
 import { areTwoServers, localName } from './references.ts'
 import type { Body, Head, Spool } from './resource-store.ts'
-import { placeOf, type Place } from './source.ts'
+import { placeOf, type SourcePosition } from './source.ts'
 import {
   CitationGraph,
   EARLIER_IMPORT,
@@ -41,7 +41,7 @@ export interface NamedVerdict extends Level {
 }
 
 /** What a preview shows of one resource. */
-export interface ResourceSummary extends Verdict, Place {
+export interface ResourceSummary extends Verdict, SourcePosition {
   readonly resourceType: string
   readonly id?: string
   /** Position in its bundle or file, from 0. */

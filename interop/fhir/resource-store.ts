@@ -3,7 +3,7 @@ import type { Reason, Unjudged } from '../labels/verdict.ts'
 import type { Description } from './describe.ts'
 import { Column } from './hash-index.ts'
 import type { Naming } from './names.ts'
-import type { Place } from './source.ts'
+import type { SourcePosition } from './source.ts'
 
 /** Bytes that are written once and read by position. `ScratchStore` in host/ keeps them on disk. */
 export interface Spool {
@@ -17,7 +17,7 @@ export function memorySpool(): Spool {
 }
 
 /** What planning and a preview need. */
-export interface Head extends Place {
+export interface Head extends SourcePosition {
   readonly type: string
   readonly id?: string
   readonly entry: number

@@ -23,7 +23,7 @@ export const BUNDLE_LIMITS: BundleLimits = {
 }
 
 /** Where a JSON value starts. `file` and `line` are absent for bytes that came from no file. */
-export interface Place {
+export interface SourcePosition {
   readonly file?: string
   /** From 1. */
   readonly line?: number
@@ -44,7 +44,7 @@ export interface SourceBundle {
 }
 
 /** One resource as its file has it. */
-export interface RawResource extends Place {
+export interface RawResource extends SourcePosition {
   readonly resourceType: string
   readonly json: JsonObject
   /** Exactly as in the source; UTF-16 input is converted to UTF-8. */
@@ -61,7 +61,7 @@ export interface RawResource extends Place {
 }
 
 /** One top-level JSON value: a whole file, an NDJSON line or an item of an array. */
-export interface SourceValue extends Place {
+export interface SourceValue extends SourcePosition {
   readonly text: string
   readonly json: unknown
   /** Position among the values of its file, from 0. */
@@ -76,12 +76,12 @@ const TYPE_NAME = /^[A-Z][A-Za-z]{1,63}$/
 const TYPE_BY_LOWER_CASE = new Map([...RESOURCE_TYPES].map((type) => [type.toLowerCase(), type]))
 
 /** Only the members of a place that are known, for the details of an error. */
-export function placeOf({ file, line }: Place): Place {
+export function placeOf({ file, line }: SourcePosition): SourcePosition {
   return { ...(file !== undefined && { file }), ...(line !== undefined && { line }) }
 }
 
 /** Throws `FHIR_NOT_JSON`, without the engine's message: that quotes the patient's record. */
-export function parseJson(text: string, place: Place): unknown {
+export function parseJson(text: string, place: SourcePosition): unknown {
   try {
     return JSON.parse(text)
   } catch (cause) {
@@ -266,7 +266,7 @@ function readRequest(value: unknown): EntryRequest | undefined {
 }
 
 /** Gives the codes of the issues and not their text, which may be about a patient. */
-function outcomeWarning(outcome: JsonObject, place: Place): Parameters<Warn>[0] {
+function outcomeWarning(outcome: JsonObject, place: SourcePosition): Parameters<Warn>[0] {
   const issues = asList(outcome['issue']).map(asObject)
   const failed = issues.some((issue) =>
     ['error', 'fatal'].includes(asText(issue?.['severity']) ?? ''),

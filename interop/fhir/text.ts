@@ -1,6 +1,6 @@
 /** Recognizes the encoding of FHIR input, and names the formats that are not FHIR JSON. */
 import { SteleError } from '../../primitives/error.ts'
-import { placeOf, type Place } from './source.ts'
+import { placeOf, type SourcePosition } from './source.ts'
 
 export type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be'
 
@@ -21,7 +21,7 @@ export function declaredEncodingOf(bytes: Uint8Array): string {
 /** Decodes text without its byte order mark, whole or piece by piece. Throws `FHIR_NOT_JSON`. */
 export function createDecoder(
   encoding: Encoding,
-): (bytes: Uint8Array | undefined, place: Place, stream?: boolean) => string {
+): (bytes: Uint8Array | undefined, place: SourcePosition, stream?: boolean) => string {
   const decoder = new TextDecoder(encoding, { fatal: true })
   return (bytes, place, stream = false) => {
     try {
@@ -58,7 +58,7 @@ const OTHER_FORMATS: readonly (readonly [RegExp, string])[] = [
 ]
 
 /** Throws `FHIR_NOT_JSON`, naming the format, when a file starts as a well-known other one does. */
-export function refuseOtherFormats(head: Uint8Array, place: Place): void {
+export function refuseOtherFormats(head: Uint8Array, place: SourcePosition): void {
   const text = new TextDecoder(encodingOf(head)).decode(head.subarray(0, 4096))
   if (/^\s*[[{]/.test(text)) return
   const message = OTHER_FORMATS.find(([start]) => start.test(text))?.[1]

@@ -10,7 +10,7 @@ import { DOCUMENT_BYTES_MAX, outcomesSchema, protocolSchema, type TrialFile } fr
 type Unchecked<T> = { readonly [K in keyof T]?: T[K] | undefined }
 export type DraftOutcome = Unchecked<Outcome> & Pick<Outcome, 'rank'>
 
-export interface Draft {
+export interface TrialDraft {
   readonly protocol: Unchecked<Omit<TrialProtocol, 'outcomes'>> & {
     readonly outcomes: readonly DraftOutcome[]
   }
@@ -25,7 +25,7 @@ export interface Draft {
 export const tidy = (text: string | number | undefined): string | undefined =>
   text?.toString().normalize('NFC').replaceAll(/\r\n?/g, '\n').trim() || undefined
 
-export function draftOfFile(file: TrialFile): Draft {
+export function draftOfFile(file: TrialFile): TrialDraft {
   const outcomes = OUTCOME_RANKS.flatMap((rank) =>
     (file.outcomes[rank] ?? []).map(({ measure, timeFrame, description }) => ({
       rank,
@@ -69,7 +69,7 @@ function checked<S extends TSchema>(schema: S, draft: unknown, what: string): St
   throw invalidFile(`${path === '' ? what : `${path} of ${what}`} ${RULES[path] ?? fault?.message}`)
 }
 
-export function protocolOf({ protocol }: Draft): TrialProtocol {
+export function protocolOf({ protocol }: TrialDraft): TrialProtocol {
   if ((protocol.nct ?? protocol.name) === undefined)
     throw invalidFile('the protocol needs an NCT number (`nct`) or a short `name`')
   for (const key of ['start', 'completion'] as const) {
@@ -82,7 +82,7 @@ export function protocolOf({ protocol }: Draft): TrialProtocol {
   return checked(protocolSchema, protocol, 'the protocol')
 }
 
-export function reportedOf({ reported }: Draft): Outcome[] {
+export function reportedOf({ reported }: TrialDraft): Outcome[] {
   if (reported === undefined) throw invalidFile('the record has no resultsSection')
   return checked(outcomesSchema, reported, 'the reported outcomes')
 }

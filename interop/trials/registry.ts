@@ -2,7 +2,7 @@
 import { OUTCOME_RANKS } from '../../primitives/trial-protocol.ts'
 import { invalidFile } from './errors.ts'
 import { NAME_PATTERN } from './schema.ts'
-import { tidy, type Draft, type DraftOutcome } from './draft.ts'
+import { tidy, type TrialDraft, type DraftOutcome } from './draft.ts'
 
 const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value)
@@ -70,7 +70,7 @@ function reportedIn(study: unknown): DraftOutcome[] | undefined {
     })
 }
 
-export function draftOfStudy(study: unknown): Draft {
+export function draftOfStudy(study: unknown): TrialDraft {
   const section = at(study, 'protocolSection')
   const text = (path: string): string | undefined => textAt(section, path)
   const acronym = text('identificationModule.acronym')

@@ -4,7 +4,7 @@ import type { Conversion } from '../conversion.ts'
 import { parseWithDecimals } from '../fhir/decimals.ts'
 import { valuesAt } from '../fhir/json.ts'
 import { linksOf } from '../fhir/links.ts'
-import { Draft, isMarked, type Item } from './draft.ts'
+import { ChartDraft, isMarked, type Item } from './draft.ts'
 import { idOf, msOf, textAt, typeOf, valueOf } from './elements.ts'
 import { identify } from './identity.ts'
 import { identityKeys, isFixed, numberKeys } from './keys.ts'
@@ -29,7 +29,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   const patient = incoming.find((each) => typeOf(each) === 'Patient')
   if (patient === undefined) return { resources: incoming, unchanged: [], warnings: [] }
   const patients = await view.all('Patient')
-  const draft = new Draft(view, [patient, ...patients])
+  const draft = new ChartDraft(view, [patient, ...patients])
   const source = { time: conversion.recorded, ...conversion.patient }
   const known = patients.at(-1)
   const id = idOf(known ?? patient) ?? idOf(patient)
@@ -92,7 +92,7 @@ function itemOf(converted: Resource, conversion: Conversion): Item {
 }
 
 /** A converter lists what is cited before what cites it, but a result's identity needs its report's. */
-async function identifyAll(draft: Draft, items: readonly Item[], ids: Ids): Promise<void> {
+async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids): Promise<void> {
   const place = async (item: Item): Promise<void> => {
     const { resource, stored } = item
     ids.set(idOf(resource), stored ? idOf(stored) : await draft.freeId(resource, seriesKeys(item)))
@@ -124,7 +124,7 @@ async function identifyAll(draft: Draft, items: readonly Item[], ids: Ids): Prom
   }
 }
 
-function merge(draft: Draft, item: Item, ids: Ids): void {
+function merge(draft: ChartDraft, item: Item, ids: Ids): void {
   const { stored } = item
   const type = typeOf(item.resource)
   relink(item.resource, ids)
@@ -138,7 +138,7 @@ function merge(draft: Draft, item: Item, ids: Ids): void {
     )
 }
 
-function markDoubts(draft: Draft, { resource, doubts = [] }: Item): void {
+function markDoubts(draft: ChartDraft, { resource, doubts = [] }: Item): void {
   const type = typeOf(resource)
   const merged = draft.current(resource)
   if (doubts.length > 0)

@@ -27,7 +27,7 @@ const HAS_NO_NOTE = /^(?:DiagnosticReport|DocumentReference|Encounter)$/
 
 const nameOf = (resource: Resource): string => `${typeOf(resource)}/${idOf(resource)}`
 
-export class Draft {
+export class ChartDraft {
   /** The chart as it was before. */
   readonly view: ChartView
   readonly warnings = new Set<string>()

@@ -1,5 +1,5 @@
 /** Finds the record that a report, an order, a visit or another independent resource continues. */
-import { CANDIDATES_MAX, distinct, type Draft, type Item } from './draft.ts'
+import { CANDIDATES_MAX, distinct, type ChartDraft, type Item } from './draft.ts'
 import {
   citedIds,
   codeOf,
@@ -32,7 +32,7 @@ export const isSameOrder = (a: Resource, b: Resource): boolean =>
 
 /** Sets `stored` or `doubts`. `isReused` tells the keys that the input gives several resources. */
 export async function identify(
-  draft: Draft,
+  draft: ChartDraft,
   item: Item,
   isReused: (key: string) => boolean,
 ): Promise<void> {
@@ -90,7 +90,7 @@ const detailOf = (entry: Resource): unknown[] => [
 ]
 
 /** An entry without a state has the time of the newest document that lists it. */
-async function withDocumentTime(draft: Draft, entry: Resource): Promise<Resource> {
+async function withDocumentTime(draft: ChartDraft, entry: Resource): Promise<Resource> {
   if (stateOf(entry)) return entry
   const [time] = (await draft.find('DocumentReference', [DOCUMENTS_KEY], CANDIDATES_MAX))
     .filter((each) => citedIds(each, 'context.related').includes(idOf(entry)))
@@ -147,7 +147,7 @@ function fits({ resource, hints, state }: Item, other: Resource): boolean {
 }
 
 async function identifyReport(
-  draft: Draft,
+  draft: ChartDraft,
   item: Item,
   candidates: readonly Resource[],
 ): Promise<void> {

@@ -1,6 +1,6 @@
 /** Rules between records of one type: snapshots of lists, "no known allergy", replaced documents. */
 import { valuesAt } from '../fhir/json.ts'
-import { distinct, type Draft, type Item } from './draft.ts'
+import { distinct, type ChartDraft, type Item } from './draft.ts'
 import { idOf, statusConcept, textAt, typeOf } from './elements.ts'
 import { numberKeys, replacedKeys, visitKey } from './keys.ts'
 import { ALL_FIELDS, stampOf } from './merge.ts'
@@ -43,7 +43,7 @@ export const isActive = (allergy: Resource): boolean =>
   !/refuted|entered-in-error/.test(textAt(allergy, 'verificationStatus.coding.code'))
 
 /** `items` are the merged resources of one type. */
-export async function settleList(draft: Draft, items: readonly Item[]): Promise<void> {
+export async function settleList(draft: ChartDraft, items: readonly Item[]): Promise<void> {
   const type = typeOf(items[0]!.resource)
   if (UNLISTED.has(type) && items.every(({ isSnapshot }) => isSnapshot))
     await dropUnlisted(draft, type, items)
@@ -52,7 +52,11 @@ export async function settleList(draft: Draft, items: readonly Item[]): Promise<
     for (const { resource } of items) await supersede(draft, resource)
 }
 
-async function dropUnlisted(draft: Draft, type: string, items: readonly Item[]): Promise<void> {
+async function dropUnlisted(
+  draft: ChartDraft,
+  type: string,
+  items: readonly Item[],
+): Promise<void> {
   const { resource, state, stamp } = items[0]!
   const isAllergy = type === 'AllergyIntolerance'
   const isListing = (each: Resource): boolean => !isAllergy || !deniedBy(each)
@@ -73,7 +77,7 @@ async function dropUnlisted(draft: Draft, type: string, items: readonly Item[]):
   }
 }
 
-export async function endDenials(draft: Draft, items: readonly Item[]): Promise<void> {
+export async function endDenials(draft: ChartDraft, items: readonly Item[]): Promise<void> {
   const all = [
     ...(await draft.view.all('AllergyIntolerance')),
     ...items.map((item) => item.resource),
@@ -96,7 +100,7 @@ export async function endDenials(draft: Draft, items: readonly Item[]): Promise<
   }
 }
 
-async function supersede(draft: Draft, document: Resource): Promise<void> {
+async function supersede(draft: ChartDraft, document: Resource): Promise<void> {
   const others = async (keys: string[]): Promise<Resource[]> =>
     (await draft.find('DocumentReference', keys)).filter((each) => idOf(each) !== idOf(document))
   const successors = await others(numberKeys(document).map((key) => `replaces ${key}`))

@@ -1,6 +1,6 @@
 /** Carries a change from an order to its reports, and from a report to its results. */
 import { valuesAt } from '../fhir/json.ts'
-import { CANDIDATES_MAX, distinct, type Draft, type Item } from './draft.ts'
+import { CANDIDATES_MAX, distinct, type ChartDraft, type Item } from './draft.ts'
 import { citedIds, codeOf, idOf, isEqual, isVitalSign, timeOf, typeOf } from './elements.ts'
 import { isSameOrder } from './identity.ts'
 import { numberKeys } from './keys.ts'
@@ -19,7 +19,7 @@ const isBare = (request: Resource): boolean =>
   typeOf(request) === 'ServiceRequest' && !codeOf(request)
 
 export async function findOfOrder(
-  draft: Draft,
+  draft: ChartDraft,
   type: string,
   order: Resource,
   limit?: number,
@@ -30,7 +30,7 @@ export async function findOfOrder(
 }
 
 /** The stored requests that an ORC without a service or a drug is about. */
-export async function targetsOf(draft: Draft, { resource }: Item): Promise<Resource[]> {
+export async function targetsOf(draft: ChartDraft, { resource }: Item): Promise<Resource[]> {
   if (!isBare(resource)) return []
   const types = ['ServiceRequest', 'MedicationRequest']
   return (
@@ -40,7 +40,7 @@ export async function targetsOf(draft: Draft, { resource }: Item): Promise<Resou
 
 /** Gives a request the status, numbers and labels of a bare ORC. */
 export function amendRequest(
-  draft: Draft,
+  draft: ChartDraft,
   request: Resource,
   { resource, stamp, hints }: Omit<Item, 'state'>,
 ): void {
@@ -50,7 +50,7 @@ export function amendRequest(
   draft.amend(request, { meta, identifier, status: own }, stamp, hints)
 }
 
-export async function settleRequest(draft: Draft, request: Resource): Promise<void> {
+export async function settleRequest(draft: ChartDraft, request: Resource): Promise<void> {
   for (const resource of (
     await findOfOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)
   ).filter(isBare)) {
@@ -68,7 +68,7 @@ export async function settleRequest(draft: Draft, request: Resource): Promise<vo
 }
 
 /** A report cites its order, and a final one completes an order for a single test. */
-function fulfil(draft: Draft, order: Resource, report: Resource): void {
+function fulfil(draft: ChartDraft, order: Resource, report: Resource): void {
   const placed = stampOf(order, 'status')
   const issued = stampOf(report, 'status') ?? {}
   if (!report['basedOn'] && stateOf(report))
@@ -80,7 +80,7 @@ function fulfil(draft: Draft, order: Resource, report: Resource): void {
   if (compareStamps(issued, placed) >= 0) draft.amend(order, { status: 'completed' }, placed)
 }
 
-async function cancelReports(draft: Draft, order: Resource, stamp: Stamp): Promise<void> {
+async function cancelReports(draft: ChartDraft, order: Resource, stamp: Stamp): Promise<void> {
   const key = JSON.stringify([numberKeys(order), codeOf(order), stamp])
   if (draft.cancelled.has(key)) return
   draft.cancelled.add(key)
@@ -90,7 +90,7 @@ async function cancelReports(draft: Draft, order: Resource, stamp: Stamp): Promi
   }
 }
 
-export async function membersOf(draft: Draft, parent: Resource): Promise<Resource[]> {
+export async function membersOf(draft: ChartDraft, parent: Resource): Promise<Resource[]> {
   const keys = [digestOf(idOf(parent))]
   const lists = ['Observation', 'DocumentReference', 'DiagnosticReport'].map((type) =>
     draft.find(type, keys),
@@ -98,7 +98,12 @@ export async function membersOf(draft: Draft, parent: Resource): Promise<Resourc
   return (await Promise.all([...lists, inheritedResults(draft, parent)])).flat()
 }
 
-function withdraw(draft: Draft, members: readonly Resource[], status: string, at: Stamp): void {
+function withdraw(
+  draft: ChartDraft,
+  members: readonly Resource[],
+  status: string,
+  at: Stamp,
+): void {
   const stamp = { ...at, rank: RANK.void }
   for (const member of members.filter((each) => typeOf(each) !== 'Specimen')) {
     const isError =
@@ -110,7 +115,7 @@ function withdraw(draft: Draft, members: readonly Resource[], status: string, at
 
 /** For a report or an immunization, once it and its incoming `members` are merged. */
 export async function settleMembers(
-  draft: Draft,
+  draft: ChartDraft,
   item: Item,
   members: readonly Item[],
 ): Promise<void> {
@@ -141,7 +146,7 @@ export async function settleMembers(
 }
 
 async function listResults(
-  draft: Draft,
+  draft: ChartDraft,
   item: Item,
   stored: Resource,
   members: readonly Item[],

@@ -1,6 +1,6 @@
 /** Points a susceptibility at its organism, and any other child result at its parent. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { CANDIDATES_MAX, distinct, type Draft, type Item } from './draft.ts'
+import { CANDIDATES_MAX, distinct, type ChartDraft, type Item } from './draft.ts'
 import { citedIds, codeOf, idOf, isEqual, textAt, typeOf, wordsOf } from './elements.ts'
 import { childrenKey, numberKeys } from './keys.ts'
 import { digestOf, stateOf } from './state.ts'
@@ -16,7 +16,7 @@ function namesOrganism(result: Resource): boolean {
 }
 
 /** For the merged items of one message. The parent may be among them, or stored. */
-export async function linkParents(draft: Draft, items: readonly Item[]): Promise<void> {
+export async function linkParents(draft: ChartDraft, items: readonly Item[]): Promise<void> {
   const children = items.filter(({ hints }) => hints.source)
   const families = [...groupBy(children, ({ hints }) => JSON.stringify(hints.source)).values()]
   const incoming = (type: string): Resource[] =>
@@ -57,7 +57,7 @@ export async function linkParents(draft: Draft, items: readonly Item[]): Promise
   }
 }
 
-function link(draft: Draft, child: Resource, parent: Resource): void {
+function link(draft: ChartDraft, child: Resource, parent: Resource): void {
   // Merged accounts keep their own consents, so no name is copied from one to the other.
   const isOwn = isEqual(citedIds(child, 'subject'), citedIds(parent, 'subject'))
   const display = (isOwn && wordsOf(parent).slice(0, 200)) || undefined

@@ -1,7 +1,7 @@
 /** Withdraws the preliminary text that a final report has replaced, whichever arrives first. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { valuesAt } from '../fhir/json.ts'
-import { distinct, type Draft, type Item } from './draft.ts'
+import { distinct, type ChartDraft, type Item } from './draft.ts'
 import { citedIds, codeOf, idOf, msOf, sectionOf, timeOf, wordsOf } from './elements.ts'
 import { stampOf } from './merge.ts'
 import { inheritedResults } from './results.ts'
@@ -15,7 +15,7 @@ const INTERIM = /^(?:no growth (?:to date|so far)|(?:culture )?(?:in progress|pe
 const FINALS_MAX = 16
 
 export async function dropPreliminaries(
-  draft: Draft,
+  draft: ChartDraft,
   { stored, stamp }: Item,
   members: readonly Item[],
 ): Promise<void> {

@@ -1,6 +1,6 @@
 /** Finds the records that the results, attachments and specimens of one report continue. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { CANDIDATES_MAX, isMarked, type Draft, type Item } from './draft.ts'
+import { CANDIDATES_MAX, isMarked, type ChartDraft, type Item } from './draft.ts'
 import {
   citedIds,
   codeOf,
@@ -31,7 +31,7 @@ const isAddendum = (result: Resource): boolean => sectionOf(result) === 'ADT'
 
 /** The results that a report lists and that have no state, each with the state it would have. */
 export async function inheritedResults(
-  draft: Draft,
+  draft: ChartDraft,
   report: Resource | undefined,
 ): Promise<Resource[]> {
   if (!report || !inferState(report).isInherited) return []
@@ -44,7 +44,7 @@ export async function inheritedResults(
 
 /** Sets `stored` or `doubts` of each item. All have one `state.group`. */
 export async function identifyResults(
-  draft: Draft,
+  draft: ChartDraft,
   items: readonly Item[],
   parent: Item | undefined,
 ): Promise<void> {
@@ -91,7 +91,7 @@ export async function identifyResults(
 
 /** Those of the same time. With `parent`, failing those, the ones whose time may have changed. */
 async function candidatesFor(
-  draft: Draft,
+  draft: ChartDraft,
   equals: readonly Item[],
   old: readonly Resource[],
   parent: Item | undefined,
@@ -126,7 +126,7 @@ async function candidatesFor(
   return isSeries ? [] : others.filter((each) => relation(each) === 'versions')
 }
 
-function take(draft: Draft, item: Item, stored: Resource): void {
+function take(draft: ChartDraft, item: Item, stored: Resource): void {
   item.stored = stored
   const isStated = isEqual(stampOf(stored, 'effective'), stampOf(stored, 'status'))
   const hasTime = isStated && hasOwnTime(item) && isSameTime(item.resource, stored)
@@ -135,7 +135,7 @@ function take(draft: Draft, item: Item, stored: Resource): void {
 }
 
 async function doubtWithReport(
-  draft: Draft,
+  draft: ChartDraft,
   items: readonly Item[],
   reports: readonly Resource[],
 ): Promise<void> {
@@ -149,7 +149,7 @@ async function doubtWithReport(
 
 /** Of a result without a state, only the id tells its OBX-4, and its report may no longer list it. */
 async function oldCandidates(
-  draft: Draft,
+  draft: ChartDraft,
   equals: readonly Item[],
   parent: Item | undefined,
   listed: readonly Resource[],
@@ -172,7 +172,7 @@ async function oldCandidates(
 
 /** Pairs results that agree in code, OBX-4 and time, from the strongest evidence to the weakest. */
 function pair(
-  draft: Draft,
+  draft: ChartDraft,
   items: readonly Item[],
   pool: readonly Resource[],
   setIds: ReadonlySet<unknown>,
@@ -228,7 +228,11 @@ function pair(
 }
 
 /** Release 0.2.0 stored sections without their names, so only their text or their order tells. */
-function pairOldSections(draft: Draft, items: readonly Item[], old: readonly Resource[]): void {
+function pairOldSections(
+  draft: ChartDraft,
+  items: readonly Item[],
+  old: readonly Resource[],
+): void {
   const left = (): Resource[] => old.filter((each) => draft.isFree(each))
   const byValue = groupBy(left(), valueOf)
   for (const item of items) {

@@ -1,5 +1,5 @@
 /** Keeps two versions of a result side by side if neither may replace the other. */
-import { CANDIDATES_MAX, type Draft, type Item } from './draft.ts'
+import { CANDIDATES_MAX, type ChartDraft, type Item } from './draft.ts'
 import { idOf, typeOf, valueOf } from './elements.ts'
 import { ALL_FIELDS, stampOf } from './merge.ts'
 import { digestOf, type Stamp } from './state.ts'
@@ -27,7 +27,7 @@ function questions(a: Claim, b: Claim): boolean {
 }
 
 /** A version that is newer than both replaces both. */
-export async function separateRival(draft: Draft, item: Item): Promise<void> {
+export async function separateRival(draft: ChartDraft, item: Item): Promise<void> {
   const { resource, stored, stamp, hints } = item
   if (!stored || typeOf(stored) !== 'Observation') return
   const clears = item.isSnapshot || hints.cleared?.includes('value') || stamp.rank === RANK.void

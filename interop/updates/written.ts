@@ -1,6 +1,6 @@
 /** What a resource that was written in FHIR means for the other records of its chart. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { Draft } from './draft.ts'
+import { ChartDraft } from './draft.ts'
 import { citedIds, idOf, msOf, textAt, typeOf } from './elements.ts'
 import { endDenials, isActive } from './lists.ts'
 import { mergeVersion } from './merge.ts'
@@ -31,7 +31,7 @@ export async function settleWritten(
   written: readonly Resource[],
   view: ChartView,
 ): Promise<Update> {
-  const draft = new Draft(view, [])
+  const draft = new ChartDraft(view, [])
   const causes = groupBy(written.filter(mayAffectOthers), typeOf)
   if (causes.get('AllergyIntolerance')) await endDenials(draft, [])
   const { resources, warnings } = draft.finish()
@@ -44,7 +44,7 @@ export async function settleWritten(
 }
 
 async function cancel(
-  draft: Draft,
+  draft: ChartDraft,
   orders: readonly Resource[] = [],
   reports: readonly Resource[] = [],
 ): Promise<Resource[]> {

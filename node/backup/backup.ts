@@ -15,7 +15,7 @@ import { fileItems, nodeFiles } from './file-source.ts'
 import { damaged, type Item, type Manifest, type Setup } from './format.ts'
 import { cutLedger } from './ledger-source.ts'
 import { readParts, writeParts } from './parts.ts'
-import { SEAL, type Place } from './place.ts'
+import { SEAL, type BackupStorage } from './place.ts'
 
 const KIND = 'stele-backup'
 const FULL = '1'
@@ -40,7 +40,7 @@ export interface BackupPlan {
 }
 
 export interface OpenBackup {
-  readonly place: Place
+  readonly place: BackupStorage
   readonly key: Uint8Array
   readonly bytes: number
   /** The backups beside it that an incremental one needs, oldest first. Keys are in hex. */
@@ -60,7 +60,7 @@ export type Made = BackupReport & { readonly damagedBlobs: readonly string[] }
 
 /** `place` must be new: after a failure, it is removed. */
 export async function createBackup(
-  place: Place,
+  place: BackupStorage,
   { config, chain, setup, files, gatewayItems, hasVault, passphrase, cost, stamp }: BackupPlan,
   progress: Progress,
   earlier?: Base,
@@ -108,7 +108,7 @@ export async function createBackup(
 
 /** `passphrase` is called only for a complete backup. Throws BACKUP_* or KEYSTORE_*. */
 export async function openBackup(
-  place: Place,
+  place: BackupStorage,
   passphrase: () => Promise<string>,
 ): Promise<OpenBackup> {
   const seal = await place.get(SEAL)
@@ -131,7 +131,7 @@ export async function openBackup(
 
 /** Authenticates every byte of a backup and of those that it needs. */
 export async function openBase(
-  place: Place,
+  place: BackupStorage,
   passphrase: string,
   progress: Progress,
 ): Promise<Base> {

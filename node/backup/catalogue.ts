@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 import { parseKeystore } from '../../keystore/format.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { SEAL, unless, type Place } from './place.ts'
+import { SEAL, unless, type BackupStorage } from './place.ts'
 
 const NAME = /^node(\d+)-(\d{8}T\d{6}(?:\.\d{3})?Z)-([0-9a-f]{8})(?:-([0-9a-f]{8})-(?:full|incr))?$/
 
@@ -74,7 +74,7 @@ function readableIn(seal: Uint8Array): Readable | undefined {
   }
 }
 
-async function namesIn(folder: Place): Promise<(Named & { name: string })[]> {
+async function namesIn(folder: BackupStorage): Promise<(Named & { name: string })[]> {
   return (await folder.folders()).flatMap((name) => {
     const [, node, time = '', series = '', owner] = NAME.exec(name) ?? []
     const timeMs = Date.parse(time.replace(/(....)(..)(..T..)(..)/, '$1-$2-$3:$4:'))
@@ -84,7 +84,7 @@ async function namesIn(folder: Place): Promise<(Named & { name: string })[]> {
 
 /** The last written comes first. With `only`, other institutions' backups are not even opened. */
 export async function listBackups(
-  folder: Place,
+  folder: BackupStorage,
   only?: Pick<Named, 'node' | 'owner'>,
 ): Promise<Listed[]> {
   const isWanted = ({ node, owner }: Named): boolean =>
@@ -116,7 +116,7 @@ export const byData = (a: Listed, b: Listed): number =>
   b.height - a.height || b.sequence - a.sequence
 
 /** `place` itself, unless it is a folder of backups. Throws `USAGE_CHOICE`. */
-export async function newestIn(place: Place): Promise<Place> {
+export async function newestIn(place: BackupStorage): Promise<BackupStorage> {
   if ((await place.get(SEAL)) !== undefined) return place
   // Backups of release 0.3.0 can tie. The latest date then wins, unless it lies in the future.
   const future = ({ timeMs }: Listed): number => Number(timeMs > Date.now())
@@ -144,7 +144,7 @@ export async function newestIn(place: Place): Promise<Place> {
 
 /** Whether all files that a restore of `backup` reads are there, by their names and sizes. */
 export async function isWhole(
-  folder: Place,
+  folder: BackupStorage,
   backup: Listed,
   all: readonly Listed[],
 ): Promise<boolean> {

@@ -3,7 +3,7 @@ import sodium from 'sodium-native'
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { damaged, storedSchema, type Stored } from './format.ts'
-import type { Place } from './place.ts'
+import type { BackupStorage } from './place.ts'
 
 const PART_BYTES = 16 * 1024 * 1024
 /** Constants of crypto_secretstream_xchacha20poly1305. */
@@ -45,7 +45,7 @@ const nameOf = (part: number): string => `${String(part).padStart(6, '0')}.part`
 
 /** Holds about two parts in memory. `onPart` gets the bytes written so far. */
 export async function writeParts(
-  place: Place,
+  place: BackupStorage,
   key: Uint8Array,
   items: AsyncIterable<Stored>,
   onPart: (bytes: number) => void,
@@ -81,7 +81,7 @@ export async function writeParts(
 
 /** Ends only at the stream's authenticated end. Throws `BACKUP_DAMAGED`. */
 export async function* readParts(
-  place: Place,
+  place: BackupStorage,
   key: Uint8Array,
   onPart: (bytes: number) => void,
 ): AsyncGenerator<Stored> {

@@ -10,7 +10,7 @@ const OWN_FILE = /^(\d{6,}\.part|backup\.json)(\.new)?$/
 const PART = /^\d{6,}\.part$/
 const S3_URL = /^s3:\/\/([a-z0-9][a-z0-9.-]{1,61}[a-z0-9])((?:\/[\w-][\w.-]*)*)\/?$/
 
-export interface Place {
+export interface BackupStorage {
   /** What a person passes to `stele restore`. */
   readonly location: string
   /** Durable when it resolves. The file appears whole or not at all. */
@@ -23,7 +23,7 @@ export interface Place {
   folders(): Promise<string[]>
   /** The names and sizes of the backup's parts. */
   parts(): Promise<Map<string, number>>
-  at(relative: string): Place
+  at(relative: string): BackupStorage
 }
 
 export const unless = (code: string) => (error: unknown) => {
@@ -39,7 +39,7 @@ type S3Access = Partial<Record<'endpoint' | 'region' | 'credentialsFile', string
 export async function placeAt(
   location: string,
   { endpoint, region, credentialsFile }: S3Access = {},
-): Promise<Place> {
+): Promise<BackupStorage> {
   if (!isUrl(location)) return folderPlace(resolve(location))
   const usage = (message: string) => new SteleError({ code: 'USAGE_CHOICE', message })
   const [, bucket, path] = S3_URL.exec(location) ?? []
@@ -51,7 +51,7 @@ export async function placeAt(
   return s3Place(new S3Client({ endpoint, bucket, ...optional }), bucket, path!)
 }
 
-export function folderPlace(folder: string): Place {
+export function folderPlace(folder: string): BackupStorage {
   const entries = async () =>
     (await readdir(folder, { withFileTypes: true }).catch(unless('ENOENT'))) ?? []
   return {
@@ -79,7 +79,7 @@ export function folderPlace(folder: string): Place {
 }
 
 /** `client` has no prefix of its own. */
-function s3Place(client: S3Client, bucket: string, path: string): Place {
+function s3Place(client: S3Client, bucket: string, path: string): BackupStorage {
   const prefix = join('/', path, '/').slice(1)
   const sizes = async (): Promise<[string, number][]> => {
     const all: [string, number][] = []

@@ -7,7 +7,7 @@ import type { BackupConfig } from '../config/backup.ts'
 import { createBackup, openBase, type BackupPlan, type Made, type Progress } from './backup.ts'
 import { isWhole, listBackups, nameOf, nextStamp, ownerOf } from './catalogue.ts'
 import type { Listed, Moment } from './catalogue.ts'
-import type { Place } from './place.ts'
+import type { BackupStorage } from './place.ts'
 import { expired } from './retention.ts'
 import { CLOCK_SLACK_MS } from './status.ts'
 
@@ -24,7 +24,7 @@ export function lastDueMs({ everyHours, atHour }: BackupConfig, nowMs: number): 
 
 /** Whether the node's last scheduled backup is whole, and dated from `dueMs` to `nowMs`. */
 export async function hasBackupSince(
-  folder: Place,
+  folder: BackupStorage,
   who: Pick<Listed, 'node' | 'owner'>,
   dueMs: number,
   nowMs: number,
@@ -45,7 +45,7 @@ export function mayExtend(series: readonly Listed[], nowMs: number, keepDays: nu
 
 /** The caller holds this node's backup lock. */
 export async function runScheduled(
-  folder: Place,
+  folder: BackupStorage,
   plan: BackupPlan,
   { keepDays, now }: { readonly keepDays: number; readonly now: Moment },
   { logger, progress }: { readonly logger: Logger; readonly progress: Progress },

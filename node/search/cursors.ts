@@ -18,7 +18,7 @@ import type { PageCursor, SearchQuery } from '../../privacy/search/messages.ts'
 import type { SearchPermit } from './permit.ts'
 
 /** Hits are ordered by member, then by account, then by entry key. */
-export interface Place extends Hits {
+export interface CursorPosition extends Hits {
   readonly member: number
 }
 
@@ -31,7 +31,7 @@ export interface IndexQuery {
 }
 
 export interface Resumed {
-  readonly after: Place | undefined
+  readonly after: CursorPosition | undefined
   /** By target. Null leaves a target out. */
   readonly queries: readonly (IndexQuery | null)[]
 }
@@ -71,7 +71,7 @@ export class SearchCursors {
   })
 
   /** Every node seals the same cursor. */
-  seal(reader: Reader, permit: SearchPermit, query: IndexQuery, last: Place): PageCursor {
+  seal(reader: Reader, permit: SearchPermit, query: IndexQuery, last: CursorPosition): PageCursor {
     const { member, subject, keys } = last
     const { search } = permit
     const digest = queryDigest(query)

@@ -11,7 +11,7 @@ import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { mayMissHits, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { sealHandle } from '../../privacy/search/handle.ts'
 import type { HitPage } from '../../privacy/search/messages.ts'
-import type { Place } from './cursors.ts'
+import type { CursorPosition } from './cursors.ts'
 import type { Match } from './matches.ts'
 import type { SearchPermit } from './permit.ts'
 
@@ -72,7 +72,7 @@ async function firstPermitted(
 }
 
 /** The part of a match that follows `after`, which is a place of the same member. */
-function following(match: Match, after: Place | undefined): Match | undefined {
+function following(match: Match, after: CursorPosition | undefined): Match | undefined {
   const order = after === undefined ? 1 : compareBytes(match.subject, after.subject)
   if (order > 0) return match
   const last = order === 0 ? after?.keys.at(-1) : undefined
@@ -80,7 +80,7 @@ function following(match: Match, after: Place | undefined): Match | undefined {
 }
 
 /** `next` is the last hit, which the caller seals into a cursor. */
-export type Page = Omit<HitPage, 'next'> & { readonly next: Place | null }
+export type Page = Omit<HitPage, 'next'> & { readonly next: CursorPosition | null }
 
 /**
  * The page depends only on the permitted hits: it is full unless it is the last, and has a cursor
@@ -89,7 +89,7 @@ export type Page = Omit<HitPage, 'next'> & { readonly next: Place | null }
 export async function pageOf(
   sources: UseSources,
   permit: SearchPermit,
-  { after, limit }: { readonly after: Place | undefined; readonly limit: number },
+  { after, limit }: { readonly after: CursorPosition | undefined; readonly limit: number },
   matchesOf: (target: number) => AsyncIterable<Match | undefined>,
   pause: Pause,
 ): Promise<Page> {
@@ -99,9 +99,9 @@ export async function pageOf(
   const skipped = permit.targets
     .map(({ member }) => member)
     .filter((member) => mayMissHits(sources.reader.get(gaps, member), permit.kind))
-  const seal = ({ member, ...hits }: Place): Uint8Array[] =>
+  const seal = ({ member, ...hits }: CursorPosition): Uint8Array[] =>
     sealHandle(sources.reader.get(handleKeys, member)!, search, hits)
-  let last: Place | undefined
+  let last: CursorPosition | undefined
   let room = limit
   const full = (): Page => ({ handles, skipped, next: last! })
 

@@ -27,7 +27,7 @@ import { candidatesOf, EVERYONE } from './candidates.ts'
 import type { Candidates } from './candidates.ts'
 import { searchRefusal } from './codes.ts'
 import { SearchCursors } from './cursors.ts'
-import type { IndexQuery, Place } from './cursors.ts'
+import type { IndexQuery, CursorPosition } from './cursors.ts'
 import { pageOf } from './hit-pages.ts'
 import type { SearchKeyStore } from './key-store.ts'
 import { matchesIn } from './matches.ts'
@@ -173,7 +173,7 @@ export class SearchResponder {
   async *#matches(
     member: number,
     query: IndexQuery | null,
-    after: Place | undefined,
+    after: CursorPosition | undefined,
     candidates: Candidates,
     pause: Pause,
   ): AsyncGenerator<Match | undefined> {

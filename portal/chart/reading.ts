@@ -7,7 +7,7 @@ import { text } from '../text/summary.ts'
 import type { ShownChart } from './gaps.tsx'
 import { withPlaceNames } from './sources.ts'
 
-export interface Reading {
+export interface ScreenReading {
   readonly summary: Summary
   /** Units differ, and the library that converts them could not be loaded. */
   readonly lacksUnits: boolean
@@ -27,7 +27,7 @@ function asHit(item: Item): Item {
   return { ...item, flags: [...item.flags, flag] }
 }
 
-export function useReading(network: Network, chart: ShownChart): Reading {
+export function useReading(network: Network, chart: ShownChart): ScreenReading {
   const [needsUnits, setNeedsUnits] = useState(false)
   const [units, setUnits] = useState<{ convert?: Convert }>()
   useEffect(() => {

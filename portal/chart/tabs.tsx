@@ -16,7 +16,7 @@ import { Filters, KINDS } from './filters.tsx'
 import type { ShownChart } from './gaps.tsx'
 import { KindCard, PAGE_ROWS, type Paging } from './groups.tsx'
 import { OverTime } from './over-time.tsx'
-import type { Reading } from './reading.ts'
+import type { ScreenReading } from './reading.ts'
 import { ResultsTable } from './results-table.tsx'
 import { SummaryView } from './summary-view.tsx'
 import { Visits } from './visits.tsx'
@@ -30,7 +30,7 @@ export interface View {
 
 interface Props {
   readonly chart: ShownChart
-  readonly reading: Reading
+  readonly reading: ScreenReading
   readonly view: View
   readonly everyday: boolean | undefined
   readonly onView: (view: View) => void

@@ -19,10 +19,10 @@ import { emergencyTarget, openEmergency } from './emergency.ts'
 import { SearchGaps, useIdentifier } from './fields.tsx'
 import { accountOf, MyEmergencies } from './my-emergencies.tsx'
 import { explain } from './problems.ts'
-import { personWords, placesOf, REASON_MAX, type Target } from './target.ts'
+import { personWords, placesOf, REASON_MAX, type RequestedPatient } from './target.ts'
 
 type Way = 'chosen' | 'card' | 'number'
-type Found = Target & Partial<Pick<FoundPatient, 'failed'>>
+type Found = RequestedPatient & Partial<Pick<FoundPatient, 'failed'>>
 
 export default function BreakGlass(): JSX.Element {
   const network = useNetwork()
@@ -59,7 +59,7 @@ export default function BreakGlass(): JSX.Element {
     { value: 'card' as const, label: text.byCard },
     { value: 'number' as const, label: text.byNumber },
   ]
-  function reopen(target: Target): void {
+  function reopen(target: RequestedPatient): void {
     emergencyTarget.set(target)
     setWay('chosen')
     document.querySelector<HTMLElement>('main textarea')?.focus()
@@ -93,7 +93,7 @@ export default function BreakGlass(): JSX.Element {
   )
 }
 
-function wordsOf({ note, accounts }: Target): { label: string; hint?: string } {
+function wordsOf({ note, accounts }: RequestedPatient): { label: string; hint?: string } {
   const places = placesOf(accounts)
   return note ? { label: personWords(note), hint: places } : { label: text.patientAt(places) }
 }

@@ -16,7 +16,7 @@ import { UseFields } from './fields.tsx'
 import { openChart, readChosen, resetChart, type OpenChart } from './open-chart.ts'
 import { PatientChart } from './patient-chart.tsx'
 import { isClinician } from './roles.ts'
-import { personWords, placesOf, type Target, type Use } from './target.ts'
+import { personWords, placesOf, type RequestedPatient, type Use } from './target.ts'
 
 type Props = OpenChart & { readonly back: string }
 
@@ -31,7 +31,7 @@ export default function Chart(): JSX.Element | null {
   return open.state === 'open' ? <Opened {...open} back={back} /> : <Closed {...open} back={back} />
 }
 
-function Patient({ target }: { readonly target: Target }): JSX.Element {
+function Patient({ target }: { readonly target: RequestedPatient }): JSX.Element {
   const places = text.recordsAt(placesOf(target.accounts))
   return (
     <List>

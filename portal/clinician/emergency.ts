@@ -9,10 +9,10 @@ import { memory } from '../chart/memory.ts'
 import { text } from '../text/clinician.ts'
 import { UserError } from '../ui/states.tsx'
 import { explain } from './problems.ts'
-import { shownOf, type Target } from './target.ts'
+import { shownOf, type RequestedPatient } from './target.ts'
 
 export interface Emergency {
-  readonly target: Target
+  readonly target: RequestedPatient
   readonly reason: string
   /** In hex, one for each account. */
   readonly ids: readonly string[]
@@ -25,7 +25,7 @@ export interface Emergency {
 
 export const emergency = memory<Emergency | 'over' | undefined>(undefined)
 /** A patient who was chosen on another screen. */
-export const emergencyTarget = memory<Target | undefined>(undefined)
+export const emergencyTarget = memory<RequestedPatient | undefined>(undefined)
 
 const TICK_MS = 1000
 const REVIEW_POLL_MS = 15_000

@@ -15,7 +15,7 @@ import { Card, Note } from '../ui/page.tsx'
 import { Empty, UserError } from '../ui/states.tsx'
 import { Countdown } from './countdown.tsx'
 import { emergency } from './emergency.ts'
-import type { PatientAccount, Target } from './target.ts'
+import type { PatientAccount, RequestedPatient } from './target.ts'
 
 export async function accountOf(
   network: Network,
@@ -39,7 +39,9 @@ async function listOpen(network: Network, client: Client) {
   return { open: open.toReversed(), isIncomplete: unread.length > 0 }
 }
 
-export function MyEmergencies(props: { readonly onReopen: (target: Target) => void }): JSX.Element {
+export function MyEmergencies(props: {
+  readonly onReopen: (target: RequestedPatient) => void
+}): JSX.Element {
   const network = useNetwork()
   const { client } = useSession().staff!
   const current = emergency.use()

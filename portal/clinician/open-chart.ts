@@ -13,10 +13,10 @@ import type { ShownChart } from '../chart/gaps.tsx'
 import { memory } from '../chart/memory.ts'
 import { forgetHits } from './hits.ts'
 import { explain } from './problems.ts'
-import { isOf, shownOf, type PatientAccount, type Target, type Use } from './target.ts'
+import { isOf, shownOf, type PatientAccount, type RequestedPatient, type Use } from './target.ts'
 
 export interface OpenChart {
-  readonly target: Target
+  readonly target: RequestedPatient
   readonly state: 'chosen' | 'open' | 'refused' | 'ended'
   readonly use?: Use | undefined
   readonly chart?: ShownChart
@@ -37,10 +37,11 @@ export function resetChart(next?: OpenChart): void {
   openChart.set(next)
 }
 
-const idsOf = ({ accounts }: Target): string => accounts.map(({ subject }) => toHex(subject)).join()
+const idsOf = ({ accounts }: RequestedPatient): string =>
+  accounts.map(({ subject }) => toHex(subject)).join()
 
 /** Goes to the chart, below the path `from`. One that is open already is not read again. */
-export function choosePatient(from: string, target: Target, use?: Use): void {
+export function choosePatient(from: string, target: RequestedPatient, use?: Use): void {
   const { state, target: before } = openChart.get() ?? {}
   const isSame = before && idsOf(before) === idsOf(target) && !before.hits && !target.hits
   if (state !== 'open' || !isSame) resetChart({ target, use, state: 'chosen' })
@@ -49,7 +50,7 @@ export function choosePatient(from: string, target: Target, use?: Use): void {
 
 async function read(
   session: Session,
-  { accounts, hits }: Target,
+  { accounts, hits }: RequestedPatient,
   use: Use,
   onPart: (chart: ShownChart) => void,
 ): Promise<MergedChart> {
@@ -87,7 +88,7 @@ export async function readChosen(session: Session, use: Use): Promise<void> {
 }
 
 /** Hits name diagnoses, so they go with the access. */
-const bare = ({ accounts, note }: Target): Target => ({ accounts, note })
+const bare = ({ accounts, note }: RequestedPatient): RequestedPatient => ({ accounts, note })
 
 function follow(session: Session, account: PatientAccount, all: number, { purpose }: Use): void {
   const { signal } = following

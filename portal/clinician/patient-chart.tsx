@@ -11,10 +11,10 @@ import { Choice } from '../ui/form.tsx'
 import { Note } from '../ui/page.tsx'
 import { AddNote, WithdrawOwn } from '../writing/chart-actions.tsx'
 import { contradictsNote } from './note-check.ts'
-import { personWords, placesOf, type Target } from './target.ts'
+import { personWords, placesOf, type RequestedPatient } from './target.ts'
 
 export function PatientChart(props: {
-  readonly target: Target
+  readonly target: RequestedPatient
   readonly chart: ShownChart
   readonly back: string
   readonly actions: ComponentChildren

@@ -16,12 +16,12 @@ import { SearchGaps } from './fields.tsx'
 import { lastSearch, type LastSearch } from './hits.ts'
 import { choosePatient } from './open-chart.ts'
 import { explain } from './problems.ts'
-import { placesOf, type Target } from './target.ts'
+import { placesOf, type RequestedPatient } from './target.ts'
 
 const HITS_SHOWN = 5
 
 /** Two accounts are one patient only if the patient's own notes link them. */
-function byPatient({ hits, patients }: LastSearch): Required<Target>[] {
+function byPatient({ hits, patients }: LastSearch): Required<RequestedPatient>[] {
   const notes = new Map(
     patients.flatMap((patient) => patient.accounts.map(({ subject }) => [toHex(subject), patient])),
   )

@@ -12,7 +12,7 @@ export interface PatientAccount {
   readonly source: ChartSource
 }
 
-export interface Target {
+export interface RequestedPatient {
   readonly accounts: readonly PatientAccount[]
   /** What the patient wrote in their note. Nobody has verified it. */
   readonly note?: Pick<ListedPatient, 'name' | 'birthDate'> | undefined
@@ -36,11 +36,11 @@ export const placesOf = (accounts: readonly Pick<PatientAccount, 'source'>[]): s
   joinWords([...new Set(accounts.map(({ source }) => source.name))])
 
 export const bornWords = (birthDate = ''): string => birthDate && text.born(dateWords(birthDate))
-export const personWords = (person?: Target['note']): string =>
+export const personWords = (person?: RequestedPatient['note']): string =>
   joined([person?.name || text.noName, bornWords(person?.birthDate)], ' · ')
 
 export function shownOf(
-  { accounts, hits }: Target,
+  { accounts, hits }: RequestedPatient,
   { resources, missing, failed, added }: Omit<MergedChart, 'faults' | 'requests'>,
 ): ShownChart {
   const unread = failed.map(({ subject, error }) => ({

@@ -16,7 +16,7 @@ import { Empty } from '../ui/states.tsx'
 import { Charts } from './charts.tsx'
 import { AddDevice, ReportStolen } from './dialogs.tsx'
 import { Rules } from './rules.tsx'
-import type { Place } from './shared.ts'
+import type { HospitalAccount } from './shared.ts'
 
 const TONES = { active: 'good', stopped: 'info', stolen: 'danger' } as const
 
@@ -36,7 +36,7 @@ export default function Devices(): JSX.Element {
   )
 }
 
-function AtHospital(place: Place): JSX.Element {
+function AtHospital(place: HospitalAccount): JSX.Element {
   const { client, at } = place
   const list = useLoad(() => listDevices(client, at), [])
   const change = useChange()

@@ -10,9 +10,9 @@ import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Dialog } from '../ui/dialog.tsx'
 import { Field, Form } from '../ui/form.tsx'
 import { UserError } from '../ui/states.tsx'
-import type { Place } from './shared.ts'
+import type { HospitalAccount } from './shared.ts'
 
-interface Props extends Place {
+interface Props extends HospitalAccount {
   readonly onClose: () => void
   readonly onDone: (label: string) => unknown
 }

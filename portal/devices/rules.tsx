@@ -14,7 +14,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { FormDialog } from './dialogs.tsx'
-import { limitText, type Place } from './shared.ts'
+import { limitText, type HospitalAccount } from './shared.ts'
 
 const words = text.rules
 
@@ -23,7 +23,10 @@ interface People {
   nameOf(account: string): string
 }
 
-async function findPeople({ client, at }: Place, named: readonly string[]): Promise<People> {
+async function findPeople(
+  { client, at }: HospitalAccount,
+  named: readonly string[],
+): Promise<People> {
   const carers = await listCarers(client, at)
   const accounts = [...carers, ...named].map((account) => fromHex(account))
   const directories = accounts.length === 0 ? [] : await getDirectories(client, { accounts })
@@ -37,7 +40,7 @@ async function findPeople({ client, at }: Place, named: readonly string[]): Prom
 }
 
 export function Rules(
-  props: Place & Pick<DeviceList, 'rules'> & { readonly onChange: () => void },
+  props: HospitalAccount & Pick<DeviceList, 'rules'> & { readonly onChange: () => void },
 ): JSX.Element {
   const { client, at, rules, onChange } = props
   const named = rules.map(({ carer }) => carer)
@@ -106,7 +109,7 @@ const MEASURE_OPTIONS = (Object.keys(measures) as Measure[]).map((value) => ({
 const SIDES = (['above', 'below'] as const).map((value) => ({ value, label: words[value] }))
 
 function AddRule(
-  props: Place & Pick<People, 'carers'> & Record<'onClose' | 'onDone', () => unknown>,
+  props: HospitalAccount & Pick<People, 'carers'> & Record<'onClose' | 'onDone', () => unknown>,
 ): JSX.Element {
   const { client, at, carers, onClose, onDone } = props
   const [measure, setMeasure] = useState<Measure>('heart-rate')

@@ -5,7 +5,7 @@ import { measures, text } from '../text/devices.ts'
 import { formatNumber } from '../ui/format.ts'
 
 /** One account of the patient, and its hospital. */
-export interface Place {
+export interface HospitalAccount {
   readonly client: Client
   readonly at: PortalAddress
 }

@@ -15,9 +15,9 @@ export const FIRST_DRAFT = {
   vaccine: KNOWN_VACCINES[0] as (typeof KNOWN_VACCINES)[number],
   request: '',
 }
-export type Draft = typeof FIRST_DRAFT
+export type StatementDraft = typeof FIRST_DRAFT
 
-export function statementOf(draft: Draft): Statement {
+export function statementOf(draft: StatementDraft): Statement {
   const { kind, test, comparison, limit, upperLimit } = draft
   if (kind === 'age') return parseStatement(`over ${draft.years}`)
   if (kind === 'vaccination') return parseStatement(`vaccinated with ${draft.vaccine.products}`)
@@ -33,15 +33,15 @@ const byName = <T extends { name: string }>(list: readonly T[]): Option<T>[] =>
   list.map((value) => ({ value, label: text.nameOf(value.name) }))
 
 export function StatementFields(props: {
-  readonly draft: Draft
-  readonly onChange: (draft: Draft) => void
+  readonly draft: StatementDraft
+  readonly onChange: (draft: StatementDraft) => void
   /** Offers to paste a verifier's request. */
   readonly takesRequest?: boolean
 }): JSX.Element {
   const { draft, takesRequest } = props
   const { kind, test, comparison } = draft
-  const bind = <K extends keyof Draft>(key: K) => {
-    const set = (value: Draft[K]): void => props.onChange({ ...draft, [key]: value })
+  const bind = <K extends keyof StatementDraft>(key: K) => {
+    const set = (value: StatementDraft[K]): void => props.onChange({ ...draft, [key]: value })
     return { value: draft[key], onChange: set, onInput: set, required: true }
   }
   const kinds = optionsOf(text.kinds).filter(({ value }) => takesRequest || value !== 'request')

@@ -4,21 +4,21 @@ import type { Grantee, SharingPurpose } from 'stele/portal'
 import type { Session } from '../app/session.ts'
 import type { Named } from './names.ts'
 
-export interface Draft extends Named {
+export interface SharingDraft extends Named {
   readonly grantee: Grantee
   readonly purpose?: SharingPurpose
   /** What a clinician asked for, and how to clear the request afterwards. */
   readonly request?: { readonly days: number; close(): Promise<void> }
 }
 
-let waiting: Draft | undefined
+let waiting: SharingDraft | undefined
 
 /** Call it just before going to the steps. */
-export function startWith(draft: Draft): void {
+export function startWith(draft: SharingDraft): void {
   waiting = draft
 }
 
-export function takeDraft(): Draft | undefined {
+export function takeDraft(): SharingDraft | undefined {
   const draft = waiting
   waiting = undefined
   return draft

@@ -16,7 +16,7 @@ import { formatDate, formatTime } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
-import { savingOf, type Draft } from './draft.ts'
+import { savingOf, type SharingDraft } from './draft.ts'
 import { EverywhereStatus, useEverywhere } from './everywhere.tsx'
 import { LeftOutCard, useInclusion } from './left-out.tsx'
 import { Repeats } from './repeats.tsx'
@@ -24,7 +24,7 @@ import { choiceSentences } from './sentences.ts'
 import { usePlaces, useSharer } from './sharer.ts'
 
 interface Props {
-  readonly draft: Draft
+  readonly draft: SharingDraft
   readonly choices: SharingChoices
   /** The grantee's present consents, in words. */
   readonly replaced: readonly string[]

@@ -8,7 +8,7 @@ import { Button } from '../ui/button.tsx'
 import { Form } from '../ui/form.tsx'
 import { Loaded } from '../ui/load.tsx'
 import { Page } from '../ui/page.tsx'
-import { takeDraft, type Draft } from './draft.ts'
+import { takeDraft, type SharingDraft } from './draft.ts'
 import { kindsIn, typesOf } from './kinds.ts'
 import { DEFAULT_DAYS, lastDayAfter } from './periods.ts'
 import { HowLong, What, Why } from './questions.tsx'
@@ -47,7 +47,7 @@ export default function Steps(): JSX.Element {
 
 /** A change starts from what is shared now, and a request from what was asked. */
 function firstChoices(
-  draft: Draft,
+  draft: SharingDraft,
   group: SharingGroup | undefined,
   nowMs: number,
 ): SharingChoices {
@@ -63,7 +63,7 @@ function firstChoices(
 }
 
 function Questions(props: {
-  readonly draft: Draft
+  readonly draft: SharingDraft
   readonly sharing: Sharing
   /** The number of the first question among the steps. */
   readonly first: number

@@ -10,14 +10,14 @@ import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
-import type { Draft } from './draft.ts'
+import type { SharingDraft } from './draft.ts'
 import { namedPerson } from './names.ts'
 
 interface Props {
-  readonly onChoose: (draft: Draft) => void
+  readonly onChoose: (draft: SharingDraft) => void
 }
 
-const draftOf = (person: StaffFound): Draft => ({
+const draftOf = (person: StaffFound): SharingDraft => ({
   ...namedPerson(person),
   grantee: { account: person.account },
   ...(person.role === 'researcher' && { purpose: 'HRESCH' }),

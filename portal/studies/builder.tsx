@@ -17,7 +17,7 @@ import {
   WindowFields,
 } from './criterion-fields.tsx'
 import type { Edited, Offered } from './criterion-fields.tsx'
-import { codeSetName, type Draft } from './draft.ts'
+import { codeSetName, type StudyDraft } from './draft.ts'
 import { explained } from './gateway.ts'
 import { Members } from './terms.tsx'
 import { Warnings } from './warnings.tsx'
@@ -26,11 +26,11 @@ const words = text.builder
 const CODE_SET_BYTES_MAX = 20_000_000
 
 export interface Editing {
-  readonly draft: Draft
-  readonly set: (change: Partial<Draft>) => void
+  readonly draft: StudyDraft
+  readonly set: (change: Partial<StudyDraft>) => void
 }
 
-const offeredBy = ({ codeSets, index }: Draft): Offered => ({
+const offeredBy = ({ codeSets, index }: StudyDraft): Offered => ({
   codeSets: codeSets.map(({ name }) => name),
   hasIndex: index !== undefined,
 })

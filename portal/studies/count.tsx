@@ -7,18 +7,18 @@ import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { Group } from '../ui/form.tsx'
 import { Table } from '../ui/list.tsx'
-import { withFormNames, type Draft } from './draft.ts'
+import { withFormNames, type StudyDraft } from './draft.ts'
 import { Warnings } from './warnings.tsx'
 
 const words = text.count
 
 interface Counted {
-  readonly draft: Draft
+  readonly draft: StudyDraft
   readonly count: CohortCount
 }
 
 export function Count(props: {
-  readonly draft: Draft
+  readonly draft: StudyDraft
   readonly count: () => Promise<CohortCount>
 }): JSX.Element {
   const { draft } = props

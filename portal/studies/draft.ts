@@ -6,7 +6,7 @@ import { columnOf, criterionOf, indexOf } from './criterion-draft.ts'
 import type { ColumnDraft, CriterionDraft } from './criterion-draft.ts'
 import { CONDITIONS, MEASUREMENT_NAMES, MEASUREMENTS, type Condition } from './presets.ts'
 
-export interface Draft {
+export interface StudyDraft {
   readonly kind: 'table' | 'series' | 'file'
   readonly file: File | undefined
   readonly title: string
@@ -30,7 +30,7 @@ export interface Draft {
   readonly epsilon: string
 }
 
-export const emptyDraft = (): Draft => ({
+export const emptyDraft = (): StudyDraft => ({
   kind: 'table',
   file: undefined,
   title: '',
@@ -61,7 +61,13 @@ function nameOf(title: string): string {
   return words?.join('-').slice(0, 48) ?? `study-${number}`
 }
 
-function columnsOf({ kind, columns, regions, conditions, moreColumns }: Draft): { name: string }[] {
+function columnsOf({
+  kind,
+  columns,
+  regions,
+  conditions,
+  moreColumns,
+}: StudyDraft): { name: string }[] {
   const values = regions.split(',').flatMap((each) => each.trim() || [])
   const known = [
     ...['age', 'sex']
@@ -86,7 +92,7 @@ function columnsOf({ kind, columns, regions, conditions, moreColumns }: Draft): 
 }
 
 /** What the researcher must still do. The gateway checks everything else. */
-export function problemOf(draft: Draft, charactersMax: number): string | undefined {
+export function problemOf(draft: StudyDraft, charactersMax: number): string | undefined {
   const { kind, file, sites, conditions, columns, regions } = draft
   if (kind === 'file') {
     if (file === undefined) return text.form.fileMissing
@@ -101,7 +107,7 @@ export function problemOf(draft: Draft, charactersMax: number): string | undefin
 }
 
 /** The study file of a table or a series. */
-export function studyTextOf(draft: Draft): string {
+export function studyTextOf(draft: StudyDraft): string {
   const { kind, title, description, sites, conditions, ageMin, k, start } = draft
   const { codeSets, index, has, lacks } = kind === 'table' ? draft : emptyDraft()
   const codes = conditions.flatMap((name) => CONDITIONS[name])
@@ -130,7 +136,7 @@ const PLACE =
   /\b(?:cohort\.(index|has|lacks)|(columns|codeSets)\.(\d+))((?:(?:\.(?:any|all|none))?\.\d+)*)(?:\.(?=[a-z]))?/g
 
 /** Replaces places in the study file, such as `cohort.has.0.any.1`, by the form's `Criterion 1.2`. */
-export function withFormNames(message: string, draft: Draft): string {
+export function withFormNames(message: string, draft: StudyDraft): string {
   if (draft.kind !== 'table') return message
   const words = text.builder
   const rename = (

@@ -12,7 +12,7 @@ import { Card, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { CohortBuilder, ColumnBuilder, type Editing } from './builder.tsx'
 import { Count } from './count.tsx'
-import { emptyDraft, problemOf, studyTextOf, withFormNames, type Draft } from './draft.ts'
+import { emptyDraft, problemOf, studyTextOf, withFormNames, type StudyDraft } from './draft.ts'
 import { explained, useGateway } from './gateway.ts'
 import { CONDITION_NAMES, MEASUREMENT_NAMES } from './presets.ts'
 
@@ -113,7 +113,8 @@ export function Request(props: {
 }): JSX.Element {
   const { client, at } = useGateway()
   const [draft, setDraft] = useState(emptyDraft)
-  const set = (change: Partial<Draft>): void => setDraft((before) => ({ ...before, ...change }))
+  const set = (change: Partial<StudyDraft>): void =>
+    setDraft((before) => ({ ...before, ...change }))
   const change = useChange()
   async function ask<T>(call: (...to: Parameters<typeof countCohort>) => Promise<T>): Promise<T> {
     const problem = problemOf(draft, STUDY_FILE_CHARACTERS_MAX)

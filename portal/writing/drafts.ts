@@ -6,7 +6,7 @@ import type { OwnAccount } from '../app/session.ts'
 import { text } from '../text/writing.ts'
 import { UserError } from '../ui/states.tsx'
 
-export interface Draft {
+export interface DocumentDraft {
   /** The same for each try, so that a lost answer does not lead to a second copy. */
   readonly id: string
   readonly kind: DocumentKind
@@ -16,15 +16,15 @@ export interface Draft {
   readonly files: readonly File[]
 }
 
-export interface StaffDraft extends Draft {
+export interface StaffDraft extends DocumentDraft {
   readonly patient: NamedPatient
 }
 
-export function newDraft(kind: DocumentKind): Draft {
+export function newDraft(kind: DocumentKind): DocumentDraft {
   return { id: crypto.randomUUID(), kind, title: '', date: '', body: '', files: [] }
 }
 
-export const isTyped = ({ kind }: Draft): boolean => kind === 'note' || kind === 'letter'
+export const isTyped = ({ kind }: DocumentDraft): boolean => kind === 'note' || kind === 'letter'
 
 export function explain(error: unknown): never {
   const words = (text.problems as Record<string, string>)[errorCode(error) ?? '']
@@ -35,7 +35,7 @@ export async function saveDraft(
   network: Network,
   { client, member }: OwnAccount,
   patient: string,
-  draft: Draft,
+  draft: DocumentDraft,
 ): Promise<AddedDocument> {
   const { id, kind, title, files: chosen } = draft
   const [body, date] = isTyped(draft) ? [draft.body, ''] : ['', draft.date]

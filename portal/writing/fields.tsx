@@ -6,14 +6,14 @@ import { Button } from '../ui/button.tsx'
 import { Field, FileField } from '../ui/form.tsx'
 import { List, Row } from '../ui/list.tsx'
 import { Note } from '../ui/page.tsx'
-import { isTyped, type Draft } from './drafts.ts'
+import { isTyped, type DocumentDraft } from './drafts.ts'
 import './writing.css'
 
 export function DocumentFields(props: {
-  readonly draft: Draft
+  readonly draft: DocumentDraft
   /** What is typed while a save is under way would be lost. */
   readonly isLocked: boolean
-  readonly onChange: (change: Partial<Draft>) => void
+  readonly onChange: (change: Partial<DocumentDraft>) => void
   readonly children?: ComponentChildren
 }): JSX.Element {
   const { draft, onChange } = props

@@ -18,7 +18,7 @@ import { List, Row } from '../ui/list.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
 import { origin, Withdraw, Withdrawn } from './chart-actions.tsx'
-import { isTyped, newDraft, saveDraft, type Draft, type StaffDraft } from './drafts.ts'
+import { isTyped, newDraft, saveDraft, type DocumentDraft, type StaffDraft } from './drafts.ts'
 import { DocumentFields, Saved } from './fields.tsx'
 import { isOffice } from './roles.ts'
 
@@ -130,7 +130,7 @@ function Editor({ patient }: { readonly patient: NamedPatient }): JSX.Element {
     ...newDraft(isOffice(session) ? 'scan' : 'note'),
     patient,
   }
-  const change = (part: Partial<Draft>): void =>
+  const change = (part: Partial<DocumentDraft>): void =>
     drafts.set([{ ...draft, ...part }, ...drafts.get().filter((each) => !isOwn(each))])
   async function save(): Promise<void> {
     // A limit on the field would cut a pasted text short without a word.

@@ -1,6 +1,6 @@
 // `$match` must not call a namesake certain because her rival's Patient did not open.
 import t from 'tap'
-import { Reading } from '../../gateway/fhir/read/reading.ts'
+import { RequestReading } from '../../gateway/fhir/read/reading.ts'
 import { matchPatient } from '../../gateway/fhir/search/match.ts'
 
 const json = {
@@ -13,7 +13,7 @@ const json = {
 }
 
 /** It finds the one Patient without a node. */
-class OneNamesake extends Reading {
+class OneNamesake extends RequestReading {
   get confined() {
     return []
   }

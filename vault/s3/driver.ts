@@ -13,7 +13,7 @@ import type { BlobDriver, BlobFile, ListedBlob, Patch } from '../driver.ts'
 import { GROUPS, keyOf } from './bucket.ts'
 import type { VaultBucket } from './bucket.ts'
 import { GROUP } from './group-format.ts'
-import type { Place } from './group-index.ts'
+import type { GroupPosition } from './group-index.ts'
 import { Grouper } from './grouper.ts'
 import { Groups } from './groups.ts'
 
@@ -184,7 +184,7 @@ export class S3Driver implements BlobDriver {
     }
   }
 
-  #contentAt({ group, offset, length }: Place): Promise<Uint8Array | undefined> {
+  #contentAt({ group, offset, length }: GroupPosition): Promise<Uint8Array | undefined> {
     return this.#bucket.range(GROUPS + group, offset, length)
   }
 
@@ -207,7 +207,7 @@ export class S3Driver implements BlobDriver {
   }
 }
 
-const keyAt = (blob: Uint8Array, place?: Place): string =>
+const keyAt = (blob: Uint8Array, place?: GroupPosition): string =>
   place ? GROUPS + place.group : keyOf(blob)
 
 const notFound = (blob: Uint8Array): Error =>

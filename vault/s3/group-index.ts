@@ -6,7 +6,7 @@ import { blobError } from '../blobs/complete-blobs.ts'
 import { ObjectLog } from '../../storage/object-log.ts'
 import { readProgress, writeProgress } from '../../storage/progress-file.ts'
 
-export interface Place {
+export interface GroupPosition {
   /** Twenty hex digits. A later group has a greater name. */
   readonly group: string
   readonly offset: number
@@ -33,14 +33,14 @@ export class GroupIndex {
     return writeProgress(join(this.#folder, 'through'), group)
   }
 
-  get(blob: Uint8Array): Place | undefined {
+  get(blob: Uint8Array): GroupPosition | undefined {
     const place = this.peek(blob)
     if (place !== null) return place
     throw blobError('VAULT_IO', 'the index of the bucket is damaged; run stele vault claim', blob)
   }
 
   /** Null if the entry is damaged. */
-  peek(blob: Uint8Array): Place | null | undefined {
+  peek(blob: Uint8Array): GroupPosition | null | undefined {
     const value = this.log.get(blob)
     if (value === undefined) return undefined
     const bytes = Buffer.from(value)
@@ -50,7 +50,7 @@ export class GroupIndex {
     return { group: bytes.toString('hex', 0, 10), offset, length, timeMs: bytes.readUIntBE(18, 6) }
   }
 
-  put(blob: Uint8Array, { group, offset, length, timeMs }: Place): Promise<void> {
+  put(blob: Uint8Array, { group, offset, length, timeMs }: GroupPosition): Promise<void> {
     const bytes = Buffer.alloc(28)
     bytes.write(group, 'hex')
     bytes.writeUInt32BE(offset, 10)

@@ -11,7 +11,7 @@ import type { VaultBucket } from './bucket.ts'
 import { decodeTable, encodeGroup, GROUP, TABLE_BYTES } from './group-format.ts'
 import type { GroupTable, Member } from './group-format.ts'
 import { GroupIndex } from './group-index.ts'
-import type { Place } from './group-index.ts'
+import type { GroupPosition } from './group-index.ts'
 
 const REQUESTS_AT_ONCE = 8
 /** How long a request waits for the index to catch up with the bucket. */
@@ -71,8 +71,8 @@ export class Groups {
   }
 
   /** The places that the index lacks, by blob. The owner indexes them instead. */
-  async unindexed(): Promise<Map<string, Place>> {
-    const places = new Map<string, Place>()
+  async unindexed(): Promise<Map<string, GroupPosition>> {
+    const places = new Map<string, GroupPosition>()
     if (this.#isOwner) {
       if (this.#isBehind)
         await Promise.race([this.catchUp(), sleep(CATCH_UP_WAIT_MS, undefined, { ref: false })])
@@ -93,7 +93,7 @@ export class Groups {
   /** Asks the blob's group, or its own object. It looks again if the blob has moved meanwhile. */
   async find<T>(
     blob: Uint8Array,
-    look: (place?: Place) => Promise<T | undefined>,
+    look: (place?: GroupPosition) => Promise<T | undefined>,
   ): Promise<T | undefined> {
     for (;;) {
       const place = this.index.get(blob)
@@ -175,7 +175,7 @@ export class Groups {
     this.#through = group
   }
 
-  async #forget(blob: Uint8Array, { group }: Place): Promise<void> {
+  async #forget(blob: Uint8Array, { group }: GroupPosition): Promise<void> {
     if (this.index.get(blob)?.group === group) await this.index.log.delete(blob)
   }
 

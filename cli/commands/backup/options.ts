@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { BackupReport, OpenBackup, Progress } from '../../../node/backup/backup.ts'
-import { placeAt, type Place } from '../../../node/backup/place.ts'
+import { placeAt, type BackupStorage } from '../../../node/backup/place.ts'
 import { say } from '../../support/output.ts'
 
 const PROGRESS_MS = 2_000
@@ -30,7 +30,7 @@ export function backupOptions(command: Command): Command {
     .option('--json', 'print JSON')
 }
 
-export function placeOf(location: string, options: BackupOptions): Promise<Place> {
+export function placeOf(location: string, options: BackupOptions): Promise<BackupStorage> {
   const { s3Endpoint: endpoint, s3Region: region, s3Credentials: credentialsFile } = options
   return placeAt(location, { endpoint, region, credentialsFile })
 }

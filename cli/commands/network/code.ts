@@ -21,13 +21,13 @@ export const codeSchema = struct({
   expires: u32,
 })
 export type Code = Infer<typeof codeSchema>
-export type Place = Pick<Code, 'isFounding' | 'host' | 'port'>
+export type MeetingPoint = Pick<Code, 'isFounding' | 'host' | 'port'>
 
 export const pinOf = (operatorKey: Uint8Array): Uint8Array => sha256(operatorKey).slice(0, 16)
 export const hasExpired = (code: Code): boolean => Date.now() > code.expires * 1000
 const checksum = (body: Uint8Array): Uint8Array => sha256(body).slice(0, CHECK_BYTES)
 
-export const newCode = (place: Place, operatorKey: Uint8Array, hours: number): Code => ({
+export const newCode = (place: MeetingPoint, operatorKey: Uint8Array, hours: number): Code => ({
   ...place,
   pin: pinOf(operatorKey),
   secret: new Uint8Array(randomBytes(16)),

@@ -16,7 +16,7 @@ import { mustBePossible } from '../../support/membership-checks.ts'
 import { say } from '../../support/output.ts'
 import { proposeSafely } from '../member/member.ts'
 import { dial } from './channel.ts'
-import type { Code, Place } from './code.ts'
+import type { Code, MeetingPoint } from './code.ts'
 import { joinError } from './errors.ts'
 import { Inviter, type InviterOptions, type Plan } from './inviter.ts'
 import { numbersOf } from './messages.ts'
@@ -43,7 +43,7 @@ async function keepDialing(
   return { close: () => clearInterval(timer) }
 }
 
-export async function invite(place: Place, options: InviteOptions): Promise<void> {
+export async function invite(place: MeetingPoint, options: InviteOptions): Promise<void> {
   const desk = await openDesk(options)
   await using _ = { [Symbol.asyncDispose]: () => desk.close() }
   await using progress = await openProgress(

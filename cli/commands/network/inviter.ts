@@ -8,7 +8,7 @@ import { sleep } from '../../../primitives/retry.ts'
 import type { Signer } from '../../../primitives/signature.ts'
 import { explain, say } from '../../support/output.ts'
 import { answerer, type Message } from './channel.ts'
-import { formatCode, hasExpired, newCode, type Code, type Place } from './code.ts'
+import { formatCode, hasExpired, newCode, type Code, type MeetingPoint } from './code.ts'
 import { joinError } from './errors.ts'
 import {
   isSameCard,
@@ -26,7 +26,7 @@ export type InviterOptions = ReviewOptions & { readonly hours: number }
 
 /** What differs between founding a network and inviting to a running one. */
 export interface Plan {
-  readonly place: Place
+  readonly place: MeetingPoint
   readonly terms: string
   readonly seats: number
   readonly signer: Signer

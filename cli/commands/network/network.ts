@@ -3,7 +3,7 @@ import { readTextFile } from '../../../host/text.ts'
 import { integer } from '../../support/command-options.ts'
 import { institutionOptions } from '../../support/network-options.ts'
 import { typedFingerprint } from '../../support/fingerprint.ts'
-import { HOST, parseCode, type Place } from './code.ts'
+import { HOST, parseCode, type MeetingPoint } from './code.ts'
 import type { FoundOptions } from './found.ts'
 import type { InviteOptions } from './invite.ts'
 import type { PartyOptions } from './party.ts'
@@ -13,7 +13,7 @@ function networkName(value: string): string {
   throw new InvalidArgumentError('Expected at most 64 lower-case letters, digits and hyphens.')
 }
 
-function peerAddress(value: string): Place {
+function peerAddress(value: string): MeetingPoint {
   const [, host = '', port = '8603'] = /^([^:]+)(?::(\d+))?$/.exec(value.toLowerCase()) ?? []
   if (HOST.test(host)) return { isFounding: false, host, port: integer(1, 65_535)(port) }
   throw new InvalidArgumentError("Expected the newcomer's host and peer port, as HOST:PORT.")
@@ -74,7 +74,7 @@ export function register(program: Command): void {
     )
     .option(...hours)
     .addHelpText('after', help(INVITE))
-    .action(async (place: Place, options: InviteOptions) =>
+    .action(async (place: MeetingPoint, options: InviteOptions) =>
       (await import('./invite.ts')).invite(place, options),
     )
   partyOptions(network.command('join'))

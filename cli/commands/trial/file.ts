@@ -3,7 +3,7 @@ import { Compile } from 'typebox/compile'
 import { readInput } from '../../../host/input-file.ts'
 import { markedEncoding } from '../../../host/text.ts'
 import { parseYaml } from '../../../host/yaml.ts'
-import { draftOfFile, type Draft } from '../../../interop/trials/draft.ts'
+import { draftOfFile, type TrialDraft } from '../../../interop/trials/draft.ts'
 import { invalidFile } from '../../../interop/trials/errors.ts'
 import { otherFormatOf } from '../../../interop/trials/other-formats.ts'
 import { chooseStudy, draftOfStudy, studiesIn } from '../../../interop/trials/registry.ts'
@@ -18,14 +18,14 @@ const HEAD_BYTES = 4096
 const compiled = Compile(trialFileSchema)
 
 /** `study` chooses among several records, by NCT number. */
-export async function readTrialFile(path: string, study?: string): Promise<Draft> {
+export async function readTrialFile(path: string, study?: string): Promise<TrialDraft> {
   const input = await readInput(path, FILE_BYTES_MAX)
   if ('bytes' in input) return parseTrialFile(input.bytes, study)
   const details = { file: path, rule: input.rule }
   throw new SteleError({ code: 'INPUT_UNREADABLE', message: 'the file cannot be used', details })
 }
 
-export function parseTrialFile(bytes: Uint8Array, study?: string): Draft {
+export function parseTrialFile(bytes: Uint8Array, study?: string): TrialDraft {
   const encoding = markedEncoding(bytes) ?? 'utf-8'
   const other = otherFormatOf(new TextDecoder(encoding).decode(bytes.subarray(0, HEAD_BYTES)))
   if (other !== undefined) throw invalidFile(other)

@@ -1,10 +1,10 @@
 /** Bulk Data wants a patient's Binary as a DocumentReference. */
 import { toHex } from '../../../primitives/bytes.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 
 /** Any other type stays as it is. The id is the record's, since an alias may also be a document's. */
-export async function binaryAsDocument(reading: Reading, served: Served): Promise<Served> {
+export async function binaryAsDocument(reading: RequestReading, served: Served): Promise<Served> {
   if (served.type !== 'Binary') return served
   const { id, meta, contentType, data } = served.json
   const json = {

@@ -2,7 +2,7 @@
 import { errorCode } from '../../../primitives/error.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { Reading } from '../read/reading.ts'
+import { RequestReading } from '../read/reading.ts'
 import { permittedVersions, readableCharts, versionKey } from '../readable.ts'
 
 /** The most records that one `custody_readable` call names. */
@@ -46,7 +46,7 @@ export async function outsideScopes(
   subject: string,
   keys: readonly string[],
 ): Promise<Set<string>> {
-  const reading = new Reading(context, caller)
+  const reading = new RequestReading(context, caller)
   const versions = keys.map((key) => {
     const [record, version] = key.split('/')
     return { subject, record: record!, version: Number(version) }

@@ -9,7 +9,7 @@ import { matching } from '../search/criteria.ts'
 import { outcomeOf, type OutcomeIssue } from '../http.ts'
 import { locate } from '../locate.ts'
 import { streamEverything } from '../interactions/everything.ts'
-import { Reading } from '../read/reading.ts'
+import { RequestReading } from '../read/reading.ts'
 import { mayHaveLinks } from '../read/scope-links.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf, readableCharts, versionKey } from '../readable.ts'
@@ -108,7 +108,7 @@ async function* readPatient(
   // Asked now, so that a consent that has ended meanwhile leaves no denial in the trail.
   const readable = await readableCharts(context, caller, { subject })
   if (readable.length === 0) return
-  const reading = new Reading(context, caller)
+  const reading = new RequestReading(context, caller)
   const wraps =
     caller.scopes.allows('DocumentReference', 'r') && (types?.includes('DocumentReference') ?? true)
   try {

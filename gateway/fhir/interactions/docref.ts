@@ -2,7 +2,7 @@
 import { valuesAt } from '../../../interop/fhir/json.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { PageRequest } from '../search/bundle.ts'
 import { dateTest } from '../search/matching.ts'
 import { parametersOf } from '../search/parameters.ts'
@@ -13,7 +13,7 @@ const TYPE = 'DocumentReference'
 const CCD = 'http://loinc.org|34133-9'
 const AS_IN_A_SEARCH = ['patient', '_count', '_elements', '_summary']
 
-export async function docref(reading: Reading, params: URLSearchParams): Promise<FhirJson> {
+export async function docref(reading: RequestReading, params: URLSearchParams): Promise<FhirJson> {
   const request = new PageRequest(reading, `${TYPE}/$docref`, params)
   const asked = request.params
   allowOnly(asked, [...AS_IN_A_SEARCH, 'start', 'end', 'type', 'on-demand', 'profile'])

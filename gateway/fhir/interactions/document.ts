@@ -1,14 +1,14 @@
 /** `Bundle/ID` of a posted document: its Composition, and the permitted records that this cites. */
 import { randomUUID } from 'node:crypto'
 import { CHART_URLS } from '../../../client/charts/bundle.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { lastUpdatedOf, type Served } from '../read/served.ts'
 import { urlOf } from '../search/bundle.ts'
 
 /** Each level of references costs a decision. */
 const LEVELS_MAX = 8
 
-export async function documentOf(reading: Reading, composition: Served): Promise<Served> {
+export async function documentOf(reading: RequestReading, composition: Served): Promise<Served> {
   const all = [composition]
   const seen = new Set([`Composition/${composition.id}`])
   await reading.link(all)

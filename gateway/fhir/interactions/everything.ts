@@ -15,7 +15,7 @@ import type { Chart } from '../read/chart.ts'
 import { certainTypeOf, type Row } from '../read/listing.ts'
 import { withMergeLinks } from '../read/merged.ts'
 import { collect } from '../read/permits.ts'
-import { DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
+import { DIRECTORY_TYPES, type RequestReading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
 import { joinHospitals } from './hospitals.ts'
 
@@ -72,7 +72,7 @@ interface Selection {
 
 /** Undefined if the caller may see nothing of the chart. */
 async function select(
-  reading: Reading,
+  reading: RequestReading,
   subject: Uint8Array,
   { types, since }: EverythingOptions,
   { count, isFirstPage } = { count: Infinity, isFirstPage: true },
@@ -153,7 +153,7 @@ export async function selectMerged(
 
 /** One account in linked batches of bounded size, the directory last. None if it is withheld. */
 export async function* streamEverything(
-  reading: Reading,
+  reading: RequestReading,
   subject: Uint8Array,
   options: EverythingOptions,
 ): AsyncGenerator<Served[]> {
@@ -168,7 +168,7 @@ export async function* streamEverything(
 
 /** For work that needs all of it in memory. Empty if the caller may see nothing of the chart. */
 export function everythingOf(
-  reading: Reading,
+  reading: RequestReading,
   subject: Uint8Array,
   options: EverythingOptions,
 ): Promise<Served[]> {
@@ -190,7 +190,7 @@ function inPageOrder(hits: readonly RowHit[], after: SortKey | undefined): reado
 }
 
 export async function everything(
-  reading: Reading,
+  reading: RequestReading,
   id: string,
   params: URLSearchParams,
 ): Promise<FhirJson> {

@@ -15,7 +15,7 @@ import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { locate } from '../locate.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { patientsWith } from '../search/indexes.ts'
 import { matchesToken, parseToken, type Token } from '../search/matching.ts'
@@ -65,11 +65,13 @@ function showsNumber(wanted: Token, own: unknown): boolean {
   return term ? identifiersOf(own).map(termOf).includes(term) : matchesToken(wanted, own)
 }
 
-const survivorOf = async (reading: Reading, account: Uint8Array): Promise<Served | undefined> =>
-  reading.patient((await reading.chartsOf(account))[0]!.subject)
+const survivorOf = async (
+  reading: RequestReading,
+  account: Uint8Array,
+): Promise<Served | undefined> => reading.patient((await reading.chartsOf(account))[0]!.subject)
 
 /** Her Patients, by the sealed notes that came with her consents to the caller. */
-async function notedWith(reading: Reading, { subject }: Served): Promise<Served[]> {
+async function notedWith(reading: RequestReading, { subject }: Served): Promise<Served[]> {
   const { client } = reading.caller
   const { signal } = reading.context
   const lists = (await reading.chartsOf(subject)).map(({ hex }) =>
@@ -88,7 +90,11 @@ async function notedWith(reading: Reading, { subject }: Served): Promise<Served[
  * Skips the numbers in `searched`, and adds the others. A hospital without a consent for the caller
  * leaves no trace in the result or the warnings.
  */
-function lookUp(reading: Reading, { json }: Served, searched: Set<string>): Promise<Served[]> {
+function lookUp(
+  reading: RequestReading,
+  { json }: Served,
+  searched: Set<string>,
+): Promise<Served[]> {
   const due: Token[] = []
   for (const { system, value } of numbersOf(json)) {
     const term = termOf({ system, value })
@@ -105,7 +111,7 @@ function lookUp(reading: Reading, { json }: Served, searched: Set<string>): Prom
 
 /** Returns the ids of those that it has joined to the first. With `searched`, it looks for more. */
 async function joinAgreeing(
-  reading: Reading,
+  reading: RequestReading,
   first: Served,
   named: readonly Served[],
   searched: Set<string> | undefined,
@@ -132,7 +138,7 @@ async function joinAgreeing(
  * `params`, so that later pages have the same charts without another lookup.
  */
 export async function joinHospitals(
-  reading: Reading,
+  reading: RequestReading,
   subject: Uint8Array,
   params: URLSearchParams,
   isFirstPage = true,
@@ -162,7 +168,10 @@ export async function joinHospitals(
 }
 
 /** Joins the charts of the one person who has the identifier, and returns her first account. */
-export async function joinIdentified(reading: Reading, texts: string[]): Promise<Uint8Array> {
+export async function joinIdentified(
+  reading: RequestReading,
+  texts: string[],
+): Promise<Uint8Array> {
   requireScope(reading.caller, 'Patient', 's')
   const token = texts.length === 1 ? parseToken(texts[0]!) : undefined
   if (token?.code === undefined) throw badRequest('give one identifier, as system|value')

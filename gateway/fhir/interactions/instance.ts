@@ -12,7 +12,7 @@ import { PageRequest, urlOf } from '../search/bundle.ts'
 import { parseWantedRange } from '../search/matching.ts'
 import { allowOnly, parseCount } from '../search/query.ts'
 import { consentsNamed } from '../read/consents.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
 import { provenancesNamed } from '../us-core/provenance.ts'
 import { Unfiled } from '../unfiled.ts'
@@ -25,7 +25,7 @@ export const etagOf = ({ version }: Served): string => `W/"${version}"`
 
 /** For a resource that was not found. Only a caller who knew of it learns that it was deleted. */
 export async function absent(
-  { context, caller }: Reading,
+  { context, caller }: RequestReading,
   type: string,
   id: string,
 ): Promise<Refusal> {
@@ -36,7 +36,7 @@ export async function absent(
 
 /** Not linked. Version 0 is the newest. */
 export async function unlinked(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   name: string,
   version: number,
@@ -61,7 +61,7 @@ export async function unlinked(
 }
 
 async function versionOf(
-  reading: Reading,
+  reading: RequestReading,
   { type, id, subject, record }: Pick<Served, 'type' | 'id' | 'subject' | 'record'>,
   version: number,
 ): Promise<Served | undefined> {
@@ -77,7 +77,7 @@ async function versionOf(
 
 /** Undefined both if it does not exist and if it is withheld. It checks no scope. */
 export async function readVersion(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   id: string,
   version = 0,
@@ -89,7 +89,7 @@ export async function readVersion(
 
 /** Newest first, without the versions that are withheld. Only a single page has a total. */
 export async function history(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   id: string,
   params: URLSearchParams,

@@ -19,7 +19,7 @@ import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
 import { barePatient, ownPractitioner } from './fhir-user.ts'
 import { absent, history, readVersion } from './instance.ts'
-import { Reading } from '../read/reading.ts'
+import { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 
 export type { Served }
@@ -33,7 +33,7 @@ export function readResource(
   type: string,
   id: string,
 ): Promise<Served | undefined> {
-  return readVersion(new Reading(context, caller, IN_SESSION), type, id)
+  return readVersion(new RequestReading(context, caller, IN_SESSION), type, id)
 }
 
 /**
@@ -48,7 +48,7 @@ export async function findResources(
   query: URLSearchParams,
   options: FindOptions = { isLocal: true },
 ): Promise<readonly Served[]> {
-  const reading = new Reading(context, caller, IN_SESSION)
+  const reading = new RequestReading(context, caller, IN_SESSION)
   const known = await parametersOf(type)
   const found = await findMatches(reading, parseQuery(type, query, known), known, options)
   await reading.link(found)
@@ -65,8 +65,8 @@ export async function readEverything(
   caller: Caller,
   subject: Uint8Array,
   options: EverythingOptions = {},
-): Promise<{ readonly resources: readonly Served[]; readonly issues: Reading['issues'] }> {
-  const reading = new Reading(context, caller, IN_SESSION)
+): Promise<{ readonly resources: readonly Served[]; readonly issues: RequestReading['issues'] }> {
+  const reading = new RequestReading(context, caller, IN_SESSION)
   const resources = await everythingOf(reading, subject, options)
   return { resources, issues: reading.issues }
 }
@@ -80,7 +80,7 @@ export interface Answer {
 }
 
 interface Asked {
-  readonly reading: Reading
+  readonly reading: RequestReading
   readonly type: string
   readonly id: string
   /** The last part of the path: a version, or the type within a compartment. */

@@ -1,14 +1,14 @@
 /** `Observation/$lastn`: the newest permitted Observations of each code. */
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { PageRequest } from '../search/bundle.ts'
 import { parametersOf } from '../search/parameters.ts'
 import { parseQuery } from '../search/query.ts'
 import { factsOf, groupedSearchset, newestByCode } from './newest.ts'
 
 export async function lastn(
-  reading: Reading,
+  reading: RequestReading,
   params: URLSearchParams,
   isLenient: boolean,
 ): Promise<FhirJson> {

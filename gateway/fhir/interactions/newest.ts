@@ -6,7 +6,7 @@ import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
 import type { Row } from '../read/listing.ts'
-import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import { entryOf, INCLUDE, MATCH, type PageRequest } from '../search/bundle.ts'
 import { decides } from '../search/described.ts'
 import { keepMatches, rowTest } from '../search/filter.ts'
@@ -73,7 +73,7 @@ export interface Selection {
 }
 
 export async function groupedSearchset(
-  reading: Reading,
+  reading: RequestReading,
   request: PageRequest,
   query: Query,
   { facts, reads, groups }: Selection,

@@ -4,7 +4,7 @@ import type { Caller } from '../../auth/caller.ts'
 import { ReadScopes, type Condition } from '../../auth/scopes.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { ScopeFilter } from '../read/chart.ts'
-import { Reading } from '../read/reading.ts'
+import { RequestReading } from '../read/reading.ts'
 import { matchesToken, parseToken } from '../search/matching.ts'
 import { parametersOf } from '../search/parameters.ts'
 
@@ -34,10 +34,10 @@ export async function openReading(
   context: GatewayContext,
   caller: Caller,
   permission: 'r' | 's',
-): Promise<Reading> {
+): Promise<RequestReading> {
   const scopes = new ReadScopes(caller.grant.scope, caller.charts !== undefined)
   const filter = scopes.isGranular ? filterOf(scopes, permission) : undefined
-  const reading = new Reading(context, { ...caller, scopes }, { usesSession: true, filter })
+  const reading = new RequestReading(context, { ...caller, scopes }, { usesSession: true, filter })
   await reading.admitApproved()
   return reading
 }

@@ -5,7 +5,7 @@ import { requireScope } from '../../auth/caller.ts'
 import { badRequest, forbidden, notFound } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'
 import { locate } from '../locate.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allowOnly } from '../search/query.ts'
 import { JOIN_PARAMETERS, selectMerged } from './everything.ts'
@@ -20,7 +20,7 @@ const PROFILE =
   /^http:\/\/hl7\.org\/fhir\/uv\/ips\/StructureDefinition\/(?:Composition|Bundle)-uv-ips(?:\||$)/
 
 async function subjectOf(
-  reading: Reading,
+  reading: RequestReading,
   id: string | undefined,
   params: URLSearchParams,
 ): Promise<Uint8Array> {
@@ -37,7 +37,7 @@ async function subjectOf(
 
 /** Without an id, the parameter `identifier` names the patient. */
 export async function summary(
-  reading: Reading,
+  reading: RequestReading,
   id: string | undefined,
   params: URLSearchParams,
 ): Promise<FhirJson> {

@@ -11,7 +11,7 @@ import { personOf } from '../../../interop/fhir/person.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { badRequest } from '../../core/refusal.ts'
-import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { readableCharts } from '../readable.ts'
 import { COST_MS, SearchAllowance } from './allowance.ts'
@@ -23,7 +23,7 @@ const TERMS_MAX = 32
 
 /** Those that the caller may read. Asking leaves no entry in anybody's trail. */
 export async function readableAmong(
-  { context, caller }: Reading,
+  { context, caller }: RequestReading,
   accounts: readonly Uint8Array[],
 ): Promise<Uint8Array[]> {
   const subjects = accounts.map((each) => toHex(each))
@@ -38,7 +38,7 @@ export async function readableAmong(
 }
 
 /** All that a caller who is confined to one patient can find. Undefined for any other caller. */
-export async function ownPatient(reading: Reading): Promise<Served[] | undefined> {
+export async function ownPatient(reading: RequestReading): Promise<Served[] | undefined> {
   const names = reading.confined?.slice(0, 1).map(({ hex }) => `Patient/${hex}`)
   return names && reading.named(names)
 }
@@ -51,7 +51,7 @@ function fits({ json }: Served, query: NameQuery): boolean {
 
 /** The Patient that shows this account's record. A merged one gives way to a survivor that fits. */
 async function namesakeAt(
-  reading: Reading,
+  reading: RequestReading,
   account: Uint8Array,
   query: NameQuery,
 ): Promise<Served[]> {
@@ -66,7 +66,7 @@ async function namesakeAt(
 
 /** Returns a function that opens the next `count`, or the rest, in the order of their `subject`. */
 export async function namesakes(
-  reading: Reading,
+  reading: RequestReading,
   query: NameQuery,
   after = '',
 ): Promise<(count: number) => Promise<Served[]>> {

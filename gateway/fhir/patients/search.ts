@@ -5,7 +5,7 @@ import { isCommonWord } from '../../../custodian-api/patients/patient-identity.t
 import { toHex } from '../../../primitives/bytes.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { tooCostly } from '../read/permits.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { namesakes, OPENED } from './namesakes.ts'
 
@@ -65,7 +65,7 @@ function nameQueryOf({ filters }: Query): NameQuery {
 
 /** `keep` applies all parameters. Without `paging`, the page has every match. */
 export async function findPatients(
-  reading: Reading,
+  reading: RequestReading,
   query: Query,
   keep: (candidates: readonly Served[]) => Promise<readonly Served[]>,
   paging?: NamePaging,

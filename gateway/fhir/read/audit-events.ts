@@ -10,7 +10,7 @@ import { ed25519KeyId } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { unlessUnknown } from './consents.ts'
 import { mayOversee } from './oversight.ts'
-import type { Reading } from './reading.ts'
+import type { RequestReading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
 export const AUDIT_EVENTS_MAX = 10_000
@@ -33,7 +33,10 @@ function auditorOf(context: GatewayContext): Promise<Client> {
 }
 
 /** Of this institution's patients, newest first. */
-export async function auditEventsOf(reading: Reading, subject: Uint8Array): Promise<Served[]> {
+export async function auditEventsOf(
+  reading: RequestReading,
+  subject: Uint8Array,
+): Promise<Served[]> {
   const { context, caller } = reading
   const { role, readBack } = caller.grant.profile
   if (role !== AUDIT_ROLE && !readBack) {

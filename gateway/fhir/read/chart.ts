@@ -33,7 +33,7 @@ import { readableAccountsOf } from '../readable.ts'
 import { decisionsFor, inPackOrder, Listing, type Row, type Wanted } from './listing.ts'
 import { collect, DECISIONS_AT_ONCE, Permits, unavailable } from './permits.ts'
 import type { Opened, Permitted } from './permits.ts'
-import { Names, type Target } from './references.ts'
+import { Names, type ReferenceTarget } from './references.ts'
 import type { ScopeLinks, UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
 import { readSessionName, ReadSessions, type ReadSession } from './read-sessions.ts'
@@ -81,7 +81,7 @@ export class Chart implements UnlinkedChart {
   /** The permitted records that could not be read, each with its error code. */
   readonly missing = new Map<string, string>()
   /** The opened records whose descriptors lack the id that their source gave them. */
-  readonly unnamed = new Map<string, Target>()
+  readonly unnamed = new Map<string, ReferenceTarget>()
   /** It has permitted records, and none of them opens for now. */
   isOutOfReach = false
   readonly #context: GatewayContext
@@ -177,7 +177,7 @@ export class Chart implements UnlinkedChart {
     return memo as WeakMap<Row, T>
   }
 
-  targetOf({ id, descriptor }: Row): Target {
+  targetOf({ id, descriptor }: Row): ReferenceTarget {
     const { resourceType: type = 'DocumentReference', id: sourceId, fullUrl } = descriptor
     return { type, id: type === 'Patient' ? this.hex : id, sourceId, fullUrl }
   }

@@ -8,7 +8,7 @@ import { isLedgerId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { patientOfConsent } from '../ledger.ts'
 import { mayOversee } from './oversight.ts'
-import type { Reading } from './reading.ts'
+import type { RequestReading } from './reading.ts'
 import { fromLedger, type Served } from './served.ts'
 
 /** The node refuses another institution's patient as it refuses an account that does not exist. */
@@ -32,7 +32,7 @@ function isOnlyFor(
 }
 
 /** Of this institution's patients. Without read-back, only the plain permits for the caller. */
-export async function consentsOf(reading: Reading, patient: Uint8Array): Promise<Served[]> {
+export async function consentsOf(reading: RequestReading, patient: Uint8Array): Promise<Served[]> {
   const { context, caller } = reading
   const { client, door, member } = context.institution
   if (!(await mayOversee(reading, patient, 'Consent'))) return []
@@ -53,7 +53,10 @@ export async function consentsOf(reading: Reading, patient: Uint8Array): Promise
   })
 }
 
-export async function consentsNamed(reading: Reading, ids: readonly string[]): Promise<Served[]> {
+export async function consentsNamed(
+  reading: RequestReading,
+  ids: readonly string[],
+): Promise<Served[]> {
   const found: Served[] = []
   for (const id of new Set(ids.filter(isLedgerId))) {
     const patient = await patientOfConsent(reading.context, fromHex(id))

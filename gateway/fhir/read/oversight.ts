@@ -1,7 +1,7 @@
 /** Has the ledger decide and record a read of a patient's consents or audit trail. */
 import { requestChart } from '../../../client/actions/request-chart.ts'
 import { OVERSIGHT, isCustodyPurpose } from '../../../primitives/calls/oversight.ts'
-import type { Reading } from './reading.ts'
+import type { RequestReading } from './reading.ts'
 
 const REASONS = {
   Consent: 'Read your consents. No record was opened.',
@@ -13,7 +13,7 @@ const NO_RECORD = new Uint8Array(32)
 
 /** Whether the caller may read them for its purpose. The patient sees the request either way. */
 export async function mayOversee(
-  reading: Reading,
+  reading: RequestReading,
   subject: Uint8Array,
   type: keyof typeof REASONS,
 ): Promise<boolean> {

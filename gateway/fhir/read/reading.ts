@@ -47,7 +47,7 @@ interface ReadingOptions {
   readonly filter?: ScopeFilter | undefined
 }
 
-export class Reading {
+export class RequestReading {
   readonly context: GatewayContext
   readonly caller: Caller
   readonly filter: ScopeFilter | undefined

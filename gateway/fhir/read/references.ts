@@ -9,7 +9,7 @@ export interface Reference {
 }
 
 /** A permitted record, by what its source called it. */
-export interface Target {
+export interface ReferenceTarget {
   readonly type: string
   /** The id on the ledger. */
   readonly id: string
@@ -67,11 +67,11 @@ export function subjectIn(json: FhirJson): FhirJson | undefined {
 
 /** Finds records by the names that their source gave them. A name of two records finds neither. */
 export class Names {
-  readonly #targets = new Map<string, Target | null>()
+  readonly #targets = new Map<string, ReferenceTarget | null>()
   readonly #base: Names | undefined
 
   /** It also has the names of `base`, which stays as it is. */
-  constructor(targets: Iterable<Target>, base?: Names) {
+  constructor(targets: Iterable<ReferenceTarget>, base?: Names) {
     this.#base = base
     for (const target of targets) {
       const { type, sourceId, fullUrl, identifier } = target
@@ -89,7 +89,7 @@ export class Names {
   }
 
   /** `from` is the `fullUrl` of the resource that holds the reference. */
-  find(reference: string, from = ''): Target | undefined {
+  find(reference: string, from = ''): ReferenceTarget | undefined {
     const search = parseSearch(reference)
     if (search !== undefined) {
       const { type, id, identifiers } = search
@@ -101,7 +101,7 @@ export class Names {
     return target && !areTwoServers(full, target.fullUrl ?? '') ? target : undefined
   }
 
-  #get(name: string): Target | null | undefined {
+  #get(name: string): ReferenceTarget | null | undefined {
     const own = this.#targets.get(name)
     return own === undefined && this.#base ? this.#base.#get(name) : own
   }

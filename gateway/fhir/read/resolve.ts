@@ -2,7 +2,7 @@
 import { parseSearch } from '../../../interop/fhir/search.ts'
 import type { Aliases } from '../aliases.ts'
 import type { Chart } from './chart.ts'
-import { Names, type Reference, type Target } from './references.ts'
+import { Names, type Reference, type ReferenceTarget } from './references.ts'
 
 /** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
 export interface Open {
@@ -50,7 +50,7 @@ export class Resolver {
     const chart = this.#chart
     if (this.#byWriter.has(writer)) return this.#byWriter.get(writer)!
     const listing = await chart.listing()
-    const aliased: Target[] = []
+    const aliased: ReferenceTarget[] = []
     for (const [name, aliases] of await this.#aliases.ofChart(chart.hex, writer)) {
       const [type, id] = name.split('/') as [string, string]
       const row = type === 'Patient' ? listing.ofTypes([type])[0] : listing.byId.get(id)

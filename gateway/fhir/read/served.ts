@@ -5,7 +5,7 @@ import { asObject, asText } from '../../../interop/fhir/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { parseFhirJson, type FhirJson } from '../json.ts'
-import type { Target } from './references.ts'
+import type { ReferenceTarget } from './references.ts'
 
 export interface Served {
   readonly type: string
@@ -16,7 +16,7 @@ export interface Served {
   readonly version: number
   readonly json: FhirJson
   /** What the source called it. */
-  readonly target: Target
+  readonly target: ReferenceTarget
   /** The clinical date, as its descriptor has it. */
   readonly date: string | undefined
   /** The block time of this version. Unknown in format 1. */

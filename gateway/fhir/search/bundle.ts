@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { badRequest } from '../../core/refusal.ts'
 import { baseUrlOf, outcomeOf } from '../http.ts'
 import type { FhirJson } from '../json.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { openCursor, sealCursor, type SortKey } from './paging.ts'
 import { allowOnly } from './query.ts'
@@ -13,12 +13,12 @@ export class PageRequest {
   /** The parameters of the first request. */
   readonly params: URLSearchParams
   readonly after: SortKey | undefined
-  readonly #reading: Reading
+  readonly #reading: RequestReading
   readonly #url: string
   readonly #self: URLSearchParams
   readonly #audience: string
 
-  constructor(reading: Reading, path: string, params: URLSearchParams) {
+  constructor(reading: RequestReading, path: string, params: URLSearchParams) {
     const { context, caller } = reading
     this.#reading = reading
     this.#url = `${baseUrlOf(context)}/${path}`
@@ -78,11 +78,11 @@ function outcomeEntry(resource: object): object {
   return { fullUrl, resource, search: { mode: 'outcome' } }
 }
 
-export const urlOf = ({ context }: Reading, { type, json }: Served): string =>
+export const urlOf = ({ context }: RequestReading, { type, json }: Served): string =>
   `${baseUrlOf(context)}/${type}/${json['id'] as string}`
 
 export const entryOf = (
-  reading: Reading,
+  reading: RequestReading,
   served: Served,
   search: object,
   resource = served.json,

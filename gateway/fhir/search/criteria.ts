@@ -1,6 +1,6 @@
 /** A search as text, such as `Observation?code=2339-0`, that filters resources already in hand. */
 import { badRequest } from '../../core/refusal.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { keepMatches } from './filter.ts'
 import { LEDGER_TYPES, parametersOf, SERVED_TYPES } from './parameters.ts'
@@ -28,7 +28,7 @@ export async function parseCriteria(name: string, text: string): Promise<Query> 
 
 /** It does not look at the parameters that name the patient. */
 export async function matching(
-  reading: Reading,
+  reading: RequestReading,
   query: Query,
   candidates: readonly Served[],
 ): Promise<readonly Served[]> {

@@ -9,7 +9,7 @@ import { baseUrlOf } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
 import { ownPatient, readableAmong } from '../patients/namesakes.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { urlOf } from './bundle.ts'
 import { patientsWith } from './indexes.ts'
@@ -27,7 +27,11 @@ const numbersOf = (patients: readonly Served[]) =>
   patients.flatMap(({ json }) => identifiersOf(json['identifier']))
 
 /** A system that few patients have would give them away, so the caller must be able to see it. */
-async function isDomain(reading: Reading, system: string, found: Served[]): Promise<boolean> {
+async function isDomain(
+  reading: RequestReading,
+  system: string,
+  found: Served[],
+): Promise<boolean> {
   const shows = (patients: Served[]): boolean =>
     numbersOf(patients).some((each) => each.system === system)
   if (system === baseUrlOf(reading.context) || shows(found)) return true
@@ -41,7 +45,10 @@ async function isDomain(reading: Reading, system: string, found: Served[]): Prom
   return false
 }
 
-export async function crossReference(reading: Reading, params: URLSearchParams): Promise<FhirJson> {
+export async function crossReference(
+  reading: RequestReading,
+  params: URLSearchParams,
+): Promise<FhirJson> {
   requireScope(reading.caller, 'Patient', 's')
   allowOnly(params, ['sourceIdentifier', 'targetSystem'])
   const [source, ...more] = params.getAll('sourceIdentifier').map(parseToken)

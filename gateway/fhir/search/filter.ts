@@ -1,6 +1,6 @@
 /**
  * Keeps the resources that meet the conditions of a search. Chains and `_has` see the other end only
- * through `Reading`, so a withheld record acts as one that does not exist.
+ * through `RequestReading`, so a withheld record acts as one that does not exist.
  */
 import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -10,7 +10,7 @@ import { baseUrlOf } from '../http.ts'
 import { isFhirId } from '../ids.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
-import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { comparesLinks, type Conditions, type Filter, type Join } from './conditions.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
@@ -22,13 +22,13 @@ export const nameOf = ({ type, id }: Served): string => `${type}/${id}`
 export const typeIn = (name: string): string => name.split('/', 1)[0]!
 
 /** `Type/id`, or a bare id, of a value that may be a URL of this server. */
-export function relative({ context }: Reading, value: string): string {
+export function relative({ context }: RequestReading, value: string): string {
   const base = `${baseUrlOf(context)}/`
   return value.startsWith(base) ? value.slice(base.length) : value
 }
 
 /** The references that a filter asks for. A bare id stands for each type of target. */
-export const wantedBy = (reading: Reading, { parameter, values }: Filter): string[] =>
+export const wantedBy = (reading: RequestReading, { parameter, values }: Filter): string[] =>
   values.flatMap((value) => {
     const name = relative(reading, unescaped(value))
     return isFhirId(name) ? parameter.targets.map((target) => `${target}/${name}`) : name
@@ -36,7 +36,7 @@ export const wantedBy = (reading: Reading, { parameter, values }: Filter): strin
 
 /** Where a parameter leads from a linked resource, as `Type/id` on the ledger. */
 export const targetsOf = (
-  reading: Reading,
+  reading: RequestReading,
   served: Served,
   parameter: SearchParameter,
   { valuesOf }: TypeParameters,
@@ -65,14 +65,17 @@ export const joinedBy = (
   )
 
 /** The charts in which references to these resources are looked for. */
-export async function chartsAround(reading: Reading, list: readonly Served[]): Promise<Set<Chart>> {
+export async function chartsAround(
+  reading: RequestReading,
+  list: readonly Served[],
+): Promise<Set<Chart>> {
   const own = [...new Set(list.map(({ subject }) => reading.chart(subject)))]
   return new Set((await Promise.all(own.map(({ subject }) => reading.chartsOf(subject)))).flat())
 }
 
 /** In batches, and not linked. A Patient comes as it is served, not as each of its records. */
 export async function* resourcesIn(
-  reading: Reading,
+  reading: RequestReading,
   chart: Chart,
   types: readonly string[],
   mayMatch: (row: Row) => boolean = () => true,
@@ -87,7 +90,7 @@ const comparesIds = ({ parameter, modifier = 'not' }: Filter): boolean =>
   parameter.name === '_id' && modifier === 'not'
 
 async function testOf(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   filter: Filter,
   { valuesOf }: TypeParameters,
@@ -107,7 +110,7 @@ async function testOf(
 }
 
 type Keep<Condition> = (
-  reading: Reading,
+  reading: RequestReading,
   list: readonly Served[],
   condition: Condition,
   known: TypeParameters,
@@ -197,7 +200,7 @@ const keepCited: Keep<Join> = async (reading, list, join, known) => {
 
 /** Gives the outline of a row that matches, null if it does not, and undefined if only its body tells. */
 export async function rowTest(
-  reading: Reading,
+  reading: RequestReading,
   { type, filters, joins }: Conditions,
   known: TypeParameters,
 ): Promise<(row: Row) => Comparable | null | undefined> {

@@ -4,7 +4,7 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
-import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { keepMatches, rowTest } from './filter.ts'
 import { recordsWith } from './indexes.ts'
@@ -54,7 +54,7 @@ async function* openCandidates(
 
 /** In no order, and linked only if a reference had to be compared. */
 export async function findMatches(
-  reading: Reading,
+  reading: RequestReading,
   query: Query,
   known: TypeParameters,
   { isLocal = false }: FindOptions = {},

@@ -3,7 +3,7 @@ import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
 import { isSubmitted } from '../../../interop/fhir/subjects.ts'
 import { baseUrlOf } from '../http.ts'
 import type { FhirJson } from '../json.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { parseToken } from './matching.ts'
 import type { Query } from './query.ts'
 
@@ -21,7 +21,7 @@ function inDomains(patient: FhirJson, { filters }: Query): FhirJson {
   return { ...patient, identifier: asList(patient['identifier']).filter(isWanted) }
 }
 
-export function asIheServes({ context }: Reading, query: Query, json: FhirJson): FhirJson {
+export function asIheServes({ context }: RequestReading, query: Query, json: FhirJson): FhirJson {
   if (query.type === 'Patient') return inDomains(json, query)
   if (query.type !== 'DocumentReference' || !isSubmitted(json)) return json
   // ITI-67: a consumer fetches the URL as it is. Other clients rely on relative URLs.

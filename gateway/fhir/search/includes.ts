@@ -1,7 +1,7 @@
 /** Adds to a page the permitted resources that it cites, and those that cite it. */
 import type { Caller } from '../../auth/caller.ts'
 import { collect } from '../read/permits.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { provenancesOf } from '../us-core/provenance.ts'
 import { LINKS_MAX, type Include } from './conditions.ts'
@@ -18,7 +18,7 @@ export function includedTypes({ scopes }: Caller, includes: readonly Include[]):
 
 /** Linked, and in an order that does not depend on how they are stored. */
 export async function includedBy(
-  reading: Reading,
+  reading: RequestReading,
   page: readonly Served[],
   includes: readonly Include[],
   known: TypeParameters,

@@ -10,7 +10,7 @@ import { errorCode } from '../../../primitives/error.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
 import { askerOf, tooCostly } from '../read/permits.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { matchesToken, type Token } from './matching.ts'
 import { SEARCH_LIMITS } from './query.ts'
@@ -19,7 +19,7 @@ const PATIENTS_AT_ONCE = 48
 
 type Failures = readonly { readonly name: string; readonly code: string }[]
 
-function noteFailures(reading: Reading, failed: Failures): void {
+function noteFailures(reading: RequestReading, failed: Failures): void {
   for (const { name, code } of failed)
     reading.warn('incomplete', `results from ${name} are missing (${code})`)
 }
@@ -44,13 +44,19 @@ function refusalOfSearch(error: unknown): unknown {
 }
 
 /** The custodian knows all patients, so an account from here is only a place to ask the ledger. */
-async function ownAccounts({ context }: Reading, { system, code }: Token): Promise<Uint8Array[]> {
+async function ownAccounts(
+  { context }: RequestReading,
+  { system, code }: Token,
+): Promise<Uint8Array[]> {
   const { door } = context.institution
   if (system) return door.findAccounts(toIdentity({ identifiers: [{ system, value: code! }] }))
   return (await door.searchPatients(code!)).map(({ account }) => account)
 }
 
-async function otherAccounts(reading: Reading, { system, code }: Token): Promise<Uint8Array[]> {
+async function otherAccounts(
+  reading: RequestReading,
+  { system, code }: Token,
+): Promise<Uint8Array[]> {
   const { context, caller } = reading
   const { client, purpose, details } = askerOf(caller)
   const hospitals = client.chain.periods
@@ -78,7 +84,7 @@ async function otherAccounts(reading: Reading, { system, code }: Token): Promise
 
 /** The Patients that the caller may read and that show one of the identifiers. */
 export async function patientsWith(
-  reading: Reading,
+  reading: RequestReading,
   identifiers: readonly Token[],
   isLocal: boolean,
   shows = matchesToken,
@@ -106,7 +112,7 @@ export async function patientsWith(
  * also matches ICD prefixes, so the caller filters again.
  */
 export async function* hitPages(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   codes: readonly Token[],
   place: { readonly limit: number; readonly after?: string | undefined },
@@ -132,7 +138,7 @@ export async function* hitPages(
 }
 
 export async function openHits(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   hits: readonly SearchHit[],
 ): Promise<Served[]> {
@@ -146,7 +152,7 @@ export async function openHits(
 
 /** Discloses and opens every hit. */
 export async function recordsWith(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   codes: readonly Token[],
 ): Promise<Served[]> {

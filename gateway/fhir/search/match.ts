@@ -8,7 +8,7 @@ import type { FhirJson } from '../json.ts'
 import { gradeOf, scoreOf, SCORES } from '../patients/grade.ts'
 import { namesakes, OPENED } from '../patients/namesakes.ts'
 import { spanOf, termOf } from '../patients/search.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, PageRequest } from './bundle.ts'
 import { patientsWith } from './indexes.ts'
@@ -36,7 +36,11 @@ function queriesFor({ names, birthDates }: Person): NameQuery[] {
 }
 
 /** The matches of the first query that has any. */
-async function alike(reading: Reading, queries: NameQuery[], limit: number): Promise<Served[]> {
+async function alike(
+  reading: RequestReading,
+  queries: NameQuery[],
+  limit: number,
+): Promise<Served[]> {
   for (const query of queries) {
     const open = await namesakes(reading, query)
     const found = await open(limit)
@@ -49,7 +53,7 @@ async function alike(reading: Reading, queries: NameQuery[], limit: number): Pro
 
 /** `body` is a Parameters, or the Patient itself. */
 export async function matchPatient(
-  reading: Reading,
+  reading: RequestReading,
   params: URLSearchParams,
   body: FhirJson | undefined,
 ): Promise<FhirJson> {

@@ -10,7 +10,7 @@ import { findPatients, type NamePage, type NamePaging } from '../patients/search
 import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
 import { consentsNamed, consentsOf } from '../read/consents.ts'
-import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type Reading } from '../read/reading.ts'
+import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
 import { Unfiled } from '../unfiled.ts'
@@ -33,7 +33,7 @@ function limited<T>(places: readonly T[]): readonly T[] {
 
 /** The accounts in hex, merged ones included. Undefined if the search names no patient. */
 async function accountsOf(
-  reading: Reading,
+  reading: RequestReading,
   { type, patients, patientIdentifiers }: Query,
   isLocal: boolean,
 ): Promise<string[] | undefined> {
@@ -73,7 +73,11 @@ export interface Places {
   readonly codes?: readonly Token[]
 }
 
-async function ofAccounts(reading: Reading, type: string, accounts: string[]): Promise<Places> {
+async function ofAccounts(
+  reading: RequestReading,
+  type: string,
+  accounts: string[],
+): Promise<Places> {
   const subjects = accounts.map(fromHex)
   const lists: Served[][] = []
   await forEachBounded(subjects, CHARTS_AT_ONCE, async (subject) => {
@@ -86,7 +90,7 @@ async function ofAccounts(reading: Reading, type: string, accounts: string[]): P
 }
 
 async function ofIds(
-  reading: Reading,
+  reading: RequestReading,
   query: Query,
   known: TypeParameters,
   ids: readonly string[],
@@ -123,7 +127,7 @@ export const INTO_A_CHART = ['encounter', 'target', 'beneficiary']
 
 /** The permitted resources that the search's matches must cite. Undefined if it names none. */
 async function citedBy(
-  reading: Reading,
+  reading: RequestReading,
   { filters }: Query,
   names: readonly string[],
 ): Promise<Served[] | undefined> {
@@ -141,7 +145,7 @@ async function citedBy(
 }
 
 export async function placesOf(
-  reading: Reading,
+  reading: RequestReading,
   query: Query,
   known: TypeParameters,
   isLocal: boolean,

@@ -2,7 +2,7 @@
 import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { joinedBy, rowTest } from './filter.ts'
 import { includedTypes } from './includes.ts'
 import type { TypeParameters } from './parameters.ts'
@@ -10,7 +10,7 @@ import type { Query } from './query.ts'
 
 /** A type with more records than still fit is left out, and opened as far as it is needed. */
 export async function preload(
-  reading: Reading,
+  reading: RequestReading,
   chart: Chart,
   candidates: readonly Row[],
   query: Query,

@@ -6,7 +6,7 @@ import { requireScope } from '../../auth/caller.ts'
 import type { FhirJson } from '../json.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
-import { CHARTS_AT_ONCE, type Reading } from '../read/reading.ts'
+import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, INCLUDE, MATCH, PageRequest } from './bundle.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
@@ -67,7 +67,7 @@ export function orderOf(
 }
 
 interface Search {
-  readonly reading: Reading
+  readonly reading: RequestReading
   readonly query: Query
   readonly known: TypeParameters
   readonly order: Order<Comparable>
@@ -203,7 +203,7 @@ async function indexPage(
 }
 
 export async function searchset(
-  reading: Reading,
+  reading: RequestReading,
   type: string,
   params: URLSearchParams,
   isLenient = false,

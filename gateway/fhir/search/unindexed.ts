@@ -2,7 +2,7 @@
 import { fromHex } from '../../../primitives/bytes.ts'
 import type { Chart } from '../read/chart.ts'
 import { tooCostly } from '../read/permits.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { readableCharts } from '../readable.ts'
 import { SEARCH_LIMITS, type Query } from './query.ts'
 
@@ -14,7 +14,7 @@ export const UNINDEXED: Readonly<Record<string, string>> = {
 
 /** Every chart that the caller may read. Undefined for any other search. */
 export async function chartsToScan(
-  reading: Reading,
+  reading: RequestReading,
   { type, filters }: Query,
 ): Promise<Chart[] | undefined> {
   if (!filters.some(({ parameter }) => parameter.name === UNINDEXED[type])) return undefined

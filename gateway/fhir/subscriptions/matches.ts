@@ -6,7 +6,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { matching } from '../search/criteria.ts'
 import { locate } from '../locate.ts'
 import { withMergeLinks } from '../read/merged.ts'
-import { Reading } from '../read/reading.ts'
+import { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf, readableCharts } from '../readable.ts'
 import { matchesToken } from '../search/matching.ts'
@@ -77,7 +77,7 @@ export async function readMatches(
   query: Query,
   { subject, records }: Change,
 ): Promise<readonly Served[]> {
-  const reading = new Reading(context, caller)
+  const reading = new RequestReading(context, caller)
   const chart = reading.chart(fromHex(subject))
   // A file is stored under any type, has no id, and is served as a DocumentReference.
   const ofType = (await chart.rowsOf(records)).filter(

@@ -9,7 +9,7 @@ import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { FhirJson } from '../json.ts'
 import { locate } from '../locate.ts'
 import { DECISIONS_AT_ONCE } from '../read/permits.ts'
-import type { Reading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { markSource, sourceOf } from '../read/sources.ts'
 import { originsOf, type Origin } from './origins.ts'
@@ -76,7 +76,10 @@ function bodyOf(served: Served, { source, timeMs }: Origin, transmitter: ChartSo
 }
 
 /** Linked, and at no cost in decisions. What is built from the ledger is no record, and has none. */
-export async function provenancesOf(reading: Reading, list: readonly Served[]): Promise<Served[]> {
+export async function provenancesOf(
+  reading: RequestReading,
+  list: readonly Served[],
+): Promise<Served[]> {
   const { context, caller } = reading
   const may = (type: string) => caller.scopes.allows(type, 'r') || caller.scopes.allows(type, 's')
   const records = list.filter(({ type, size }) => size !== undefined && may(type))
@@ -109,7 +112,7 @@ export async function provenancesOf(reading: Reading, list: readonly Served[]): 
 
 /** Each costs what reading that version of its target costs. Other ids are left out. */
 export async function provenancesNamed(
-  reading: Reading,
+  reading: RequestReading,
   ids: readonly string[],
 ): Promise<Served[]> {
   const wanted = [...new Set(ids)].flatMap((id) => parseProvenanceId(id) ?? [])

@@ -12,10 +12,10 @@ import { markEntry, markRecord } from '../../rollback/mark-entries.ts'
 import { seal } from '../../rollback/sealed.ts'
 import { Aliases, type Alias, type AliasMemo } from '../aliases.ts'
 import type { Lookups } from './lookups.ts'
-import type { Target } from './targets.ts'
+import type { WriteTarget } from './targets.ts'
 
 interface Chosen extends Required<Alias> {
-  readonly target: Target
+  readonly target: WriteTarget
   readonly isNew: boolean
 }
 
@@ -35,13 +35,16 @@ export class ChosenIds {
    * `all` holds the targets of the same write. A known alias gets a memo too, because the request
    * that brought it may have failed before its record was stored.
    */
-  async memoOf(target: Target, all: readonly Target[]): Promise<string | undefined> {
+  async memoOf(target: WriteTarget, all: readonly WriteTarget[]): Promise<string | undefined> {
     const chosen = await this.#chosenFor(target, all)
     return chosen && this.#seal(chosen, target.place.record)
   }
 
   /** Before the resources, so that no acknowledged or journalled resource lacks its alias. */
-  async remember(targets: Iterable<Target[]>, changed: ReadonlySet<Target>): Promise<void> {
+  async remember(
+    targets: Iterable<WriteTarget[]>,
+    changed: ReadonlySet<WriteTarget>,
+  ): Promise<void> {
     const added: Chosen[] = []
     for (const all of targets) {
       for (const target of all) {
@@ -55,7 +58,7 @@ export class ChosenIds {
     await this.#context.service(Aliases).setAll(this.#caller, aliases)
   }
 
-  async #chosenFor(target: Target, all: readonly Target[]): Promise<Chosen | undefined> {
+  async #chosenFor(target: WriteTarget, all: readonly WriteTarget[]): Promise<Chosen | undefined> {
     const { type, id: alias, hidesOlder, unfiled } = target.homed.write
     const { id, place } = target
     // Each chart's copy from the catalogue is served under the id by which it was cited.

@@ -10,7 +10,7 @@ import { badRequest, notFound } from '../../core/refusal.ts'
 import { authenticate, outcomeOf, sendFhir, type OutcomeIssue } from '../http.ts'
 import { locate } from '../locate.ts'
 import { unavailable } from '../read/permits.ts'
-import { Reading } from '../read/reading.ts'
+import { RequestReading } from '../read/reading.ts'
 import { readEverything, type Served } from '../interactions/interactions.ts'
 import { patientsWith } from '../search/indexes.ts'
 import { sourceOf } from './results.ts'
@@ -86,7 +86,7 @@ async function namesakes(
     .filter(({ system }) => system !== '')
     .slice(0, IDENTIFIERS_MAX)
     .map(({ system, value }) => ({ system, code: value }))
-  const reading = new Reading(context, caller)
+  const reading = new RequestReading(context, caller)
   const found = caller.scopes.allows('Patient', 's')
     ? await patientsWith(reading, tokens, false)
     : []

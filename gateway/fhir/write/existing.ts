@@ -7,7 +7,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
 import { absent, unlinked } from '../interactions/instance.ts'
-import { Reading } from '../read/reading.ts'
+import { RequestReading } from '../read/reading.ts'
 import { referencesIn } from '../read/references.ts'
 import type { Served } from '../read/served.ts'
 import { parseProvenanceId } from '../us-core/provenance.ts'
@@ -27,7 +27,7 @@ export async function changeOf(
 ): Promise<Write> {
   let write: Write = { resource: {}, type: '', isUpdate: false, fullUrl: request.fullUrl }
   await refusing([write], async () => {
-    const reading = new Reading(context, caller, { usesSession: true })
+    const reading = new RequestReading(context, caller, { usesSession: true })
     const served = await findExisting(reading, request)
     if (request.method === 'DELETE') write = { ...write, fullUrl: undefined, deletes: { served } }
     else if (served === undefined) throw notFound()
@@ -38,7 +38,7 @@ export async function changeOf(
 
 /** Undefined if a condition has no match, or if the caller deletes it once more. */
 async function findExisting(
-  reading: Reading,
+  reading: RequestReading,
   { method, url, ifMatch }: WriteRequest,
 ): Promise<Served | undefined> {
   const { context, caller } = reading
@@ -72,7 +72,7 @@ async function findExisting(
 
 /** The patch sees what a read shows. What it leaves alone goes back to its stored form. */
 async function patchOf(
-  reading: Reading,
+  reading: RequestReading,
   { fullUrl }: WriteRequest,
   served: Served,
   patch: Uint8Array | undefined,

@@ -12,7 +12,7 @@ import { asRefusal } from './refusals.ts'
 import type { Rewritten } from './rewrite.ts'
 import { type Write } from './write.ts'
 
-export interface Draft extends Rewritten {
+export interface WriteDraft extends Rewritten {
   readonly write: Write
   /** The chart and the record, in hex. */
   readonly account: string
@@ -28,11 +28,11 @@ export interface Draft extends Rewritten {
  * Undefined if a write was refused.
  */
 export function labelDrafts(
-  drafts: readonly Draft[],
+  drafts: readonly WriteDraft[],
   security: readonly unknown[],
   labeller: Labeller,
 ): PlannedResource[] | undefined {
-  const judged = new Map<unknown, Draft['judgedFiles']>()
+  const judged = new Map<unknown, WriteDraft['judgedFiles']>()
   const judge: Labeller['judge'] = (type, json, follow) =>
     labeller.judge(type, json, (url, path) => !!(judged.get(json)?.has(url) || follow?.(url, path)))
   const planner = new Planner({
@@ -68,7 +68,10 @@ export function labelDrafts(
   return drafts.map((draft, entry) => named(byEntry.get(entry)!, draft))
 }
 
-function named({ former: _former, ...planned }: PlannedResource, draft: Draft): PlannedResource {
+function named(
+  { former: _former, ...planned }: PlannedResource,
+  draft: WriteDraft,
+): PlannedResource {
   const { write, record, digest, otherNames } = draft
   // A file or request may cite it by what its sender called it, before or after this one.
   const id = write.id ?? asText(write.resource['id'])

@@ -22,14 +22,14 @@ import type { ChosenIds } from './chosen-ids.ts'
 import type { Change } from './commit.ts'
 import type { Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
-import { labelDrafts, type Draft } from './labels.ts'
+import { labelDrafts, type WriteDraft } from './labels.ts'
 import type { Lookups } from './lookups.ts'
 import type { PatientTarget } from './patients.ts'
 import { resolveReferences } from './references.ts'
 import { noPatient, notCollected, recordClosed } from './refusals.ts'
 import { rewrite } from './rewrite.ts'
 import type { Siblings } from './siblings.ts'
-import { conditionTagsOf, findTarget, lastingNames, type Target } from './targets.ts'
+import { conditionTagsOf, findTarget, lastingNames, type WriteTarget } from './targets.ts'
 import { refusing, type Write } from './write.ts'
 
 const AT_ONCE = 8
@@ -49,12 +49,12 @@ export interface PrepareParts {
 
 /** Each step gives some writes their `refusal`, and then returns false. */
 export class Preparation {
-  readonly targets = new Map<Write, Target[]>()
-  readonly drafts = new Map<Target, Draft>()
+  readonly targets = new Map<Write, WriteTarget[]>()
+  readonly drafts = new Map<WriteTarget, WriteDraft>()
   readonly warnings = new Map<Write, Set<string>>()
   readonly changes: Change[] = []
   /** The targets that get a new version. */
-  readonly #changed = new Set<Target>()
+  readonly #changed = new Set<WriteTarget>()
   readonly #homed: readonly Homed[]
   readonly #parts: PrepareParts
   readonly #charts: OpenCharts
@@ -77,7 +77,7 @@ export class Preparation {
     const { lookups, siblings, patients, takesAnyId, context } = this.#parts
     const keepsPatient = (write: Write): boolean => patients.get(write)!.keeps
     await this.#forEach(async (homed) => {
-      const found: Target[] = []
+      const found: WriteTarget[] = []
       for (const account of homed.homes) {
         const chart = await this.#charts.open(account, lookups.tagKeys.get(account))
         found.push(await findTarget(homed, chart, { lookups, takesAnyId, keepsPatient }))
@@ -178,7 +178,7 @@ export class Preparation {
   }
 
   /** Another program may write after the check. Then nothing is stored in that chart. */
-  #asWritten(resource: PlannedResource, target: Target): PlannedResource & WrittenResource {
+  #asWritten(resource: PlannedResource, target: WriteTarget): PlannedResource & WrittenResource {
     const { write } = target.homed
     const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
     // A level may have come from a bundle or an importer's option, which the content does not show.
@@ -201,7 +201,7 @@ export class Preparation {
   }
 
   /** Its narrative may show any entry. A visit counts only if a section lists it. */
-  #entriesOf(composition: Target): string[] {
+  #entriesOf(composition: WriteTarget): string[] {
     const entries = this.#allTargets().map(({ homed, id }) => `${homed.write.type}/${id}`)
     return [
       ...listedIn(this.drafts.get(composition)!.resource)!,
@@ -221,16 +221,17 @@ export class Preparation {
     })
   }
 
-  #keep(target: Target, warning: string): void {
+  #keep(target: WriteTarget, warning: string): void {
     const { write } = target.homed
-    const kept = (each: Target): Target => (each === target ? { ...each, keeps: true } : each)
+    const kept = (each: WriteTarget): WriteTarget =>
+      each === target ? { ...each, keeps: true } : each
     this.targets.set(write, this.targets.get(write)!.map(kept))
     this.drafts.delete(target)
     this.warn(write, warning)
   }
 
   /** A create that is sent again must not undo an update that came after it. */
-  async #withoutResent<T extends { target: Target; resource: FhirResource }>(
+  async #withoutResent<T extends { target: WriteTarget; resource: FhirResource }>(
     all: T[],
   ): Promise<T[]> {
     const creates = all.filter(({ target }) => !target.homed.write.isUpdate)
@@ -246,7 +247,7 @@ export class Preparation {
 
   /** Exports often repeat a practitioner, so the first copy counts. Other repeats are refused. */
   #separateRepeats(): void {
-    const first = new Map<string, Target>()
+    const first = new Map<string, WriteTarget>()
     for (const target of this.#allTargets()) {
       const { chart, place, homed } = target
       const { write } = homed
@@ -263,7 +264,7 @@ export class Preparation {
     }
   }
 
-  #allTargets(): Target[] {
+  #allTargets(): WriteTarget[] {
     return this.#homed.flatMap(({ write }) => this.targets.get(write)!)
   }
 

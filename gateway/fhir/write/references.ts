@@ -9,13 +9,13 @@ import type { OpenChart } from './chart.ts'
 import type { Lookups } from './lookups.ts'
 import type { Replacements } from './rewrite.ts'
 import { identifierNameOf, type Siblings } from './siblings.ts'
-import { findNamed, type Target } from './targets.ts'
+import { findNamed, type WriteTarget } from './targets.ts'
 import { type Write } from './write.ts'
 
 export interface ReferenceParts {
   readonly siblings: Siblings
   readonly lookups: Lookups
-  readonly targets: ReadonlyMap<Write, readonly Target[]>
+  readonly targets: ReadonlyMap<Write, readonly WriteTarget[]>
   readonly directory: () => Promise<OpenChart>
   readonly warn: (write: Write, message: string) => void
 }
@@ -35,7 +35,7 @@ export function inRequest(
 }
 
 export async function resolveReferences(
-  from: Target,
+  from: WriteTarget,
   parts: ReferenceParts,
 ): Promise<Replacements & { readonly judgedFiles: ReadonlySet<unknown> }> {
   const { write, links, patients } = from.homed
@@ -78,7 +78,7 @@ export async function resolveReferences(
 
 /** A prescription that names its drug only by an erased Medication would say nothing. */
 function requireDrug(
-  { chart, place }: Target,
+  { chart, place }: WriteTarget,
   cited: JsonObject,
   stored: string | undefined,
 ): void {
@@ -92,7 +92,7 @@ function requireDrug(
 /** Only records of the same patient and of the directory are found. */
 async function literal(
   reference: string,
-  from: Target,
+  from: WriteTarget,
   { lookups, directory }: ReferenceParts,
 ): Promise<string | undefined> {
   if (reference.startsWith('urn:uuid:')) {
@@ -121,7 +121,7 @@ async function literal(
 
 async function conditional(
   reference: string,
-  from: Target,
+  from: WriteTarget,
   { lookups, directory, warn }: ReferenceParts,
 ): Promise<JsonObject> {
   const type = reference.slice(0, reference.indexOf('?'))

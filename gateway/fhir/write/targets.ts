@@ -19,7 +19,7 @@ import { identifierNames, isOwnIdentifier } from './siblings.ts'
 import { uuidOf, type Write } from './write.ts'
 
 /** A write in one chart. */
-export interface Target {
+export interface WriteTarget {
   readonly homed: Homed
   readonly chart: OpenChart
   readonly place: ChartRecord
@@ -46,7 +46,7 @@ export async function findTarget(
   homed: Homed,
   chart: OpenChart,
   parts: TargetParts,
-): Promise<Target> {
+): Promise<WriteTarget> {
   const { write } = homed
   const { type, condition, isUpdate, ifMatch } = write
   const isPatient = type === 'Patient'

@@ -7,7 +7,7 @@ import { ContentCheck } from '../../../node/backup/check.ts'
 import { fileItems } from '../../../node/backup/file-source.ts'
 import { itemSchema, type Item } from '../../../node/backup/format.ts'
 import { readParts, writeParts } from '../../../node/backup/parts.ts'
-import type { Place } from '../../../node/backup/place.ts'
+import type { BackupStorage } from '../../../node/backup/place.ts'
 import { encode } from '../../../primitives/codec.ts'
 
 const DAMAGED = { code: 'BACKUP_DAMAGED' }
@@ -19,7 +19,7 @@ async function written(items: Item[]) {
   const place = {
     put: async (name, bytes) => void files.set(name, bytes),
     get: async (name) => files.get(name),
-  } as Place
+  } as BackupStorage
   await writeParts(place, key, ReadableStream.from(items), () => {})
   return { files, read: (by = key) => Array.fromAsync(readParts(place, by, () => {})) }
 }
