@@ -78,11 +78,11 @@ export function createServices(
   )
   const tombstones = new Tombstones({ client, keys, member, backups, mayAnswer, logger, signal })
   const indexer = new Indexer({ ...options, masterKey }, parts)
-  const door = new CustodianDoorClient({ socket: config.socket }, async (request) => {
+  const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {
     updates.requireRunning()
     return respond(request)
   })
-  const updates = new Updates({ client, door, member, packs }, signal)
+  const updates = new Updates({ client, door: custodian, member, packs }, signal)
   const repair = new PackRepair({ ...options, packsPerSecond: config.repairPacksPerSecond }, parts)
   const compactor = new Compactor({ ...options, masterKey }, parts)
   const linker = new Linker({ directory, masterKey }, parts)

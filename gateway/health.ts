@@ -26,9 +26,9 @@ async function checkWrites(context: GatewayContext): Promise<HealthCheck> {
   return writes.ok && text !== undefined ? { ...writes, ok: false, text } : writes
 }
 
-async function checkCustodian({ door }: Institution): Promise<HealthCheck> {
+async function checkCustodian({ door: custodian }: Institution): Promise<HealthCheck> {
   // No account has this id, so the custodian gives nothing out.
-  const asked = door.tagKey(new Uint8Array(32)).then(
+  const asked = custodian.tagKey(new Uint8Array(32)).then(
     () => undefined,
     (error: unknown) =>
       awaitsRecovery(error) ? 'CUSTODIAN_KEYS_MISSING' : (errorCode(error) ?? 'unknown'),

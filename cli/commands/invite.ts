@@ -86,9 +86,12 @@ async function run(options: InviteOptions): Promise<void> {
   }
 }
 
-async function inviteeOf(options: InviteOptions, { door }: Institution): Promise<Invitee> {
+async function inviteeOf(
+  options: InviteOptions,
+  { door: custodian }: Institution,
+): Promise<Invitee> {
   const { role, specialty, licensed = false, identifier, subject, sameAs } = options
-  const known = subject && (await door.patient(subject)).identity
+  const known = subject && (await custodian.patient(subject)).identity
   const name = options.name ?? known?.names[0]
   if (name === undefined) throw usage('give --name')
   if (role !== undefined)

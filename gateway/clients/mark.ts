@@ -142,12 +142,12 @@ export class GatewayMark {
   #compare(): Promise<void> {
     const context = this.#context
     const clients = context.service(Clients)
-    const { door } = context.institution
+    const { door: custodian } = context.institution
     const gateway = context.secret('mark')
     return context.locks.run('mark', async () => {
       this.#comparedAtMs = -Infinity
       if (this.#state === 'new') {
-        if ((await door.gatewayMark({ gateway, keep: null })).hasAny) this.#state = 'lost'
+        if ((await custodian.gatewayMark({ gateway, keep: null })).hasAny) this.#state = 'lost'
         // Here first, or a crash would leave a mark that no data answers to.
         else await this.#enter('own')
       }
@@ -157,7 +157,7 @@ export class GatewayMark {
         revision: rankOf(entry),
         value: utf8Bytes(JSON.stringify(entry)),
       }))
-      for (const { value } of (await door.gatewayMark({ gateway, keep })).newer)
+      for (const { value } of (await custodian.gatewayMark({ gateway, keep })).newer)
         await clients.put(JSON.parse(new TextDecoder().decode(value)) as FhirClient)
       if (!this.#isCompared) await (await context.store(COMPARED, NO_PATIENTS)).put('clients', true)
       this.#isCompared = true

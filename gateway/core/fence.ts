@@ -27,7 +27,7 @@ export function fencedInstitution(institution: Institution, term: Term): Institu
     known.set(transport, made)
     return made
   }
-  const door = new Proxy(institution.door, {
+  const custodian = new Proxy(institution.door, {
     get(target, name) {
       const member: unknown = Reflect.get(target, name)
       if (typeof member !== 'function') return member
@@ -38,5 +38,5 @@ export function fencedInstitution(institution: Institution, term: Term): Institu
     },
   })
   const client = withTransport(institution.client, fenced(institution.client.transport))
-  return { ...institution, client, door }
+  return { ...institution, client, door: custodian }
 }

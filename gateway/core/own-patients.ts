@@ -9,10 +9,10 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 
 /** Leaves out a patient who is being erased. The custodian knows her until that is final. */
 export async function findOwnPatients(
-  { client, door }: Institution,
+  { client, door: custodian }: Institution,
   text: string,
 ): Promise<OwnPatient[]> {
-  const matches = await door.searchPatients(text.trim().slice(0, 200).toWellFormed())
+  const matches = await custodian.searchPatients(text.trim().slice(0, 200).toWellFormed())
   const areErased = await remoteState(client, 'linearizable').readEach(
     matches,
     (reader, { account }) =>

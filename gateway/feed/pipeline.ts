@@ -49,7 +49,7 @@ export async function* accept(
   { bytes, parts, heading, client: from }: Incoming,
   onDoubt: 'hold' | 'refuse',
 ): AsyncGenerator<Outcome> {
-  const { client, door } = context.institution
+  const { client, door: custodian } = context.institution
   const queue = context.service(ReviewQueue)
   const by = authorshipOf(caller)
   const { grant, scopes } = caller
@@ -59,7 +59,7 @@ export async function* accept(
       toHex(sha256(Buffer.from(key))).slice(0, 32),
     )
     const hold = async (doubt?: Doubt): Promise<Outcome> => {
-      const owners = await door.findAccounts(identity)
+      const owners = await custodian.findAccounts(identity)
       const merged = await Promise.all(owners.map((each) => mergedAccounts(client, each)))
       const keys = [...numbers, ...merged.flatMap(({ accounts }) => accounts.map(toHex))]
       const about = { heading, client: from, by, keys, doubt, accounts: owners.map(toHex) }
@@ -68,7 +68,7 @@ export async function* accept(
     }
     yield await withLocks(context.locks, numbers, async (): Promise<Outcome> => {
       if ((await queue.lines()).all.size > 0) {
-        const keys = [...numbers, ...(await door.findAccounts(identity)).map(toHex)]
+        const keys = [...numbers, ...(await custodian.findAccounts(identity)).map(toHex)]
         if ((await queue.lines()).blocks(keys)) return hold()
       }
       const charted = await chartPart(context, part, { by, grant, scopes }, identity)

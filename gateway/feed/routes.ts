@@ -83,15 +83,20 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
   })
 
   method('feed.message', MESSAGE, async ({ id, search = '' }): Promise<HeldDetails> => {
-    const { door } = context.institution
+    const { door: custodian } = context.institution
     const held = await queue().first(id)
     const { message, claim } = await open(held)
     const accounts = search.trim()
-      ? (await door.searchPatients(search.trim().toWellFormed())).map((each) => toHex(each.account))
+      ? (await custodian.searchPatients(search.trim().toWellFormed())).map((each) =>
+          toHex(each.account),
+        )
       : (held.doubt?.candidates ?? held.accounts)
     const candidates = accounts
       .slice(0, SHOWN.candidates)
-      .map(async (account) => ({ account, ...personOf(await door.identity(fromHex(account))) }))
+      .map(async (account) => ({
+        account,
+        ...personOf(await custodian.identity(fromHex(account))),
+      }))
     const patient = personOf(claim)
     return { text: identifyingText(message), patient, candidates: await Promise.all(candidates) }
   })

@@ -161,10 +161,10 @@ export class AliasRecovery {
    * tag key is erased or lost. A patient's card may have brought a lost key back since.
    */
   async #haveMoved(fromPrefix: string, to: Uint8Array): Promise<boolean> {
-    const { client, door } = this.#context.institution
+    const { client, door: custodian } = this.#context.institution
     const from = await subjectOfPrefix(this.#context, fromHex(fromPrefix))
     if (from === undefined) return false
-    if ((await door.tagKey(from)) === undefined) return true
+    if ((await custodian.tagKey(from)) === undefined) return true
     const hasLoss = async (subject: Uint8Array): Promise<boolean> =>
       (await followChartLog(client, subject)).lost !== undefined
     return (await hasLoss(from)) && !(await hasLoss(to))

@@ -41,7 +41,7 @@ export class Attester {
   }
 
   async attest(subject: Uint8Array, params: Params): Promise<AttestAnswer> {
-    const { client, door, member } = this.#context.institution
+    const { client, door: custodian, member } = this.#context.institution
     const keys = await this.#context.service(Issuer).keys()
     const topic = topicIn(params.topic)
     const request = { commitment: fromHex(params.commitment), proof: fromHex(params.proof) }
@@ -50,7 +50,7 @@ export class Attester {
     const day = dayOf(Date.now())
     // One chart at a time for each patient, so that nobody can occupy the custodian.
     const fact = await this.#context.locks.run(`attest ${toHex(subject)}`, () =>
-      door.readFact({ subject, topic, day }),
+      custodian.readFact({ subject, topic, day }),
     )
     if (fact.kind === 'refused')
       throw new Refusal(409, 'FACT_NOT_ATTESTED', REASONS[fact.value], { reason: fact.value })

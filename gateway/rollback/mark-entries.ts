@@ -42,14 +42,17 @@ export async function listMarks({ client }: Institution, signal: AbortSignal): P
 }
 
 /** Whether the custodian has the key of a live mark, so that a failed read may succeed later. */
-export async function mayOpen({ client, door }: Institution, record: Uint8Array): Promise<boolean> {
+export async function mayOpen(
+  { client, door: custodian }: Institution,
+  record: Uint8Array,
+): Promise<boolean> {
   const entry = historyOf((await followChartLog(client, client.signer().id)).chart, record).at(-1)
-  return entry?.state === 'live' && (await door.packNotes(entry.pack.pack)).length > 0
+  return entry?.state === 'live' && (await custodian.packNotes(entry.pack.pack)).length > 0
 }
 
 /** Makes one attempt, which is safe to repeat. Returns false if the protocol has no room for them. */
 export async function storeMarks(
-  { client, door, member }: Institution,
+  { client, door: custodian, member }: Institution,
   marks: readonly (readonly [record: string, sealed: string])[],
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -60,12 +63,14 @@ export async function storeMarks(
   // Under protocol 2 a chart can fill up, and held messages and the directory need the rest.
   if (bytes > CHART_LIMITS.bytesMax / 4 && (await hasChartLimit(client))) return false
   // A chart with entries but no tag key would count as one whose key is lost.
-  if ((await door.tagKey(subject)) === undefined && revision === 0)
-    await door.keepRelation(subject, firstDirectoryKey(client.signer()))
+  if ((await custodian.tagKey(subject)) === undefined && revision === 0)
+    await custodian.keepRelation(subject, firstDirectoryKey(client.signer()))
   const entries = marks
     .map(([record, sealed]) => markEntry(fromHex(record), {}, sealed))
     .filter(({ record }) => historyOf(log.chart, record).length === 0)
   const input = { subject, custodian: member, revision, kinds: [], entries }
-  await withRoom(client, subject, { signal }, () => storeEntries(client, input, door, { signal }))
+  await withRoom(client, subject, { signal }, () =>
+    storeEntries(client, input, custodian, { signal }),
+  )
   return true
 }

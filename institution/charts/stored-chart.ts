@@ -191,7 +191,7 @@ export class StoredChart {
     { digest, former }: Naming,
     isCurrent = false,
   ): { readonly live: StoredVersion[]; readonly closed: ClosedVersion[] } {
-    const { client, door } = this.parts
+    const { client, door: custodian } = this.parts
     const digests = former === undefined ? [digest] : [digest, former.digest]
     const live: StoredVersion[] = []
     const closed: ClosedVersion[] = []
@@ -209,7 +209,7 @@ export class StoredChart {
       add(original.state, {
         level: confidentiality,
         isSame: async () => hasDigest(scope, original, i + 1, digests),
-        findKeys: () => retry(client, () => door.findKeys(asked)),
+        findKeys: () => retry(client, () => custodian.findKeys(asked)),
       })
     })
     const isSame = ({ content }: EntryNote): boolean =>
@@ -253,10 +253,10 @@ export class StoredChart {
 
   /** By slot, for the entries whose keys the custodian has. */
   notesOf(pack: Uint8Array): Promise<Map<number, Uint8Array>> {
-    const { client, door } = this.parts
+    const { client, door: custodian } = this.parts
     const name = bytesToText(pack)
     if (!this.#notes.has(name)) {
-      const notes = retry(client, () => door.packNotes(pack))
+      const notes = retry(client, () => custodian.packNotes(pack))
       this.#notes.set(
         name,
         notes.then((list) => new Map(list.map(({ slot, note }) => [slot, note]))),

@@ -31,8 +31,8 @@ export function retry<T>(
 }
 
 /** For an import, which outlasts a busy custodian. Every request to the custodian may be repeated. */
-export function waitingDoor(door: Institution['door']): Institution['door'] {
-  return new Proxy(door, {
+export function waitingCustodian(custodian: Institution['door']): Institution['door'] {
+  return new Proxy(custodian, {
     get(target, name) {
       const member: unknown = Reflect.get(target, name)
       if (typeof member !== 'function') return member

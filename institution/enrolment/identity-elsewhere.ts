@@ -49,11 +49,11 @@ export interface CheckResult {
 
 /** Searches for the identifiers that were not checked for this account. A failure only defers. */
 export async function lookElsewhere(
-  { member: own, client, door }: CheckParts,
+  { member: own, client, door: custodian }: CheckParts,
   account: Uint8Array,
   identity: PatientIdentity,
 ): Promise<Lookup> {
-  const { terms: checked } = await door.reviews('check', { account })
+  const { terms: checked } = await custodian.reviews('check', { account })
   const terms = identity.deceased ? [] : identityTerms(identity).filter((t) => !checked.includes(t))
   const handles: SearchHandle[] = []
   const signal = AbortSignal.timeout(LOOKUP_MS)
@@ -88,13 +88,13 @@ export async function lookElsewhere(
 
 /** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */
 export async function tellPatients(
-  { client, door }: CheckParts,
+  { client, door: custodian }: CheckParts,
   account: Uint8Array,
   { terms, living, deferred: unsearched }: Lookup,
 ): Promise<CheckResult> {
-  let check = await door.reviews('check', { account })
+  let check = await custodian.reviews('check', { account })
   const keep = async (changed: typeof check): Promise<void> => {
-    await door.reviews('keepCheck', { account, check: (check = changed) })
+    await custodian.reviews('keepCheck', { account, check: (check = changed) })
   }
   let claims = 0
   let deferred = unsearched
@@ -151,20 +151,24 @@ export async function checkElsewhere(
  * Opens a review for each claim of this institution that a patient has disputed in the last 180
  * days. Returns the claims that it cannot map to an account, as after an erasure or a recovery.
  */
-export async function collectDisputes({ member, client, door }: CheckParts): Promise<Uint8Array[]> {
+export async function collectDisputes({
+  member,
+  client,
+  door: custodian,
+}: CheckParts): Promise<Uint8Array[]> {
   const answers = (await listNotices(client)).notices.flatMap(({ kind, event }) =>
     kind === 'search.answered' && event.claimant === member ? [event] : [],
   )
   const newest = new Map(answers.map((event) => [toHex(event.claim), event]))
-  for (const { about } of await door.reviews('list', {})) newest.delete(toHex(about))
+  for (const { about } of await custodian.reviews('list', {})) newest.delete(toHex(about))
   const unknown: Uint8Array[] = []
   for (const { claim, answer } of newest.values()) {
     if (answer !== 'disputed') continue
-    const account = await door.reviews('claimant', { claim })
+    const account = await custodian.reviews('claimant', { claim })
     if (account === null) unknown.push(claim)
     else {
-      const identity = await door.identity(account)
-      await door.reviews('open', {
+      const identity = await custodian.identity(account)
+      await custodian.reviews('open', {
         reason: 'disputed',
         about: claim,
         account,

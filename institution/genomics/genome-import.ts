@@ -186,10 +186,10 @@ async function scopesOf(
 }
 
 /** The custodian's search also matches names and prefixes of account ids, which must not count. */
-async function holdersOf({ door }: Institution, value: string): Promise<Uint8Array[]> {
+async function holdersOf({ door: custodian }: Institution, value: string): Promise<Uint8Array[]> {
   const holders: Uint8Array[] = []
-  for (const { account } of await door.searchPatients(value.slice(0, 200).toWellFormed())) {
-    const { identifiers } = await door.identity(account)
+  for (const { account } of await custodian.searchPatients(value.slice(0, 200).toWellFormed())) {
+    const { identifiers } = await custodian.identity(account)
     if (identifiers.some((each) => each.value === value)) holders.push(account)
   }
   return holders

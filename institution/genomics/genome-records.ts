@@ -39,11 +39,15 @@ export interface GenomeOutcome {
 }
 
 export async function genomeScope(
-  { client, door }: Institution,
+  { client, door: custodian }: Institution,
   subject: Uint8Array,
 ): Promise<RecordScope> {
   requirePatient(client, subject)
-  return { subject, tags: createTagDictionary(await requireTagKey(door, subject)), source: SOURCE }
+  return {
+    subject,
+    tags: createTagDictionary(await requireTagKey(custodian, subject)),
+    source: SOURCE,
+  }
 }
 
 function labelsOf(scope: RecordScope, code: keyof typeof RECORDS, name: string) {

@@ -8,16 +8,16 @@ import { isUnclaimed } from '../enrolment/unclaimed.ts'
 
 /** The contradictions that the correction overrides. Undefined if the update is no correction. */
 export async function correctedFields(
-  { client, door }: Pick<Institution, 'client' | 'door'>,
+  { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
   account: Uint8Array,
   claim: PatientIdentity,
   isByAccountId: boolean,
 ): Promise<readonly IdentityField[] | undefined> {
-  const { differing, agreeing, owners } = await door.claimIdentity(account, claim, 'check')
+  const { differing, agreeing, owners } = await custodian.claimIdentity(account, claim, 'check')
   if (owners.length > 0 || differing.includes('identifier') || differing.includes('id'))
     return undefined
   if (differing.length === 0) {
-    const [name] = (await door.identity(account)).names
+    const [name] = (await custodian.identity(account)).names
     return (claim.names[0] ?? name) === name ? undefined : differing
   }
   if (differing.length === 1) return differing

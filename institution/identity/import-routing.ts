@@ -63,11 +63,11 @@ export async function findRoutes(
   plan: Pick<ImportPlan, 'patients' | 'requireOnePatient'>,
   { subject: given, source }: RoutingOptions,
 ): Promise<Omit<Routing, 'warnings'>> {
-  const { client, door } = parts
+  const { client, door: custodian } = parts
   const routes: Route[] = []
   const unrouted: (UnroutedPatient & NoAccount)[] = []
   const addRoute = async (subject: Uint8Array, patient?: PlannedPatient): Promise<void> => {
-    routes.push({ subject, patient, tagKey: await requireTagKey(door, subject) })
+    routes.push({ subject, patient, tagKey: await requireTagKey(custodian, subject) })
   }
   if (given !== undefined) requirePatient(client, given)
   if (given !== undefined) await addRoute(given, plan.requireOnePatient())
@@ -94,7 +94,7 @@ export async function routePatients(
   options: RoutingOptions,
   enrolment?: Enrolment,
 ): Promise<Routing> {
-  const { client, door } = parts
+  const { client, door: custodian } = parts
   const { subject: given, samePerson, source } = options
   // A refused export teaches no account anything and enrols nobody, so all are checked first.
   const known = await findRoutes(parts, plan, options)
@@ -102,7 +102,7 @@ export async function routePatients(
   const mode = given !== undefined && samePerson === true ? 'confirm' : 'add'
   const remember = async (subject: Uint8Array, patient: PlannedPatient): Promise<void> => {
     const identity = withoutAccountId(identityOf(patient, source.value), subject)
-    const result = await retry(client, () => claimIdentity(door, subject, identity, mode))
+    const result = await retry(client, () => claimIdentity(custodian, subject, identity, mode))
     const isFirst = !result.wasKnown && !(await hasRecords(client, subject))
     const doubt = doubtOf(result, isFirst)
     if (doubt !== undefined) warnings.push(`account ${toHex(subject)}: ${doubt}`)
@@ -126,7 +126,7 @@ export async function routePatients(
       routes.push({
         subject: found.account,
         patient,
-        tagKey: await requireTagKey(door, found.account),
+        tagKey: await requireTagKey(custodian, found.account),
       })
     }
   }

@@ -23,7 +23,7 @@ export interface MergeDone {
 
 /** Undefined if there is nothing to do: the message is a repeat, or a newer one has overtaken it. */
 export async function changeLink(
-  { client, door }: Pick<Institution, 'client' | 'door'>,
+  { client, door: custodian }: Pick<Institution, 'client' | 'door'>,
   { claim, event, atMs }: Statement,
   own: Candidate,
   other: Candidate,
@@ -54,7 +54,7 @@ export async function changeLink(
     const isUndone = last === 'declined' || (last === 'unmerged' && newest?.isMerge !== false)
     if (isUndone) return doubted('merge-undone', [own, other])
     const detailsOf = (ids: readonly Uint8Array[]) =>
-      Promise.all(ids.map(async (id) => (await door.patient(id)).identity))
+      Promise.all(ids.map(async (id) => (await custodian.patient(id)).identity))
     const others = await detailsOf((await mergedAccounts(client, other.account)).accounts)
     // The stored details count too, or a PID with the other's details would merge anybody.
     if (![await detailsOf(accounts), [claim]].every((each) => mayBeOnePerson(each, others)))
@@ -71,6 +71,6 @@ export async function changeLink(
     throw error
   }
   const links = [{ other: from, atMs: BigInt(atMs), isMerge }]
-  await door.claimIdentity(own.account, withNotes(NO_IDENTITY, { links }), 'add')
+  await custodian.claimIdentity(own.account, withNotes(NO_IDENTITY, { links }), 'add')
   return isDue ? { from, into, action: isMerge ? 'merge' : 'unmerge', isWaiting } : undefined
 }

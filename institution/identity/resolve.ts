@@ -68,11 +68,11 @@ export async function resolvePatient(
   conversion: Conversion,
   options: ResolveOptions = {},
 ): Promise<Resolved | Doubted> {
-  const { door } = parts
+  const { door: custodian } = parts
   const { decision, onCompared, mayMerge = true, mayCorrect = true } = options
   const { event, patient: facts } = conversion
   const sent = claimOf(conversion)
-  const candidates = await door.matchPatients(sent)
+  const candidates = await custodian.matchPatients(sent)
   const leads = isRegistration(parts.senders, conversion)
   const { claim, likely } = narrow(sent, candidates, leads || conversion.type === 'CDA')
   const statement = { claim, leads, event, atMs: Math.max(0, Date.parse(facts?.time ?? '') || 0) }
@@ -100,8 +100,8 @@ export async function resolvePatient(
   let isTrusted = !decided || (leads && holds(decided.identity, mainNumber(claim)))
   if (typeof decision === 'object') {
     requirePatient(parts.client, decision.account)
-    await requireTagKey(door, decision.account)
-    found = await door.patient(decision.account)
+    await requireTagKey(custodian, decision.account)
+    found = await custodian.patient(decision.account)
     isTrusted = leads && (likely.length === 0 || holds(found.identity, mainNumber(claim)))
   } else if (isDoubt(found) && decision === 'new') found = 'new'
   if (isDoubt(found)) return found
@@ -189,13 +189,13 @@ function isRegistration(senders: Senders, { sender, type }: Conversion): boolean
 
 /** The accounts that MRG, or the other PID of an unmerge, names. */
 async function findOthers(
-  { door }: Parts,
+  { door: custodian }: Parts,
   conversion: Conversion,
 ): Promise<{ numbers: PatientIdentity; holders: readonly Candidate[] }[]> {
   const found = []
   for (const numbers of othersOf(conversion)) {
     const wanted = [mainNumber(numbers), ...recordNumbers(numbers)]
-    const candidates = await door.matchPatients(numbers)
+    const candidates = await custodian.matchPatients(numbers)
     found.push({
       numbers,
       holders: candidates.filter(({ identity }) => wanted.some((each) => holds(identity, each))),
@@ -210,7 +210,7 @@ async function choose(
   likely: readonly Candidate[],
   others: readonly Candidate[],
 ): Promise<Candidate | 'new' | Doubted> {
-  const { client, door } = parts
+  const { client, door: custodian } = parts
   const { claim, event } = statement
   const main = mainNumber(claim)
   const holders = likely.filter(({ identity }) => holds(identity, main))
@@ -243,7 +243,7 @@ async function choose(
   const isMerged = ({ account }: Candidate): boolean =>
     accounts.some((each) => equalBytes(each, account))
   if (accounts.length === 1 || !likely.every(isMerged)) return found
-  const group = await Promise.all(accounts.map((account) => door.patient(account)))
+  const group = await Promise.all(accounts.map((account) => custodian.patient(account)))
   const identity = group.map((each) => each.identity).reduce(mergeIdentities)
   const chosen = holders.find(({ account }) => equalBytes(account, survivor)) ?? likely[0]!
   return isDoubt(identify(statement, [{ ...chosen, identity }])) ? found : chosen

@@ -8,10 +8,10 @@ const BEFORE_UPGRADE: ReadonlySet<string> = new Set(['UPGRADE_VOTE_MISSING', 'RP
  * Call it once after the last record or identity. The data is safe even if it fails, and the
  * custodian then indexes it later, so a failure is returned as a warning.
  */
-export async function flushIndex(door: Pick<CustodianDoorClient, 'index'>): Promise<string[]> {
+export async function flushIndex(custodian: Pick<CustodianDoorClient, 'index'>): Promise<string[]> {
   let failure: string | null
   try {
-    const status = await door.index('flush')
+    const status = await custodian.index('flush')
     failure = status.failure
     if (failure === null && status.unreadable > 0)
       return [`${status.unreadable} records cannot be searched; see stele search index --status`]
@@ -28,9 +28,9 @@ export async function flushIndex(door: Pick<CustodianDoorClient, 'index'>): Prom
  * Call it before a search. It waits up to two seconds for the writes that this institution has
  * acknowledged, and returns false if the index may lack some of them.
  */
-export async function awaitIndex(door: Pick<CustodianDoorClient, 'index'>): Promise<boolean> {
+export async function awaitIndex(custodian: Pick<CustodianDoorClient, 'index'>): Promise<boolean> {
   try {
-    const { failure } = await door.index('catchUp')
+    const { failure } = await custodian.index('catchUp')
     return failure === null || BEFORE_UPGRADE.has(failure)
   } catch (error) {
     if (!(error instanceof SteleError)) throw error

@@ -44,10 +44,10 @@ export async function firstLoad(
     ...settings
   }: LoadOptions,
 ): Promise<{ readonly counts: Counts; readonly warningGroups: WarningGroup[] }> {
-  const { client, door, member } = institution
+  const { client, door: custodian, member } = institution
   // Before the files are read, which may take an hour.
   await canPack(client, { isRequired: true })
-  await door.tagKey(client.signer().id)
+  await custodian.tagKey(client.signer().id)
   await mkdir(stateDirectory, { recursive: true, mode: 0o700 })
   const files = await listInputFiles(paths)
   const total = files.reduce((sum, { size = Infinity }) => sum + size, 0)
@@ -87,7 +87,7 @@ export async function firstLoad(
         return outcome.counts
       },
     })
-    for (const message of await flushIndex(door)) warnings.add({ kind: 'write', message })
+    for (const message of await flushIndex(custodian)) warnings.add({ kind: 'write', message })
     await rm(path, { force: true })
     return { counts, warningGroups: warnings.groups() }
   } finally {

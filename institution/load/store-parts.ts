@@ -47,7 +47,10 @@ export interface LoadJob {
 type Parts = Pick<Institution, 'client' | 'door'>
 
 /** Returns the sums of all counts, earlier runs included. A failure lets the running parts end. */
-export async function storeParts({ client, door }: Parts, job: LoadJob): Promise<Counts> {
+export async function storeParts(
+  { client, door: custodian }: Parts,
+  job: LoadJob,
+): Promise<Counts> {
   const { size, saved, tickMs = TICK_MS } = job
   const start =
     saved && (await isOnChain(client, saved)) ? saved : { next: 0, lines: 0, counts: {} }
@@ -80,7 +83,7 @@ export async function storeParts({ client, door }: Parts, job: LoadJob): Promise
       const account = client.signer().id
       const [{ committed }] = await Promise.all([
         client.call('chain_head', {}),
-        door.tagKey(account),
+        custodian.tagKey(account),
       ])
       pace.observe(performance.now() - askedMs)
       const { height, hash } = committed

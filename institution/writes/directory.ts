@@ -53,16 +53,18 @@ export async function directoryTagKey(
   parts: Parts,
   subject: Uint8Array,
 ): Promise<Uint8Array | undefined> {
-  const { client, door } = parts
-  const read = (): Promise<Uint8Array | undefined> => retry(client, () => door.tagKey(subject))
+  const { client, door: custodian } = parts
+  const read = (): Promise<Uint8Array | undefined> => retry(client, () => custodian.tagKey(subject))
   const kept = await read()
   if (kept !== undefined) return kept
   // A second key would store every resource again, and block the recovery of the first.
   if ((await readStoredChart(parts, subject)).log.head.revision > 0) return read()
   const fresh = firstDirectoryKey(client.signer())
-  await retry(client, () => door.keepRelation(subject, fresh)).catch(async (error: unknown) => {
-    // Another import may have been faster.
-    if ((await read()) === undefined) throw error
-  })
+  await retry(client, () => custodian.keepRelation(subject, fresh)).catch(
+    async (error: unknown) => {
+      // Another import may have been faster.
+      if ((await read()) === undefined) throw error
+    },
+  )
   return read()
 }

@@ -105,10 +105,10 @@ export class EarlierLabels {
     resources: readonly PlannedResource[],
     isPreview: boolean,
   ): Promise<PlannedResource[]> {
-    const { client, door } = this.#parts
+    const { client, door: custodian } = this.#parts
     const labels = labelsOf(resources.flatMap((each) => itemsOf(this.#labelsOf(each))))
     const asked = { subject: this.#scope.subject, labels, isPreview }
-    return this.#raise(resources, await retry(client, () => door.replaceLabels(asked)))
+    return this.#raise(resources, await retry(client, () => custodian.replaceLabels(asked)))
   }
 
   /** The descriptor for the entry of a resource from `apply`, with its memo if that fits. */
@@ -129,7 +129,7 @@ export class EarlierLabels {
     { indexSoon }: Pick<FinishLabels, 'indexSoon'>,
     close: (needs: Need[]) => Promise<OpenRecord[]>,
   ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
-    const { client, door } = this.#parts
+    const { client, door: custodian } = this.#parts
     const packed = labelsOf([...this.#packed].flatMap((each) => itemsOf(this.#told.get(each)!)))
     const others = [...this.#told]
       .flatMap(([each, { resources }]) => (this.#packed.has(each) ? [] : resources))
@@ -138,7 +138,7 @@ export class EarlierLabels {
     const open = await close(inherited.map(toNeed))
     const settled = withoutOpen(inherited, open)
     if (settled.length > 0)
-      await retry(client, () => door.settleLabels(this.#scope.subject, settled))
+      await retry(client, () => custodian.settleLabels(this.#scope.subject, settled))
     return { open, isBackedUp }
   }
 
@@ -221,10 +221,12 @@ export class EarlierLabels {
   }
 
   async #add(items: readonly Item[], isPreview = false): Promise<LabelsAdded> {
-    const { client, door } = this.#parts
+    const { client, door: custodian } = this.#parts
     const asked = { subject: this.#scope.subject, labels: labelsOf(items), isPreview }
     const all = [asked, ...this.#others.map((subject) => ({ ...asked, subject, isPreview: true }))]
-    const answers = await Promise.all(all.map((each) => retry(client, () => door.addLabels(each))))
+    const answers = await Promise.all(
+      all.map((each) => retry(client, () => custodian.addLabels(each))),
+    )
     return {
       inherited: answers.flatMap(({ inherited }) => inherited),
       named: answers.flatMap(({ named }) => named),
@@ -232,8 +234,8 @@ export class EarlierLabels {
   }
 
   #finish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
-    const { client, door } = this.#parts
-    return retry(client, () => door.finishLabels({ ...asked, subject: this.#scope.subject }))
+    const { client, door: custodian } = this.#parts
+    return retry(client, () => custodian.finishLabels({ ...asked, subject: this.#scope.subject }))
   }
 }
 

@@ -154,14 +154,14 @@ export class ImportRun {
   }
 
   async storeFormatOne(route: Route, selected: readonly PlannedResource[]): Promise<void> {
-    const { client, door, member } = this.parts
+    const { client, door: custodian, member } = this.parts
     const scope = this.scopeOf(route)
     const { labels, resources } = await this.#begin(scope, selected, 1)
     this.refused += selected.length - resources.length
     this.countOffered(scope.subject, resources)
     const levels = new Map<string, Confidentiality>()
     const given = { ...scope, custodian: member, resources, format: 1 } as const
-    await importResources({ client, keyStore: door }, given, (stored, version) => {
+    await importResources({ client, keyStore: custodian }, given, (stored, version) => {
       const resource = stored as PlannedResource
       levels.set(resource.name, resource.confidentiality)
       this.countStored(scope.subject, resource, version)
@@ -205,10 +205,10 @@ export class ImportRun {
   /** Closes the records that cite something closed in another of these merged accounts. */
   async shareLabels(accounts: Uint8Array[]): Promise<void> {
     if (accounts.length === 1) return
-    const { client, door } = this.parts
-    await retry(client, () => door.shareLabels(accounts))
+    const { client, door: custodian } = this.parts
+    await retry(client, () => custodian.shareLabels(accounts))
     for (const subject of accounts) {
-      const tagKey = await retry(client, () => requireTagKey(door, subject))
+      const tagKey = await retry(client, () => requireTagKey(custodian, subject))
       const scope = this.scopeOf({ subject, tagKey })
       forgetStoredChart(this.parts, subject)
       const open = await this.#finish(scope, new EarlierLabels(scope, this.parts))
@@ -233,7 +233,7 @@ export class ImportRun {
 
   /** The custodian was told of every resource, also of those that stayed out as erased. */
   async #forgetErased(scope: RecordScope, resources: readonly PlannedResource[]): Promise<void> {
-    const { client, door } = this.parts
+    const { client, door: custodian } = this.parts
     const { subject } = scope
     const stored = await readStoredChart(this.parts, subject)
     const { chart, rows } = stored.log
@@ -245,7 +245,7 @@ export class ImportRun {
       .flatMap(({ change }) => (change.kind === 'erasure' ? change.value.records : []))
       .concat(unused.map(({ record }) => record))
       .filter((record) => historyOf(chart, record).every(({ state }) => state === 'erased'))
-    await retry(client, () => door.forgetRecords(subject, records))
+    await retry(client, () => custodian.forgetRecords(subject, records))
   }
 
   /** Returns why the directory took nothing, if so. */

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import t from 'tap'
 import { CustodianLink } from '../../custodian-api/link.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
-import { waitingDoor } from '../../institution/core/retry.ts'
+import { waitingCustodian } from '../../institution/core/retry.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
@@ -84,7 +84,7 @@ t.test('an update and an import outlast a pause that fails a lookup', async (t) 
   first.kill('SIGSTOP')
   const waiting = Promise.allSettled([
     client.update(subject, Uint8Array.of(0)),
-    waitingDoor(client).tagKey(subject),
+    waitingCustodian(client).tagKey(subject),
   ])
   await t.rejects(client.tagKey(subject), { details: { reason: 'SILENT' } })
   first.kill('SIGCONT')

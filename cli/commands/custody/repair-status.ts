@@ -6,11 +6,15 @@ import { say } from '../../support/output.ts'
 
 type Repair = Awaited<ReturnType<typeof readStatus>>['repair']
 
-export async function readStatus({ client, door, member }: Awaited<ReturnType<typeof openDesk>>) {
+export async function readStatus({
+  client,
+  door: custodian,
+  member,
+}: Awaited<ReturnType<typeof openDesk>>) {
   const whole = await client.callSigned('custody_status', { consistency: 'local' })
   const left = packsToRepair(whole, member)
   if (left === 0) return { whole, repair: null }
-  const pace = await door.repairPace().catch((error: unknown) => {
+  const pace = await custodian.repairPace().catch((error: unknown) => {
     if (!(error instanceof SteleError)) throw error
     say(`the custodian could not be asked for its progress: ${error.code}`)
     return undefined

@@ -60,10 +60,17 @@ async function index(options: IndexOptions): Promise<void> {
   }
 }
 
-async function follow({ client, door }: Institution, options: IndexOptions): Promise<IndexStatus> {
+async function follow(
+  { client, door: custodian }: Institution,
+  options: IndexOptions,
+): Promise<IndexStatus> {
   await canPack(client, { isRequired: true })
-  let status = await door.index(options.rebuild === true ? 'rebuild' : 'scan')
-  for (let shown = ''; status.busy || status.waiting > 0; status = await door.index('status')) {
+  let status = await custodian.index(options.rebuild === true ? 'rebuild' : 'scan')
+  for (
+    let shown = '';
+    status.busy || status.waiting > 0;
+    status = await custodian.index('status')
+  ) {
     if (status.failure !== null) {
       throw new SteleError({
         code: 'CUSTODIAN_INDEX_PENDING',

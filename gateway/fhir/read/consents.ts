@@ -34,7 +34,7 @@ function isOnlyFor(
 /** Of this institution's patients. Without read-back, only the plain permits for the caller. */
 export async function consentsOf(reading: RequestReading, patient: Uint8Array): Promise<Served[]> {
   const { context, caller } = reading
-  const { client, door, member } = context.institution
+  const { client, door: custodian, member } = context.institution
   if (!(await mayOversee(reading, patient, 'Consent'))) return []
   const at = { patient, member, account: client.signer(), tags: undefined }
   const { readBack } = caller.grant.profile
@@ -43,7 +43,7 @@ export async function consentsOf(reading: RequestReading, patient: Uint8Array): 
   )
   if (consents.length === 0) return []
   const { consentAsFhir } = await import('../../../client/directives/documents.ts')
-  const tagKey = await door.tagKey(patient)
+  const tagKey = await custodian.tagKey(patient)
   const tags = tagKey && createTagDictionary(tagKey)
   return consents.map((consent) => {
     const built = JSON.parse(consentAsFhir(consent, { patient, tags }).text) as FhirJson

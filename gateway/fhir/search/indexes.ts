@@ -48,9 +48,9 @@ async function ownAccounts(
   { context }: RequestReading,
   { system, code }: Token,
 ): Promise<Uint8Array[]> {
-  const { door } = context.institution
-  if (system) return door.findAccounts(toIdentity({ identifiers: [{ system, value: code! }] }))
-  return (await door.searchPatients(code!)).map(({ account }) => account)
+  const { door: custodian } = context.institution
+  if (system) return custodian.findAccounts(toIdentity({ identifiers: [{ system, value: code! }] }))
+  return (await custodian.searchPatients(code!)).map(({ account }) => account)
 }
 
 async function otherAccounts(

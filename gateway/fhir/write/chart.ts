@@ -49,12 +49,12 @@ export class OpenChart {
     account: string,
     knownKey?: Uint8Array,
   ): Promise<OpenChart> {
-    const { client, door } = institution
+    const { client, door: custodian } = institution
     const subject = fromHex(account)
     const isDirectory = equalBytes(subject, client.signer().id)
     const tagKey = await (isDirectory
       ? directoryTagKey(institution, subject)
-      : (knownKey ?? retry(client, () => door.tagKey(subject))))
+      : (knownKey ?? retry(client, () => custodian.tagKey(subject))))
     if (tagKey === undefined && !isDirectory) throw unknownPatient()
     if (tagKey === undefined) {
       const message = "the custodian has lost the directory's tag key; restore or recover it"

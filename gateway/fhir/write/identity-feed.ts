@@ -45,7 +45,7 @@ async function asRevision(context: GatewayContext, caller: Caller, write: Write)
 
 /** A number may be mistyped, and a feed repeats itself after staff have undone its mistake. */
 async function doubtAbout(
-  { institution: { client, door } }: GatewayContext,
+  { institution: { client, door: custodian } }: GatewayContext,
   from: string,
   into: string,
 ): Promise<string | undefined> {
@@ -54,7 +54,7 @@ async function doubtAbout(
   )?.change
   if (last === 'unmerged' || last === 'declined')
     return 'a merge of this patient was undone or declined; use $merge'
-  const detailsOf = async (account: string) => (await door.patient(fromHex(account))).identity
+  const detailsOf = async (account: string) => (await custodian.patient(fromHex(account))).identity
   const a = await detailsOf(from)
   const b = await detailsOf(into)
   // As in a revision, either the name or the birth date may differ.

@@ -95,12 +95,12 @@ export class Lookups {
   /** The account, if the id or alias names a patient of this institution. */
   patient(name: string): Promise<string | undefined> {
     return this.#once(`patient ${name}`, async () => {
-      const { client, door } = this.#context.institution
+      const { client, door: custodian } = this.#context.institution
       const id = (await this.alias('Patient', name)) ?? name
       if (!isLedgerId(id) || id === toHex(client.signer().id)) return undefined
       // The write will need the accounts, and need not wait for them then.
       const [tagKey] = await Promise.all([
-        retry(client, () => door.tagKey(fromHex(id))),
+        retry(client, () => custodian.tagKey(fromHex(id))),
         this.accounts(id),
       ])
       if (tagKey !== undefined) this.tagKeys.set(id, tagKey)

@@ -58,9 +58,9 @@ export async function checkIdentity(
   account: Uint8Array,
   identity: PatientIdentity,
 ): Promise<void> {
-  const { client, door } = context.institution
+  const { client, door: custodian } = context.institution
   await countMismatch(context, caller, account, identity, async () => {
-    await retry(client, () => claimIdentity(door, account, identity, 'check'))
+    await retry(client, () => claimIdentity(custodian, account, identity, 'check'))
     return false
   })
 }

@@ -5,7 +5,7 @@ import {
   type PatientIdentity,
 } from '../../../custodian-api/patients/patient-identity.ts'
 import { correctedFields } from '../../../institution/identity/correction.ts'
-import { retry, waitingDoor } from '../../../institution/core/retry.ts'
+import { retry, waitingCustodian } from '../../../institution/core/retry.ts'
 import { ERASED_PERSON, isErasedPerson } from '../../../institution/tombstones/consult.ts'
 import {
   lookUpAccount,
@@ -112,7 +112,7 @@ export async function findPatient(
  * identifiers that are not that account's, and another name or birth date too.
  */
 async function meansAnother(
-  { institution: { client, door } }: GatewayContext,
+  { institution: { client, door: custodian } }: GatewayContext,
   lookups: Lookups,
   write: Write,
 ): Promise<boolean> {
@@ -120,7 +120,7 @@ async function meansAnother(
   const account = await lookups.patient(write.id)
   const identity = await identityOf(lookups, write)
   if (account === undefined || identity.identifiers.length === 0) return false
-  const owners = await retry(client, () => door.findAccounts(identity))
+  const owners = await retry(client, () => custodian.findAccounts(identity))
   if (owners.some((each) => toHex(each) === account)) return false
   try {
     await lookups.checkIdentity(fromHex(account), identity)
@@ -163,9 +163,9 @@ export async function enrol(
   write: Write,
 ): Promise<void> {
   const identity = await identityOf(lookups, write)
-  const door = waitingDoor(context.institution.door)
+  const custodian = waitingCustodian(context.institution.door)
   const { account, isNew } = await withLocks(context.locks, enrolmentLocks(identity), () =>
-    registerPatient({ ...context.institution, door }, identity),
+    registerPatient({ ...context.institution, door: custodian }, identity),
   )
   write.enrolled = { account: toHex(account), isNew }
 }

@@ -295,7 +295,7 @@ class Run {
     writes: readonly Write[],
     patients: ReadonlyMap<Write, PatientTarget>,
   ): Promise<void> {
-    const { client, door } = this.#context.institution
+    const { client, door: custodian } = this.#context.institution
     for (const write of writes) {
       const { chart, keeps } = targets.get(write)![0]!
       if (keeps) continue
@@ -304,8 +304,8 @@ class Run {
       await refusing([write], () =>
         retry(client, () =>
           patients.get(write)!.corrects
-            ? door.claimIdentity(chart.scope.subject, identity, 'correct')
-            : claimIdentity(door, chart.scope.subject, identity, 'add'),
+            ? custodian.claimIdentity(chart.scope.subject, identity, 'correct')
+            : claimIdentity(custodian, chart.scope.subject, identity, 'add'),
         ),
       )
     }

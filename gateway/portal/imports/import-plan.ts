@@ -71,20 +71,23 @@ export interface Matched {
 }
 
 /** It changes nothing. */
-export async function matchPatients({ door }: Institution, plan: ImportPlan): Promise<Matched[]> {
+export async function matchPatients(
+  { door: custodian }: Institution,
+  plan: ImportPlan,
+): Promise<Matched[]> {
   // Registration may correct a patient, which the import itself judges.
   const admissions = plan.conversions.filter((each) => each.read().type === 'ADT')
   const registered = new Set(admissions.map((each) => plan.patientOf(each)))
   const matched: Matched[] = []
   await forEachBounded(plan.patients, PATIENTS_AT_ONCE, async (patient) => {
     const identity = identityOf(patient, IMPORTER.value)
-    const found = await lookUpAccount({ door }, identity)
+    const found = await lookUpAccount({ door: custodian }, identity)
     if ('reason' in found) matched[patient.index] = { patient, identity, match: found.reason }
     else {
       const { account } = found
       const fits =
         registered.has(patient) ||
-        (await wouldAccept(door, account, withoutAccountId(identity, account)))
+        (await wouldAccept(custodian, account, withoutAccountId(identity, account)))
       matched[patient.index] = { patient, identity, account, match: fits ? 'found' : 'mismatch' }
     }
   })

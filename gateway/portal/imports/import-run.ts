@@ -12,7 +12,7 @@ import type { Institution } from '../../../institution/core/institution.ts'
 import { recordNumbersOf } from '../../../institution/identity/claim.ts'
 import { resolvePatient } from '../../../institution/identity/resolve.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
-import { waitingDoor } from '../../../institution/core/retry.ts'
+import { waitingCustodian } from '../../../institution/core/retry.ts'
 import { ERASED_PERSON } from '../../../institution/tombstones/consult.ts'
 import type { ImportProgress } from '../../../institution/writes/import-run.ts'
 import type { ImportPlan } from '../../../interop/fhir/plan.ts'
@@ -63,7 +63,7 @@ async function store(
   { enrol = false, account, writer }: Choices,
   { report, signal }: Control,
 ): Promise<ImportResult> {
-  const institution = { ...own, door: waitingDoor(own.door) }
+  const institution = { ...own, door: waitingCustodian(own.door) }
   report({ records: plan.count })
   const matched = account === undefined ? await matchPatients(institution, plan) : []
   // Before any account is made for a file that would then be refused.

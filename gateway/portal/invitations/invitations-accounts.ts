@@ -70,14 +70,14 @@ export async function patientAccount(
  * that one must have her name, and the birth date that is the invitation's second factor.
  */
 async function nextToClaim(
-  { client, door }: Institution,
+  { client, door: custodian }: Institution,
   account: Uint8Array,
   invitee: PatientIdentity,
 ): Promise<Uint8Array> {
   const { accounts } = await mergedAccounts(client, account)
   if (accounts.length === 1 || (await isUnclaimed(client, account))) return account
   for (const id of accounts) {
-    const known = await door.identity(id)
+    const known = await custodian.identity(id)
     const fits = known.birthDates.includes(invitee.birthDates[0]!) && hasSameName(known, invitee)
     if (fits && (await isUnclaimed(client, id))) return id
   }
@@ -86,11 +86,11 @@ async function nextToClaim(
 
 /** The custodian has a tag key for each patient until erasure, and one for the institution. */
 async function requireOwnPatient(
-  { client, door }: Institution,
+  { client, door: custodian }: Institution,
   account: Uint8Array,
 ): Promise<void> {
   const isOwn = equalBytes(account, client.signer().id)
-  if (isOwn || (await door.tagKey(account)) === undefined) throw notPatient()
+  if (isOwn || (await custodian.tagKey(account)) === undefined) throw notPatient()
 }
 
 export async function claimPatient(

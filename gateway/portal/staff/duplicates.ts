@@ -32,14 +32,14 @@ export async function listDuplicates(
 }
 
 async function describe(context: GatewayContext, pair: Uint8Array[]): Promise<DuplicatePatients> {
-  const { client, door } = context.institution
+  const { client, door: custodian } = context.institution
   const rows = await provenAccounts(client, pair, {})
   const age = (account: Uint8Array): number => Number(rows.get(toHex(account))?.createdHeight)
   const [older, newer] = pair.toSorted((a, b) => age(a) - age(b)) as [Uint8Array, Uint8Array]
   const into = toHex(older)
   const from = toHex(newer)
-  const { identity: a } = await door.patient(older)
-  const { identity: b } = await door.patient(newer)
+  const { identity: a } = await custodian.patient(older)
+  const { identity: b } = await custodian.patient(newer)
   const history = await listMergeHistory(client, older)
   const wasDecided =
     notesOf(b).decided.length > 0 || history.some((each) => [each.from, each.into].includes(from))
