@@ -1,5 +1,5 @@
 /**
- * Reads a single record of an institution's directory. Release 0.1.0 stored practitioners and
+ * Reads a single record of an institution chart. Release 0.1.0 stored practitioners and
  * organizations under the patient, so programs still ask for them with the patient as the subject.
  */
 import { toHex } from '../../primitives/bytes.ts'
@@ -13,8 +13,8 @@ import type { Client } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { entryContent } from './open-entries.ts'
 
-/** The account of the institution in whose directory the record is, if the id says so. */
-export function directoryOf(chain: Chain, record: Uint8Array): Uint8Array | undefined {
+/** The account of the institution in whose own chart the record is, if the id says so. */
+export function institutionChartOf(chain: Chain, record: Uint8Array): Uint8Array | undefined {
   const members = new Set(
     chain.periods.flatMap(({ set }) => set.voters.map(({ member }) => member)),
   )
@@ -23,7 +23,7 @@ export function directoryOf(chain: Chain, record: Uint8Array): Uint8Array | unde
 }
 
 /** Only the newest version can be read. Throws as `readRecord` does. */
-export async function readDirectoryRecord(
+export async function readInstitutionRecord(
   client: Client,
   { record, version = 0, sections, ...input }: AccessInput,
   options: ReadOptions & { readonly plaintextBytesMax: number },

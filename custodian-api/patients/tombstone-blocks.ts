@@ -101,26 +101,26 @@ export function fitsClaim(blocks: ReadonlySet<Block>, claim: PatientIdentity): b
 }
 
 /** Each account has its own key, so the ledger does not show that two accounts have one number. */
-const sealingKey = (directoryKey: Uint8Array, account: Uint8Array): Uint8Array =>
-  hmacSha256(directoryKey, concatBytes(utf8Bytes('stele/tombstone/v1\0'), account))
+const sealingKey = (institutionKey: Uint8Array, account: Uint8Array): Uint8Array =>
+  hmacSha256(institutionKey, concatBytes(utf8Bytes('stele/tombstone/v1\0'), account))
 
 /** The ledger sorts tags, so each block is enciphered by itself. The blocks are distinct hashes. */
 export function sealBlocks(
-  directoryKey: Uint8Array,
+  institutionKey: Uint8Array,
   account: Uint8Array,
   blocks: readonly Block[],
 ): Uint8Array[] {
-  const cipher = createCipheriv('aes-256-ecb', sealingKey(directoryKey, account), null)
+  const cipher = createCipheriv('aes-256-ecb', sealingKey(institutionKey, account), null)
   return blocks.map((block) => new Uint8Array(cipher.update(fromHex(block))))
 }
 
 /** Leaves out the tags that were sealed under another key. */
 export function openBlocks(
-  directoryKey: Uint8Array,
+  institutionKey: Uint8Array,
   account: Uint8Array,
   tags: readonly Uint8Array[],
 ): Block[] {
-  const decipher = createDecipheriv('aes-256-ecb', sealingKey(directoryKey, account), null)
+  const decipher = createDecipheriv('aes-256-ecb', sealingKey(institutionKey, account), null)
   decipher.setAutoPadding(false)
   return tags
     .map((tag) => toHex(decipher.update(tag)))

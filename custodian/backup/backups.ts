@@ -32,7 +32,7 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { directoryKeyOf } from '../../institution/charts/directory-key.ts'
+import { institutionTagKeyOf } from '../../institution/charts/directory-key.ts'
 import type { AccountLabels, Mark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
@@ -278,7 +278,7 @@ export class Backups {
     const { client, keys } = this.#parts
     if (equalBytes(chart.subject, client.signer().id)) return []
     const known = new Set(chart.entries.filter(isBackupCopy).flatMap(tagsOf).map(toHex))
-    const key = await directoryKeyOf(keys, client.signer())
+    const key = await institutionTagKeyOf(keys, client.signer())
     return sealBlocks(key, chart.subject, blocks).filter((tag) => !known.has(toHex(tag)))
   }
 

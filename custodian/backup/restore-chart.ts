@@ -21,7 +21,7 @@ import {
   withoutErased,
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
-import { firstDirectoryKey } from '../../institution/charts/directory-key.ts'
+import { firstInstitutionTagKey } from '../../institution/charts/directory-key.ts'
 import { readMark } from './recovery-mark.ts'
 import { itemsOf, labelsOf } from '../../custodian-api/labels/items.ts'
 import { readMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'
@@ -108,7 +108,7 @@ export async function restoreChart(
   }
   if (lacksLabels && failed.length === 0) await keys.patients.labels.setPartial(subject, false)
   if (equalBytes(subject, client.signer().id) && (await keys.tagKey(subject)) === undefined)
-    await keys.putTagKey(subject, firstDirectoryKey(client.signer()))
+    await keys.putTagKey(subject, firstInstitutionTagKey(client.signer()))
   const lacksTagKey = (await keys.tagKey(subject)) === undefined
   if (lacksTagKey) await keys.tombstones.add(subject)
   return { packs, failed, lacksTagKey }

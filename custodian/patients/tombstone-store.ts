@@ -14,7 +14,7 @@ const blockList = array(fixedBytes(16), { max: FILE_BYTES_MAX / 32 })
 const ledgerPart = struct({
   /** Null for an account that is not erased. */
   erasedMs: optional(u64),
-  /** The institutions under whose directory keys the tags may be sealed. */
+  /** The institutions under whose own tag keys the tags may be sealed. */
   keepers: array(fixedBytes(32), { max: 2 }),
   sealed: blockList,
 })

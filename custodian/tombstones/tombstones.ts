@@ -25,7 +25,7 @@ import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { Backups } from '../backup/backups.ts'
-import { directoryKeyOf } from '../../institution/charts/directory-key.ts'
+import { institutionTagKeyOf } from '../../institution/charts/directory-key.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import {
@@ -178,11 +178,11 @@ export class Tombstones {
 
   async #open(account: Uint8Array, { keepers, sealed }: LedgerPart): Promise<Block[]> {
     const { client, keys } = this.#parts
-    const directoryKeys = await Promise.all([
-      directoryKeyOf(keys, client.signer()),
+    const institutionKeys = await Promise.all([
+      institutionTagKeyOf(keys, client.signer()),
       ...keepers.slice(1).map((predecessor) => keys.tagKey(predecessor)),
     ])
-    return directoryKeys.flatMap((key) => (key ? openBlocks(key, account, sealed) : []))
+    return institutionKeys.flatMap((key) => (key ? openBlocks(key, account, sealed) : []))
   }
 
   /** Makes each tombstone survive the loss of this folder. */
@@ -195,7 +195,7 @@ export class Tombstones {
     const hasOnlyKeys = [...this.#unsecured.values()].flat().every(isKeyBlock)
     if (hasOnlyKeys && (await keys.tagKey(own.id)) === undefined) return
     await mayAnswer()
-    const key = await directoryKeyOf(keys, own)
+    const key = await institutionTagKeyOf(keys, own)
     // A chart with entries but no tag key would count as one whose key is lost.
     if ((await keys.tagKey(own.id)) === undefined) {
       await keys.putTagKey(own.id, key)

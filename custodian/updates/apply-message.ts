@@ -1,4 +1,6 @@
-/** Applies one converted message or document to its patient's chart and to the directory. */
+/**
+ * Applies one converted message or document to its patient's chart and to the institution chart.
+ */
 import { LRUCache } from 'lru-cache'
 import type { Conversion } from '../../interop/conversion.ts'
 import { warningsOf } from '../../interop/fhir/converters.ts'
@@ -7,15 +9,18 @@ import { memorySpool } from '../../interop/fhir/resource-store.ts'
 import { groupLines, WarningList } from '../../interop/fhir/warnings.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { isForDirectory } from '../../institution/writes/directory.ts'
+import { isForInstitutionChart } from '../../institution/writes/directory.ts'
 import { requireTagKey } from '../../institution/enrolment/identity-check.ts'
 import type { ImportRun } from '../../institution/writes/import-run.ts'
 import { canPack, NO_PACKS } from '../../institution/charts/stored-chart.ts'
 import { draftOrCount } from './resends.ts'
 import { applyUpdates, type Update } from './apply-updates.ts'
 
-/** The digests of what went into a directory lately. Most messages name the same few doctors and wards. */
-const inDirectory = new LRUCache<string, string>({ max: 20_000, ttl: 60_000 })
+/**
+ * The digests of what went into an institution chart lately. Most messages name the same few
+ * doctors and wards.
+ */
+const storedProviders = new LRUCache<string, string>({ max: 20_000, ttl: 60_000 })
 
 /** Returns the warnings for its sender. */
 export async function applyMessage(update: Update, conversion: Conversion): Promise<string[]> {
@@ -33,9 +38,9 @@ export async function applyMessage(update: Update, conversion: Conversion): Prom
   }
   try {
     const [drafted] = await applyUpdates(update, [conversion], draftOrCount(run))
-    // Also after a resend: the first delivery may have ended before the directory.
-    const shared = (drafted?.fresh ?? (await plan()).directory()).filter(
-      (each) => isForDirectory(each) && !run.placed.has(each.name),
+    // Also after a resend: the first delivery may have ended before the institution chart.
+    const shared = (drafted?.fresh ?? (await plan()).shared()).filter(
+      (each) => isForInstitutionChart(each) && !run.placed.has(each.name),
     )
     const refusal = await storeShared(run, shared)
     if (refusal !== undefined) warnings.add({ kind: 'left-out', message: refusal })
@@ -51,15 +56,16 @@ export async function applyMessage(update: Update, conversion: Conversion): Prom
   return warnings.groups().flatMap(groupLines)
 }
 
-/** Returns why the directory took nothing, if so. */
+/** Returns why the institution chart took nothing, if so. */
 async function storeShared(
   run: ImportRun,
   shared: readonly PlannedResource[],
 ): Promise<string | undefined> {
-  const directory = toHex(run.parts.client.signer().id)
-  const keyOf = ({ name }: PlannedResource): string => `${directory} ${name}`
-  if (shared.every((each) => inDirectory.get(keyOf(each)) === each.digest)) return undefined
-  const refusal = await run.storeDirectory(shared)
-  if (refusal === undefined) for (const each of shared) inDirectory.set(keyOf(each), each.digest)
+  const institutionChart = toHex(run.parts.client.signer().id)
+  const keyOf = ({ name }: PlannedResource): string => `${institutionChart} ${name}`
+  if (shared.every((each) => storedProviders.get(keyOf(each)) === each.digest)) return undefined
+  const refusal = await run.storeProviders(shared)
+  if (refusal === undefined)
+    for (const each of shared) storedProviders.set(keyOf(each), each.digest)
   return refusal
 }

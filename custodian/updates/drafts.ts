@@ -24,7 +24,9 @@ export interface Drafted {
   readonly changed: readonly (Known & { readonly draft: ResourceDraft })[]
   /** These too, and the resources of the input that change nothing. */
   readonly planned: readonly PlannedResource[]
-  /** Those of `planned` that continue no stored record, and so may go into the directory. */
+  /**
+   * Those of `planned` that continue no stored record, and so may go into the institution chart.
+   */
   readonly fresh: readonly PlannedResource[]
   readonly warnings: readonly string[]
 }
@@ -100,7 +102,7 @@ export async function draftUpdate(
     const chart = charts.get(name)!
     const { draft: last, entry } = originOf(resource, view) ?? {}
     const { former: _former, ...own } = planned[at]!
-    const stable = own.owner === 'directory' ? own.name : stableName(name)
+    const stable = own.owner === 'nobody' ? own.name : stableName(name)
     const fits = !record || equalBytes(chart.stored.byName(chart.scope, stable).record, record)
     const taken = last ? packLevel(last) : entry ? chart.levelOf(entry) : chart.levelUnder(stable)
     const floor = taken | (conversion.floors?.get(own.resourceType) ?? 0)
@@ -110,7 +112,7 @@ export async function draftUpdate(
       ...atLeast(own, name === original ? sentLevel | floor : floor),
       name: before?.name ?? (fits ? stable : `${own.resourceType}/${toHex(record)}`),
       ...(changedMs > 0 && { changedMs }),
-      ...(own.owner !== 'directory' && { moreTags: keyTagsOf(resource) }),
+      ...(own.owner !== 'nobody' && { moreTags: keyTagsOf(resource) }),
       isCurrent: true,
       isChange: known !== undefined,
     }
@@ -179,5 +181,5 @@ export function plan(
   )
   const made = new ImportPlan(planner.finish(), labeller, new WarningList())
   const own = made.patients.flatMap((each) => made.resourcesOf(each))
-  return [...own, ...made.directory(), ...made.unassigned()].sort((a, b) => a.entry - b.entry)
+  return [...own, ...made.shared(), ...made.unassigned()].sort((a, b) => a.entry - b.entry)
 }

@@ -40,7 +40,7 @@ export async function chartOf(
   let isCertain = given !== undefined || account !== undefined
   for (const each of account === undefined ? found.map((one) => toHex(one.account)) : [account]) {
     const chart = await OpenChart.open(institution, each)
-    if (chart.isDirectory) continue
+    if (chart.isInstitutionChart) continue
     const result = await custodian.claimIdentity(chart.scope.subject, identity, 'check')
     if (isContradiction(result)) continue
     charts.push(chart)

@@ -37,8 +37,8 @@ export class HeldStore {
 
   /** The same for a resend. It is keyed, because the ledger shows it. */
   async idOf(message: Uint8Array, part: number): Promise<string> {
-    const { directoryTagKey } = await import('../../institution/writes/directory.ts')
-    const key = await directoryTagKey(this.#institution, this.#subject)
+    const { keptInstitutionTagKey } = await import('../../institution/writes/directory.ts')
+    const key = await keptInstitutionTagKey(this.#institution, this.#subject)
     if (key === undefined) throw unreadable()
     const text = Buffer.from(message)
       .toString('latin1')
@@ -84,7 +84,8 @@ export class HeldStore {
     return changeChart(this.#institution, this.#subject, async (chart) => {
       const found = chart.byId(record)
       if (prefix === 'held' && found.packed.length > 0) return found.packed[0]!.state === 'live'
-      // Under protocol 2 a chart can fill up, and decisions and the directory need the rest.
+      // Under protocol 2 a chart can fill up, and decisions and the institution chart need the
+      // rest.
       const isLarge = prefix === 'held' && chart.log.head.bytes > CHART_LIMITS.bytesMax / 2
       if (isLarge && (await hasChartLimit(this.#institution.client))) throw queueFull()
       const version = latestVersion(found) + 1

@@ -108,7 +108,7 @@ export class AliasRecovery {
         .callSigned('index_changes', { after, consistency: 'linearizable' }, { signal })
         .catch(unlessBeforeUpgrade)
       if (page === undefined || page.newest === height) return
-      // The node lists only patients, and not the directory.
+      // The node lists only patients, and not the institution chart.
       yield [...(page.subjects ?? []), toHex(client.signer().id)]
       if (page.subjects === null) break
       if (page.height === page.newest) return

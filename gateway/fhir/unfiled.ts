@@ -43,7 +43,7 @@ export interface UnfiledEntry {
 
 export type UnfiledPlace = Pick<UnfiledEntry, 'type' | 'id' | 'version'> & Partial<UnfiledEntry>
 
-/** The form in which reads serve a record. Its `subject` is the directory's. */
+/** The form in which reads serve a record. Its `subject` is the institution chart's. */
 interface Served extends Pick<UnfiledEntry, 'type' | 'id' | 'version'> {
   readonly subject: Uint8Array
   readonly record: Uint8Array

@@ -4,7 +4,7 @@ import { followChartLog } from '../../client/charts/log-cache.ts'
 import { withRoom } from '../../client/packs/chart-index.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { firstDirectoryKey } from '../../institution/charts/directory-key.ts'
+import { firstInstitutionTagKey } from '../../institution/charts/directory-key.ts'
 import { hasChartLimit } from '../../institution/charts/chart-room.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
@@ -60,11 +60,12 @@ export async function storeMarks(
   const log = await followChartLog(client, subject, { signal }).catch(unlessBeforeUpgrade)
   if (log === undefined) return false
   const { revision, bytes } = log.head
-  // Under protocol 2 a chart can fill up, and held messages and the directory need the rest.
+  // Under protocol 2 a chart can fill up, and held messages and the institution chart need the
+  // rest.
   if (bytes > CHART_LIMITS.bytesMax / 4 && (await hasChartLimit(client))) return false
   // A chart with entries but no tag key would count as one whose key is lost.
   if ((await custodian.tagKey(subject)) === undefined && revision === 0)
-    await custodian.keepRelation(subject, firstDirectoryKey(client.signer()))
+    await custodian.keepRelation(subject, firstInstitutionTagKey(client.signer()))
   const entries = marks
     .map(([record, sealed]) => markEntry(fromHex(record), {}, sealed))
     .filter(({ record }) => historyOf(log.chart, record).length === 0)

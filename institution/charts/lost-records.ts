@@ -45,7 +45,7 @@ export interface Loss {
 
 export interface LostRecord {
   readonly subject: string
-  /** Empty if the patient file is lost too, and for the institution's own directory. */
+  /** Empty if the patient file is lost too, and for the institution chart. */
   readonly identifiers: readonly string[]
   readonly record: string
   readonly version: number

@@ -56,7 +56,7 @@ export const levelOf = (entry: ChartEntry): Confidentiality =>
   decodeFlags(flagsOf(entry)).confidentiality
 
 /**
- * Whether this institution can store packs for a subject; by default, for its own directory. It
+ * Whether this institution can store packs for a subject; by default, for its own chart. It
  * cannot before the upgrade vote, or if another institution keeps the chart. With `isRequired` it
  * then throws `UPGRADE_VOTE_MISSING` or `USAGE_SUBJECT`.
  */

@@ -88,7 +88,10 @@ export async function requireTagKey(
   })
 }
 
-/** The institution's own account has a tag key for its directory, but takes no patient's data. */
+/**
+ * The institution's own account has a tag key for its chart, but takes no patient's
+ * data.
+ */
 export function requirePatient(client: Client, subject: Uint8Array): void {
   if (!equalBytes(subject, client.signer().id)) return
   throw new SteleError({

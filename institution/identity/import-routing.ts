@@ -9,7 +9,7 @@ import { DIRECTORY_TYPES } from '../../interop/fhir/sensitivity.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { isForDirectory } from '../writes/directory.ts'
+import { isForInstitutionChart } from '../writes/directory.ts'
 import { claimIdentity, requirePatient, requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { hasRecords } from '../charts/record-lookup.ts'
@@ -136,16 +136,20 @@ export async function routePatients(
 /**
  * Returns a function that lists what a route stores. With one patient, that is everything. With
  * several, it is the patient's resources and the shared ones that they cite, such as a Medication.
- * With `hasDirectory`, these include a practitioner or the like whose level keeps it out of it.
+ * With `hasInstitutionChart`, these include a practitioner or the like whose level keeps it out of it.
  */
 export function resourceSelector(
   plan: ImportPlan,
-  hasDirectory: boolean,
+  hasInstitutionChart: boolean,
 ): (route: Route) => PlannedResource[] {
   if (!plan.isOfSeveral) return () => plan.allResources()
   const namesFor = (resource: PlannedResource): readonly string[] => {
     const { resourceType, reference, id, bytes, citedAs } = resource
-    if (!hasDirectory || !DIRECTORY_TYPES.has(resourceType) || isForDirectory(resource))
+    if (
+      !hasInstitutionChart ||
+      !DIRECTORY_TYPES.has(resourceType) ||
+      isForInstitutionChart(resource)
+    )
       return citedAs
     const json = JSON.parse(new TextDecoder().decode(bytes)) as JsonObject
     const key = id === undefined ? reference : `${resourceType}/${id}`
@@ -156,7 +160,7 @@ export function resourceSelector(
     ]
   }
   const names = plan
-    .directory()
+    .shared()
     .flatMap((resource) => namesFor(resource).map((name) => ({ name, resource })))
   const shared = groupBy(names, ({ name }) => name)
   return ({ patient }) => {

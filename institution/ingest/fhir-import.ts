@@ -6,7 +6,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { collectable } from '../writes/collection.ts'
-import { isForDirectory } from '../writes/directory.ts'
+import { isForInstitutionChart } from '../writes/directory.ts'
 import type { OpenRecord } from '../writes/earlier-labels.ts'
 import { flushIndex } from './flush-index.ts'
 import {
@@ -51,7 +51,10 @@ export interface FhirImportResult {
   readonly stillOpen: readonly OpenRecord[]
   /** How many packed records of earlier imports this one closed. */
   readonly relabelled: number
-  /** How many resources were not stored: because their record was closed, or the directory took none. */
+  /**
+   * How many resources were not stored: because their record was closed, or the institution chart
+   * took none.
+   */
   readonly skipped: {
     readonly withdrawn: number
     readonly erased: number
@@ -77,7 +80,7 @@ export async function importFhir(
   const { client } = institution
   const isRequired = format === 2
   const isPacked = format !== 1 && (await canPack(client, { isRequired }))
-  const shared = plan.directory()
+  const shared = plan.shared()
   const hasOnlyShared =
     subject === undefined && plan.patients.length === 0 && shared.length === plan.count
   // The update rules need packs. Without them, each message replaces what it names.
@@ -89,7 +92,7 @@ export async function importFhir(
   const run = new ImportRun(institution, { ...options, indexSoon }, resolverOf(shared))
   const { routes, ...routing } =
     (hasUpdates && patients.length === 0) ||
-    (isPacked && hasOnlyShared && shared.some(isForDirectory))
+    (isPacked && hasOnlyShared && shared.some(isForInstitutionChart))
       ? { routes: [], unrouted: [], warnings: [] }
       : await routePatients(
           institution,
@@ -121,8 +124,8 @@ export async function importFhir(
   // An input whose patients all lack an account is refused, and changes nothing.
   if (unrouted.length < plan.patients.length || unrouted.length === 0) {
     const rest = shared.filter(({ name }) => !run.placed.has(name))
-    const listed = isPacked ? rest.filter(isForDirectory) : []
-    const refusal = listed.length === 0 ? undefined : await run.storeDirectory(listed)
+    const listed = isPacked ? rest.filter(isForInstitutionChart) : []
+    const refusal = listed.length === 0 ? undefined : await run.storeProviders(listed)
     if (refusal !== undefined)
       all.push(`${listed.length} resources such as practitioners were not stored: ${refusal}`)
     const leftOut = rest.length - listed.length
@@ -169,12 +172,12 @@ export async function previewRefusals(
   const { routes, unrouted } = await findRoutes(institution, plan, options)
   const isPacked = await canPack(client)
   const select = resourceSelector(plan, isPacked)
-  const resolve = resolverOf(plan.directory())
+  const resolve = resolverOf(plan.shared())
   let refused = 0
   for (const route of routes) {
     const { subject, tagKey } = route
     const format = isPacked && (await canPack(client, { subject })) ? 2 : 1
-    const own = select(route).filter((each) => format === 1 || !isForDirectory(each))
+    const own = select(route).filter((each) => format === 1 || !isForInstitutionChart(each))
     const scope = { subject, tags: createTagDictionary(tagKey), source: options.source }
     refused += own.length - (await collectable(institution, scope, own, { format, resolve })).length
   }

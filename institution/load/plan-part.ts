@@ -8,7 +8,7 @@ import { Planner } from '../../interop/fhir/planner.ts'
 import { memorySpool } from '../../interop/fhir/resource-store.ts'
 import { placeOf, type SourcePosition, type RawResource } from '../../interop/fhir/source.ts'
 import type { Warn } from '../../interop/fhir/warnings.ts'
-import { DIRECTORY_TYPES } from '../../interop/labels/elements.ts'
+import { PROVIDER_TYPES } from '../../interop/labels/elements.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
 import type { Validator } from '../../interop/validation/validate.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -67,7 +67,7 @@ export function planPart(
   for (const { note, bytes, role } of lines) {
     const raw = { ...note, bytes, json: JSON.parse(decoder.decode(bytes)) as JsonObject }
     const isElsewhere =
-      role === 'foreign' || (role === 'shared' && DIRECTORY_TYPES.has(note.resourceType))
+      role === 'foreign' || (role === 'shared' && PROVIDER_TYPES.has(note.resourceType))
     const screened = screen([raw], validator, isElsewhere ? () => {} : warn)
     planner.add(
       role === 'foreign' ? screened.map((each) => ({ ...each, isLeftOut: true })) : screened,

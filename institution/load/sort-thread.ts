@@ -28,7 +28,7 @@ const STAGES = ['directory', 'patient', 'referred', 'rest'] as const
 const KIND = { patient: 0, clinical: 1, shared: 2, directory: 3 } as const
 /** A number that joins more patients than this is a placeholder. */
 const HOLDERS_MAX = 32
-const DIRECTORY_LINES = 5000
+const PROVIDER_LINES = 5000
 const FOREIGN_MAX = 10_000
 const SQLITE_DISK_ERRORS = [10, 13, 14]
 
@@ -94,7 +94,7 @@ function adoptOrphans(): void {
 /** The order follows the input and not the hashes, so that a resumed load finds the same parts. */
 const LIST_PARTS = `
   INSERT INTO part SELECT NULL, 0, NULL, min(id), count(*) FROM (
-    SELECT id, (row_number() OVER (ORDER BY id) - 1) / ${DIRECTORY_LINES} AS page
+    SELECT id, (row_number() OVER (ORDER BY id) - 1) / ${PROVIDER_LINES} AS page
     FROM line WHERE chart IS NULL AND kind = ${KIND.directory}) GROUP BY page ORDER BY page;
   INSERT INTO part SELECT NULL, 1 + min(kind), chart, min(id), count(*)
     FROM line WHERE chart IS NOT NULL GROUP BY chart ORDER BY 2, 4;

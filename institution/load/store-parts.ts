@@ -105,7 +105,7 @@ export async function storeParts(
     for (let number = next; number < size.parts; number++) {
       const part = await job.sorted.part(number)
       const bytes = part.lines.reduce((sum, { length }) => sum + length, 0)
-      // A stage may refer to the ones before it, and the directory is a single chart.
+      // A stage may refer to the ones before it, and the institution chart is a single chart.
       const mayJoin = part.stage === flight.stage && part.stage !== 'directory'
       const hasRoom = (): boolean =>
         flight.parts < pace.lanes && flight.bytes + bytes <= BYTES_MAX && number < next + AHEAD_MAX

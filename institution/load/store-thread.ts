@@ -9,7 +9,7 @@ import type { ImportWarning } from '../../interop/fhir/warnings.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { isForDirectory } from '../writes/directory.ts'
+import { isForInstitutionChart } from '../writes/directory.ts'
 import { noAccountError } from '../identity/account.ts'
 import { resourceSelector, routePatients } from '../identity/import-routing.ts'
 import { ImportRun } from '../writes/import-run.ts'
@@ -59,7 +59,7 @@ class PartImport {
   async run(): Promise<void> {
     const warn = (warning: ImportWarning): void => void this.outcome.warnings.push(warning)
     const plan = planPart(this.#part, { ...judges, warn })
-    if (this.#part.stage === 'directory') return this.#storeDirectory(plan)
+    if (this.#part.stage === 'directory') return this.#storeProviders(plan)
     if (this.#part.stage === 'rest') return this.#count('withoutPatient', 1)
     this.#count('withoutPatient', plan.unassigned().length)
     const select = resourceSelector(plan, true)
@@ -89,20 +89,16 @@ class PartImport {
     }
   }
 
-  #storeDirectory(plan: ImportPlan): Promise<void> {
+  #storeProviders(plan: ImportPlan): Promise<void> {
     return this.#attempt(plan, async (run) => {
-      const message = await run.storeDirectory(plan.directory().filter(isForDirectory))
+      const message = await run.storeProviders(plan.shared().filter(isForInstitutionChart))
       if (message !== undefined) throw new SteleError({ code: 'IMPORT_CHART_FULL', message })
     })
   }
 
   /** Repeats the work through an outage. What it has stored counts even if it fails in the end. */
   async #attempt(plan: ImportPlan, work: (run: ImportRun) => Promise<void>): Promise<void> {
-    const run = new ImportRun(
-      institution,
-      { source, indexSoon: false },
-      resolverOf(plan.directory()),
-    )
+    const run = new ImportRun(institution, { source, indexSoon: false }, resolverOf(plan.shared()))
     try {
       await throughOutage(() =>
         work(run).catch((error: unknown) => {

@@ -12,7 +12,7 @@ import type { Coding } from '../../interop/fhir/codings.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import { asObject, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { identifiersOf } from '../../interop/fhir/search.ts'
-import { DIRECTORY_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
+import { PROVIDER_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
 import { codeOf, isValue, msOf, textAt, typeOf } from '../../interop/updates/elements.ts'
 import { isFixed, originOf } from '../../interop/updates/keys.ts'
 import { TAG_BYTES } from '../../primitives/calls/labels.ts'
@@ -52,7 +52,7 @@ export const parseResource = ({ bytes }: Pick<FhirResource, 'bytes'>): JsonObjec
 
 /** New care names the same patient, drugs and doctors again, so these have no fingerprints. */
 export const isReusable = (type: string): boolean =>
-  type === 'Patient' || SHARED_TYPES.has(type) || DIRECTORY_TYPES.has(type)
+  type === 'Patient' || SHARED_TYPES.has(type) || PROVIDER_TYPES.has(type)
 
 /** A stored message or C-CDA document. */
 export const isOriginal = (json: JsonObject): boolean =>

@@ -1,5 +1,5 @@
 /** The institution's own chart, which holds the resources that are about no patient. */
-import { firstDirectoryKey } from '../charts/directory-key.ts'
+import { firstInstitutionTagKey } from '../charts/directory-key.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'
@@ -16,22 +16,25 @@ import { readStoredChart } from '../charts/stored-chart.ts'
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
 /** A labelled practitioner says something about a patient, and so stays with that patient. */
-export const isForDirectory = ({
+export const isForInstitutionChart = ({
   owner,
   resourceType,
   confidentiality,
 }: PlannedResource): boolean =>
-  owner === 'directory' && confidentiality === 'U' && DIRECTORY_TYPES.has(resourceType)
+  owner === 'nobody' && confidentiality === 'U' && DIRECTORY_TYPES.has(resourceType)
 
-/** Returns why the resources could not be stored, if the directory is full or its key is lost. */
-export async function importDirectory(
+/**
+ * Returns why the resources could not be stored, if the institution chart is full or its key is
+ * lost.
+ */
+export async function importProviders(
   parts: Parts,
   source: RecordScope['source'],
   resources: readonly PlannedResource[],
   options: PackImportOptions,
 ): Promise<string | undefined> {
   const subject = parts.client.signer().id
-  const tagKey = await directoryTagKey(parts, subject)
+  const tagKey = await keptInstitutionTagKey(parts, subject)
   if (tagKey === undefined)
     return "the custodian has lost the directory's tag key; restore or recover it"
   const scope = { subject, tags: createTagDictionary(tagKey), source }
@@ -49,7 +52,7 @@ export async function importDirectory(
 }
 
 /** The custodian keeps it like a patient's. The first import makes it. */
-export async function directoryTagKey(
+export async function keptInstitutionTagKey(
   parts: Parts,
   subject: Uint8Array,
 ): Promise<Uint8Array | undefined> {
@@ -59,7 +62,7 @@ export async function directoryTagKey(
   if (kept !== undefined) return kept
   // A second key would store every resource again, and block the recovery of the first.
   if ((await readStoredChart(parts, subject)).log.head.revision > 0) return read()
-  const fresh = firstDirectoryKey(client.signer())
+  const fresh = firstInstitutionTagKey(client.signer())
   await retry(client, () => custodian.keepRelation(subject, fresh)).catch(
     async (error: unknown) => {
       // Another import may have been faster.

@@ -10,7 +10,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { closeEntries } from './close-entries.ts'
 import { collectable, resolverAmong } from './collection.ts'
-import { importDirectory, isForDirectory } from './directory.ts'
+import { importProviders, isForInstitutionChart } from './directory.ts'
 import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
@@ -175,7 +175,7 @@ export class ImportRun {
     { parts = this.parts, resolve = this.#resolve, atRevision, onStored, sharesLater }: Basis = {},
   ): Promise<void> {
     const scope = this.scopeOf(route)
-    const own = await this.#withoutDirectory(parts, scope, selected)
+    const own = await this.#withoutProviders(parts, scope, selected)
     const others = await otherAccounts(parts, scope.subject)
     const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve }, others)
     if (atRevision === undefined) this.countOffered(scope.subject, resources)
@@ -248,11 +248,11 @@ export class ImportRun {
     await retry(client, () => custodian.forgetRecords(subject, records))
   }
 
-  /** Returns why the directory took nothing, if so. */
-  async storeDirectory(resources: readonly PlannedResource[]): Promise<string | undefined> {
+  /** Returns why the institution chart took nothing, if so. */
+  async storeProviders(resources: readonly PlannedResource[]): Promise<string | undefined> {
     const subject = this.parts.client.signer().id
     this.countOffered(subject, resources)
-    const refusal = await importDirectory(
+    const refusal = await importProviders(
       this.parts,
       this.options.source,
       resources,
@@ -263,15 +263,15 @@ export class ImportRun {
   }
 
   /** A practitioner that the account already holds stays there, so that its record goes on. */
-  async #withoutDirectory(
+  async #withoutProviders(
     parts: Parts,
     scope: RecordScope,
     selected: readonly PlannedResource[],
   ): Promise<readonly PlannedResource[]> {
-    if (!selected.some(isForDirectory)) return selected
+    if (!selected.some(isForInstitutionChart)) return selected
     const chart = await readStoredChart(parts, scope.subject)
     return selected.filter(
-      (each) => !isForDirectory(each) || latestVersion(chart.find(scope, each)) > 0,
+      (each) => !isForInstitutionChart(each) || latestVersion(chart.find(scope, each)) > 0,
     )
   }
 
@@ -282,7 +282,7 @@ export class ImportRun {
     { parts = this.parts, resolve = this.#resolve }: Basis = {},
     others: readonly Uint8Array[] = [],
   ): Promise<{ labels: EarlierLabels; resources: PlannedResource[] }> {
-    for (const { owner, name } of selected) if (owner === 'directory') this.placed.add(name)
+    for (const { owner, name } of selected) if (owner === 'nobody') this.placed.add(name)
     const labels = new EarlierLabels(scope, this.parts, others)
     const kept = await collectable(parts, scope, selected, { format, resolve })
     return { labels, resources: await labels.apply(kept) }

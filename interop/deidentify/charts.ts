@@ -22,7 +22,7 @@ export function* chartsOf(plan: ImportPlan, deletions: Deletions): Generator<Sou
     unassigned.delete(patient.reference)
     yield joinToPatient(markOutdated(resources, deletions), patient)
   }
-  const rest = markOutdated([...plan.directory(), ...[...unassigned.values()].flat()], deletions)
+  const rest = markOutdated([...plan.shared(), ...[...unassigned.values()].flat()], deletions)
   yield rest.map((resource) => ({ ...resource, subject: undefined }))
 }
 

@@ -1,6 +1,6 @@
 /** What ties one resource of a bulk export to a patient and to other resources. */
 import { sha256Hex } from '../../primitives/hash.ts'
-import { DIRECTORY_TYPES, SHARED_TYPES } from '../labels/elements.ts'
+import { PROVIDER_TYPES, SHARED_TYPES } from '../labels/elements.ts'
 import { findCitations } from './citations.ts'
 import { createScope, MentionList, toItem } from './describe.ts'
 import { requireDispensable, typeOf } from './imperfect.ts'
@@ -56,7 +56,7 @@ export function tiesOf(raw: RawResource): Ties {
     )
     return { kind: 'patient', people, nicknames, offers, needs }
   }
-  const isListed = DIRECTORY_TYPES.has(resourceType)
+  const isListed = PROVIDER_TYPES.has(resourceType)
   if (subject !== undefined || !(isListed || SHARED_TYPES.has(resourceType)))
     return { kind: 'clinical', people: subject ? namesOf(subject) : [], offers, needs }
   // Some exports repeat a practitioner for each of her patients.

@@ -25,7 +25,11 @@ export interface FhirResource {
   readonly changedMs?: number
   /** Who wrote it: a reference as it stands in the resource, or the encounter's participant, or its service provider. */
   readonly author?: string
-  /** Whom it is about: the `reference` of the patient's entry, or `Patient/id` when the bundle has none, behind the server's address where that is told. A clinical resource that names nobody belongs to the bundle's patient when there is exactly one. Absent for directory entries. */
+  /**
+   * Whom it is about: the `reference` of the patient's entry, or `Patient/id` when the bundle has
+   * none, behind the server's address where that is told. A clinical resource that names nobody
+   * belongs to the bundle's patient when there is exactly one. Absent for provider entries.
+   */
   readonly subject?: string
   /** The person whom it names, under one name however the bundle refers to them: merged patients are one. */
   readonly patient?: string

@@ -2,7 +2,7 @@
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
-import { DIRECTORY_TYPES } from '../labels/elements.ts'
+import { PROVIDER_TYPES } from '../labels/elements.ts'
 import type { Issue, Validator } from '../validation/validate.ts'
 import { asList, asObject, asText, valuesAt, type JsonObject } from './json.ts'
 import { linksOf } from './links.ts'
@@ -56,7 +56,7 @@ export function faultOf(
   if (unusable !== undefined || !isResource(json) || (r5 && type !== 'Patient'))
     return { kind: 'original', rule }
   // The labels of these hold for other resources, so only a fault in a label closes them.
-  const leads = type === 'Patient' || type === 'Composition' || DIRECTORY_TYPES.has(type)
+  const leads = type === 'Patient' || type === 'Composition' || PROVIDER_TYPES.has(type)
   const isUnread = ({ expression, message }: Issue): boolean =>
     (LABEL_PATH.test(expression) && !message.includes('leave it out')) ||
     (!leads && UNREAD.test(message))

@@ -1,6 +1,6 @@
 /** Tells which resources repeat the content of others: originals, and letters that quote a record. */
 import { decodeBase64 } from '../labels/attachment-text.ts'
-import { DIRECTORY_TYPES, SHARED_TYPES } from '../labels/elements.ts'
+import { PROVIDER_TYPES, SHARED_TYPES } from '../labels/elements.ts'
 import type { FhirResource } from './fhir-resource.ts'
 import { readCoding } from './codings.ts'
 import { codePaths } from './fields.ts'
@@ -21,7 +21,7 @@ export const ORIGINAL_TYPES: ReadonlySet<string> = new Set(['Composition', 'Docu
 /** Whether a record of this type counts as made from an original that lists it. */
 export const isClinicalType = (type: string): boolean =>
   type !== 'Patient' &&
-  ![CITED_TYPES, TRAIL_TYPES, DIRECTORY_TYPES, SHARED_TYPES].some((types) => types.has(type))
+  ![CITED_TYPES, TRAIL_TYPES, PROVIDER_TYPES, SHARED_TYPES].some((types) => types.has(type))
 
 const textsAt = (json: unknown, ...paths: string[]): string[] =>
   paths.flatMap((path) => valuesAt(json, path)).flatMap((value) => asText(value) ?? [])

@@ -213,14 +213,16 @@ export class ImportPlan {
     }
   }
 
-  /** One patient's resources, without the directory. `earlier` is what their imports left. */
+  /**
+   * One patient's resources, without the shared ones. `earlier` is what their imports left.
+   */
   resourcesOf({ index }: PlannedPatient, earlier: Iterable<NamedVerdict> = []): PlannedResource[] {
     return this.#resources([...this.#rowsOf(index)], earlier)
   }
 
   /** The resources that are about nobody: practitioners, organizations, shared medications. */
-  directory(): PlannedResource[] {
-    return this.#resources([...this.#rowsOf(OWNER.directory)], [])
+  shared(): PlannedResource[] {
+    return this.#resources([...this.#rowsOf(OWNER.nobody)], [])
   }
 
   /** The clinical resources that name several patients, or none clearly. */
@@ -239,7 +241,10 @@ export class ImportPlan {
     throw severalPatients(store.head(Math.max(row, 0)))
   }
 
-  /** Every resource, the directory included, for one account. Throws as `requireOnePatient` does. */
+  /**
+   * Every resource, the shared ones included, for one account. Throws as `requireOnePatient`
+   * does.
+   */
   allResources(earlier: Iterable<NamedVerdict> = []): PlannedResource[] {
     this.requireOnePatient()
     const rows = [...this.#first.keys()].flatMap((owner) => [...this.#rowsOf(owner)])
@@ -286,7 +291,7 @@ export class ImportPlan {
       .map((row) => this.#versionAt.get(row) ?? row)
       .map((row) => ({ row, head: store.head(row), body: store.body(row) }))
     const citesOf = ({ row, body }: Loaded): readonly string[] =>
-      owners[row] === OWNER.directory ? body.cites : [...body.cites, PATIENT_LABEL]
+      owners[row] === OWNER.nobody ? body.cites : [...body.cites, PATIENT_LABEL]
 
     // A second graph, of these resources alone, takes in what earlier imports left.
     const graph = new CitationGraph()
@@ -337,7 +342,7 @@ export class ImportPlan {
     const { store, owners, repeats, rowsWithKey } = this.#decisions
     const key = localName(medication.replace(/^urn:uuid:/, 'Medication/'))
     const found = [...rowsWithKey(key)]
-      .filter((at) => repeats[at] === 0 && [OWNER.directory, owners[row]].includes(owners[at]))
+      .filter((at) => repeats[at] === 0 && [OWNER.nobody, owners[row]].includes(owners[at]))
       .filter((at) => store.head(at).key === key)
       .map((at) => store.body(at).description)
       .filter(

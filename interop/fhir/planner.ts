@@ -47,7 +47,7 @@ export interface PlannerOptions {
 /** Owners of a resource besides the patients, who count from 0. */
 export const OWNER = {
   /** About nobody: a practitioner, a medication. */
-  directory: -1,
+  nobody: -1,
   /** Clinical, but the files do not say whose it is. */
   unknown: -2,
   /** Holds data of several patients. */
@@ -55,7 +55,7 @@ export const OWNER = {
 } as const
 
 /** In the column of mentions, for a resource that names no patient. */
-const NO_MENTION = { directory: -1, shared: -2, clinical: -3 } as const
+const NO_MENTION = { provider: -1, shared: -2, clinical: -3 } as const
 
 /** What the planner has decided, by row. */
 export interface Decisions {
@@ -234,10 +234,9 @@ export class Planner {
       const [first, second] = patientsOf(row)
       if (second !== undefined) return OWNER.several
       if (first !== undefined) return first < 0 ? OWNER.unknown : first
-      return this.#firstMentions.get(row) === NO_MENTION.clinical ? OWNER.unknown : OWNER.directory
+      return this.#firstMentions.get(row) === NO_MENTION.clinical ? OWNER.unknown : OWNER.nobody
     })
-    const namesNobody = (row: number): boolean =>
-      this.#firstMentions.get(row) < NO_MENTION.directory
+    const namesNobody = (row: number): boolean => this.#firstMentions.get(row) < NO_MENTION.provider
     for (const { start, end } of this.#bundles) {
       let patient: number | undefined
       let isMixed = false
@@ -302,8 +301,8 @@ export class Planner {
         for (const other of byContent.values(contentOf(row))) {
           const isSame = (column: Column): boolean => column.get(other) === column.get(row)
           if (owners[other] !== owner || !isSame(this.#names) || !isSame(this.#contents)) continue
-          if (other !== earlier && owner !== OWNER.directory && this.#mayRevert(row)) break
-          if (owner !== OWNER.directory && repeatCount++ === 0) firstRepeat = row
+          if (other !== earlier && owner !== OWNER.nobody && this.#mayRevert(row)) break
+          if (owner !== OWNER.nobody && repeatCount++ === 0) firstRepeat = row
           return other
         }
         this.#compareVersions(earlier, row)
@@ -427,7 +426,7 @@ function positionOf(head: Head): object {
 }
 
 function noMention(type: string): number {
-  if (DIRECTORY_TYPES.has(type)) return NO_MENTION.directory
+  if (DIRECTORY_TYPES.has(type)) return NO_MENTION.provider
   return SHARED_TYPES.has(type) ? NO_MENTION.shared : NO_MENTION.clinical
 }
 

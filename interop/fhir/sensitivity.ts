@@ -6,7 +6,7 @@ import type { JsonObject } from './json.ts'
 import type { Sensitivity } from './sensitivity-table.ts'
 
 export type { Sensitivity } from './sensitivity-table.ts'
-export { DIRECTORY_TYPES } from '../labels/elements.ts'
+export { PROVIDER_TYPES as DIRECTORY_TYPES } from '../labels/elements.ts'
 export { compareConfidentiality, CONFIDENTIALITY_LEVELS, type Confidentiality } from '../labels/verdict.ts'
 
 export interface SensitivityVerdict {

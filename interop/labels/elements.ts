@@ -2,7 +2,7 @@
 import { asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 
 /** Resource types that carry nothing about a patient: public directories. Their own labels can still raise them. */
-export const DIRECTORY_TYPES: ReadonlySet<string> = new Set([
+export const PROVIDER_TYPES: ReadonlySet<string> = new Set([
   'Organization',
   'Practitioner',
   'PractitionerRole',

@@ -1,7 +1,7 @@
 /** Judges how sensitive one FHIR resource is on its own. References are the caller's matter. */
 import { asObject, type JsonObject } from '../fhir/json.ts'
 import { createCodeFinder } from './codes.ts'
-import { DIRECTORY_TYPES } from './elements.ts'
+import { PROVIDER_TYPES } from './elements.ts'
 import type { LabelLists } from './lists.ts'
 import { ResourceScan, type FollowAttachment, type Judges } from './resource-scan.ts'
 import { SenderLabels } from './sender-labels.ts'
@@ -71,7 +71,7 @@ export function forSentText(labeller: Labeller, sent: readonly JsonObject[]): La
 function labellerWith(judges: Judges, minimum?: Confidentiality): Labeller {
   return {
     judge(resourceType, resource, follow) {
-      const findings = new Findings(DIRECTORY_TYPES.has(resourceType) ? 'U' : 'N')
+      const findings = new Findings(PROVIDER_TYPES.has(resourceType) ? 'U' : 'N')
       if (minimum !== undefined) findings.add('minimum', '', minimum, { level: minimum })
       new ResourceScan(judges, findings, follow).run(resourceType, resource)
       return findings.toVerdict()

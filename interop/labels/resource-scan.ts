@@ -6,7 +6,7 @@ import { normaliseSystem, type CodeUse } from './code-systems.ts'
 import type { FindCode } from './codes.ts'
 import { isDrugTest } from './drug-tests.ts'
 import {
-  DIRECTORY_TYPES,
+  PROVIDER_TYPES,
   displaysName,
   isAttachment,
   PERSON_TYPES,
@@ -104,7 +104,7 @@ export class ResourceScan {
       type === undefined
         ? element.owner
         : { type, resource: object, nesting: element.owner.nesting }
-    const labelsOnly = element.labelsOnly || DIRECTORY_TYPES.has(owner.type)
+    const labelsOnly = element.labelsOnly || PROVIDER_TYPES.has(owner.type)
     const url =
       key === 'extension' || key === 'modifierExtension' ? (asText(object['url']) ?? '') : ''
     const isLabel = LABEL_EXTENSION.test(url)

@@ -543,7 +543,7 @@ await t.test('an import stores the charts and levels of `record put`', LONG, asy
     // The one difference: a write also gives a Patient's label to her copy of a shared resource.
     const hers = chart.find((each) => each.id === id).confidentiality
     const expected = chart.map((each) =>
-      each.owner === 'directory'
+      each.owner === 'nobody'
         ? { ...each, confidentiality: highest(each.confidentiality, hers) }
         : each,
     )

@@ -27,7 +27,7 @@ async function gradeWith(code) {
   const client = { signer: () => ({ id: new Uint8Array(32) }) }
   const caller = { client, grant, details: {}, charts: [], scopes: { allows: () => true } }
   const reading = new OneNamesake(context, caller)
-  reading.isDirectory = () => false
+  reading.isInstitutionChart = () => false
   if (code) reading.chart(new Uint8Array(32)).missing.set('rival', code)
   const { entry } = await matchPatient(reading, new URLSearchParams(), json)
   return entry[0].search.extension[0].valueCode

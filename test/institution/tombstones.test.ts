@@ -347,12 +347,12 @@ await t.test(
         names: [name],
         birthDates: [born],
       })
-    const directoryKey = fresh()
+    const institutionKey = fresh()
     const account = fresh()
     const blocks = blocksOf(person('A1', 'Ana Lima', '1980-02-03'))
     t.equal(fingerprintKeyIn(blocks), undefined, 'a backup copy allows no guess at her records')
-    const sealed = sealBlocks(directoryKey, account, blocks)
-    const opened = new Set(openBlocks(directoryKey, account, sealed))
+    const sealed = sealBlocks(institutionKey, account, blocks)
+    const opened = new Set(openBlocks(institutionKey, account, sealed))
     for (const [fits, ...details] of [
       [true, 'a1', 'Ana Souza', '1980-02-03'],
       [true, 'A1', '', ''],
@@ -361,7 +361,7 @@ await t.test(
       [false, 'A1', 'Ben Okafor', '1975-01-01'],
     ])
       t.equal(fitsClaim(opened, person(...details)), fits, details.join())
-    const elsewhere = sealBlocks(directoryKey, fresh(), blocks)
+    const elsewhere = sealBlocks(institutionKey, fresh(), blocks)
     t.equal(
       new Set([...sealed, ...elsewhere].map(toHex)).size,
       2 * blocks.length,

@@ -136,7 +136,7 @@ t.test('an export is divided by patient; what fits no single chart is left out',
     ],
   )
   t.same(
-    plan.directory().map(({ id }) => id),
+    plan.shared().map(({ id }) => id),
     ['dr', 'med'],
   )
   t.match(

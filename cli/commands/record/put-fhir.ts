@@ -23,7 +23,7 @@ export async function putFhir(
   { json, ...routing }: FhirImportOptions & { readonly json: boolean },
 ): Promise<void> {
   const summary = new ImportSummary(plan)
-  const directory = institution.client.signer().id
+  const institutionChart = institution.client.signer().id
   let stored = 0
   const result = await importFhir(institution, plan, {
     ...routing,
@@ -31,15 +31,15 @@ export async function putFhir(
       for (const resource of resources) summary.add(resource)
     },
     onProgress(subject, sent, total, all) {
-      if (json || all.sent < PROGRESS_STEP || equalBytes(subject, directory)) return
+      if (json || all.sent < PROGRESS_STEP || equalBytes(subject, institutionChart)) return
       // With several patients, the total depends on who has an account.
       say(plan.patients.length > 1 ? `${all.sent} stored` : `${sent} of ${total}`)
     },
     onStored(subject, { resourceType: type, confidentiality }, { record, version, height }, all) {
       stored = all.stored
-      const isInDirectory = equalBytes(subject, directory)
+      const isInInstitutionChart = equalBytes(subject, institutionChart)
       if (json) {
-        const routed = (routing.subject === undefined || isInDirectory) && { subject }
+        const routed = (routing.subject === undefined || isInInstitutionChart) && { subject }
         printJson({ record, version, height, type, confidentiality, ...routed })
       } else if (all.sent === 0 && stored % PROGRESS_STEP === 0) {
         // Format 1 has no packs to report.

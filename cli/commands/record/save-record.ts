@@ -8,7 +8,7 @@ import { openedOf, requestAccess } from '../../../client/actions/request-access.
 import type { AccessDecision, AccessInput } from '../../../client/actions/request-access.ts'
 import { openChartPage } from '../../../client/actions/request-chart.ts'
 import type { Client } from '../../../client/create-client.ts'
-import { directoryOf } from '../../../client/packs/directory-record.ts'
+import { institutionChartOf } from '../../../client/packs/directory-record.ts'
 import { entryStream } from '../../../client/packs/open-entries.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 
@@ -41,7 +41,10 @@ async function openRecord(
   input: AccessInput,
   options: Options,
 ): Promise<{ readonly access: AccessDecision; readonly pieces: Pieces }> {
-  if (directoryOf(client.chain, input.record) !== undefined || input.sections?.join() !== '1') {
+  if (
+    institutionChartOf(client.chain, input.record) !== undefined ||
+    input.sections?.join() !== '1'
+  ) {
     const { access, sections } = await readRecord(client, input, options)
     return { access, pieces: sections.map(({ plaintext }) => plaintext) }
   }

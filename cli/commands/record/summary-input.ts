@@ -79,7 +79,7 @@ function newestOf(chosen: number[], decisions: Decisions, origins: Origin[]): En
   const old = new Set(versions.flatMap(([top, ...rest]) => rest.filter((at) => replaces(top!, at))))
   const changed = new Set([...old].map((row) => store.head(row).key))
   const found = origins.flatMap((origin, row) => {
-    if (origin.conversion || ![...chosen, OWNER.directory].includes(owners[row]!)) return []
+    if (origin.conversion || ![...chosen, OWNER.nobody].includes(owners[row]!)) return []
     const { type, id, key } = store.head(row)
     if (old.has(row) || (repeats[row] === 1 && changed.has(key))) return []
     const json = resourceOf(store.bytes(row))

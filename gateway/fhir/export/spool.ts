@@ -19,7 +19,7 @@ export interface Line {
   readonly subject?: string
   /** Its `versionKey`. Without one, it is served while any record of the patient is permitted. */
   readonly version?: string
-  /** The id of a directory resource, which many patients may cite. */
+  /** The id of a provider resource, which many patients may cite. */
   readonly shared?: string
   /** It may be an original, a file or a drug, so the scopes for other records count too. */
   readonly mayHaveLinks?: boolean

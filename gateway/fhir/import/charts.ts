@@ -19,7 +19,8 @@ export interface PartCharts {
 
 export function chartsOf(stage: IndexedPart['stage'], lines: readonly JudgedLine[]): PartCharts {
   const own = lines.filter(({ role }) => role === 'own')
-  // An open practitioner is stored once, in the directory. Each chart copies other shared lines.
+  // An open practitioner is stored once, in the institution chart. Each chart copies other shared
+  // lines.
   const shared = lines.filter(
     ({ role, kind, floor }) =>
       role === 'shared' && (kind === 'directory' && floor === 0) === (stage === 'directory'),

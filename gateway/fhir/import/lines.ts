@@ -45,7 +45,8 @@ export async function readLines(
     try {
       const raw = rawResourceOf(parseFhirJson(bytes), bytes, number)
       let ties = tiesOf(raw)
-      // The directory would refuse a labelled practitioner, whom the charts that cite her take.
+      // The institution chart would refuse a labelled practitioner, whom the charts that cite her
+      // take.
       if (
         ties.kind === 'directory' &&
         labeller.judge(raw.resourceType, raw.json).confidentiality !== 'U'

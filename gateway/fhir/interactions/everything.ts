@@ -1,4 +1,4 @@
-/** `Patient/ID/$everything`: a chart, with the directory resources that it cites. */
+/** `Patient/ID/$everything`: a chart, with the provider resources that it cites. */
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { requireScope } from '../../auth/caller.ts'
@@ -15,7 +15,7 @@ import type { Chart } from '../read/chart.ts'
 import { certainTypeOf, type Row } from '../read/listing.ts'
 import { withMergeLinks } from '../read/merged.ts'
 import { collect } from '../read/permits.ts'
-import { DIRECTORY_TYPES, type RequestReading } from '../read/reading.ts'
+import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
 import { joinHospitals } from './hospitals.ts'
 
@@ -85,15 +85,15 @@ async function select(
     isVisible({ type }) && (types?.includes(type) ?? true) && (timeMs || Infinity) >= sinceMs
   const wanted = SERVED_TYPES.filter((type) => isWanted({ type, timeMs: 0 }))
   // The audit trail should show no more than the caller gets. Citations need the whole chart.
-  const hasDirectory = DIRECTORY_TYPES.some((type) => wanted.includes(type))
-  const isWhole = wanted.length === SERVED_TYPES.length || (hasDirectory && types !== undefined)
+  const hasProviders = PROVIDER_TYPES.some((type) => wanted.includes(type))
+  const isWhole = wanted.length === SERVED_TYPES.length || (hasProviders && types !== undefined)
   const listing = await chart.listing(isWhole ? count : 0)
   const rows = isWhole ? listing.rows : listing.ofTypes(wanted)
   const visible = (await withKinds(chart, rows)).filter(isVisible)
   const isKnown = visible.length > 0 || listing.rows.some((row) => isVisible(chart.targetOf(row)))
   if (!isKnown && chart.missing.size === 0) return undefined
 
-  const citing = hasDirectory ? visible.map(({ row }) => row) : []
+  const citing = hasProviders ? visible.map(({ row }) => row) : []
   const citations = await chart.memo<readonly string[]>('citations', isFirstPage)
   return {
     hits: visible
@@ -111,9 +111,7 @@ async function select(
         await reading.link(batch)
         return (served) => reading.citedBy(served)
       })
-      const found = await reading.directoryRecords(
-        citing.flatMap((row) => citations.get(row) ?? []),
-      )
+      const found = await reading.providerRecords(citing.flatMap((row) => citations.get(row) ?? []))
       return found.filter((each) => isWanted(kindOf(each)))
     },
   }
@@ -151,7 +149,10 @@ export async function selectMerged(
   }
 }
 
-/** One account in linked batches of bounded size, the directory last. None if it is withheld. */
+/**
+ * One account in linked batches of bounded size, the institution chart last. None if it is
+ * withheld.
+ */
 export async function* streamEverything(
   reading: RequestReading,
   subject: Uint8Array,
@@ -209,7 +210,7 @@ export async function everything(
   if (JOIN_PARAMETERS.some((name) => asked.has(name)))
     await joinHospitals(reading, subject, asked, !after)
   const options = { types, since: asked.get('_since') ?? undefined }
-  const selection = reading.isDirectory(subject)
+  const selection = reading.isInstitutionChart(subject)
     ? undefined
     : await selectMerged(reading, subject, options, { count, isFirstPage: after === undefined })
   if (selection === undefined) {

@@ -57,7 +57,7 @@ export async function findResources(
 }
 
 /**
- * A chart and the directory resources that it cites, within the caller's scopes. Empty if it is
+ * A chart and the provider resources that it cites, within the caller's scopes. Empty if it is
  * withheld. `issues` says what is permitted but could not be read.
  */
 export async function readEverything(

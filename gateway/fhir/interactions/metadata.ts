@@ -4,7 +4,7 @@ import { tokenUrlOf } from '../../auth/smart.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf, sendFhir } from '../http.ts'
 import { INTERACTIONS } from './interactions.ts'
-import { DIRECTORY_TYPES } from '../read/reading.ts'
+import { PROVIDER_TYPES } from '../read/reading.ts'
 import {
   LEDGER_TYPES,
   parametersOf,
@@ -124,7 +124,7 @@ const WRITING = {
 function searchRuleOf({ type, filters }: TypeParameters): string {
   if (type === 'Patient')
     return 'A search must have _id, identifier, name, family, given or birthdate.'
-  if (DIRECTORY_TYPES.includes(type))
+  if (PROVIDER_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
   if (CATALOGUE_TYPES.has(type))
     return "A search without patient or _id is in this gateway's catalogue, and by code in all charts too."

@@ -29,7 +29,7 @@ async function subjectOf(
     throw badRequest('profile must be that of the International Patient Summary')
   if (id === undefined) return joinIdentified(reading, params.getAll('identifier'))
   const { subject } = await locate(reading, 'Patient', id)
-  if (reading.isDirectory(subject)) throw notFound()
+  if (reading.isInstitutionChart(subject)) throw notFound()
   if (JOIN_PARAMETERS.some((name) => params.has(name)))
     await joinHospitals(reading, subject, params)
   return subject

@@ -1,5 +1,5 @@
 /** The reads of one request. */
-import { directoryOf } from '../../../client/packs/directory-record.ts'
+import { institutionChartOf } from '../../../client/packs/directory-record.ts'
 import { localName } from '../../../interop/fhir/references.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -34,7 +34,7 @@ import { ScopeLinks } from './scope-links.ts'
 import type { Served } from './served.ts'
 import { markSource, sourceOf } from './sources.ts'
 
-export const DIRECTORY_TYPES = ['Location', 'Organization', 'Practitioner', 'PractitionerRole']
+export const PROVIDER_TYPES = ['Location', 'Organization', 'Practitioner', 'PractitionerRole']
 export const CHARTS_AT_ONCE = 16
 
 /** After a merge, a Patient's links and a Consent still name the account that they mean. */
@@ -61,11 +61,11 @@ export class RequestReading {
   readonly #resolverOf = memoize(
     (chart: Chart) => new Resolver(chart, this.context.service(Aliases)),
   )
-  readonly #directoryOf = memoize((prefix: string) =>
-    directoryOf(this.caller.client.chain, fromHex(prefix.padStart(64, '0'))),
+  readonly #institutionChartOf = memoize((prefix: string) =>
+    institutionChartOf(this.caller.client.chain, fromHex(prefix.padStart(64, '0'))),
   )
   readonly #mergedWith = memoize(async (chart: Chart) => {
-    const accounts = this.isDirectory(chart.subject) ? [] : await chart.accounts()
+    const accounts = this.isInstitutionChart(chart.subject) ? [] : await chart.accounts()
     const open = accounts.map(fromHex).filter((account) => !this.#isClosed(account))
     return open.length === 0 ? [chart] : open.map((account) => this.chart(account))
   })
@@ -103,8 +103,11 @@ export class RequestReading {
     if (charts === undefined) return
     if (charts.length === 0) throw forbidden('the token is for no patient')
     for (const { subject, client } of charts) {
-      const directory = genesisAccountId(client.chain.id, await enrollerOf(this.context, subject))
-      this.#signers.set(toHex(subject), client).set(toHex(directory), client)
+      const institutionChart = genesisAccountId(
+        client.chain.id,
+        await enrollerOf(this.context, subject),
+      )
+      this.#signers.set(toHex(subject), client).set(toHex(institutionChart), client)
       // A clinician approves a patient. A patient approves each of her accounts.
       if (grant.profile.kind === 'clinician')
         for (const hex of await this.chart(subject).accounts()) this.#signers.set(hex, client)
@@ -132,10 +135,10 @@ export class RequestReading {
   }
 
   /** This institution's, and those of a confined caller's other hospitals. */
-  get directories(): Chart[] {
+  get institutionCharts(): Chart[] {
     const own = toHex(this.context.institution.client.signer().id)
     const accounts = [...new Set([own, ...this.#signers.keys()])].map(fromHex)
-    return accounts.filter((each) => this.isDirectory(each)).map((each) => this.chart(each))
+    return accounts.filter((each) => this.isInstitutionChart(each)).map((each) => this.chart(each))
   }
 
   /** Undefined unless the chart is joined. */
@@ -167,8 +170,8 @@ export class RequestReading {
   }
 
   /** Whether the account is an institution's own. */
-  isDirectory(subject: Uint8Array): boolean {
-    return this.#directoryOf(toHex(firstHalf(subject))) !== undefined
+  isInstitutionChart(subject: Uint8Array): boolean {
+    return this.#institutionChartOf(toHex(firstHalf(subject))) !== undefined
   }
 
   warn(code: string, diagnostics: string): void {
@@ -274,20 +277,20 @@ export class RequestReading {
     return this.#links.get(served) ?? new Map()
   }
 
-  /** The ids of the directory records that a linked resource cites. */
+  /** The ids of the provider records that a linked resource cites. */
   citedBy(served: Served): string[] {
     const ids = [...this.linksOf(served).values()].map((name) => name.slice(-64))
-    return ids.filter((id) => this.#directoryOf(id.slice(32)) !== undefined)
+    return ids.filter((id) => this.#institutionChartOf(id.slice(32)) !== undefined)
   }
 
-  /** These directory records, and those that they cite in turn. Linked. */
-  async directoryRecords(ids: Iterable<string>): Promise<Served[]> {
+  /** These provider records, and those that they cite in turn. Linked. */
+  async providerRecords(ids: Iterable<string>): Promise<Served[]> {
     const seen = new Set<string>()
     const cited: Served[][] = []
     for (let next = new Set(ids); next.size > 0;) {
       for (const id of next) seen.add(id)
       const reads = [...groupBy([...next], (id) => id.slice(32))].map(([prefix, own]) =>
-        this.chart(this.#directoryOf(prefix)!).records(own.map(fromHex)),
+        this.chart(this.#institutionChartOf(prefix)!).records(own.map(fromHex)),
       )
       const found = (await Promise.all(reads)).flat()
       await this.link(found)
@@ -299,7 +302,7 @@ export class RequestReading {
 
   #isClosed(subject: Uint8Array): boolean {
     if (this.caller.charts === undefined || this.#signers.has(toHex(subject))) return false
-    return !this.isDirectory(subject)
+    return !this.isInstitutionChart(subject)
   }
 
   #newChart(subject: Uint8Array): Chart {
@@ -325,7 +328,7 @@ export class RequestReading {
   async #linkChart(list: readonly Served[]): Promise<void> {
     const chart = this.chart(list[0]!.subject)
     const { chain } = this.caller.client
-    const isDirectory = this.isDirectory(chart.subject)
+    const isInstitutionChart = this.isInstitutionChart(chart.subject)
     const patient = `Patient/${chart.hex}`
     const charts = await this.chartsOf(chart.subject)
     // Two hospitals can each have an `Encounter/1`, so a source's name holds only at its own.
@@ -335,12 +338,12 @@ export class RequestReading {
       if (id === undefined) return false
       const prefix = prefixOf(type!, id)
       const isOwn = own.some(({ hex }) => hex.startsWith(prefix))
-      return isOwn || this.#directoryOf(id.slice(32)) !== undefined
+      return isOwn || this.#institutionChartOf(id.slice(32)) !== undefined
     }
 
     let open: Open[] = []
     const holders = list.map(({ json, target, writerAccount: writer }) => {
-      const subject = isDirectory ? undefined : subjectIn(json)
+      const subject = isInstitutionChart ? undefined : subjectIn(json)
       const stored = subject?.['reference']
       if (subject !== undefined) subject['reference'] = patient
       const found = referencesIn(json, this.#joined.has(chart) ? attachmentsIn(json) : [])
@@ -352,16 +355,16 @@ export class RequestReading {
     })
     // Release 0.1.0 stored practitioners under the patient. Looking for them is worth no listing.
     const mayHold = (type: string): boolean =>
-      chart.isListed || DIRECTORY_TYPES.includes(type) === isDirectory
+      chart.isListed || PROVIDER_TYPES.includes(type) === isInstitutionChart
     for (const each of own) open = await this.#resolverOf(each).resolve(open, mayHold)
     const outside = open.filter(({ holder }) => {
       const type = typeOfReference(holder.reference)
-      return type === undefined || DIRECTORY_TYPES.includes(type)
+      return type === undefined || PROVIDER_TYPES.includes(type)
     })
-    if (!isDirectory && outside.length > 0) {
+    if (!isInstitutionChart && outside.length > 0) {
       const member = await enrollerOf(this.context, chart.subject)
-      const directory = this.chart(genesisAccountId(chain.id, member))
-      await this.#resolverOf(directory).resolve(outside, () => true)
+      const institutionChart = this.chart(genesisAccountId(chain.id, member))
+      await this.#resolverOf(institutionChart).resolve(outside, () => true)
     }
 
     const replaced = new Set(charts.slice(1).map(({ hex }) => `Patient/${hex}`))

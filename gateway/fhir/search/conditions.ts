@@ -1,7 +1,7 @@
 /** Parses the conditions and includes of a search. No refusal here depends on any record. */
 import { Refusal } from '../../core/refusal.ts'
 import { tooCostly } from '../read/permits.ts'
-import { DIRECTORY_TYPES } from '../read/reading.ts'
+import { PROVIDER_TYPES } from '../read/reading.ts'
 import type { SearchParameter, TypeParameters } from './parameters.ts'
 import { valuesTest } from './values.ts'
 
@@ -61,7 +61,7 @@ export const comparesLinks = ({ parameter, modifier }: Filter): boolean =>
 
 /** Finding these would take a search of every chart. */
 const isAcrossCharts = (source: string, target: string): boolean =>
-  DIRECTORY_TYPES.includes(target) && ![...DIRECTORY_TYPES, 'Provenance'].includes(source)
+  PROVIDER_TYPES.includes(target) && ![...PROVIDER_TYPES, 'Provenance'].includes(source)
 
 const acrossCharts = (source: string): Refusal =>
   notSupported(`_has and _revinclude stay within one chart; search for ${source} by patient`, false)

@@ -10,7 +10,7 @@ import { findPatients, type NamePage, type NamePaging } from '../patients/search
 import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
 import type { Chart } from '../read/chart.ts'
 import { consentsNamed, consentsOf } from '../read/consents.ts'
-import { CHARTS_AT_ONCE, DIRECTORY_TYPES, type RequestReading } from '../read/reading.ts'
+import { CHARTS_AT_ONCE, PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
 import { Unfiled } from '../unfiled.ts'
@@ -193,7 +193,7 @@ export async function placesOf(
     }
     return { served: await patientsWith(reading, limited(tokens), isLocal) }
   }
-  if (DIRECTORY_TYPES.includes(type)) return { charts: reading.directories }
+  if (PROVIDER_TYPES.includes(type)) return { charts: reading.institutionCharts }
   if (confined) return { charts: confined, served }
   const terms = codes && tokensIn('code', codes)
   const isIndexed = terms?.every(({ code }) => code !== undefined)

@@ -8,7 +8,7 @@ import { badRequest, forbidden } from '../../core/refusal.ts'
 import { parseCriteria } from '../search/criteria.ts'
 import { isFhirId } from '../ids.ts'
 import type { FhirJson } from '../json.ts'
-import { DIRECTORY_TYPES } from '../read/reading.ts'
+import { PROVIDER_TYPES } from '../read/reading.ts'
 import { SEARCH_LIMITS, type Query } from '../search/query.ts'
 import { allowedEndpoint, headersOf, invalidSubscription } from './endpoints.ts'
 
@@ -91,7 +91,7 @@ export async function authorize(
   const client = context.service(Clients).ofProfile(caller.grant.profile)
   if (client === undefined) throw forbidden('only a registered system may subscribe')
   const query = await parseCriteria('criteria', criteria)
-  if (DIRECTORY_TYPES.includes(query.type))
+  if (PROVIDER_TYPES.includes(query.type))
     throw invalidSubscription("criteria must be about patients' records, not the directory")
   requireScope(caller, query.type, 'r')
   if (query.patientIdentifiers.length > 0) requireScope(caller, 'Patient', 's')

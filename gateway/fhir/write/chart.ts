@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { withAnswers } from '../../../institution/core/answers.ts'
 import { collectionRule } from '../../../institution/writes/collection.ts'
-import { directoryTagKey } from '../../../institution/writes/directory.ts'
+import { keptInstitutionTagKey } from '../../../institution/writes/directory.ts'
 import { decodeNote } from '../../../institution/charts/entry-note.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { entryKeyOf, versionsOf } from '../../../institution/charts/record-lookup.ts'
@@ -27,7 +27,7 @@ import { patientBeingErased, unknownPatient } from './refusals.ts'
 export class OpenChart {
   /** The account, in hex. */
   readonly account: string
-  readonly isDirectory: boolean
+  readonly isInstitutionChart: boolean
   readonly tagKey: Uint8Array
   readonly scope: RecordScope
   readonly stored: StoredChart
@@ -37,7 +37,7 @@ export class OpenChart {
     const { subject } = stored.log.chart
     this.institution = institution
     this.account = toHex(subject)
-    this.isDirectory = equalBytes(subject, institution.client.signer().id)
+    this.isInstitutionChart = equalBytes(subject, institution.client.signer().id)
     this.tagKey = tagKey
     this.scope = { subject, tags: createTagDictionary(tagKey), source: SOURCE }
     this.stored = stored
@@ -51,11 +51,11 @@ export class OpenChart {
   ): Promise<OpenChart> {
     const { client, door: custodian } = institution
     const subject = fromHex(account)
-    const isDirectory = equalBytes(subject, client.signer().id)
-    const tagKey = await (isDirectory
-      ? directoryTagKey(institution, subject)
+    const isInstitutionChart = equalBytes(subject, client.signer().id)
+    const tagKey = await (isInstitutionChart
+      ? keptInstitutionTagKey(institution, subject)
       : (knownKey ?? retry(client, () => custodian.tagKey(subject))))
-    if (tagKey === undefined && !isDirectory) throw unknownPatient()
+    if (tagKey === undefined && !isInstitutionChart) throw unknownPatient()
     if (tagKey === undefined) {
       const message = "the custodian has lost the directory's tag key; restore or recover it"
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
@@ -63,7 +63,7 @@ export class OpenChart {
     const [stored] = await Promise.all([
       readStoredChart(institution, subject),
       // The check will need it.
-      isDirectory ? undefined : collectionRule(institution, subject),
+      isInstitutionChart ? undefined : collectionRule(institution, subject),
     ]).catch((error: unknown) => {
       throw errorCode(error) === 'RPC_NOT_FOUND' ? unknownPatient() : error
     })

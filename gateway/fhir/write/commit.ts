@@ -16,7 +16,7 @@
  */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { withAnswers } from '../../../institution/core/answers.ts'
-import { importDirectory } from '../../../institution/writes/directory.ts'
+import { importProviders } from '../../../institution/writes/directory.ts'
 import { importChart } from '../../../institution/ingest/fhir-import.ts'
 import { flushIndex } from '../../../institution/ingest/flush-index.ts'
 import { Overtaken } from '../../../institution/writes/pack-import.ts'
@@ -72,7 +72,7 @@ export async function commit(
     forEachBounded(changes, CHARTS_AT_ONCE, async (change) => {
       const { chart, resources, changed } = change
       // A repeated request also finishes what follows a patient's packs, such as relabelling.
-      if (changed.length > 0 || (resources.length > 0 && !chart.isDirectory))
+      if (changed.length > 0 || (resources.length > 0 && !chart.isInstitutionChart))
         await store(context, chart, { resources }, versions).catch((error: unknown) => {
           Overtaken.only(error)
           if (changed.length > 0 && !hasSteps) throw error
@@ -150,14 +150,14 @@ export async function replay(
 /** Adds what it stores to `versions`. */
 export async function store(
   { logger }: GatewayContext,
-  { institution, isDirectory, scope: { subject }, tagKey }: OpenChart,
+  { institution, isInstitutionChart, scope: { subject }, tagKey }: OpenChart,
   { resources, by }: Omit<ChartChange, 'account'>,
   versions: Versions = new Map(),
 ): Promise<void> {
   const onStored = ({ record, version }: StoredRecord): void =>
     void versions.set(toHex(record), version)
-  if (isDirectory) {
-    const message = await importDirectory(institution, SOURCE, resources, {
+  if (isInstitutionChart) {
+    const message = await importProviders(institution, SOURCE, resources, {
       by,
       onStored: (_resource, stored) => onStored(stored),
     })

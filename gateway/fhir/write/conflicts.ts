@@ -38,7 +38,7 @@ export async function reportConflicts(
       charts.set(account, [])
       const found = await readEverything(context, caller, fromHex(account))
       issues.push(...found.issues)
-      // Without the directory, which is about nobody.
+      // Without the providers, which are about nobody.
       charts.set(
         account,
         found.resources.filter(({ subject }) => toHex(subject) === account),

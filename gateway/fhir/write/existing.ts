@@ -63,8 +63,8 @@ async function findExisting(
     throw refusal
   }
   const account = toHex(served.subject)
-  const isDirectory = account === toHex(context.institution.client.signer().id)
-  if (!isDirectory && (await lookups.patient(account)) === undefined)
+  const isInstitutionChart = account === toHex(context.institution.client.signer().id)
+  if (!isInstitutionChart && (await lookups.patient(account)) === undefined)
     throw forbidden('only the institution that keeps a record can change it')
   if (ifMatch !== undefined && versionIn(ifMatch) !== served.version) throw staleVersion()
   return served

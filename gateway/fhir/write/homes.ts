@@ -1,11 +1,11 @@
-/** Decides which chart each write goes to: a patient's, or the institution's directory. */
+/** Decides which chart each write goes to: a patient's, or the institution chart. */
 import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import type { Link } from '../../../interop/fhir/links.ts'
 import { fitsDisplay, personOf } from '../../../interop/fhir/person.ts'
 import { saysPatient } from '../../../interop/fhir/references.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { RELATIVE_ROLES, SUBJECT_FIELDS } from '../../../interop/fhir/subjects.ts'
-import { DIRECTORY_TYPES, SHARED_TYPES } from '../../../interop/labels/elements.ts'
+import { PROVIDER_TYPES, SHARED_TYPES } from '../../../interop/labels/elements.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { Lookups } from './lookups.ts'
@@ -28,7 +28,7 @@ export interface HomeParts {
   /** The account of each Patient resource. */
   readonly accounts: ReadonlyMap<Write, string>
   /** The institution's own account. */
-  readonly directory: string
+  readonly institutionChart: string
   /** Whether a practitioner or the like is at level U. A labelled one stays with its patient. */
   readonly isUnlabelled: (write: Write) => boolean
   /** Whether a write without a chart may go to the catalogue or the uploads. It then has no home. */
@@ -38,7 +38,7 @@ export interface HomeParts {
 }
 
 export const isShared = (type: string): boolean =>
-  SHARED_TYPES.has(type) || DIRECTORY_TYPES.has(type)
+  SHARED_TYPES.has(type) || PROVIDER_TYPES.has(type)
 
 /** The references that say whom a resource is about. */
 const subjectsOf = (resource: JsonObject): JsonObject[] =>
@@ -66,7 +66,7 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
     const reference = asText(target['reference'])
     const sibling = reference === undefined ? undefined : parts.siblings.find(reference)
     // A practitioner's details do not decide the label of a resource that names them.
-    if (sibling?.refusal !== undefined && sibling !== write && !DIRECTORY_TYPES.has(sibling.type)) {
+    if (sibling?.refusal !== undefined && sibling !== write && !PROVIDER_TYPES.has(sibling.type)) {
       if (sibling.isCopy) throw sibling.refusal
       const message = `it refers to this request's ${sibling.type}, which was refused`
       throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
@@ -91,7 +91,8 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
   const [account, other] = named.about.size > 0 ? named.about : named.relatives
   if (other !== undefined) throw noPatient('the resource is about more than one patient')
   if (account !== undefined) homes.add(account)
-  else if (DIRECTORY_TYPES.has(write.type) && parts.isUnlabelled(write)) homes.add(parts.directory)
+  else if (PROVIDER_TYPES.has(write.type) && parts.isUnlabelled(write))
+    homes.add(parts.institutionChart)
 }
 
 function mayBePatient(target: JsonObject, isSubject: boolean): boolean {
@@ -133,7 +134,7 @@ function namesAnother({ resource }: Write, patient: Write): boolean {
 async function adopt(
   all: readonly Homed[],
   homeless: readonly Homed[],
-  { siblings, lookups, directory, mayStandAlone }: HomeParts,
+  { siblings, lookups, institutionChart, mayStandAlone }: HomeParts,
 ): Promise<void> {
   const byWrite = new Map(all.map((each) => [each.write, each]))
   const referencesOf = ({ links }: Homed): string[] =>
@@ -147,7 +148,7 @@ async function adopt(
   )
   const cited = groupBy(edges, ({ from }) => from)
   const add = ({ homes }: Homed, accounts: Iterable<string | undefined>): void => {
-    for (const account of accounts) if (account && account !== directory) homes.add(account)
+    for (const account of accounts) if (account && account !== institutionChart) homes.add(account)
   }
   const open = new Set(homeless)
   const passOn = (from: Homed): void => {
@@ -164,7 +165,9 @@ async function adopt(
 
   const targets = new Set(edges.map(({ to }) => to))
   const owners = all.filter(({ write }) => write.type === 'Patient')
-  const patients = new Set(all.flatMap(({ homes }) => [...homes]).filter((id) => id !== directory))
+  const patients = new Set(
+    all.flatMap(({ homes }) => [...homes]).filter((id) => id !== institutionChart),
+  )
   for (const each of homeless) {
     const { type, id, unfiled } = each.write
     if (unfiled !== undefined && type !== 'Binary') continue
@@ -191,10 +194,10 @@ async function adopt(
       write.refusal = noPatient('the resource is linked with more than one patient')
     if (owners.some((owner) => homes.has([...owner.homes][0]!) && namesAnother(write, owner.write)))
       write.refusal = noPatient('its subject names another person than the patient')
-    // An upload that only the directory or the catalogue cites would expire under them.
+    // An upload that only the institution chart or the catalogue cites would expire under them.
     const wouldExpire = write.type === 'Binary' && targets.has(each)
     if (homes.size > 0 || (isLoose && !wouldExpire && mayStandAlone?.(write))) continue
-    const kind = DIRECTORY_TYPES.has(write.type) ? `labelled ${write.type}` : write.type
+    const kind = PROVIDER_TYPES.has(write.type) ? `labelled ${write.type}` : write.type
     write.refusal = noPatient(
       `this ${kind} refers to no patient; give its subject as Patient/ID, contain it, ` +
         'or send it in one transaction with a resource that refers to it',

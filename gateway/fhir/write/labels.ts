@@ -63,7 +63,7 @@ export function labelDrafts(
   }
   const plan = new ImportPlan(decisions, labeller, new WarningList())
   const all = plan.patients.flatMap((patient) => plan.resourcesOf(patient))
-  const planned = [...all, ...plan.directory(), ...plan.unassigned()]
+  const planned = [...all, ...plan.shared(), ...plan.unassigned()]
   const byEntry = new Map(planned.map((resource) => [resource.entry, resource]))
   return drafts.map((draft, entry) => named(byEntry.get(entry)!, draft))
 }

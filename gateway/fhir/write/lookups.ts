@@ -162,12 +162,14 @@ export class Lookups {
       throw badRequest('a condition takes only search parameters, each with a value')
     const search = async (): Promise<string | undefined> => {
       if (chart !== undefined && isNew(chart)) return undefined
-      if (chart?.isDirectory === false) parameters.append('patient', chart.account)
+      if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
       const found = await findResources(this.#context, this.#caller, type, parameters)
       // A reference may lead into a merged account. A write has gone to its match already.
       const accounts =
         chart &&
-        (isRepeated && !chart.isDirectory ? await this.accounts(chart.account) : [chart.account])
+        (isRepeated && !chart.isInstitutionChart
+          ? await this.accounts(chart.account)
+          : [chart.account])
       const own = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
       if (own.length > 1) throw severalMatches()
       return own[0]?.id

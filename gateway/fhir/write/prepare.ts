@@ -1,6 +1,6 @@
 /** Takes writes as far as they go without a change: to checked resources for each chart. */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
-import { isForDirectory } from '../../../institution/writes/directory.ts'
+import { isForInstitutionChart } from '../../../institution/writes/directory.ts'
 import { previewChart } from '../../../institution/ingest/import-preview.ts'
 import type { WrittenResource } from '../../../institution/writes/pack-import.ts'
 import { latestVersion } from '../../../institution/charts/stored-chart.ts'
@@ -92,8 +92,8 @@ export class Preparation {
 
     const { client } = context.institution
     const lastUpdated = new Date(client.nowMs()).toISOString()
-    const directory = (): Promise<OpenChart> => this.#charts.open(toHex(client.signer().id))
-    const parts = { siblings, lookups, targets: this.targets, directory, warn: this.warn }
+    const institutionChart = (): Promise<OpenChart> => this.#charts.open(toHex(client.signer().id))
+    const parts = { siblings, lookups, targets: this.targets, institutionChart, warn: this.warn }
     await this.#forEach(async ({ write }) => {
       for (const target of this.targets.get(write)!.filter(({ keeps }) => !keeps)) {
         const { chart, place } = target
@@ -106,7 +106,9 @@ export class Preparation {
           judgedFiles: replacements.judgedFiles,
           account: chart.account,
           record: toHex(place.record),
-          otherNames: chart.isDirectory ? lastingNames(write, chart) : (write.businessNames ?? []),
+          otherNames: chart.isInstitutionChart
+            ? lastingNames(write, chart)
+            : (write.businessNames ?? []),
         })
       }
     })
@@ -138,8 +140,8 @@ export class Preparation {
       const resources = list.map(({ resource }) => resource)
       return refusing(resources.map(writeOf), async () => {
         const preview = await previewChart(chart.institution, chart.stored, chart.scope, resources)
-        for (const each of chart.isDirectory ? resources : []) {
-          if (!isForDirectory(each)) refuse(each, noPatient(CLOSED_IN_DIRECTORY))
+        for (const each of chart.isInstitutionChart ? resources : []) {
+          if (!isForInstitutionChart(each)) refuse(each, noPatient(SENSITIVE_PROVIDER))
         }
         for (const each of preview.refused) refuse(each, notCollected())
         for (const { resource, state } of preview.closed) refuse(resource, recordClosed(state))
@@ -251,12 +253,15 @@ export class Preparation {
     for (const target of this.#allTargets()) {
       const { chart, place, homed } = target
       const { write } = homed
-      const names = [toHex(place.record), ...(chart.isDirectory ? lastingNames(write, chart) : [])]
+      const names = [
+        toHex(place.record),
+        ...(chart.isInstitutionChart ? lastingNames(write, chart) : []),
+      ]
       const earlier = names.flatMap((name) => first.get(name) ?? [])[0]
       const isNew = latestVersion(place) === 0
       if (earlier === undefined || (!isNew && earlier.id !== target.id)) {
         for (const name of names) first.set(name, target)
-      } else if (chart.isDirectory || (!write.isUpdate && write.condition !== undefined)) {
+      } else if (chart.isInstitutionChart || (!write.isUpdate && write.condition !== undefined)) {
         this.targets.set(write, [{ ...earlier, homed, keeps: true }])
         if (contentOf(write) !== contentOf(earlier.homed.write))
           this.warn(write, `an earlier entry is the same ${write.type}, and was stored instead`)
@@ -284,6 +289,6 @@ async function isSuperseded(versions: readonly StoredVersion[]): Promise<boolean
   return false
 }
 
-const CLOSED_IN_DIRECTORY = 'it refers to sensitive data, so it cannot go into the directory'
+const SENSITIVE_PROVIDER = 'it refers to sensitive data, so it cannot go into the directory'
 
 const contentOf = ({ resource }: Write): string => JSON.stringify({ ...resource, id: undefined })

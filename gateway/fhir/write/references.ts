@@ -1,7 +1,7 @@
 /** Works out what each reference of a resource becomes once its target has a server id. */
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { parseSearch } from '../../../interop/fhir/search.ts'
-import { DIRECTORY_TYPES } from '../../../interop/labels/elements.ts'
+import { PROVIDER_TYPES } from '../../../interop/labels/elements.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { isLedgerId } from '../ids.ts'
@@ -16,7 +16,7 @@ export interface ReferenceParts {
   readonly siblings: Siblings
   readonly lookups: Lookups
   readonly targets: ReadonlyMap<Write, readonly WriteTarget[]>
-  readonly directory: () => Promise<OpenChart>
+  readonly institutionChart: () => Promise<OpenChart>
   readonly warn: (write: Write, message: string) => void
 }
 
@@ -89,16 +89,16 @@ function requireDrug(
   throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', message)
 }
 
-/** Only records of the same patient and of the directory are found. */
+/** Only records of the same patient and of the institution chart are found. */
 async function literal(
   reference: string,
   from: WriteTarget,
-  { lookups, directory }: ReferenceParts,
+  { lookups, institutionChart }: ReferenceParts,
 ): Promise<string | undefined> {
   if (reference.startsWith('urn:uuid:')) {
     const uuid = reference.slice('urn:uuid:'.length).toLowerCase()
-    for (const type of DIRECTORY_TYPES) {
-      const found = findNamed(await directory(), `${type}/${uuid}`)
+    for (const type of PROVIDER_TYPES) {
+      const found = findNamed(await institutionChart(), `${type}/${uuid}`)
       if (found !== undefined) return `${type}/${toHex(found.record)}`
     }
   }
@@ -111,10 +111,10 @@ async function literal(
   const alias = await lookups.alias(type, id)
   if (isLedgerId(id) && alias === undefined) return `${type}/${id}${version}`
   const accounts =
-    alias && !from.chart.isDirectory ? await lookups.accounts(from.chart.account) : []
+    alias && !from.chart.isInstitutionChart ? await lookups.accounts(from.chart.account) : []
   for (const account of accounts.filter((each) => each !== from.chart.account))
     if (await (await lookups.chart(account)).ofType(type, alias!)) return `${type}/${alias}`
-  const chart = DIRECTORY_TYPES.has(type) ? await directory() : from.chart
+  const chart = PROVIDER_TYPES.has(type) ? await institutionChart() : from.chart
   const found = (alias && (await chart.ofType(type, alias))) || findNamed(chart, name)
   return found && `${type}/${toHex(found.record)}`
 }
@@ -122,15 +122,15 @@ async function literal(
 async function conditional(
   reference: string,
   from: WriteTarget,
-  { lookups, directory, warn }: ReferenceParts,
+  { lookups, institutionChart, warn }: ReferenceParts,
 ): Promise<JsonObject> {
   const type = reference.slice(0, reference.indexOf('?'))
   const query = reference.slice(type.length + 1)
-  const isInDirectory = DIRECTORY_TYPES.has(type)
-  const chart = isInDirectory ? await directory() : from.chart
+  const isInInstitutionChart = PROVIDER_TYPES.has(type)
+  const chart = isInInstitutionChart ? await institutionChart() : from.chart
   let id: string | undefined
-  if (type !== 'Patient' && (!isInDirectory || lookups.maySearch(type))) {
-    const name = isInDirectory ? identifierNameOf(reference) : undefined
+  if (type !== 'Patient' && (!isInInstitutionChart || lookups.maySearch(type))) {
+    const name = isInInstitutionChart ? identifierNameOf(reference) : undefined
     const tagged = name === undefined ? undefined : chart.tagged(name)
     id = tagged
       ? toHex(tagged.record)
@@ -138,7 +138,7 @@ async function conditional(
   }
   if (id !== undefined) return { reference: `${type}/${id}` }
   const [{ system = '', value } = { value: undefined }] = parseSearch(reference)?.identifiers ?? []
-  if (!isInDirectory || value === undefined) {
+  if (!isInInstitutionChart || value === undefined) {
     const message = `the conditional reference ${reference} has no match`
     throw new Refusal(422, 'GATEWAY_REFERENCE_FAILED', message)
   }

@@ -67,7 +67,7 @@ export async function findTarget(
   const keeps = isPatient
     ? parts.keepsPatient(write)
     : !isUpdate &&
-      (condition !== undefined || (chart.isDirectory && !parts.lookups.mayUpdate(type)))
+      (condition !== undefined || (chart.isInstitutionChart && !parts.lookups.mayUpdate(type)))
   const isStored = version > 0 && state === 'live' && !chart.stored.isLost(place.packed.at(-1))
   return { homed, chart, place, id, keeps: keeps && isStored }
 }
@@ -79,7 +79,8 @@ async function askedFor(
   { lookups, takesAnyId }: TargetParts,
 ): Promise<ChartRecord | undefined> {
   const { type, id, condition } = write
-  const isSearched = condition !== undefined && !(chart.isDirectory && isOwnIdentifier(write))
+  const isSearched =
+    condition !== undefined && !(chart.isInstitutionChart && isOwnIdentifier(write))
   const match = isSearched ? await lookups.match(type, condition, { chart }) : undefined
   if (match !== undefined) return chart.stored.byId(fromHex(match))
   if (id === undefined) return undefined
@@ -92,16 +93,16 @@ async function askedFor(
     record === id
       ? takesAnyId && (await lookups.chartOf(type, id)) === undefined
       : isIdInChart(chart.scope.subject, fromHex(record)) ||
-        (isShared(type) && !chart.isDirectory) ||
+        (isShared(type) && !chart.isInstitutionChart) ||
         (await lookups.isOrphaned(type, id))
   if (!mayBeNew) throw notThisPatients(type)
   return undefined
 }
 
 /** The names under which a write is recognized when it is sent again. */
-export function lastingNames(write: Write, { isDirectory }: OpenChart): string[] {
+export function lastingNames(write: Write, { isInstitutionChart }: OpenChart): string[] {
   const ids = [write.id, uuidOf(write)].flatMap((id) => (id ? `${write.type}/${id}` : []))
-  return isDirectory
+  return isInstitutionChart
     ? [...identifierNames(write), ...ids]
     : [...ids, ...(write.businessNames ?? [])]
 }

@@ -138,14 +138,14 @@ class Run {
 
     const labeller = labellerOf(context)
     const isBundleOpen = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
-    const directory = toHex(context.institution.client.signer().id)
+    const institutionChart = toHex(context.institution.client.signer().id)
     const mayStandAlone = this.#standaloneRule(isBundleOpen)
     const placed = await findHomes(writes, {
       mayStandAlone,
       siblings,
       lookups,
       accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
-      directory,
+      institutionChart,
       followMerge: (each) => followMerge(each, lookups),
       isUnlabelled: ({ type, resource, inExport }) =>
         isBundleOpen && !inExport?.floor && labeller.judge(type, resource).confidentiality === 'U',
@@ -161,7 +161,7 @@ class Run {
       .map(({ write }) => write)
     const only = this.#options.patient && patients.get(this.#options.patient)!.account
     for (const { write, homes } of only === undefined ? [] : homed) {
-      const allowed = [directory, ...(await lookups.accounts(only!))]
+      const allowed = [institutionChart, ...(await lookups.accounts(only!))]
       if ([...homes].some((home) => !allowed.includes(home)))
         write.refusal ??= noPatient('it is about another patient than the document')
     }
@@ -181,13 +181,14 @@ class Run {
       isDocument: only !== undefined,
     }
     const homes = new Set(homed.flatMap((each) => [...each.homes]))
-    // Patients and directory entries are found by their identifiers, so each must see the one before.
+    // Patients and provider entries are found by their identifiers, so each must see the one
+    // before.
     if (
       open.length === 1 &&
       homed.length === 1 &&
       !open[0]!.unfiled &&
       patients.size === 0 &&
-      !homes.has(directory)
+      !homes.has(institutionChart)
     )
       return this.#storeInGroup(homed[0]!, parts)
     const preparation = new Preparation(homed, parts)
@@ -199,7 +200,7 @@ class Run {
       if (!isClean()) return undefined
       // A rehearsal, so that a request that fails enrols nobody. Ids need the real accounts.
       for (const write of newcomers) homes.delete(patients.get(write)!.account)
-      homes.delete(directory)
+      homes.delete(institutionChart)
       if (!(await preparation.draft({ isDry: homes.size === 0 }))) return undefined
       if (homes.size > 0 && !(await preparation.check(homes))) return undefined
       for (const write of newcomers) {
@@ -211,9 +212,9 @@ class Run {
     const caller = this.#caller
     const unfiled = context.service(Unfiled)
     const deleted = open.flatMap(({ deletes }) => deletes?.served ?? [])
-    // The directory's lock also guards what is in no chart.
+    // The institution chart's lock also guards what is in no chart.
     const locked = [...homes, ...deleted.map(({ subject }) => toHex(subject))]
-    if (alone.length > 0) locked.push(directory)
+    if (alone.length > 0) locked.push(institutionChart)
     return withLocks(context.locks, locked.map(chartLock), async (release) => {
       for (const write of alone)
         await refusing([write], () => placeAlone(context, caller, lookups, write))

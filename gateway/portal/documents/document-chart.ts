@@ -49,7 +49,7 @@ function refuse(error: unknown): never {
 async function openChart({ institution }: GatewayContext, account: string) {
   const subject = fromHex(account)
   const tagKey = await institution.door.tagKey(subject)
-  // The institution's own chart is its directory, which every reader gets.
+  // Every reader gets the institution chart.
   if (tagKey === undefined || equalBytes(subject, institution.client.signer().id)) return undefined
   const stored = await readStoredChart(institution, subject).catch(refuse)
   if (stored.log.head.erased || stored.log.chart.isClosed) return undefined
