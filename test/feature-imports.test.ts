@@ -126,7 +126,7 @@ t.test('add-ons and the core keep apart', async (t) => {
 
 t.test('an add-on may import no other, except coin if it pays', async (t) => {
   for (const [from, target] of [
-    ['gateway/drugs/x.ts', 'gateway/trials/ledger.ts'],
+    ['gateway/drugs/x.ts', 'gateway/trials/trials-contract.ts'],
     ['gateway/coin/x.ts', 'gateway/studies/stores.ts'],
     ['contracts/trials/x.ts', 'contracts/coin/contract.ts'],
     ['datasets/studies/x.ts', 'client/trials/types.ts'],

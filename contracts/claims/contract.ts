@@ -8,7 +8,7 @@ import {
 } from '../../primitives/calls/claims.ts'
 import type { InsuranceClaimRow as Row } from '../../primitives/calls/claims.ts'
 import type { Schema } from '../../primitives/codec.ts'
-import { accountOfMember, COIN_FAULTS, transfer, transferFault } from '../coin/ledger.ts'
+import { accountOfMember, COIN_FAULTS, transfer, transferFault } from '../coin/move-coins.ts'
 import { settingsOf } from '../features/tables.ts'
 import { call, defineContract, pass } from '../runtime/contract.ts'
 import type { ApplyContext, Call, CheckContext, Checked } from '../runtime/contract.ts'

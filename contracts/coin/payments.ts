@@ -6,7 +6,7 @@ import { settingsOf } from '../features/tables.ts'
 import { accounts } from '../identity/accounts.ts'
 import { call, pass } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
-import * as ledger from './ledger.ts'
+import * as ledger from './move-coins.ts'
 import { isSame, record, repeatFault, type Move } from './movements.ts'
 import { escrows } from './tables.ts'
 

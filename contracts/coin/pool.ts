@@ -2,7 +2,7 @@
 import { coinCalls, paymentId, POOL } from '../../primitives/calls/coin.ts'
 import { call, pass, type Checked } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
-import { accountOfMember, isAmount, transfer } from './ledger.ts'
+import { accountOfMember, isAmount, transfer } from './move-coins.ts'
 import { settingsFor } from './minting.ts'
 import { addMonths, monthAt, yearOf } from './months.ts'
 import { balanceOf, isSame, record, repeatFault, type Move } from './movements.ts'

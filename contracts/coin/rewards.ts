@@ -8,7 +8,7 @@ import { datasets, releaseRequests, releases, selections } from '../anonymizatio
 import { settingsOf } from '../features/tables.ts'
 import { call, pass, type Checked } from '../runtime/contract.ts'
 import { refuse } from './codes.ts'
-import { accountOfMember, lock, refund, spendFault, transfer } from './ledger.ts'
+import { accountOfMember, lock, refund, spendFault, transfer } from './move-coins.ts'
 import { escrows, rewards } from './tables.ts'
 
 /** Only `settleReward` ends a reward's escrow. */

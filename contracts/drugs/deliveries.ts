@@ -5,7 +5,7 @@
  */
 import { equalBytes } from '../../primitives/bytes.ts'
 import { DRUG_LIMITS } from '../../primitives/calls/drugs.ts'
-import { isHeld } from '../coin/ledger.ts'
+import { isHeld } from '../coin/move-coins.ts'
 import type { StateDraft } from './draft.ts'
 import { deliveries, lots, orders, type Delivery, type ItemRow } from './tables.ts'
 

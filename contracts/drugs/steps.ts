@@ -4,7 +4,7 @@ import { DRUG_LIMITS, itemCount, itemId, lotId } from '../../primitives/calls/dr
 import { NO_SERIAL, orderId } from '../../primitives/calls/drugs.ts'
 import type { DrugAction, DrugStep } from '../../primitives/calls/drugs.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
-import { isHeld } from '../coin/ledger.ts'
+import { isHeld } from '../coin/move-coins.ts'
 import { casesIn, countCases, followCase, moveCases } from './cases.ts'
 import type { DrugCode } from './codes.ts'
 import { flaggedNow, merged, within } from './contents.ts'

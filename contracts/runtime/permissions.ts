@@ -16,7 +16,7 @@ const CONSENT_READS = {
   'consent.directiveCounts': 'read', 'consent.directiveLists': 'read',
 } as const
 
-/** What a contract needs to move coins through `contracts/coin/ledger.ts`. */
+/** What a contract needs to move coins through `contracts/coin/move-coins.ts`. */
 export const COIN_WRITES = {
   'features.features': 'read', 'membership.members': 'read', 'identity.accounts': 'read',
   'coin.balances': 'write', 'coin.pages': 'write', 'coin.movements': 'write', 'coin.escrows': 'write',

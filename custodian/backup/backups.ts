@@ -32,7 +32,7 @@ import {
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { institutionTagKeyOf } from '../../institution/charts/directory-key.ts'
+import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
 import type { AccountLabels, Mark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'

@@ -21,7 +21,7 @@ import {
   withoutErased,
 } from './backup-copy.ts'
 import type { BackupCopy } from './backup-copy.ts'
-import { firstInstitutionTagKey } from '../../institution/charts/directory-key.ts'
+import { firstInstitutionTagKey } from '../../institution/charts/institution-tag-key.ts'
 import { readMark } from './recovery-mark.ts'
 import { itemsOf, labelsOf } from '../../custodian-api/labels/items.ts'
 import { readMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'

@@ -16,8 +16,8 @@ import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import type { RepairParts } from '../repair/pack-repair.ts'
 import { compact, compactionMac } from './compact.ts'
 import type { CompactParts } from './compact.ts'
-import { openCompactions, queuesOf, settle } from './ledger.ts'
-import type { OpenCompaction, Queue } from './ledger.ts'
+import { openCompactions, queuesOf, settle } from './open-compactions.ts'
+import type { OpenCompaction, Queue } from './open-compactions.ts'
 
 const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 10_000 } as const
 /** The ledger is read this often even if the node reports no change; ms. */

@@ -25,7 +25,7 @@ import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { Backups } from '../backup/backups.ts'
-import { institutionTagKeyOf } from '../../institution/charts/directory-key.ts'
+import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import {
@@ -36,7 +36,7 @@ import {
   searchBlocks,
 } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { isKeyBlock, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
-import { readTombstone, storeSupplement } from './ledger.ts'
+import { readTombstone, storeSupplement } from './sealed-blocks.ts'
 import type { TombstoneAnswer, TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
 import { carryOptOut, type FormerAccount } from './opt-out.ts'
 import type { LedgerPart } from '../patients/tombstone-store.ts'

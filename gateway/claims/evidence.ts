@@ -20,7 +20,7 @@ import { resourceIdOf } from './chart.ts'
 import { citationOf } from './citations.ts'
 import { parsing, refusal } from './errors.ts'
 import { TEXT_BYTES_MAX, type ClaimCopy } from './files.ts'
-import { documentHash, type Proven } from './ledger.ts'
+import { documentHash, type Proven } from './claims-contract.ts'
 
 const OFFICE = {
   id: 'claims office',

@@ -6,10 +6,10 @@ import type { Adjudication, Claim, Payer } from '../../interop/claims/model.ts'
 import { comparable } from '../../interop/claims/plan.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { closedAmong } from '../core/ledger.ts'
+import { closedAmong } from '../core/contract-calls.ts'
 import type { Ended } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
-import { decisionHash, type Proven } from './ledger.ts'
+import { decisionHash, type Proven } from './claims-contract.ts'
 
 export const TEXT_BYTES_MAX: number = 1024 * 1024
 

@@ -11,7 +11,14 @@ import type { Store } from '../core/store.ts'
 import { parsing, refusal } from './errors.ts'
 import { readEvidence } from './evidence.ts'
 import { ClaimCopies, decisionOf, TEXT_BYTES_MAX, type Decision } from './files.ts'
-import { decisionHash, findClaim, proveClaims, ruleBroken, send, type Proven } from './ledger.ts'
+import {
+  decisionHash,
+  findClaim,
+  proveClaims,
+  ruleBroken,
+  send,
+  type Proven,
+} from './claims-contract.ts'
 
 const plans = (context: GatewayContext): Promise<Store<string>> =>
   context.store('claim-plan', { bytesMax: 8 * TEXT_BYTES_MAX, patientsOf: 'kept' })

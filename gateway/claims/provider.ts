@@ -16,7 +16,7 @@ import { errorCode } from '../../primitives/error.ts'
 import { domainBytes, type Domain } from '../../primitives/hash.ts'
 import { hash32 } from '../../primitives/ids.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { prove } from '../core/ledger.ts'
+import { prove } from '../core/contract-calls.ts'
 import { OpenChart } from '../fhir/write/chart.ts'
 import { badRequest, Refusal, tooLarge } from '../core/refusal.ts'
 import { askMember } from '../core/peers.ts'
@@ -30,7 +30,14 @@ import {
   type ClaimCopy,
   type Decision,
 } from './files.ts'
-import { documentHash, findClaim, proveClaims, ruleBroken, send, type Proven } from './ledger.ts'
+import {
+  documentHash,
+  findClaim,
+  proveClaims,
+  ruleBroken,
+  send,
+  type Proven,
+} from './claims-contract.ts'
 
 interface Choices {
   readonly payer?: number

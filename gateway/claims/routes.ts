@@ -21,7 +21,7 @@ import {
   ruleBroken,
   send,
   type Proven,
-} from './ledger.ts'
+} from './claims-contract.ts'
 
 const SWEEP_PAUSE_MS = 5 * 60_000
 const PAYERS: readonly Role[] = ['administrator', 'payer']

@@ -9,7 +9,7 @@ import { erasureKeys, erasureRow, erasureScope } from '../../primitives/calls/er
 import { fixedBytes } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
-import { oneTo, prove, proveAll } from './ledger.ts'
+import { oneTo, prove, proveAll } from './contract-calls.ts'
 import type { Erased } from './store-sweep.ts'
 import type { Store } from './store.ts'
 

@@ -12,7 +12,7 @@ import { NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
-import { closedAmong } from './ledger.ts'
+import { closedAmong } from './contract-calls.ts'
 import { chartLock, withLocks } from './locks.ts'
 import { Refusal } from './refusal.ts'
 

@@ -1,7 +1,7 @@
 /** The two tasks that end values in all open stores: one follows erasures, and one the clock. */
 import type { GatewayContext } from './context.ts'
 import { ErasureList, LEDGER_ERASURES } from './erasure-list.ts'
-import { closedAmong } from './ledger.ts'
+import { closedAmong } from './contract-calls.ts'
 import type { StoreSweep } from './store-sweep.ts'
 
 const ERASURE_PAUSE_MS = 2_000

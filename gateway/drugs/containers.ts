@@ -3,7 +3,7 @@ import { within } from '../../contracts/drugs/contents.ts'
 import { history, items, lots, type ItemRow, type LotRow } from '../../contracts/drugs/tables.ts'
 import type { Reader } from '../../contracts/runtime/table.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { oneTo } from '../core/ledger.ts'
+import { oneTo } from '../core/contract-calls.ts'
 
 /** The item with the state, place and excursions that it has through its containers. */
 export function currentItem(reader: Reader, id: Uint8Array): ItemRow | undefined {

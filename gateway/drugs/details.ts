@@ -15,7 +15,7 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import { forbidden, notFound } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import { askMember } from '../core/peers.ts'
-import { openLedger, type Ledger } from './ledger.ts'
+import { openLedger, type Ledger } from './drugs-contract.ts'
 import { TEXT_LENGTH_MAX } from './schemas.ts'
 
 export const eventStore = (context: GatewayContext): Promise<Store<string>> =>

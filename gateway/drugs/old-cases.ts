@@ -16,7 +16,7 @@ import { NO_PATIENTS } from '../core/lifetime.ts'
 import { gtinText, idOf } from './codes.ts'
 import { currentItem } from './containers.ts'
 import { eventStore } from './details.ts'
-import type { Ledger } from './ledger.ts'
+import type { Ledger } from './drugs-contract.ts'
 
 type Holder = Recall['holders'][number]
 

@@ -8,7 +8,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { memberNumbers } from '../core/members.ts'
 import { badRequest, notFound } from '../core/refusal.ts'
 import { gtinText, parseKey } from './codes.ts'
-import { openLedger, refusal, send } from './ledger.ts'
+import { openLedger, refusal, send } from './drugs-contract.ts'
 
 interface Name {
   readonly number: string

@@ -11,11 +11,11 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { DRUG_LIMITS, itemCount, textHash } from '../../primitives/calls/drugs.ts'
 import type { DrugAction, DrugStep } from '../../primitives/calls/drugs.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
-import { oneTo } from '../core/ledger.ts'
+import { oneTo } from '../core/contract-calls.ts'
 import { Refusal, tooLarge } from '../core/refusal.ts'
 import { dayOf, idOf } from './codes.ts'
 import { childrenOf, lotsIn } from './containers.ts'
-import type { Ledger } from './ledger.ts'
+import type { Ledger } from './drugs-contract.ts'
 
 export const ITEMS_MAX = 25_000
 

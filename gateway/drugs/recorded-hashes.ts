@@ -5,7 +5,7 @@ import { events } from '../../contracts/drugs/tables.ts'
 import { hashesOf } from '../../interop/epcis/aliases.ts'
 import { eventId } from '../../interop/epcis/hash.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import type { Ledger } from './ledger.ts'
+import type { Ledger } from './drugs-contract.ts'
 import type { UsedEvent } from './plan.ts'
 
 /** Each costs a hash and a proven row. The first six include every order of keys. */

@@ -8,7 +8,7 @@ import { equalBytes } from '../../primitives/bytes.ts'
 import { textHash } from '../../primitives/calls/drugs.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 import { dayOf, fromInput, idOf } from './codes.ts'
-import { refusal, type Ledger } from './ledger.ts'
+import { refusal, type Ledger } from './drugs-contract.ts'
 
 const LOST_SEPARATORS =
   'the scanner may have dropped the separators of the code; type it with brackets, as it is printed'

@@ -2,7 +2,7 @@
 import type { GatewayContext } from '../core/context.ts'
 import { idOf, parseKey } from './codes.ts'
 import { keepText } from './details.ts'
-import { openLedger, send } from './ledger.ts'
+import { openLedger, send } from './drugs-contract.ts'
 import { scanItem } from './scans.ts'
 
 export { capture, dispense } from './capture.ts'

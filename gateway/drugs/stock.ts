@@ -3,12 +3,12 @@ import type { StockLine } from '../../client/drugs/types.ts'
 import { lotFault } from '../../contracts/drugs/partners.ts'
 import { lots, stock, stockCounts, stockLists } from '../../contracts/drugs/tables.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { oneTo } from '../core/ledger.ts'
+import { oneTo } from '../core/contract-calls.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
 import { gtinText, parseKey } from './codes.ts'
 import { Details } from './details.ts'
-import { openLedger } from './ledger.ts'
+import { openLedger } from './drugs-contract.ts'
 
 /** By "SITE GTIN", both without leading zeros. */
 const levelStore = (context: GatewayContext): Promise<Store<number>> =>

@@ -6,11 +6,11 @@ import type { Reader } from '../../contracts/runtime/table.ts'
 import { eventId } from '../../interop/epcis/hash.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { oneTo } from '../core/ledger.ts'
+import { oneTo } from '../core/contract-calls.ts'
 import { idOf } from './codes.ts'
 import { currentItem } from './containers.ts'
 import { Details, mayRead } from './details.ts'
-import { openLedger, refusal } from './ledger.ts'
+import { openLedger, refusal } from './drugs-contract.ts'
 import { scanItem } from './scans.ts'
 
 interface Link {

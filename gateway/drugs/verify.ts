@@ -10,7 +10,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { dateOf, dayOf, idOf } from './codes.ts'
 import { currentItem, lotsIn } from './containers.ts'
 import { Details } from './details.ts'
-import { openLedger } from './ledger.ts'
+import { openLedger } from './drugs-contract.ts'
 import { isConfirmed, Patients } from './patients.ts'
 import { scan } from './scans.ts'
 

@@ -37,7 +37,7 @@ export class HeldStore {
 
   /** The same for a resend. It is keyed, because the ledger shows it. */
   async idOf(message: Uint8Array, part: number): Promise<string> {
-    const { keptInstitutionTagKey } = await import('../../institution/writes/directory.ts')
+    const { keptInstitutionTagKey } = await import('../../institution/writes/institution-chart.ts')
     const key = await keptInstitutionTagKey(this.#institution, this.#subject)
     if (key === undefined) throw unreadable()
     const text = Buffer.from(message)

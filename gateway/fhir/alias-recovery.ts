@@ -24,7 +24,7 @@ import { Position, WENT_BACK } from '../rollback/position.ts'
 import { unseal } from '../rollback/sealed.ts'
 import { Aliases, type AliasMemo } from './aliases.ts'
 import { isLedgerId, SOURCE } from './ids.ts'
-import { subjectOfPrefix } from './ledger.ts'
+import { subjectOfPrefix } from './chart-facts.ts'
 
 /**
  * The height is written to these two keys in turn, and the lower one counts. So a height that is

@@ -3,7 +3,7 @@ import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Caller } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { Aliases } from './aliases.ts'
-import { subjectOfRecord } from './ledger.ts'
+import { subjectOfRecord } from './chart-facts.ts'
 
 /**
  * The account whose chart an id or alias leads to. This is no access decision, and a Patient's

@@ -15,7 +15,7 @@ import { toJson } from '../../primitives/codec.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { EARLIER_RELEASES } from '../database/move.ts'
-import { awaitLedger } from './ledger.ts'
+import { awaitLedger } from './studies-contract.ts'
 import { fromBase64, offeredStudies, studyFiles, toBase64, valuesIn } from './stores.ts'
 
 /** In `dataDir`. An operator puts the documents and `--kept-out` files of `stele dataset` there. */

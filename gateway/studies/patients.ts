@@ -6,7 +6,7 @@ import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { listOffers } from './approvals.ts'
 import { isErased } from '../core/erased.ts'
-import { readLedger } from './ledger.ts'
+import { readLedger } from './studies-contract.ts'
 import { offeredStudies, optOutKey, studyFiles, studyOf, type Offered } from './stores.ts'
 
 async function usesOf(

@@ -13,7 +13,7 @@ import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import type { Signer } from '../core/signatures.ts'
 import { Coordinator } from './coordinator.ts'
-import { awaitLedger, defineVersion } from './ledger.ts'
+import { awaitLedger, defineVersion } from './studies-contract.ts'
 import { parseSentStudy } from './sent-study.ts'
 import { requestedStudies, studyOf, valuesIn, type Requested } from './stores.ts'
 

@@ -7,7 +7,7 @@ import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { awaitLedger, readLedger } from './ledger.ts'
+import { awaitLedger, readLedger } from './studies-contract.ts'
 import { lockedRewards } from './stores.ts'
 
 const CAUSES: Readonly<Record<string, string>> = {

@@ -13,7 +13,7 @@ import { queryOf, weekOf, weeksPaid } from '../../datasets/studies/series.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import type { SteleError } from '../../primitives/error.ts'
 import { CallerAccounts } from '../auth/accounts.ts'
-import { defineVersion } from './ledger.ts'
+import { defineVersion } from './studies-contract.ts'
 import type { Run } from './run.ts'
 import type { Requested } from './stores.ts'
 

@@ -15,7 +15,7 @@ import type { GatewayContext } from '../core/context.ts'
 import type { Table } from '../database/storage.ts'
 import { buildCohort } from './cohort.ts'
 import { pack, unpack } from './files.ts'
-import { demandApprovedTerms, readLedger, sendOnce } from './ledger.ts'
+import { demandApprovedTerms, readLedger, sendOnce } from './studies-contract.ts'
 import type { ParamsOf } from './steps.ts'
 import { studyFiles, studyOf, studyRows, type Offered } from './stores.ts'
 

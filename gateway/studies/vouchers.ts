@@ -17,7 +17,7 @@ import { coinKeys, movementRow, paymentId } from '../../primitives/calls/coin.ts
 import { hash } from '../../primitives/hash.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { isErased } from '../core/erased.ts'
-import { awaitLedger, readLedger } from './ledger.ts'
+import { awaitLedger, readLedger } from './studies-contract.ts'
 import { settleReward } from './rewards.ts'
 import { offeredStudies, studyFiles, studyOf, valuesIn } from './stores.ts'
 

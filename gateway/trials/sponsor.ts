@@ -6,12 +6,12 @@ import { canonicalJson } from '../../primitives/request.ts'
 import { protocolHashes, trialName } from '../../primitives/trial-protocol.ts'
 import type { Outcome, TrialProtocol } from '../../primitives/trial-protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { prove } from '../core/ledger.ts'
+import { prove } from '../core/contract-calls.ts'
 import { memberNumbers } from '../core/members.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { Catalogue, newestDocument, summaryOf, type Trial } from './catalogue.ts'
 import { refused } from './errors.ts'
-import { send } from './ledger.ts'
+import { send } from './trials-contract.ts'
 
 const WINDOW_DAYS = 7
 

@@ -6,7 +6,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { collectable } from '../writes/collection.ts'
-import { isForInstitutionChart } from '../writes/directory.ts'
+import { isForInstitutionChart } from '../writes/institution-chart.ts'
 import type { OpenRecord } from '../writes/earlier-labels.ts'
 import { flushIndex } from './flush-index.ts'
 import {

@@ -15,7 +15,7 @@ import { fileItems, nodeFiles } from './file-source.ts'
 import { damaged, type Item, type Manifest, type Setup } from './format.ts'
 import { cutLedger } from './ledger-source.ts'
 import { readParts, writeParts } from './parts.ts'
-import { SEAL, type BackupStorage } from './place.ts'
+import { SEAL, type BackupStorage } from './backup-storage.ts'
 
 const KIND = 'stele-backup'
 const FULL = '1'

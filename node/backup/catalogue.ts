@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 import { parseKeystore } from '../../keystore/format.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { SEAL, unless, type BackupStorage } from './place.ts'
+import { SEAL, unless, type BackupStorage } from './backup-storage.ts'
 
 const NAME = /^node(\d+)-(\d{8}T\d{6}(?:\.\d{3})?Z)-([0-9a-f]{8})(?:-([0-9a-f]{8})-(?:full|incr))?$/
 

@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { SteleError } from '../../primitives/error.ts'
 import type { Config } from '../config/config.ts'
-import { isUrl, unless } from './place.ts'
+import { isUrl, unless } from './backup-storage.ts'
 import type { LastRun } from './status.ts'
 
 const deviceOf = async (path: string): Promise<number | undefined> =>

@@ -3,7 +3,7 @@ import sodium from 'sodium-native'
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { damaged, storedSchema, type Stored } from './format.ts'
-import type { BackupStorage } from './place.ts'
+import type { BackupStorage } from './backup-storage.ts'
 
 const PART_BYTES = 16 * 1024 * 1024
 /** Constants of crypto_secretstream_xchacha20poly1305. */

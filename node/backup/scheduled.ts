@@ -7,7 +7,7 @@ import type { BackupConfig } from '../config/backup.ts'
 import { createBackup, openBase, type BackupPlan, type Made, type Progress } from './backup.ts'
 import { isWhole, listBackups, nameOf, nextStamp, ownerOf } from './catalogue.ts'
 import type { Listed, Moment } from './catalogue.ts'
-import type { BackupStorage } from './place.ts'
+import type { BackupStorage } from './backup-storage.ts'
 import { expired } from './retention.ts'
 import { CLOCK_SLACK_MS } from './status.ts'
 

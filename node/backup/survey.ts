@@ -4,7 +4,7 @@ import { sleep } from '../../primitives/retry.ts'
 import type { Config } from '../config/config.ts'
 import { isWhole, listBackups } from './catalogue.ts'
 import { isOnOwnDisk, requireDestination } from './destination.ts'
-import { isUrl, placeAt } from './place.ts'
+import { isUrl, placeAt } from './backup-storage.ts'
 import { readState, type LastRun, type Survey } from './status.ts'
 
 const ANSWER_MS_MAX = 60_000

@@ -2,7 +2,7 @@
 import type { Command } from 'commander'
 import { keyPassphrase } from '../../../keystore/key-passphrase.ts'
 import type { BackupReport, OpenBackup, Progress } from '../../../node/backup/backup.ts'
-import { placeAt, type BackupStorage } from '../../../node/backup/place.ts'
+import { placeAt, type BackupStorage } from '../../../node/backup/backup-storage.ts'
 import { say } from '../../support/output.ts'
 
 const PROGRESS_MS = 2_000

@@ -41,7 +41,8 @@ No record is lost. A running custodian undoes by itself every compaction that it
 }
 
 async function list(options: CustodyOptions): Promise<void> {
-  const { openCompactions, queuesOf } = await import('../../../custodian/compaction/ledger.ts')
+  const { openCompactions, queuesOf } =
+    await import('../../../custodian/compaction/open-compactions.ts')
   const desk = await openDesk(options)
   const items = []
   try {
@@ -66,7 +67,7 @@ async function list(options: CustodyOptions): Promise<void> {
 }
 
 async function undo(options: CustodyOptions & { readonly pack: Uint8Array }): Promise<void> {
-  const { settle } = await import('../../../custodian/compaction/ledger.ts')
+  const { settle } = await import('../../../custodian/compaction/open-compactions.ts')
   const desk = await openDesk(options)
   await settle(desk.client, 'undoCompaction', options.pack).finally(() => desk.close())
   const pack = toHex(options.pack)

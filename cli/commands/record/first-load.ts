@@ -6,7 +6,7 @@ import {
   keeperOf,
   provenStateOf,
 } from '../../../custodian/erasure/proven-erasures.ts'
-import { readTombstone } from '../../../custodian/tombstones/ledger.ts'
+import { readTombstone } from '../../../custodian/tombstones/sealed-blocks.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { firstLoad } from '../../../institution/load/first-load.ts'
 import { progressText, remainingText } from '../../../institution/load/store-parts.ts'

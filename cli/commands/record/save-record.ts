@@ -8,7 +8,7 @@ import { openedOf, requestAccess } from '../../../client/actions/request-access.
 import type { AccessDecision, AccessInput } from '../../../client/actions/request-access.ts'
 import { openChartPage } from '../../../client/actions/request-chart.ts'
 import type { Client } from '../../../client/create-client.ts'
-import { institutionChartOf } from '../../../client/packs/directory-record.ts'
+import { institutionChartOf } from '../../../client/packs/institution-record.ts'
 import { entryStream } from '../../../client/packs/open-entries.ts'
 import { mustBeWritable } from '../../../host/files.ts'
 

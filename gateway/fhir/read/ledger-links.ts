@@ -7,7 +7,7 @@ import { memoize } from '../../../primitives/memoize.ts'
 import type { RpcVisitLinks } from '../../../primitives/rpc-types.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
-import { provenLog } from '../ledger.ts'
+import { provenLog } from '../chart-facts.ts'
 import { allAccountsOf } from '../readable.ts'
 
 /** The most versions that one `visit_links` call names. */

@@ -5,7 +5,7 @@ import type { ChartSource } from '../../../client/charts/types.ts'
 import { asList, asObject } from '../../../interop/fhir/json.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import type { FhirJson } from '../json.ts'
-import { enrollerOf } from '../ledger.ts'
+import { enrollerOf } from '../chart-facts.ts'
 
 /** One entry for each member. */
 class Sources {

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { withAnswers } from '../../../institution/core/answers.ts'
 import { collectionRule } from '../../../institution/writes/collection.ts'
-import { keptInstitutionTagKey } from '../../../institution/writes/directory.ts'
+import { keptInstitutionTagKey } from '../../../institution/writes/institution-chart.ts'
 import { decodeNote } from '../../../institution/charts/entry-note.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { entryKeyOf, versionsOf } from '../../../institution/charts/record-lookup.ts'

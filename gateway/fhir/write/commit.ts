@@ -16,7 +16,7 @@
  */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { withAnswers } from '../../../institution/core/answers.ts'
-import { importProviders } from '../../../institution/writes/directory.ts'
+import { importProviders } from '../../../institution/writes/institution-chart.ts'
 import { importChart } from '../../../institution/ingest/fhir-import.ts'
 import { flushIndex } from '../../../institution/ingest/flush-index.ts'
 import { Overtaken } from '../../../institution/writes/pack-import.ts'

@@ -1,6 +1,6 @@
 /** Takes writes as far as they go without a change: to checked resources for each chart. */
 import type { Authorship } from '../../../client/packs/descriptor.ts'
-import { isForInstitutionChart } from '../../../institution/writes/directory.ts'
+import { isForInstitutionChart } from '../../../institution/writes/institution-chart.ts'
 import { previewChart } from '../../../institution/ingest/import-preview.ts'
 import type { WrittenResource } from '../../../institution/writes/pack-import.ts'
 import { latestVersion } from '../../../institution/charts/stored-chart.ts'

@@ -20,7 +20,7 @@ import type { Role } from '../../../primitives/calls/attributes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { closedAmong } from '../../core/ledger.ts'
+import { closedAmong } from '../../core/contract-calls.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { enrolmentLocks, withLocks } from '../../core/locks.ts'
 

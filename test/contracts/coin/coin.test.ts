@@ -1,7 +1,7 @@
 // The coin's calls: who may send each, what it moves, and what it refuses.
 import t from 'tap'
 import * as sets from '../../../contracts/anonymization/tables.ts'
-import * as ledger from '../../../contracts/coin/ledger.ts'
+import * as ledger from '../../../contracts/coin/move-coins.ts'
 import { addMonths, monthAt } from '../../../contracts/coin/months.ts'
 import { supplyOf } from '../../../contracts/coin/movements.ts'
 import * as tables from '../../../contracts/coin/tables.ts'

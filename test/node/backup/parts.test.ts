@@ -7,7 +7,7 @@ import { ContentCheck } from '../../../node/backup/check.ts'
 import { fileItems } from '../../../node/backup/file-source.ts'
 import { itemSchema, type Item } from '../../../node/backup/format.ts'
 import { readParts, writeParts } from '../../../node/backup/parts.ts'
-import type { BackupStorage } from '../../../node/backup/place.ts'
+import type { BackupStorage } from '../../../node/backup/backup-storage.ts'
 import { encode } from '../../../primitives/codec.ts'
 
 const DAMAGED = { code: 'BACKUP_DAMAGED' }

@@ -1,5 +1,5 @@
 /** The institution's own chart, which holds the resources that are about no patient. */
-import { firstInstitutionTagKey } from '../charts/directory-key.ts'
+import { firstInstitutionTagKey } from '../charts/institution-tag-key.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'

@@ -10,7 +10,7 @@ import { u32 } from '../../primitives/codec.ts'
 import { hash } from '../../primitives/hash.ts'
 import { hash32 } from '../../primitives/ids.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { prove, proveAll, senderFor } from '../core/ledger.ts'
+import { prove, proveAll, senderFor } from '../core/contract-calls.ts'
 import { badRequest, Refusal } from '../core/refusal.ts'
 
 const PAGE_SIZE = 100

@@ -4,7 +4,7 @@ import type { Sender } from '../../contracts/drugs/steps.ts'
 import { settingsOf } from '../../contracts/features/tables.ts'
 import { remoteState, type RemoteState } from '../../datasets/remote-state.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { senderFor } from '../core/ledger.ts'
+import { senderFor } from '../core/contract-calls.ts'
 import { Refusal } from '../core/refusal.ts'
 
 export const refusal = (code: DrugCode, message: string = DRUGS_CODES[code]): Refusal =>

@@ -1,6 +1,6 @@
 /** Sends the calls of the `trials` contract as the institution. */
 import { TRIALS_CODES } from '../../contracts/trials/codes.ts'
-import { senderFor } from '../core/ledger.ts'
+import { senderFor } from '../core/contract-calls.ts'
 import { refused } from './errors.ts'
 
 export const send = senderFor('trials', (code) => {
