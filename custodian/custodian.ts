@@ -100,6 +100,7 @@ export class Custodian {
     this.#unlock ??= await takeLock(join(config.dataDir, 'lock'))
     try {
       await this.#keys.start()
+      this.#tasks.repeat(this.#services.lookups)
       await this.#services.open()
       await this.#door.start()
       await this.#follower.start()

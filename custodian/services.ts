@@ -94,7 +94,6 @@ export function createServices(
   }
   const withTasks = [erasures, patients, backups, tombstones, repair, compactor, indexer, linker]
   const background: readonly Task[] = [
-    lookupsTask(keys.stores, logger),
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...withTasks.flatMap((service) => service.background),
     dueErasuresTask(config, { ...parts, onUndone }),
@@ -117,6 +116,8 @@ export function createServices(
     repair,
     compactor,
     linker,
+    /** Start it before `open`, which takes long in an upgraded folder. */
+    lookups: lookupsTask(keys.stores, logger),
     background,
     mayAnswer,
     distinct: (accounts: Uint8Array[]) => withoutMergedDuplicates(client, keys.patients, accounts),
