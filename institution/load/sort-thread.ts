@@ -29,6 +29,8 @@ const KIND = { patient: 0, clinical: 1, shared: 2, directory: 3 } as const
 /** A number that joins more patients than this is a placeholder. */
 const HOLDERS_MAX = 32
 const PROVIDER_LINES = 5000
+/** Each link of a chain of lines that name no patient may cost one pass over all such lines. */
+const ORPHAN_CHAIN_MAX = 8
 const FOREIGN_MAX = 10_000
 const SQLITE_DISK_ERRORS = [10, 13, 14]
 
@@ -77,8 +79,12 @@ function join(own: bigint, other: bigint): void {
 const CITED = `need CROSS JOIN offer USING (name) CROSS JOIN line ON id = offer.line`
 const CITING = `offer CROSS JOIN need USING (name) CROSS JOIN line ON id = need.line`
 
-/** A Binary goes with its document. If other patients cite it too, its part must see that. */
-function adoptOrphans(): void {
+/**
+ * A Binary goes with its document. If other patients cite it too, its part must see that. Returns
+ * whether a line has found a chart, which its own neighbours may then follow.
+ */
+function adoptOrphans(): boolean {
+  let hasAdopted = false
   const next = `SELECT id FROM line WHERE chart IS NULL AND kind = ${KIND.clinical} AND id > ?`
   const neighbours = `SELECT id, chart FROM (
     SELECT id, chart FROM ${CITING} WHERE offer.line = ? UNION
@@ -88,7 +94,9 @@ function adoptOrphans(): void {
     const found = [...rows(neighbours, orphan.id, orphan.id)]
     if (found[0]) sql('UPDATE line SET chart = ? WHERE id = ?').run(found[0].chart, orphan.id)
     for (const { id } of found) sql('INSERT INTO witness VALUES (?, ?)').run(orphan.id, id)
+    hasAdopted ||= found.length > 0
   }
+  return hasAdopted
 }
 
 /** The order follows the input and not the hashes, so that a resumed load finds the same parts. */
@@ -148,7 +156,7 @@ const index = {
       CREATE INDEX line_chart ON line (chart, kind);
       CREATE INDEX offer_name ON offer (name);
       CREATE INDEX need_name ON need (name)`)
-    adoptOrphans()
+    for (let pass = 0; pass < ORPHAN_CHAIN_MAX; pass++) if (!adoptOrphans()) break
     database.exec(LIST_PARTS)
     const { id, length } = first('SELECT count(*) AS id, total(length) AS length FROM part')!
     return { parts: Number(id), lines: Number(length) }

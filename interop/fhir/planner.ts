@@ -41,6 +41,8 @@ export interface PlannerOptions {
   readonly isCohort?: boolean | undefined
   /** These are single resources of a larger export, so its only patient does not own them all. */
   readonly isPart?: boolean
+  /** Whether the caller judges this row's missing Binary itself, because it may be stored already. */
+  readonly judgesOwnFiles?: (row: number) => boolean
   readonly limits?: ImportLimits | undefined
 }
 
@@ -377,6 +379,7 @@ export class Planner {
       for (const { name, path } of this.#store.head(row).awaited!) {
         if (this.#byKey.newest(hashText(name)) !== undefined) continue
         lacksBinary[row] = 1
+        if (this.#options.judgesOwnFiles?.(row)) continue
         graph.raise(row, packLevel(this.#options.labeller.judgeMissingAttachment(path)))
       }
     }

@@ -116,13 +116,28 @@ t.test('each write finds its chart, or is refused', async (t) => {
     siblings: new Siblings(writes, 'http://127.0.0.1/fhir'),
     lookups: { patient: async (id) => ({ b: 'B' })[id], chartOf() {}, checkIdentifier() {} },
     accounts: new Map([[writes[0], 'A']]),
-    directory: 'D',
+    institutionChart: 'D',
     isUnlabelled: () => true,
   })
   t.same(
     homed.map(({ write, homes }) => write.refusal?.status ?? [...homes].join('')),
     ['A', 'A', 'B', 'AB', 'AB', 'B', 'D', 'A', 422, 422, 422],
   )
+})
+
+t.test("another server's URL names an import's Patient only by a UUID", async (t) => {
+  const expected = { 17: 422, '0e6f8a52-3c1d-4b7e-9a40-5d2f6c8b1e93': 'A' }
+  for (const [id, outcome] of Object.entries(expected)) {
+    const patient = put('Patient', id)
+    const result = put('Observation', 'o', { subject: to(`https://other.example/Patient/${id}`) })
+    result.inExport = { patient }
+    const [, { homes }] = await findHomes([patient, result], {
+      siblings: new Siblings([patient, result], 'http://127.0.0.1/fhir'),
+      lookups: { checkIdentifier() {} },
+      accounts: new Map([[patient, 'A']]),
+    })
+    t.equal(result.refusal?.status ?? [...homes].join(), outcome)
+  }
 })
 
 t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) => {

@@ -83,3 +83,44 @@ t.test('repeats, unreadable Patients and lines that the catalogue must not get',
   t.same([numbers(unclear), dropped], ['9', 1])
   t.has(charts[3][2], { floor: 0, hasItsFiles: false }, 'the write looks for the file')
 })
+
+const ndjson = (lines) => Buffer.from(lines.map((each) => JSON.stringify(each)).join('\n'))
+const measuredBy = (patient, device) => ({
+  resourceType: 'Observation',
+  id: patient,
+  status: 'final',
+  code: { text: 'Pulse' },
+  subject: { reference: `Patient/${patient}` },
+  device: { reference: device },
+})
+
+t.test('a chain of lines that name no patient finds its chart in either order', async (t) => {
+  const metric = { type: { text: 'Pulse' }, category: 'measurement' }
+  const lines = [
+    { resourceType: 'Device', id: 'd' },
+    { resourceType: 'DeviceMetric', id: 'm', ...metric, source: { reference: 'Device/d' } },
+    measuredBy('a', 'DeviceMetric/m'),
+    { resourceType: 'Patient', id: 'a' },
+  ]
+  for (const order of [lines, lines.toReversed()]) {
+    const { charts } = await divide(t, ndjson(order))
+    t.same(
+      charts.map(({ length }) => length),
+      [4],
+    )
+  }
+})
+
+t.test('a shared analyser does not close a record whose file may be stored', async (t) => {
+  const subject = { reference: 'Patient/a' }
+  const lines = [
+    { resourceType: 'Media', status: 'completed', subject, content: { url: 'Binary/stored' } },
+    { resourceType: 'Device', id: 'd' },
+    ...['a', 'b'].flatMap((id) => [{ resourceType: 'Patient', id }, measuredBy(id, 'Device/d')]),
+  ]
+  const { charts } = await divide(t, ndjson(lines))
+  t.has(
+    charts.flat().find(({ number }) => number === 1),
+    { floor: 0, hasItsFiles: false },
+  )
+})

@@ -64,13 +64,18 @@ function chartNames(own: readonly JudgedLine[], isMixed: boolean): Map<JudgedLin
   // A Binary goes with its document, and a Provenance with its targets.
   const citing = indexLines(own, 'needs')
   const offering = indexLines(own, 'offers')
-  for (const line of own) {
-    const { patient, owner, offers, needs } = line
-    if (patient !== undefined || owner === OWNER.several || (isMixed && owner < 0)) continue
-    const neighbour = [...citing(offers), ...offering(needs)].find(
+  const waiting = [...own]
+  for (const line of waiting) {
+    const { owner, offers, needs } = line
+    if (names.has(line) || owner === OWNER.several || (isMixed && owner < 0)) continue
+    const neighbours = [...citing(offers), ...offering(needs)]
+    const neighbour = neighbours.find(
       (each) => names.has(each) && (owner < 0 || each.owner === owner),
     )
-    if (neighbour !== undefined) names.set(line, names.get(neighbour)!)
+    if (neighbour === undefined) continue
+    names.set(line, names.get(neighbour)!)
+    // An earlier line may reach its patient only through this one.
+    for (const each of neighbours) waiting.push(each)
   }
   return names
 }

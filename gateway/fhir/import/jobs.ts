@@ -116,12 +116,11 @@ export class ImportJobs {
   ): AsyncGenerator<Uint8Array> {
     const store = await this.#bodies()
     let isKept = this.#context.service(Tokens).renewGrant(grant) !== undefined
-    let characters = 0
     for await (const page of pagesOf(body)) {
       yield page
       if (!isKept) continue
       const text = page.toString('base64')
-      isKept = await hasRoom(this.#context, (characters += text.length))
+      isKept = await hasRoom(this.#context, this.#storedCharacters() + text.length)
       if (isKept) await store.put(await this.nextKey(job, 'pages'), text)
       else await this.#deleteBody(job)
     }
@@ -166,6 +165,12 @@ export class ImportJobs {
       ...NO_PATIENTS,
       expiresAt: ({ timeMs }) => timeMs + CHECKPOINT_KEPT_MS,
     })
+  }
+
+  /** The bodies of all running imports share the room of one export. They are stored as base64. */
+  #storedCharacters(): number {
+    const running = [...this.table.all.values()].filter(({ expiresMs }) => expiresMs === undefined)
+    return running.reduce((sum, { pages }) => sum + (pages * PAGE_BYTES * 4) / 3, 0)
   }
 
   async #followErasure(id: string): Promise<void> {

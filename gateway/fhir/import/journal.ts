@@ -105,10 +105,11 @@ async function screenPatients(
           })
         : []
       const erased = [...former, ...byId].filter(({ erasedMs }) => erasedMs >= receivedMs)
-      accounts.push(...erased.map(({ account }) => account))
-      if (erased.length > 0)
+      const live = await custodian.findAccounts(identity)
+      accounts.push(...erased.map(({ account }) => account), ...live)
+      // As in `findOrEnrol`, the erasure of a duplicate does not close her remaining account.
+      if (erased.some((each) => live.length === 0 || byId.includes(each)))
         throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'this patient was erased during the import')
-      accounts.push(...(await custodian.findAccounts(identity)))
     })
   return accounts.map(toHex)
 }

@@ -37,9 +37,11 @@ export async function judgeLines(
   { labeller, signal }: { readonly labeller: Labeller; readonly signal: AbortSignal },
 ): Promise<JudgedLine[]> {
   // A Binary that the export lacks may be stored already, which only its own patient's write knows.
-  const leavingFiles = { ...labeller, judgeMissingAttachment: () => labeller.judgeLabels({}) }
+  const isOneWrite = !hasSeveralPatients(lines.filter(({ role }) => role === 'own'))
+  const roles: Line['role'][] = []
   const planner = new Planner({
-    labeller: hasSeveralPatients(lines) ? labeller : leavingFiles,
+    labeller,
+    judgesOwnFiles: (row) => isOneWrite && roles[row] !== 'foreign',
     spool: memorySpool(),
     warn,
     isPart: true,
@@ -55,6 +57,7 @@ export async function judgeLines(
     planner.add(screened(rawResourceOf(json, bytes, line.number), validator))
     // A resource that is kept as an original has two rows, and the second is the one to store.
     rows.push(planner.count - 1)
+    while (roles.length < planner.count) roles.push(line.role)
     await rest()
   }
   // The planner would refuse the whole part for a repeated id. `refusedRepeats` refuses only lines.

@@ -1,6 +1,7 @@
 /** Decides which chart each write goes to: a patient's, or the institution chart. */
 import { asObject, asText, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import type { Link } from '../../../interop/fhir/links.ts'
+import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { fitsDisplay, personOf } from '../../../interop/fhir/person.ts'
 import { saysPatient } from '../../../interop/fhir/references.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
@@ -75,9 +76,8 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
     const isSubject = subjects.includes(target)
     if (sibling === undefined && !mayBePatient(target, isSubject)) continue
     const isRelative = write.type === 'Patient' || (!isSubject && RELATIVE_ROLES.has(root))
-    // An export may also name its own Patient by the sender's URL, or by a number without a system.
-    const isOwnId = parts.siblings.relative(reference ?? '').startsWith('Patient/')
-    const sent = sibling ?? (isSubject && !isOwnId ? write.inExport?.patient : undefined)
+    const isPlanned = isSubject && mayNameExported(parts.siblings.relative(reference ?? ''))
+    const sent = sibling ?? (isPlanned ? write.inExport?.patient : undefined)
     const account = sent ? parts.accounts.get(sent) : await storedPatient(target, parts)
     if (account === undefined) {
       if (isRelative || (!isSubject && reference === undefined)) continue
@@ -93,6 +93,16 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
   if (account !== undefined) homes.add(account)
   else if (PROVIDER_TYPES.has(write.type) && parts.isUnlabelled(write))
     homes.add(parts.institutionChart)
+}
+
+/**
+ * Whether an import's planner may say whom this subject means. An export may name its own Patient by
+ * a number without a system, or by the sender's URL. But the URL may be another server's, where the
+ * same id means another person unless it is a UUID.
+ */
+function mayNameExported(reference: string): boolean {
+  const id = /^https?:.*\/Patient\/([^/?]+)/i.exec(reference)?.[1]
+  return id === undefined ? !reference.startsWith('Patient/') : UUID_URN.test(`urn:uuid:${id}`)
 }
 
 function mayBePatient(target: JsonObject, isSubject: boolean): boolean {
