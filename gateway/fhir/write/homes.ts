@@ -91,7 +91,11 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
   const [account, other] = named.about.size > 0 ? named.about : named.relatives
   if (other !== undefined) throw noPatient('the resource is about more than one patient')
   if (account !== undefined) homes.add(account)
-  else if (PROVIDER_TYPES.has(write.type) && parts.isUnlabelled(write))
+  else if (
+    PROVIDER_TYPES.has(write.type) &&
+    parts.isUnlabelled(write) &&
+    !citesLabelled(homed, parts)
+  )
     homes.add(parts.institutionChart)
 }
 
@@ -103,6 +107,14 @@ async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
 function mayNameExported(reference: string): boolean {
   const id = /^https?:.*\/Patient\/([^/?]+)/i.exec(reference)?.[1]
   return id === undefined ? !reference.startsWith('Patient/') : UUID_URN.test(`urn:uuid:${id}`)
+}
+
+/** The role of a labelled practitioner takes her label. An import's planner has decided that already. */
+function citesLabelled({ write, links }: Homed, { siblings, isUnlabelled }: HomeParts): boolean {
+  if (write.inExport) return false
+  return links
+    .flatMap(({ target }) => siblings.find(asText(target['reference']) ?? '') ?? [])
+    .some((cited) => PROVIDER_TYPES.has(cited.type) && !cited.refusal && !isUnlabelled(cited))
 }
 
 function mayBePatient(target: JsonObject, isSubject: boolean): boolean {
@@ -144,7 +156,7 @@ function namesAnother({ resource }: Write, patient: Write): boolean {
 async function adopt(
   all: readonly Homed[],
   homeless: readonly Homed[],
-  { siblings, lookups, institutionChart, mayStandAlone }: HomeParts,
+  { siblings, lookups, institutionChart, isUnlabelled, mayStandAlone }: HomeParts,
 ): Promise<void> {
   const byWrite = new Map(all.map((each) => [each.write, each]))
   const referencesOf = ({ links }: Homed): string[] =>
@@ -200,6 +212,9 @@ async function adopt(
     // As in a file of one patient. A subject that is given in another way may be another person.
     const isLoose = homes.size === 0 && subjectsOf(write.resource).length === 0
     if (isLoose && patients.size === 1 && write.unfiled === undefined) add(each, patients)
+    // No chart takes this role. The institution chart does, unless it inherits a label after all.
+    if (homes.size === 0 && PROVIDER_TYPES.has(write.type) && isUnlabelled(write))
+      homes.add(institutionChart)
     if (homes.size > 1 && !isShared(write.type))
       write.refusal = noPatient('the resource is linked with more than one patient')
     if (owners.some((owner) => homes.has([...owner.homes][0]!) && namesAnother(write, owner.write)))
