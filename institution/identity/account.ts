@@ -42,6 +42,8 @@ export interface AccountOptions {
    * keeps the id of a new account, and has decided that an earlier erasure does not stand in the way.
    */
   readonly resources?: () => readonly JsonObject[]
+  /** When the file began to arrive. It shows no new care of a patient who was erased since. */
+  readonly receivedMs?: number | undefined
 }
 
 /**
@@ -51,7 +53,7 @@ export interface AccountOptions {
 export async function findOrEnrol(
   parts: Parts,
   identity: PatientIdentity,
-  { enrols, resources }: AccountOptions,
+  { enrols, resources, receivedMs }: AccountOptions,
 ): Promise<PatientAccount | NoAccount> {
   const found = await lookUpAccount(parts, identity)
   if ('account' in found) {
@@ -64,7 +66,8 @@ export async function findOrEnrol(
   if (!enrols || found.reason === 'several') return found
   if (resources !== undefined) {
     if (found.reason === 'unidentified') return found
-    if (await isErasedPerson(parts, identity, resources)) return { reason: 'erased', accounts: [] }
+    if (await isErasedPerson(parts, identity, resources, receivedMs))
+      return { reason: 'erased', accounts: [] }
   }
   return { account: await enrolUnclaimed(parts, identity, false), isNew: true }
 }

@@ -2,10 +2,11 @@
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity, SourceId } from '../../custodian-api/patients/patient-identity.ts'
 import type { ClaimResult } from '../../custodian-api/patients/identity-claims.ts'
-import { namesOf, referenceNames } from '../../interop/fhir/citations.ts'
+import { namesOf, PATIENT_LABEL, referenceNames } from '../../interop/fhir/citations.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import type { ImportPlan, PlannedPatient, PlannedResource } from '../../interop/fhir/plan.ts'
 import { DIRECTORY_TYPES } from '../../interop/fhir/sensitivity.ts'
+import { packLevel } from '../../interop/fhir/spread.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
@@ -13,13 +14,14 @@ import { isForInstitutionChart } from '../writes/institution-chart.ts'
 import { claimIdentity, requirePatient, requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { hasRecords } from '../charts/record-lookup.ts'
+import { atLeast } from '../charts/tagged-chart.ts'
 import { retry } from '../core/retry.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
-import { findOrEnrol, withoutAccountId, type NoAccount } from './account.ts'
+import { findOrEnrol, withoutAccountId, type AccountOptions, type NoAccount } from './account.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member'>
 
-export interface RoutingOptions {
+export interface RoutingOptions extends Pick<AccountOptions, 'receivedMs'> {
   /** The account for everything. Without it, each patient's account is found by identifier. */
   readonly subject?: Uint8Array | undefined
   /** Accept a patient who contradicts the account. It counts only together with `subject`. */
@@ -95,7 +97,7 @@ export async function routePatients(
   enrolment?: Enrolment,
 ): Promise<Routing> {
   const { client, door: custodian } = parts
-  const { subject: given, samePerson, source } = options
+  const { subject: given, samePerson, source, receivedMs } = options
   // A refused export teaches no account anything and enrols nobody, so all are checked first.
   const known = await findRoutes(parts, plan, options)
   const warnings: string[] = []
@@ -117,7 +119,7 @@ export async function routePatients(
     const identity = identityOf(patient, source.value)
     const resources = (): JsonObject[] => enrolment.plan.resourcesOf(patient).map(parseResource)
     const found = await lock(identity, () =>
-      findOrEnrol(parts, identity, { enrols: true, resources }),
+      findOrEnrol(parts, identity, { enrols: true, resources, receivedMs }),
     )
     if ('reason' in found) unrouted.push({ patient, ...found })
     else {
@@ -142,7 +144,7 @@ export function resourceSelector(
   plan: ImportPlan,
   hasInstitutionChart: boolean,
 ): (route: Route) => PlannedResource[] {
-  if (!plan.isOfSeveral) return () => plan.allResources()
+  if (!plan.isOfSeveral) return () => withPatientLabel(plan.allResources())
   const namesFor = (resource: PlannedResource): readonly string[] => {
     const { resourceType, reference, id, bytes, citedAs } = resource
     if (
@@ -169,8 +171,23 @@ export function resourceSelector(
     for (const { cites } of selected) {
       for (const name of cites) shared.get(name)?.forEach(({ resource }) => selected.add(resource))
     }
-    return [...selected]
+    return withPatientLabel([...selected])
   }
+}
+
+/**
+ * A chart's copy of a Medication or the like tells what its patient takes, so it follows her label,
+ * as it does in a bundle. It also cites the label, which may come in an earlier or later import.
+ */
+function withPatientLabel(chart: readonly PlannedResource[]): PlannedResource[] {
+  const floor = chart
+    .flatMap(({ leaves }) => leaves.filter(({ name }) => name === PATIENT_LABEL))
+    .reduce((level, label) => level | packLevel(label), 0)
+  return chart.map((each) =>
+    each.owner === 'nobody' && !DIRECTORY_TYPES.has(each.resourceType)
+      ? atLeast({ ...each, cites: [...each.cites, PATIENT_LABEL] }, floor)
+      : each,
+  )
 }
 
 export function identityOf(patient: PlannedPatient, source: string): PatientIdentity {

@@ -118,7 +118,8 @@ export async function importFhir(
   const unrouted = [...new Map(skippedPatients.map((each) => [each.patient, each])).values()]
   for (const { patient } of unrouted.filter(({ accounts }) => accounts.length === 0)) {
     const read = () => plan.resourcesOf(patient).map(parseResource)
-    if (await isErasedPerson(institution, identityOf(patient, options.source.value), read))
+    const identity = identityOf(patient, options.source.value)
+    if (await isErasedPerson(institution, identity, read, options.receivedMs))
       all.push(`patient ${patient.index + 1} of the input was skipped: ${ERASED_PERSON}`)
   }
   // An input whose patients all lack an account is refused, and changes nothing.

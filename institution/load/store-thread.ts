@@ -46,6 +46,7 @@ lowerThreadPriority()
 
 const { config, passphrase, rpc, source, labelling } = workerData as StoreSettings
 const institution = await openInstitution(loadCustodianConfig(config), passphrase, rpc)
+const receivedMs = institution.client.nowMs()
 const judges = { labeller: createLabeller(labelling), validator: await loadValidator() }
 
 class PartImport {
@@ -68,7 +69,7 @@ class PartImport {
       await this.#attempt(plan, async (run) => {
         // The sort puts all that shares a number or an id into one part, so this needs no lock.
         const enrolment = { plan, onEnrolled: run.countEnrolled }
-        const routing = await routePatients(institution, alone, { source }, enrolment)
+        const routing = await routePatients(institution, alone, { source, receivedMs }, enrolment)
         for (const message of routing.warnings) warn({ kind: 'write', message })
         const [route] = routing.routes
         if (route === undefined) throw noAccountError(routing.unrouted[0]!)

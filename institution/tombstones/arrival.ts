@@ -2,6 +2,7 @@
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
+import { linksOf } from '../../interop/fhir/links.ts'
 import { msOf, textAt, typeOf } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
@@ -14,6 +15,7 @@ const RECORDED = ['issued', 'recordedDate', 'recorded', 'dateAsserted', 'authore
 const SPAN_MS: Readonly<Record<number, number>> = { 4: 366 * DAY_MS, 7: 31 * DAY_MS, 10: DAY_MS }
 /** Such a date has no offset either. In the last time zone it ends this much later than in UTC. */
 const WESTMOST_MS = DAY_MS / 2
+const YEAR_MS = 366 * DAY_MS
 
 export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
   readonly json: JsonObject
@@ -66,4 +68,16 @@ export function ageOfCare({ json, type, date }: Arrival, closedMs: number): Age 
  * that is years ahead, as in data whose dates were shifted, shows nothing.
  */
 export const isDatedAfter = ({ date }: Arrival, closedMs: number): boolean =>
-  ageOf(date, closedMs) === 'after' && ageOf(date, Date.now() + 366 * DAY_MS) !== 'after'
+  ageOf(date, closedMs) === 'after' && ageOf(date, Date.now() + YEAR_MS) !== 'after'
+
+/**
+ * Whether a resource, as it was sent, may be an erased one that no fingerprint finds. The stored
+ * fingerprint has the code of the cited drug, or a link that the gateway has rewritten.
+ */
+export function mayBeResent(arrival: Arrival, erasedMs: number): boolean {
+  const { json, identifiers, isConverted } = arrival
+  if (isConverted || identifiers.length > 0) return false
+  const isAfter = (timeMs: number): boolean => ageOfCare(arrival, timeMs) === 'after'
+  if (isAfter(erasedMs) && !isAfter(Date.now() + YEAR_MS)) return false
+  return 'medicationReference' in json || linksOf(json).some(({ isUrl }) => isUrl)
+}

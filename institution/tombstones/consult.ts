@@ -14,7 +14,7 @@ import { hasClosedRecords } from '../charts/log-index.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { readStoredChart, type PackParts, type StoredChart } from '../charts/stored-chart.ts'
-import { ageOf, ageOfCare, arrivalOf } from './arrival.ts'
+import { ageOf, ageOfCare, arrivalOf, mayBeResent } from './arrival.ts'
 import {
   fingerprintsOf,
   isOriginal,
@@ -153,16 +153,18 @@ function barOrphans(
 /**
  * Whether a person without an account was erased here, and the data that came for her shows no new
  * care. She must not be enrolled then. `read` gives that data with her Patient, and is called only
- * for a person who has a tombstone.
+ * for a person who has a tombstone. `receivedMs` is when the data began to arrive.
  */
 export async function isErasedPerson(
   parts: PackParts,
   identity: PatientIdentity,
   read: () => readonly JsonObject[],
+  receivedMs = Infinity,
 ): Promise<boolean> {
   const charts = await erasedCharts(parts, { kind: 'person', value: splitNotes(identity) })
   if (charts.length === 0) return false
   const erasedMs = Math.max(...charts.map((chart) => chart.erasedMs))
+  if (receivedMs <= erasedMs) return true
   const arrivals = read().map((json) => arrivalOf(json))
   const care = arrivals.filter(
     ({ type, json }) => type !== 'Patient' && !isAccessory(type) && !isOriginal(json),
@@ -173,7 +175,10 @@ export async function isErasedPerson(
       .map(({ date, updated }) => ageOf(date ?? updated, erasedMs))
     return !ages.includes('after')
   }
-  const admitted = care.filter((each) => charts.every((chart) => chart.bars(each) === undefined))
+  const admitted = care.filter(
+    (each) =>
+      !mayBeResent(each, erasedMs) && charts.every((chart) => chart.bars(each) === undefined),
+  )
   // Beside erased data, a resource without a date is no sign of new care.
   const isDated = admitted.some((each) => ageOfCare(each, erasedMs) !== 'unknown')
   // But an ADT message often has no time of admission, and always repeats her allergies.

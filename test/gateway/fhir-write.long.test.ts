@@ -17,7 +17,6 @@ import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 import { instanceOf } from '../../institution/charts/resource-entry.ts'
 import { levelOf } from '../../institution/charts/stored-chart.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
-import { highest } from '../../interop/labels/verdict.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { flagsOf, historyOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
@@ -540,16 +539,9 @@ await t.test('an import stores the charts and levels of `record put`', LONG, asy
   t.equal(counted, resources.length, 'the report counts each line once')
   const labelsOf = (all) => all.map((each) => `${each.class} ${each.confidentiality}`).sort()
   for (const [id, chart] of await chartsOfCommand(body, labeller)) {
-    // The one difference: a write also gives a Patient's label to her copy of a shared resource.
-    const hers = chart.find((each) => each.id === id).confidentiality
-    const expected = chart.map((each) =>
-      each.owner === 'nobody'
-        ? { ...each, confidentiality: highest(each.confidentiality, hers) }
-        : each,
-    )
     const [account] = await accountsWith([resources.find((each) => each.id === id).identifier[0]])
     const stored = (await versionsIn(toHex(account))).map((entry) => decodeFlags(flagsOf(entry)))
-    t.same(labelsOf(stored), labelsOf(expected), `Patient/${id}`)
+    t.same(labelsOf(stored), labelsOf(chart), `Patient/${id}`)
   }
 })
 

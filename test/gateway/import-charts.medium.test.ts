@@ -42,7 +42,13 @@ t.test('a generated export gets the charts and levels of `record put`', async (t
   const { charts, unclear } = await divide(t, body, labeller)
   const found = charts
     .filter(([first]) => first.patient !== undefined)
-    .flatMap((chart) => chart.map(({ name, floor }) => `${chart[0].patient} ${name} ${floor}`))
+    .flatMap((chart) =>
+      chart.map(({ name, floor }) => {
+        // The write adds the Patient's label to her copy of a drug.
+        const level = name.startsWith('Medication/') ? floor | chart[0].floor : floor
+        return `${chart[0].patient} ${name} ${level}`
+      }),
+    )
   t.ok(expected.length > resources.length / 2)
   t.same([...new Set(found).symmetricDifference(new Set(expected))], [])
   const reported = new Set([...charts.flat(), ...unclear].map(({ number }) => number))

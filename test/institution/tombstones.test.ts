@@ -338,6 +338,39 @@ await t.test('only new care enrols an erased person', async (t) => {
 })
 
 await t.test(
+  'a resend enrols nobody, although its links differ from the stored ones',
+  async (t) => {
+    const citing = {
+      drug: (id, authoredOn) => [
+        { resourceType: 'Medication', id, code: coded('drug') },
+        {
+          resourceType: 'MedicationRequest',
+          authoredOn,
+          medicationReference: { reference: `Medication/${id}` },
+        },
+      ],
+      file: (id, effectiveDateTime) => [
+        { resourceType: 'Binary', id, data: 'AA==' },
+        {
+          resourceType: 'DiagnosticReport',
+          effectiveDateTime,
+          presentedForm: [{ url: `Binary/${id}` }],
+        },
+      ],
+    }
+    for (const [name, exportOf] of Object.entries(citing))
+      for (const date of [undefined, BEFORE, CLOSED.slice(0, 10), '2025', '2150-03-01']) {
+        const { parts, newChart, send, eraseAll } = newWorld()
+        const chart = newChart()
+        await send(chart, exportOf('rewritten', date))
+        eraseAll(chart)
+        const staysOut = (at) => isErasedPerson(parts, NO_IDENTITY, () => exportOf('sent', at))
+        t.same([await staysOut(date), await staysOut(AFTER)], [true, false], `${name}, ${date}`)
+      }
+  },
+)
+
+await t.test(
   'a tombstone fits its person, and no relative or later holder of her number',
   async (t) => {
     const insurance = { system: 'urn:insurer', value: 'family-1' }

@@ -21,6 +21,11 @@ export const KNOWN = ['enrolled', 'reviewed']
 
 const highest = (...levels) => [...'VRN'].find((level) => levels.includes(level))
 
+const LABEL = { level: 'R', meta: { security: RESTRICTED } }
+/** Her Patient has the label. She shares the open drug with patients who have none. */
+const LABELLED = 'twin'
+export const levelIn = (who, { level }) => (who === LABELLED ? highest(level, LABEL.level) : level)
+
 /**
  * One seed gives the same export in every `space`, which sets its ids and names apart, so that
  * one hospital can take several copies. Each line has a `resource`, a `level` and its `owners`.
@@ -56,6 +61,7 @@ export function generateExport(seed, space) {
       ...(identifier.length > 0 && { identifier }),
       name: [{ family: space, given: [given] }],
       birthDate: '1975-04-12',
+      ...(who === LABELLED && LABEL),
     })
   }
   const doctor = add('Practitioner', ['directory'], { level: 'U', name: [{ family: space }] })
@@ -96,6 +102,10 @@ export function generateExport(seed, space) {
       add('Condition', ['twin'], { ...PROBLEMS[2], subject: patients.twin.cited }).cited,
     ],
   })
+  // The role is closed only by what it cites, and so goes with the record that cites it.
+  const therapist = add('Practitioner', ['sister'], LABEL)
+  const role = add('PractitionerRole', ['sister'], { level: 'R', practitioner: therapist.cited })
+  add('Condition', ['sister'], { subject: patients.sister.cited, recorder: role.cited })
   const shuffled = []
   for (const line of lines) shuffled.splice(choose(shuffled.length + 1), 0, line)
   return { lines: shuffled, patients }

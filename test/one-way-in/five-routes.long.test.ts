@@ -15,8 +15,8 @@ import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { claim } from '../e2e/tombstone-steps.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
-import { generateExport, KNOWN, NEWCOMERS, SKIPPED } from './export.ts'
-import { openRoutes } from './routes.ts'
+import { generateExport, KNOWN, levelIn, NEWCOMERS, SKIPPED } from './export.ts'
+import { holdUploads, openRoutes } from './routes.ts'
 
 t.setTimeout(0)
 const seed = Number(process.env['STELE_TEST_SEED'] ?? 1)
@@ -35,6 +35,14 @@ const enrol = (...details) => enrolUnclaimed(hospital, identityOf(...details), f
 const recordNumber = ({ resource: { identifier = [] } }) =>
   identifier.filter(({ system }) => system.endsWith('/mrn'))
 
+async function erase(account) {
+  await erasePatient(await claim(hospital, account))
+  await eventually(
+    () => custodian.tagKey(account),
+    (key) => key === undefined,
+  )
+}
+
 /** Makes the accounts that exist before the import. `empty` are those that it must not touch. */
 async function prepare({ enrolled, reviewed, ambiguous, erased }) {
   const [own, regional] = reviewed.resource.identifier
@@ -51,11 +59,7 @@ async function prepare({ enrolled, reviewed, ambiguous, erased }) {
   )
   assert.equal(stop.code, 'PATIENT_MISMATCH')
   await custodian.reviews('decide', { id: fromHex(stop.details.review), status: 'approved' })
-  await erasePatient(await claim(hospital, gone))
-  await eventually(
-    () => custodian.tagKey(gone),
-    (key) => key === undefined,
-  )
+  await erase(gone)
   return { accounts: { enrolled: first, reviewed: second }, empty }
 }
 
@@ -98,14 +102,38 @@ function expectedReport(route, lines, isRepeat) {
   }
 }
 
+const routes = await openRoutes(t, net)
+
+async function eraseDuringUploads(t) {
+  const { erased } = generateExport(seed, `late${randomBytes(4).toString('hex')}`).patients
+  // Her tombstone will know nothing of this line, and it has no date.
+  const line = { resourceType: 'Condition', subject: erased.cited }
+  // The gateway loads its import code at the first request.
+  t.has(await routes.bulk([line]), { refused: 1 })
+  const release = holdUploads(t)
+  const reports = Promise.all(
+    [routes.bulk, routes.portal].map((send) => send([erased.resource, line])),
+  )
+  await erase(await enrol(erased))
+  release()
+  for (const { text } of await reports) t.match(text, /(?:was|were) erased/)
+  t.same(await custodian.findAccounts(identityOf(erased)), [])
+}
+
 // Together, so that the waits for their erasures overlap.
+const late = t.test(
+  'a patient erased during an upload stays out',
+  { timeout: 300_000 },
+  eraseDuringUploads,
+)
 const cases = await Promise.all(
-  Object.entries(await openRoutes(t, net)).map(async ([route, send]) => {
+  Object.entries(routes).map(async ([route, send]) => {
     const space = `${route}${randomBytes(4).toString('hex')}`
     const generated = generateExport(seed, space)
     return { route, send, space, ...generated, ...(await prepare(generated.patients)) }
   }),
 )
+await late
 
 for (const { route, send, space, lines, patients, accounts, empty } of cases) {
   await t.test(`the export of seed ${seed} by ${route}`, { timeout: 300_000 }, async (t) => {
@@ -136,7 +164,10 @@ for (const { route, send, space, lines, patients, accounts, empty } of cases) {
     const compare = async (who) => {
       const expected = lines
         .filter(({ owners }) => owners.includes(who))
-        .map(({ name, level, resource }) => [name, { level, content: contentOf(resource) }])
+        .map((line) => [
+          line.name,
+          { level: levelIn(who, line), content: contentOf(line.resource) },
+        ])
       t.strictSame(await chartOf(accounts[who]), Object.fromEntries(expected), `${who}: the chart`)
       t.equal(await versionsIn(accounts[who]), expected.length, `${who}: each record once`)
     }

@@ -8,6 +8,24 @@ import { CommandLine } from '../helpers/command-lines.ts'
 
 const ndjson = (resources) => resources.map((each) => JSON.stringify(each)).join('\r\n')
 
+/** Holds back the end of each import's body, as a slow network would, until the result is called. */
+export function holdUploads(t) {
+  const { fetch } = globalThis
+  const released = Promise.withResolvers()
+  async function* slowly(bytes) {
+    yield bytes.subarray(0, 1)
+    await released.promise
+    yield bytes.subarray(1)
+  }
+  t.capture(globalThis, 'fetch', (url, options) => {
+    if (!/import$/i.test(String(url))) return fetch(url, options)
+    const bytes = Buffer.from(options.body)
+    const headers = { ...options.headers, 'content-length': String(bytes.length) }
+    return fetch(url, { ...options, headers, body: slowly(bytes), duplex: 'half' })
+  })
+  return released.resolve
+}
+
 export async function openRoutes(t, net) {
   const { directory } = net.network
   const folder = net.folderOf(1)

@@ -11,7 +11,7 @@ import { authenticate, baseUrlOf, sendFhir } from '../http.ts'
 import { asRefusal } from '../write/refusals.ts'
 import { mayWriteSomething } from '../write/write.ts'
 import { ImportJobs, interrupted, setReport, type ImportJob } from './jobs.ts'
-import { openJournal } from './journal.ts'
+import { openJournal, withoutJournal } from './journal.ts'
 import { BulkImport } from './run.ts'
 
 /** A smaller import that a caller waits for starts again, so that its report lists every issue. */
@@ -23,6 +23,7 @@ export async function bulkImport(
   request: FastifyRequest,
   reply: FastifyReply,
 ): Promise<FastifyReply> {
+  const receivedMs = context.institution.client.nowMs()
   const caller = await authenticate(context, request)
   // Otherwise a client that only reads could fill the disk with lines that are all refused.
   if (!mayWriteSomething(caller)) throw forbidden('the token has no scope to write a record')
@@ -35,16 +36,16 @@ export async function bulkImport(
     })
   if (!/\brespond-async\b/i.test(String(request.headers['prefer']))) {
     const report = await jobs.table.during(owner, async () =>
-      store(context, caller, await receive(longBody(request.raw)), {}),
+      store(context, caller, await receive(longBody(request.raw)), receivedMs, {}),
     )
     return sendFhir(reply, 200, report)
   }
 
-  const receivedMs = context.institution.client.nowMs()
   const job = { id: randomUUID(), owner, receivedMs, pages: 0, batches: 0, progress: SORTING }
   await jobs.table.start(job, async () => {
     const run = await receive(jobs.keepBody(job, caller.grant, longBody(request.raw)))
-    return async (signal) => setReport(job, await store(context, caller, run, { job, signal }))
+    return async (signal) =>
+      setReport(job, await store(context, caller, run, receivedMs, { job, signal }))
   })
   return reply
     .code(202)
@@ -67,7 +68,7 @@ export async function resumeImport(
   await throughOutage(() => position.require(), signal)
   if ((position.wentBackMs ?? 0) > job.receivedMs) throw interrupted()
   const run = await read(context, caller, context.service(ImportJobs).readBody(job, signal))
-  setReport(job, await store(context, caller, run, { job, signal }))
+  setReport(job, await store(context, caller, run, job.receivedMs, { job, signal }))
 }
 
 async function read(
@@ -90,6 +91,7 @@ async function store(
   context: GatewayContext,
   caller: Caller,
   run: BulkImport,
+  receivedMs: number,
   { job, signal = new AbortController().signal }: { job?: ImportJob; signal?: AbortSignal },
 ): Promise<object> {
   try {
@@ -108,7 +110,9 @@ async function store(
         if (isResumable) await checkpoints.put(key, { ...checkpoint, timeMs: Date.now() })
       },
       onProgress: (text) => job && (job.progress = text),
-      once: job ? await openJournal(context, caller, job, signal) : (_batch, write) => write(),
+      once: job
+        ? await openJournal(context, caller, job, signal)
+        : withoutJournal(context, caller, receivedMs),
     })
     if (isResumable) await checkpoints.delete(key)
     return report

@@ -6,6 +6,7 @@
  * and what its first run stored is counted as if the repetition had stored it.
  */
 import { splitNotes } from '../../../custodian-api/patients/patient-identity.ts'
+import { retry } from '../../../institution/core/retry.ts'
 import { throughOutage } from '../../../institution/load/pace.ts'
 import { isOnChain, type Checkpoint } from '../../../institution/load/store-parts.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -77,6 +78,21 @@ export async function openJournal(
     await entries.put(key, { ...entry, patients: [...patients], end })
     return end.stored
   }
+}
+
+/** For an import that its caller waits for, and that therefore never resumes. */
+export function withoutJournal(
+  context: GatewayContext,
+  caller: Caller,
+  receivedMs: number,
+): ImportControl['once'] {
+  return (_batch, store) =>
+    store(async (writes, transact) => {
+      await retry(context.institution.client, () =>
+        screenPatients(context, caller, writes, receivedMs),
+      )
+      return transact()
+    })
 }
 
 /**

@@ -27,7 +27,10 @@ import { asRefusal, matchPatients, withUploadPlan } from './import-plan.ts'
 const OF_THE_INPUT = /^(?:FHIR|PATIENT|IMPORT|USAGE)_/
 
 /** `writer` is a name, or the account of the member of staff who uploaded the file. */
-type Choices = ImportChoices & { readonly writer: string | Uint8Array }
+type Choices = ImportChoices & {
+  readonly writer: string | Uint8Array
+  readonly receivedMs?: number | undefined
+}
 
 interface Control {
   readonly report: (progress: Partial<ImportStatus>) => void
@@ -60,7 +63,7 @@ async function authorshipOf({ client, member }: Institution, account: string): P
 async function store(
   { institution: own, locks }: GatewayContext,
   plan: ImportPlan,
-  { enrol = false, account, writer }: Choices,
+  { enrol = false, account, writer, receivedMs }: Choices,
   { report, signal }: Control,
 ): Promise<ImportResult> {
   const institution = { ...own, door: waitingCustodian(own.door) }
@@ -77,6 +80,7 @@ async function store(
     report({ stored: Math.max(sent, stored) })
   const result = await importFhir(institution, plan, {
     source: IMPORTER,
+    receivedMs,
     by: typeof writer === 'string' ? { writer } : await authorshipOf(institution, toHex(writer)),
     subject: account === undefined ? undefined : fromHex(account),
     ...(enrol && {

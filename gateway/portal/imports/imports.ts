@@ -34,7 +34,8 @@ const uploadParams = Type.Object(
 )
 
 interface FileJob extends Job {
-  readonly params: Static<typeof uploadParams>
+  /** The gateway adds `receivedMs`, which a job of release 0.3.0 lacks. */
+  readonly params: Static<typeof uploadParams> & { readonly receivedMs?: number }
   readonly actor: Actor
   status: ImportStatus
 }
@@ -144,7 +145,9 @@ export async function serveImports(api: PortalApi, context: GatewayContext): Pro
 
     app.post('/api/startImport', async (request) => {
       const id = randomBytes(16).toString('hex')
-      const job = fromRow({ ...(await admit(request, 'startImport')), starts: 1 }, id)
+      const receivedMs = context.institution.client.nowMs()
+      const { params, actor } = await admit(request, 'startImport')
+      const job = fromRow({ params: { ...params, receivedMs }, actor, starts: 1 }, id)
       await jobs.start(job, async () => {
         const bytes = await readSignedBody(request, job.params)
         await files?.put(fromHex(id), bytes)
