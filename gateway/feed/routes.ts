@@ -91,12 +91,10 @@ export function serveFeed(api: PortalApi, context: GatewayContext): void {
           toHex(each.account),
         )
       : (held.doubt?.candidates ?? held.accounts)
-    const candidates = accounts
-      .slice(0, SHOWN.candidates)
-      .map(async (account) => ({
-        account,
-        ...personOf(await custodian.identity(fromHex(account))),
-      }))
+    const candidates = accounts.slice(0, SHOWN.candidates).map(async (account) => ({
+      account,
+      ...personOf(await custodian.identity(fromHex(account))),
+    }))
     const patient = personOf(claim)
     return { text: identifyingText(message), patient, candidates: await Promise.all(candidates) }
   })
