@@ -73,7 +73,7 @@ export async function* readPages<Page>(
 /** Whether an entry was closed between the decision and the release. A new decision leaves it out. */
 export function wasClosed(error: unknown): boolean {
   if (!(error instanceof SteleError)) return false
-  const { reason, faults } = error.details
+  const { reason, faults = [] } = error.details
   if (error.code === 'RELEASE_REFUSED') return reason === 'ENTRY_CLOSED'
   return (
     error.code === 'CLIENT_SHARES_TOO_FEW' &&
