@@ -83,7 +83,7 @@ export class ChartHospital {
     await forEachBounded([...Array(count).keys()], 16, async () => {
       const { client, tags } = await enrol(this.#hospital, 'patient')
       const grantee = { account: this.#physician.signer().id }
-      await stele.grantConsent(client, { grantee, purposes: ['TREAT'], days: 1 }, tags)
+      await stele.grantConsent(client, { grantee, purposes: ['TREAT'], days: 2 }, tags)
       const subject = client.signer().id
       const file = join(this.#directory, `${toHex(subject)}.json`)
       const bundle = patientBundle(visits)

@@ -97,7 +97,7 @@ export async function openSite(cleanup: Cleanup) {
       const subjects: Uint8Array[] = []
       await times(patients, async () => {
         const { client, tags } = await enrol(hospital, 'patient')
-        await stele.grantConsent(client, { grantee, purposes: ['TREAT'], days: 1 }, tags)
+        await stele.grantConsent(client, { grantee, purposes: ['TREAT'], days: 2 }, tags)
         subjects.push(client.signer().id)
         await importOne(chartOf(-++consenting, resources), client.signer().id)
       })

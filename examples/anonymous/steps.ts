@@ -62,7 +62,7 @@ async function loggedAccounts(scene: Scene): Promise<string[]> {
 async function untilIndexed(scene: Scene): Promise<void> {
   const doctor = await scene.person('rao')
   const asked = { where: [{ type: ['Observation'] }], purpose: 'TREAT', details: DETAILS } as const
-  const toRao = ['--account', 'rao', '--purpose', 'TREAT', '--days', '1']
+  const toRao = ['--account', 'rao', '--purpose', 'TREAT', '--days', '2']
   await scene.stele.run('consent', 'grant', ...toRao, '--as', 'ben')
   const { hits } = await poll(() => search(doctor, { ...asked, limit: 1 }), {
     until: (found) => found.hits.length > 0,

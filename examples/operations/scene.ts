@@ -83,7 +83,7 @@ export async function setScene(stage: Stage): Promise<Scene> {
     const patient = await cast.person(`patient-${charts.length + 1}`, 1, 'patient')
     const chart = { patient, ids: [patient.name] }
     await addReading(chart)
-    const terms = { grantee: { account: physician.id }, purposes: ['TREAT' as const], days: 1 }
+    const terms = { grantee: { account: physician.id }, purposes: ['TREAT' as const], days: 2 }
     await grantConsent(patient.client, terms, patient.wallet.tags(0))
     charts.push(chart)
   }

@@ -87,7 +87,7 @@ t.test(
 
     await t.test('staff are found in the directories, and ids by their prefixes', async (t) => {
       await json('staff', 'add', '--as', 'st-brigid', '--account', 'castellano', '--name', 'Dr Ito')
-      const grant = ['consent', 'grant', '--purpose', 'TREAT', '--days', '1', '--account']
+      const grant = ['consent', 'grant', '--purpose', 'TREAT', '--days', '2', '--account']
       const granted = await eventually(() => json(...grant, 'ito'), Boolean)
       const [listed] = await eventually(
         () => json('consent', 'list'),

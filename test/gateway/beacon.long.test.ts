@@ -333,7 +333,7 @@ t.test('a study reads a genome only with the limits and the consent for it', WAI
     const files = [join(scene.directory, fileWith(`${name}.json`, patient))]
     const into = { subject: account, source: { system: 'urn:stele:importer', value: 'test' } }
     await withImportPlan(files, { labeller }, (plan) => importFhir(hospital, plan, into))
-    const research = { purposes: ['HRESCH'], actions: ['export'], confidentialityMax, days: 1 }
+    const research = { purposes: ['HRESCH'], actions: ['export'], confidentialityMax, days: 2 }
     await stele.grantConsent(client, { grantee: { member: 1 }, ...research }, tags)
   }
   async function rowsFor(variant) {
@@ -419,7 +419,7 @@ t.test('merged accounts count once, and a "no" at one holds for both', WAIT, asy
     await scene.put(vcf, '--subject', stele.toHex(account), '--limits', 'GRU')
     const into = { subject: account, source: { system: 'urn:stele:importer', value: 'test' } }
     await withImportPlan(files, { labeller }, (plan) => importFhir(hospital, plan, into))
-    const terms = { purposes: ['HRESCH'], actions: ['export'], confidentialityMax: 'R', days: 1 }
+    const terms = { purposes: ['HRESCH'], actions: ['export'], confidentialityMax: 'R', days: 2 }
     await stele.grantConsent(client, { grantee: { member: 1 }, ...terms }, tags)
   }
   const columns = [

@@ -56,7 +56,7 @@ const sealKey = keys.sealKeys.publicKey
 await claimAccount(client, { account, signKey, sealKey })
 const { chain, transport } = net
 const patient = stele.createClient({ chain, transport, account: { id: account, ...keys } })
-const terms = { grantee: { member: 2 }, purposes: ['TREAT'], days: 1, confidentialityMax: 'N' }
+const terms = { grantee: { member: 2 }, purposes: ['TREAT'], days: 2, confidentialityMax: 'N' }
 const tags = stele.createTagDictionary(await door.tagKey(account))
 const { consent } = await stele.grantConsent(patient, terms, tags)
 

@@ -98,7 +98,7 @@ async function connect(sharer, scope) {
 
 const ilka = await newPatient('S-101')
 const { subject } = ilka
-const terms = { grantee: { member: 1 }, purposes: ['TREAT'], days: 1, confidentialityMax: 'N' }
+const terms = { grantee: { member: 1 }, purposes: ['TREAT'], days: 2, confidentialityMax: 'N' }
 const { consent } = await stele.grantConsent(ilka.client, terms, ilka.wallet.tags(0))
 const staff = await desk.signIn()
 const coded = (code) => ({ coding: [{ system, code }] })

@@ -203,7 +203,7 @@ await t.test('a chart with restricted records', LONG, async (t) => {
     cite('w2', 'secret'),
   ])
   await store([result('w2', WEIGHT, '2021-02-03', { status: 'amended' })])
-  const terms = { grantee: { member: AWAY }, purposes: ['TREAT'], days: 1 }
+  const terms = { grantee: { member: AWAY }, purposes: ['TREAT'], days: 2 }
   const { consent } = await grantConsent(client, terms, wallet.tags(0))
   const inOrder = async (request) =>
     (await found(request)).map(({ identifier }) => identifier[0].value)

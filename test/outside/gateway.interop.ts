@@ -133,7 +133,7 @@ t.test('the gateway', LONG, async (t) => {
         const terms = {
           grantee: { member: 2 },
           purposes: ['TREAT'],
-          days: 1,
+          days: 2,
           confidentialityMax: 'V',
         }
         const { consent } = await stele.grantConsent(patient, terms, tags)
@@ -166,7 +166,7 @@ t.test('the gateway', LONG, async (t) => {
     const terms = {
       grantee: { account: rao.id },
       purposes: ['TREAT'],
-      days: 1,
+      days: 2,
       types: ['Observation'],
     }
     await stele.grantConsent(ana.client, terms, ana.wallet.tags(0))

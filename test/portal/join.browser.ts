@@ -271,7 +271,7 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
   for (const { member, account, tagKey } of wallet.relations)
     t.equal(toHex(tagKey), toHex(await net.institution(member).door.tagKey(account)))
   const recovered = clientOf(wallet.account(0))
-  const choices = { grantee: { member: 2 }, types: ['Observation'], purposes: ['TREAT'], days: 1 }
+  const choices = { grantee: { member: 2 }, types: ['Observation'], purposes: ['TREAT'], days: 2 }
   await grantConsent(recovered, choices, wallet.tags(0))
   t.equal((await listConsents(recovered)).length, 1, 'the recovered wallet grants a consent')
   const copy = await sdk.recoverWallet(clientOf(), at(1), code)

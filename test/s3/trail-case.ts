@@ -42,7 +42,7 @@ export async function archivedTrail(t, { site, seaweed, commands, config }) {
   })
   const subject = patient.signer().id
   const grantee = { account: physician.signer().id }
-  await stele.grantConsent(patient, { grantee, purposes: ['TREAT'], days: 1 }, tags)
+  await stele.grantConsent(patient, { grantee, purposes: ['TREAT'], days: 2 }, tags)
   await run(
     'record',
     'put',

@@ -48,7 +48,7 @@ export async function shutOutSteps(t, net, openDevice) {
         grantee: { account: rao.id },
         types: ['Patient'],
         purposes: ['TREAT'],
-        days: 1,
+        days: 2,
       })
   }
   const oldCode = sdk.newRecoveryCode()

@@ -52,7 +52,7 @@ const t = { teardown: (each) => teardowns.unshift(each), passing: () => true }
 try {
   const { gateway, institution, person } = await startOwnNetwork(t)
   const [ben, rao] = await Promise.all(['ben', 'rao'].map(person))
-  const choices = { grantee: { account: rao.id }, purposes: ['TREAT'], days: 1 }
+  const choices = { grantee: { account: rao.id }, purposes: ['TREAT'], days: 2 }
   await grantConsentEverywhere(ben.client, ben.wallet, choices, { holder: { name: 'Ben Okafor' } })
   const openDevice = await startBrowser(t)
   let stored = 0

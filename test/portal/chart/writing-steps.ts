@@ -29,7 +29,7 @@ export async function writingSteps(t, network, openDevice) {
     const choices = {
       grantee: { account: (await network.person(person)).id },
       purposes: ['TREAT'],
-      days: 1,
+      days: 2,
     }
     const holder = { name: 'Ana Silva', birthDate: '1984-06-02' }
     await grantConsentEverywhere(ana.client, ana.wallet, choices, { holder })
