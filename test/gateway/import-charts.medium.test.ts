@@ -130,3 +130,20 @@ t.test('a shared analyser does not close a record whose file may be stored', asy
     { floor: 0, hasItsFiles: false },
   )
 })
+
+t.test("a missing file closes what cites it through another patient's line", async (t) => {
+  const subject = { reference: 'Patient/a' }
+  const derived = (patient, reference) => ({
+    ...measuredBy(patient),
+    device: undefined,
+    derivedFrom: [{ reference }],
+  })
+  const lines = [
+    derived('a', 'Observation/b'),
+    derived('b', 'Media/m'),
+    { resourceType: 'Media', id: 'm', status: 'completed', subject, content: { url: 'Binary/x' } },
+    ...['a', 'b'].map((id) => ({ resourceType: 'Patient', id })),
+  ]
+  const { charts } = await divide(t, ndjson(lines))
+  t.ok(isClosed(charts.flat().find(({ number }) => number === 1).floor))
+})

@@ -5,6 +5,7 @@
  * journal, so it overwrites nothing that was written since. A batch that had only begun is repeated,
  * and what its first run stored is counted as if the repetition had stored it.
  */
+import { followChartLog } from '../../../client/charts/log-cache.ts'
 import { splitNotes } from '../../../custodian-api/patients/patient-identity.ts'
 import { retry } from '../../../institution/core/retry.ts'
 import { throughOutage } from '../../../institution/load/pace.ts'
@@ -123,8 +124,11 @@ async function screenPatients(
       const erased = [...former, ...byId].filter(({ erasedMs }) => erasedMs >= receivedMs)
       const live = await custodian.findAccounts(identity)
       accounts.push(...erased.map(({ account }) => account), ...live)
-      // As in `findOrEnrol`, the erasure of a duplicate does not close her remaining account.
-      if (erased.some((each) => live.length === 0 || byId.includes(each)))
+      if (erased.length === 0) return
+      // The erasure of a duplicate does not close a chart that she had before it.
+      const logs = await Promise.all(live.map((account) => followChartLog(client, account)))
+      const sinceMs = Math.min(...logs.map(({ rows }) => Number(rows[0]?.timeMs ?? Infinity)))
+      if (erased.some((each) => sinceMs > each.erasedMs || byId.includes(each)))
         throw new Refusal(410, 'GATEWAY_RECORD_CLOSED', 'this patient was erased during the import')
     })
   return accounts.map(toHex)

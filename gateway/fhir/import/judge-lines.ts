@@ -16,7 +16,7 @@ import type { Labeller } from '../../../interop/labels/labeller.ts'
 import { loadValidator, type Validator } from '../../../interop/validation/validate.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import type { ExportVerdict } from '../write/write.ts'
-import { rawResourceOf, type Line, type LineNote } from './lines.ts'
+import { indexLines, rawResourceOf, type Line, type LineNote } from './lines.ts'
 
 export interface JudgedLine extends Line, ExportVerdict {
   /** The planner's number for its patient, or one of `OWNER`. */
@@ -30,6 +30,17 @@ export const hasSeveralPatients = (lines: readonly Line[]): boolean =>
   lines.some(({ role }) => role === 'foreign') ||
   new Set(lines.filter(({ kind }) => kind === 'patient').map(({ patient }) => patient)).size > 1
 
+/** False if a level could leave the patient's lines, and return through another patient's. */
+function staysInOneWrite(lines: readonly Line[]): boolean {
+  const own = lines.filter(({ role }) => role === 'own')
+  const offering = indexLines(
+    own.filter(({ patient }) => patient !== undefined),
+    'offers',
+  )
+  const isCited = lines.some(({ role, needs }) => role === 'foreign' && offering(needs).length > 0)
+  return !isCited && !hasSeveralPatients(own)
+}
+
 /** Holds one resource in memory at a time, and lets other requests run in between. */
 export async function judgeLines(
   sorted: SortedExport<LineNote>,
@@ -37,7 +48,7 @@ export async function judgeLines(
   { labeller, signal }: { readonly labeller: Labeller; readonly signal: AbortSignal },
 ): Promise<JudgedLine[]> {
   // A Binary that the export lacks may be stored already, which only its own patient's write knows.
-  const isOneWrite = !hasSeveralPatients(lines.filter(({ role }) => role === 'own'))
+  const isOneWrite = staysInOneWrite(lines)
   const roles: Line['role'][] = []
   const planner = new Planner({
     labeller,
