@@ -21,7 +21,7 @@ const LANES_PER_THREAD = 16
 /** A thread takes about as long to start as this many resources take to store. */
 const LINES_PER_THREAD = 1000
 
-export interface LoadOptions extends StoreSettings {
+export interface LoadOptions extends Omit<StoreSettings, 'receivedMs'> {
   /** The folder for the checkpoint. */
   readonly stateDirectory: string
   readonly threads?: number | undefined
@@ -48,6 +48,7 @@ export async function firstLoad(
   // Before the files are read, which may take an hour.
   await canPack(client, { isRequired: true })
   await custodian.tagKey(client.signer().id)
+  const receivedMs = client.nowMs()
   await mkdir(stateDirectory, { recursive: true, mode: 0o700 })
   const files = await listInputFiles(paths)
   const total = files.reduce((sum, { size = Infinity }) => sum + size, 0)
@@ -71,7 +72,7 @@ export async function firstLoad(
     const path = join(stateDirectory, `${sha256Hex(Buffer.from(JSON.stringify(job)))}.json`)
     const module = new URL(`./store-thread${extname(import.meta.filename)}`, import.meta.url)
     while (threads.length < Math.min(most, size.lines / LINES_PER_THREAD))
-      threads.push(new Thread(module, settings))
+      threads.push(new Thread(module, { ...settings, receivedMs }))
     const counts = await storeParts(institution, {
       sorted,
       size,

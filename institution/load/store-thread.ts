@@ -20,6 +20,8 @@ import { placesOf, planPart, type Part } from './plan-part.ts'
 import type { Counts } from './store-parts.ts'
 
 export interface StoreSettings {
+  /** When the load began to read its files. */
+  readonly receivedMs: number
   /** The path of the custodian's configuration. */
   readonly config: string
   readonly passphrase: string
@@ -44,9 +46,8 @@ const OF_ONE_PATIENT = /^(?:FHIR_|PATIENT_|IMPORT_CHART_|IMPORT_RESOURCE_TOO_LAR
 
 lowerThreadPriority()
 
-const { config, passphrase, rpc, source, labelling } = workerData as StoreSettings
+const { config, passphrase, rpc, source, labelling, receivedMs } = workerData as StoreSettings
 const institution = await openInstitution(loadCustodianConfig(config), passphrase, rpc)
-const receivedMs = institution.client.nowMs()
 const judges = { labeller: createLabeller(labelling), validator: await loadValidator() }
 
 class PartImport {
