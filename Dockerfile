@@ -26,6 +26,7 @@ COPY host ./host
 COPY keystore ./keystore
 COPY custodian-api ./custodian-api
 COPY storage ./storage
+COPY clinical ./clinical
 COPY custodian ./custodian
 COPY institution ./institution
 COPY datasets ./datasets

@@ -3,7 +3,7 @@
 const BELOW_NODE = 'host keystore consensus contracts p2p privacy state/* vault/* storage rpc'
 const RUNTIME_PARTS = `config signatures chain transactions snapshot archive sync membership
   divergence replication verify repair`
-const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop custodian custodian-api
+const OUTSIDE_CLI = `${BELOW_NODE} cedar client interop clinical custodian custodian-api
   institution datasets gateway node/*`
 
 /** A folder of `node/` may import everything below the node, and these folders of `node/`. */
@@ -19,22 +19,23 @@ const ALLOWED: Record<string, string> = {
   p2p: '',
   rpc: '',
   privacy: '',
-  interop: '',
+  clinical: '',
+  interop: 'clinical',
   host: '',
   cedar: '',
   storage: '',
   contracts: 'privacy cedar',
-  client: 'privacy',
+  client: 'privacy clinical',
   keystore: 'host privacy client',
-  'custodian-api': 'keystore host client contracts interop privacy',
-  institution: 'custodian-api keystore host client contracts interop privacy storage',
+  'custodian-api': 'keystore host client contracts interop clinical privacy',
+  institution: 'custodian-api keystore host client contracts interop clinical privacy storage',
   custodian:
-    'institution custodian-api host keystore contracts datasets privacy client interop vault storage',
+    'institution custodian-api host keystore contracts datasets privacy client interop clinical vault storage',
   gateway:
-    'institution custodian-api datasets contracts keystore host client interop privacy cedar storage',
+    'institution custodian-api datasets contracts keystore host client interop clinical privacy cedar storage',
   // It imports the SDK by the package's name, like any other application.
   portal: '',
-  datasets: 'host contracts client interop privacy storage',
+  datasets: 'host contracts client interop clinical privacy storage',
 
   'state/fs': 'host',
   'state/db': '',

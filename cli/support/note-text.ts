@@ -6,8 +6,8 @@ import {
   type AttachedFile,
 } from '../../client/documents/content.ts'
 import { noteText } from '../../client/documents/note.ts'
-import { joined, textAt, textsAt } from '../../client/summary/json.ts'
-import type { Entry, Links } from '../../client/summary/links.ts'
+import { joined, textAt, textsAt } from '../../clinical/json.ts'
+import type { Entry, Links } from '../../clinical/links.ts'
 import { readPdf } from '../../interop/labels/pdf-text.ts'
 
 const CHARACTERS_MAX = 2000

@@ -1,6 +1,6 @@
 /** What a person reads of a CDA document: its header, and the narrative of each section. */
-import { distinct } from '../summary/json.ts'
-import { dateWords } from '../summary/values.ts'
+import { distinct } from '../../clinical/json.ts'
+import { dateWords } from '../../clinical/values.ts'
 import { allNamed, tag, tagsIn, wordsIn, type Tag } from './tree.ts'
 import type { DocumentWords } from './words.ts'
 

@@ -1,6 +1,6 @@
 /** Finds a record's files, and tells what each one holds. No URL is ever fetched. */
-import { isObject, textOf, type Json } from '../summary/json.ts'
-import { containedIn } from '../summary/links.ts'
+import { isObject, textOf, type Json } from '../../clinical/json.ts'
+import { containedIn } from '../../clinical/links.ts'
 import { cdaPage, tagsAt } from './cda.ts'
 import { decodeText } from './characters.ts'
 import { simplify } from './note.ts'

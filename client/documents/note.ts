@@ -1,5 +1,5 @@
 /** Reduces HTML or a C-CDA narrative to a few elements that carry its meaning, and those to text. */
-import { lookUp } from '../summary/json.ts'
+import { lookUp } from '../../clinical/json.ts'
 import { fromSymbolFont } from './characters.ts'
 import { stylesOf } from './styles.ts'
 import { tag, wordsIn, type Part, type Tag } from './tree.ts'

@@ -1,5 +1,5 @@
 /** Reads the text of RTF, with struck, deleted, hidden and raised text. Table cells end in a bar. */
-import { lookUp } from '../summary/json.ts'
+import { lookUp } from '../../clinical/json.ts'
 import { decodeText, fromSymbolFont } from './characters.ts'
 import { tag, type Tag } from './tree.ts'
 

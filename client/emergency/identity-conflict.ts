@@ -1,8 +1,8 @@
 /** Notices when the accounts opened in one emergency seem to belong to different people. */
 import { equalBytes } from '../../primitives/bytes.ts'
 import type { ChartResource } from '../charts/types.ts'
-import { resourceOf } from '../summary/json.ts'
-import { DIFFERS } from '../summary/patient.ts'
+import { resourceOf } from '../../clinical/json.ts'
+import { DIFFERS } from '../../clinical/patient.ts'
 
 export interface IdentityConflict {
   /** Where the Patient resources of two accounts differ. */

@@ -2,7 +2,7 @@
 import { decode } from 'jose/base64url'
 import { SteleError } from '../../primitives/error.ts'
 import { clientError } from '../errors.ts'
-import { objectOf, textOf, type Json } from '../summary/json.ts'
+import { objectOf, textOf, type Json } from '../../clinical/json.ts'
 import { linkError } from './errors.ts'
 import { HEALTH_LINK_LIMITS } from './types.ts'
 

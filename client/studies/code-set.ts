@@ -1,7 +1,7 @@
 /** Reads the members of a code set from a FHIR ValueSet or a CSV export. */
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { isObject, objectOf, textAt, valuesAt, type Json } from '../summary/json.ts'
+import { isObject, objectOf, textAt, valuesAt, type Json } from '../../clinical/json.ts'
 
 /** Headings in lower case and without punctuation, the best first. */
 const CODE_HEADINGS = [

@@ -1,21 +1,52 @@
 /** The entry `stele/summary`: a chart's reconciled summary, and the words for its single records. */
-export { summarize, summarizeChart } from './summarize.ts'
-export { loadUnits } from './units.ts'
-export { bundleEntries, ipsOf, ipsOfChart, type IpsOptions } from './ips.ts'
+export { ipsOfChart, summarizeChart } from './chart.ts'
+export { summarize } from '../../clinical/summary/summarize.ts'
+export { loadUnits } from '../../clinical/units/load.ts'
+export { bundleEntries, ipsOf, type IpsOptions } from '../../clinical/summary/ips.ts'
 export { partOfChart } from './part.ts'
-export type { Entry } from './links.ts'
-export type { Convert } from './quantities.ts'
-export type { Allergy, Conflict, Fact, Line, Medicine, Result, Source, Summary } from './types.ts'
+export type { Entry } from '../../clinical/links.ts'
+export type { Convert } from '../../clinical/units/quantities.ts'
+export type {
+  Allergy,
+  Conflict,
+  Fact,
+  Line,
+  Medicine,
+  Result,
+  Source,
+  Summary,
+} from '../../clinical/summary/types.ts'
 
 export * from '../documents/index.ts'
-export { interpretationWords, statusWords, type Flag, type ReadOptions } from './flags.ts'
-export { isDeviceData, itemsOf, keyOf, referenceWords, typeWords } from './items.ts'
-export type { Item, Kind } from './items.ts'
-export { isObject, joined, listOf, lookUp, objectOf, textOf, textsAt, utf8Of } from './json.ts'
-export { resourceOf, type Json } from './json.ts'
+export {
+  interpretationWords,
+  statusWords,
+  type Flag,
+  type ReadOptions,
+} from '../../clinical/flags.ts'
+export { isDeviceData, typeWords, type Kind } from '../../clinical/facts.ts'
+export { itemsOf, keyOf, referenceWords, type Item } from './items.ts'
+export {
+  isObject,
+  joined,
+  listOf,
+  lookUp,
+  objectOf,
+  textOf,
+  textsAt,
+  utf8Of,
+} from '../../clinical/json.ts'
+export { resourceOf, type Json } from '../../clinical/json.ts'
 export { differsFrom, patientKey, peopleIn, type Person } from './people.ts'
 export { trendsOf, type Trend } from './trends.ts'
-export { codesOf, conceptOrCode, conceptWords, dateWords, dayWords, foldedWords } from './values.ts'
-export { humanize, numberWords, resultWords, valueWords } from './values.ts'
-export { sexWords } from './patient.ts'
-export { setChartWords, text as chartWords, type ChartWords } from './words.ts'
+export {
+  codesOf,
+  conceptOrCode,
+  conceptWords,
+  dateWords,
+  dayWords,
+  foldedWords,
+} from '../../clinical/values.ts'
+export { humanize, numberWords, resultWords, valueWords } from '../../clinical/values.ts'
+export { sexWords } from '../../clinical/patient.ts'
+export { setChartWords, text as chartWords, type ChartWords } from '../../clinical/words/words.ts'

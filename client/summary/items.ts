@@ -1,36 +1,12 @@
 /** Turns the records of a chart into the lines of a list, and resolves references among them. */
+import { ownTitle, read, typeWords, type RecordFacts } from '../../clinical/facts.ts'
+import type { ReadOptions } from '../../clinical/flags.ts'
+import { objectOf, resourceOf, textOf } from '../../clinical/json.ts'
+import { containedIn, Links, type Entry } from '../../clinical/links.ts'
+import { conceptWords, instantOf } from '../../clinical/values.ts'
+import { text } from '../../clinical/words/words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartResource } from '../charts/types.ts'
-import { dosageWords } from './dosage.ts'
-import { flagsOf, type Flag, type ReadOptions } from './flags.ts'
-import { distinct, joined, listOf, lookUp, objectOf, resourceOf, textAt } from './json.ts'
-import { textOf, textsAt, valuesAt, type Json } from './json.ts'
-import { containedIn, Links, type Entry } from './links.ts'
-import { codesOf, codeWords, conceptOrCode, conceptWords, humanize, numberWords } from './values.ts'
-import { instantOf, personName, quantityWords, resultWords } from './values.ts'
-import { unitWords, valueWords } from './values.ts'
-import { text } from './words.ts'
-
-export type Kind = (typeof KINDS)[number][1] | 'vitals' | 'other'
-
-/** What one record says. */
-export interface RecordFacts extends Entry {
-  readonly kind: Kind
-  /** What sort of record it is, such as "Prescription". */
-  readonly type: string
-  readonly title: string
-  /** Its result, dose or reaction. */
-  readonly value: string
-  /** As written, or ''. */
-  readonly date: string
-  /** The date as an instant, or -Infinity. */
-  readonly ms: number
-  /** Its code, or that of its Medication. */
-  readonly concept: unknown
-  /** What its Medication holds, if the name gives no strength. */
-  readonly strength?: string
-  readonly flags: readonly Flag[]
-}
 
 export interface Item extends RecordFacts {
   /** The same after the chart is read again. */
@@ -40,64 +16,7 @@ export interface Item extends RecordFacts {
   resolve(reference: unknown): Item | undefined
 }
 
-const KINDS = [
-  [/^AllergyIntolerance$/, 'allergies'],
-  [/^Condition$/, 'conditions'],
-  [/^Medication(?:Request|Statement|Administration|Dispense)$/, 'medicines'],
-  [/^(?:Observation|DiagnosticReport|ImagingStudy)$/, 'results'],
-  [/^Immunization$/, 'vaccinations'],
-  [/^(?:Encounter|Appointment)$/, 'visits'],
-  [/^Procedure$/, 'procedures'],
-  [/^(?:DocumentReference|Composition|Binary|Media)$/, 'documents'],
-] as const
-const PEOPLE = /^(?:Patient|Practitioner|RelatedPerson|Person)$/
-/** Their codes alone would read like a diagnosis, or like care that was given. */
-const NAMED_BY_TYPE = /^(?:Claim|ExplanationOfBenefit|Coverage)$/
-const TITLES = ['code', 'medicationCodeableConcept', 'vaccineCode', 'title', 'description', 'type']
-const CONCEPTS = ['code', 'medicationCodeableConcept', 'vaccineCode', 'reaction.substance']
-const DATES = `effectiveDateTime effectivePeriod.start effectiveInstant onsetDateTime
-  occurrenceDateTime performedDateTime performedPeriod.start period.start authoredOn recordedDate
-  date effectivePeriod.end issued created start onsetPeriod.start dateAsserted whenHandedOver`.split(
-  /\s+/,
-)
-const SYSTOLIC = '8480-6'
-const DIASTOLIC = '8462-4'
-
 export const keyOf = (id: Uint8Array): string => id.join()
-export const typeWords = (type: string): string => lookUp(text.types, type) ?? humanize(type)
-
-/** Readings from watches and the like, which the Devices screen shows. An implant is not one. */
-export const isDeviceData = ({ json }: Pick<Entry, 'json'>): boolean =>
-  textsAt(json, 'extension.url').includes('urn:stele:device:facts')
-
-function ingredientWords(medication: unknown): string {
-  const parts = valuesAt(medication, 'ingredient').map(objectOf)
-  const words = parts.map(({ itemCodeableConcept: item, itemReference, strength }) => {
-    const name = conceptWords(item ?? itemReference) || codeWords(item)
-    return name && joined([name, valueWords(strength).replace(/:1$/, '')])
-  })
-  return joined(words, ' + ')
-}
-
-/** The name that a resource has by itself, or ''. */
-export function ownTitle(json: Json): string {
-  const type = textOf(json['resourceType'])
-  if (PEOPLE.test(type)) return personName(json)
-  if (NAMED_BY_TYPE.test(type)) return typeWords(type)
-  if (type === 'FamilyMemberHistory') return text.relative(conceptOrCode(json['relationship']))
-  const key = TITLES.find((each) => each in json && conceptWords(json[each]))
-  // The `type` of an allergy is only "allergy" or "intolerance".
-  if (key && !(key === 'type' && type === 'AllergyIntolerance')) return conceptWords(json[key])
-  const names = [
-    ingredientWords(json),
-    textOf(json['name']),
-    ...textsAt(json, 'deviceName.name'),
-    ...textsAt(json, 'content.attachment.title'),
-    ...valuesAt(json, 'reaction.substance').map(conceptWords),
-    type === 'CarePlan' ? conceptWords(listOf(json['category']).at(-1)) : '',
-  ]
-  return names.find(Boolean) ?? ''
-}
 
 /** The name of what a reference points to: a contained resource, a record, or its own display. */
 export function referenceWords(from: Pick<Item, 'json' | 'resolve'>, reference: unknown): string {
@@ -106,84 +25,6 @@ export function referenceWords(from: Pick<Item, 'json' | 'resolve'>, reference: 
   if (target === undefined) return textOf(display)
   return ownTitle(target) || textOf(display) || typeWords(textOf(target['resourceType']))
 }
-
-function componentWords(json: Json): string {
-  const parts = listOf(json['component']).map(objectOf)
-  const [upper, lower] = [SYSTOLIC, DIASTOLIC].map((code) =>
-    objectOf(parts.find((part) => codesOf(part['code']).includes(code))?.['valueQuantity']),
-  ) as [Json, Json]
-  const isPlain = (each: Json): boolean => typeof each['value'] === 'number' && !each['comparator']
-  if (isPlain(upper) && isPlain(lower) && unitWords(upper) === unitWords(lower))
-    return `${numberWords(upper['value'])}/${quantityWords(lower)}`
-  const lines = parts.map((part) => joined([conceptOrCode(part['code']), resultWords(part)], ': '))
-  return joined(lines, '; ')
-}
-
-export const reactionsOf = (json: unknown): string[] =>
-  valuesAt(json, 'reaction').flatMap((each) => {
-    const signs = valuesAt(each, 'manifestation').map((one) => conceptWords(one) || codeWords(one))
-    return distinct([...signs, textAt(each, 'description')])
-  })
-
-export function valueOf(json: Json): string {
-  if (json['resourceType'] === 'Observation') return resultWords(json) || componentWords(json)
-  const lines = [
-    dosageWords(json),
-    // The components of an infusion, as the feed stores them.
-    ...listOf(json['supportingInformation']).map((to) => ingredientWords(containedIn(json, to))),
-    textAt(json, 'conclusion') || conceptWords(json['conclusionCode']),
-    ...reactionsOf(json),
-    ...valuesAt(json, 'condition.code').map(conceptWords),
-  ]
-  return joined(lines, '; ')
-}
-
-function kindOf(type: string, json: Json | undefined): Kind {
-  if (json === undefined) return 'documents'
-  const isVital = textsAt(json, 'category.coding.code').includes('vital-signs')
-  if (type === 'Observation' && isVital) return 'vitals'
-  return KINDS.find(([pattern]) => pattern.test(type))?.[1] ?? 'other'
-}
-
-/** Set if a result is not the patient's own, such as the heart rate of her unborn child. */
-function focusFlags(entry: Entry, links: Links<Entry>): Flag[] {
-  const { subject, focus } = objectOf(entry.json)
-  const own = textAt(subject, 'reference')
-  const others = /^(?:Device|Location|RelatedPerson)\//.test(own) ? [subject] : listOf(focus)
-  return others.flatMap((each) => {
-    const url = textAt(each, 'reference')
-    const target = links.target(entry, each)
-    const isOwn = (url && url === own) || (target && target === links.target(entry, subject))
-    if (isOwn && each !== subject) return []
-    const words = text.about(textAt(each, 'display') || ownTitle(target ?? {}) || url)
-    return [{ code: 'other-subject', words, tone: 'warning' }]
-  })
-}
-
-export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): RecordFacts {
-  const { json } = entry
-  const own = json ?? {}
-  const name = textOf(own['resourceType'])
-  const type = json ? typeWords(name) : text.file
-  const cited = own['medicationReference']
-  const drug = cited === undefined ? undefined : links.target(entry, cited)
-  const concept = drug?.['code'] ?? CONCEPTS.flatMap((path) => valuesAt(own, path))[0]
-  const title =
-    ownTitle(own) || ownTitle(drug ?? {}) || textAt(cited, 'display') || codeWords(concept) || type
-  const date = textAt(own, ...DATES)
-  const isResult = name === 'Observation'
-  const flags = flagsOf(own, isResult && links.isWithdrawn(entry), options)
-  if (isResult) flags.push(...focusFlags(entry, links))
-  const kind = kindOf(name, json)
-  const value = valueOf(own)
-  const ms = instantOf(date)
-  const lacksStrength = valuesAt(drug, 'ingredient.strength').length > 0 && !/\b\d/.test(title)
-  const strength = lacksStrength ? ingredientWords(drug) : ''
-  return { kind, type, title, value, date, ms, concept, strength, flags, ...entry }
-}
-
-export const hasFlag = ({ flags }: RecordFacts, ...codes: readonly string[]): boolean =>
-  flags.some(({ code }) => codes.includes(code))
 
 export const entryOf = (resource: ChartResource): Entry => ({
   json: resourceOf(resource.bytes),

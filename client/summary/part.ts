@@ -1,7 +1,7 @@
 /** Prepares a part of a chart for a summary that the patient hands over. */
 import type { ChartResource } from '../charts/types.ts'
+import { Links } from '../../clinical/links.ts'
 import { entryOf, keyOf } from './items.ts'
-import { Links } from './links.ts'
 
 const isPatient = ({ descriptor }: ChartResource): boolean => descriptor.resourceType === 'Patient'
 const isResult = ({ descriptor }: ChartResource): boolean =>

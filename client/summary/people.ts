@@ -1,8 +1,8 @@
 /** Who a chart is about, by its own Patient resources. */
 import type { ChartResource } from '../charts/types.ts'
+import { listOf, resourceOf, textOf } from '../../clinical/json.ts'
+import { foldedWords, nameWords, personName } from '../../clinical/values.ts'
 import { keyOf } from './items.ts'
-import { listOf, resourceOf, textOf } from './json.ts'
-import { foldedWords, nameWords, personName } from './values.ts'
 
 export interface Person {
   /** The `patientKey` of its account. */

@@ -1,11 +1,19 @@
 /** Finds the results that can be drawn over time: those with one code and one unit. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { hasFlag, type Item } from './items.ts'
-import { compare, listOf, objectOf, textAt, type Json } from './json.ts'
-import { codeKeys, sameThings } from './lines.ts'
-import { numberAs, numberIn, quantityOf, unitKey, usualRanges, type Convert } from './quantities.ts'
-import { holds } from './results.ts'
-import { codesOf, codeWords, conceptWords, unitWords, writtenMs } from './values.ts'
+import { hasFlag } from '../../clinical/facts.ts'
+import { compare, listOf, objectOf, textAt, type Json } from '../../clinical/json.ts'
+import { codeKeys, sameThings } from '../../clinical/summary/lines.ts'
+import {
+  numberAs,
+  numberIn,
+  quantityOf,
+  unitKey,
+  usualRanges,
+  type Convert,
+} from '../../clinical/units/quantities.ts'
+import { holds } from '../../clinical/summary/results.ts'
+import { codesOf, codeWords, conceptWords, unitWords, writtenMs } from '../../clinical/values.ts'
+import type { Item } from './items.ts'
 
 /** Time, value, and the comparator if the value is only a bound. */
 type Point = [number, number, string?]

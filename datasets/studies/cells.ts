@@ -1,7 +1,7 @@
 /** Computes the cells that depend on events: a category, a measurement, and the days to an event. */
 import type { StudyCriterion } from '../../client/studies/study-types.ts'
-import { textAt } from '../../client/summary/json.ts'
-import { numberIn, type Convert } from '../../client/summary/quantities.ts'
+import { textAt } from '../../clinical/json.ts'
+import { numberIn, type Convert } from '../../clinical/units/quantities.ts'
 import {
   daysText,
   measurementText,

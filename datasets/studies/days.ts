@@ -1,6 +1,6 @@
 /** Turns a record's date into day numbers. The day is the one written, in the record's own zone. */
-import { compare } from '../../client/summary/json.ts'
-import { instantOf } from '../../client/summary/values.ts'
+import { compare } from '../../clinical/json.ts'
+import { instantOf } from '../../clinical/values.ts'
 import { maybeDayNumber } from '../../primitives/calendar.ts'
 
 /** The days that a date may mean: one for `2024-03-05`, 366 for `2024`, and all if there is none. */

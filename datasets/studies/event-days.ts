@@ -1,11 +1,11 @@
 /** When an event begins and ends, and whether it goes on today. */
 import type { StudyEvent } from '../../client/studies/study-types.ts'
-import { courseDays, daysIn, endOf, lastDayOf, startOf } from '../../client/summary/course.ts'
-import { statusOf } from '../../client/summary/course.ts'
-import { hasFlag, type RecordFacts } from '../../client/summary/items.ts'
-import { textAt, valuesAt, type Json } from '../../client/summary/json.ts'
-import { numberIn } from '../../client/summary/quantities.ts'
-import { standingOf } from '../../client/summary/standing.ts'
+import { courseDays, daysIn, endOf, lastDayOf, startOf } from '../../clinical/course.ts'
+import { statusOf } from '../../clinical/course.ts'
+import { hasFlag, type RecordFacts } from '../../clinical/facts.ts'
+import { textAt, valuesAt, type Json } from '../../clinical/json.ts'
+import { numberIn } from '../../clinical/units/quantities.ts'
+import { standingOf } from '../../clinical/standing.ts'
 import { spanOf, type Span } from './days.ts'
 
 const YEAR_DAYS = 365.25

@@ -1,7 +1,7 @@
 /** Finds the records that replace or contradict an earlier one. */
-import { startOf, statusOf } from '../../client/summary/course.ts'
-import { textAt, type Json } from '../../client/summary/json.ts'
-import { Links, type Entry } from '../../client/summary/links.ts'
+import { startOf, statusOf } from '../../clinical/course.ts'
+import { textAt, type Json } from '../../clinical/json.ts'
+import { Links, type Entry } from '../../clinical/links.ts'
 import { spanOf, type Span } from './days.ts'
 
 const ISSUED = /^(?:active|on-hold|completed|stopped)$/

@@ -1,6 +1,6 @@
 /** Decides whether a patient is in a study's cohort, and builds the patient's row. */
 import type { Study, StudyColumn, StudyEvents } from '../../client/studies/study-types.ts'
-import { loadUnits } from '../../client/summary/units.ts'
+import { loadUnits } from '../../clinical/units/load.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'

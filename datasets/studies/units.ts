@@ -1,6 +1,6 @@
 /** Converts a result to a column's unit, also where that depends on what was measured. */
-import { textAt, type Json } from '../../client/summary/json.ts'
-import { numberIn, quantityOf, unitKey, type Convert } from '../../client/summary/quantities.ts'
+import { textAt, type Json } from '../../clinical/json.ts'
+import { numberIn, quantityOf, unitKey, type Convert } from '../../clinical/units/quantities.ts'
 import { SYSTEM } from '../../interop/fhir/codings.ts'
 
 interface Analyte {

@@ -1,6 +1,6 @@
 /** Relates a chart's visits to their diagnoses, and to each other. */
-import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../client/summary/json.ts'
-import { Links, type Entry } from '../../client/summary/links.ts'
+import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
+import { Links, type Entry } from '../../clinical/links.ts'
 import { spanOf } from './days.ts'
 
 /** After this long, a stay without a discharge is more likely one that nobody closed. */

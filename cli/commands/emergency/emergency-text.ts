@@ -2,7 +2,7 @@
 import type { ChartResource } from '../../../client/charts/types.ts'
 import type { IdentityConflict } from '../../../client/emergency/identity-conflict.ts'
 import { peopleIn, summarizeChart } from '../../../client/summary/index.ts'
-import { resourceOf } from '../../../client/summary/json.ts'
+import { resourceOf } from '../../../clinical/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { chartTable, summaryPage } from '../../support/chart-text.ts'

@@ -1,8 +1,8 @@
 /** Reads files as an import would, and gives one patient's records for a summary. */
 import { basename } from 'node:path'
-import { resourceOf, textAt, type Json } from '../../../client/summary/json.ts'
-import type { Entry } from '../../../client/summary/links.ts'
-import { isSummarized } from '../../../client/summary/summarize.ts'
+import { resourceOf, textAt, type Json } from '../../../clinical/json.ts'
+import type { Entry } from '../../../clinical/links.ts'
+import { isSummarized } from '../../../clinical/summary/summarize.ts'
 import { listInputFiles } from '../../../host/input-files.ts'
 import { ScratchStore } from '../../../host/scratch-store.ts'
 import type { Conversion } from '../../../interop/conversion.ts'

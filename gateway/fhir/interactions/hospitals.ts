@@ -1,6 +1,6 @@
 /** Finds a patient's charts at other hospitals, for one `$everything` or `$summary`. */
 import { listPatients } from '../../../client/actions/list-patients.ts'
-import { DIFFERS } from '../../../client/summary/patient.ts'
+import { DIFFERS } from '../../../clinical/patient.ts'
 import { NO_IDENTITY } from '../../../custodian-api/patients/patient-identity.ts'
 import { isUnnamed } from '../../../custodian-api/patients/patient-matching.ts'
 import { isPlaceholder, isSsn } from '../../../interop/fhir/patient-numbers.ts'

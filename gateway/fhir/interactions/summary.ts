@@ -1,6 +1,6 @@
 /** `$summary`: the SDK's summary of a chart, as an International Patient Summary. */
 import { ipsOf, loadUnits, type Entry, type Json } from '../../../client/summary/index.ts'
-import { isSummarized } from '../../../client/summary/summarize.ts'
+import { isSummarized } from '../../../clinical/summary/summarize.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest, forbidden, notFound } from '../../core/refusal.ts'
 import type { FhirJson } from '../json.ts'

@@ -1,8 +1,8 @@
 /** Whether Patient resources agree on who it is, and the heading that they give together. */
 import { distinct, joined, lookUp, textAt, textsAt, valuesAt } from './json.ts'
-import type { PatientLine } from './types.ts'
+import type { PatientLine } from './summary/types.ts'
 import { dateWords, DAY_MS, foldedWords, personName, writtenMs } from './values.ts'
-import { text } from './words.ts'
+import { text } from './words/words.ts'
 
 function namesOf(json: unknown): string[][] {
   const names = valuesAt(json, 'name').map((name) => {

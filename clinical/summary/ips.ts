@@ -1,18 +1,17 @@
 /** A chart's summary as an International Patient Summary (IPS 2.0), and the records of such a bundle. */
 import { groupBy } from '../../primitives/group-by.ts'
-import type { ChartResource } from '../charts/types.ts'
-import type { ReadOptions } from './flags.ts'
+import type { ReadOptions } from '../flags.ts'
 import { ipsPatient, ipsResource, SOURCE } from './ips-resources.ts'
-import { entryOf, read, type RecordFacts } from './items.ts'
-import { compare, objectOf, textAt, valuesAt, type Json } from './json.ts'
+import { read, type RecordFacts } from '../facts.ts'
+import { compare, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { codeKeys, firstOfEach, nameOf, sameThings, sourceOf } from './lines.ts'
-import { isCited, Links, type Entry } from './links.ts'
+import { isCited, Links, type Entry } from '../links.ts'
 import { holds } from './results.ts'
-import { standingOf } from './standing.ts'
+import { standingOf } from '../standing.ts'
 import { isSummarized, summarize, withContained } from './summarize.ts'
 import type { Source, Summary } from './types.ts'
-import { instantOf } from './values.ts'
-import { text as chartWords } from './words.ts'
+import { instantOf } from '../values.ts'
+import { text as chartWords } from '../words/words.ts'
 
 export interface IpsOptions extends ReadOptions {
   /** For the section Alerts, such as that a hospital's records could not be read. */
@@ -140,12 +139,6 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
     timestamp: date,
     entry: [entry.pop(), ...entry],
   }
-}
-
-/** For the `resources` of a chart that was read. */
-export function ipsOfChart(resources: readonly ChartResource[], options: IpsOptions): Json {
-  const entries = resources.flatMap((each) => [entryOf(each)].filter(isSummarized))
-  return ipsOf(entries, options)
 }
 
 /** The records of any Bundle, for `summarize`. Those of `ipsOf` keep their own sources. */

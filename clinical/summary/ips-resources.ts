@@ -1,11 +1,11 @@
 /** Copies from a record what the summary shows of it. The rest may tell of records that are left out. */
-import { hasFlag, ownTitle, type RecordFacts } from './items.ts'
-import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from './json.ts'
+import { hasFlag, ownTitle, type RecordFacts } from '../facts.ts'
+import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { firstOfEach } from './lines.ts'
-import { containedIn, type Entry, type Links } from './links.ts'
+import { containedIn, type Entry, type Links } from '../links.ts'
 import type { PatientLine } from './types.ts'
-import { nameWords } from './values.ts'
-import { text } from './words.ts'
+import { nameWords } from '../values.ts'
+import { text } from '../words/words.ts'
 
 export const SOURCE = 'urn:stele:source:'
 

@@ -1,8 +1,8 @@
 /** What a reader must see beside a record's name: its status, and anything that negates it. */
-import { text } from './words.ts'
+import { text } from './words/words.ts'
 import { endOf, expiryOf, startOf, statusOf } from './course.ts'
 import { joined, listOf, lookUp, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
-import { positionOf, type Convert } from './quantities.ts'
+import { positionOf, type Convert } from './units/quantities.ts'
 import { codesOf, conceptOrCode, conceptWords, dateWords, hasPassed } from './values.ts'
 import { humanize, instantOf, resultWords } from './values.ts'
 

@@ -1,6 +1,6 @@
 /** Decides whether an allergy, a medicine or a problem holds today. In doubt, it does. */
 import { lastDayOf, statusOf } from './course.ts'
-import { hasFlag, type RecordFacts } from './items.ts'
+import { hasFlag, type RecordFacts } from './facts.ts'
 import { textsAt } from './json.ts'
 import { codesOf, DAY_MS, folded, instantOf } from './values.ts'
 

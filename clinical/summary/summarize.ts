@@ -1,12 +1,14 @@
 /** One reconciled summary of a patient's records. docs/clinicians/summary.md has the rules. */
-import type { ChartResource } from '../charts/types.ts'
-import type { ReadOptions } from './flags.ts'
-import { entryOf, isDeviceData, read } from './items.ts'
-import { compare, objectOf, textAt, valuesAt } from './json.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import type { ReadOptions } from '../flags.ts'
+import { isDeviceData, read } from '../facts.ts'
+import { compare, objectOf, textAt, valuesAt } from '../json.ts'
+import { addAllergies } from './allergies.ts'
 import { conflictOf, sourceOf } from './lines.ts'
-import { isCited, Links, type Entry } from './links.ts'
-import { addLists } from './lists.ts'
-import { DIFFERS, patientOf } from './patient.ts'
+import { isCited, Links, type Entry } from '../links.ts'
+import { addMedicines } from './medicines.ts'
+import { addProblems } from './problems.ts'
+import { DIFFERS, patientOf } from '../patient.ts'
 import { addResults } from './results.ts'
 import type { Summary } from './types.ts'
 
@@ -52,14 +54,10 @@ export function summarize(records: readonly Entry[], options: ReadOptions): Summ
     const sides = patients.map((each) => ({ ...each, title: patientOf([each.json], nowMs).text }))
     summary.conflicts.push(conflictOf(differ ? 'identity' : 'details', sides[0]!, sides.slice(1)))
   }
-  addLists(all, nowMs, summary)
+  const byKind = groupBy(all, ({ kind }) => kind)
+  addAllergies(byKind.get('allergies') ?? [], nowMs, summary)
+  addMedicines(byKind.get('medicines') ?? [], nowMs, summary)
+  addProblems(byKind.get('conditions') ?? [], nowMs, summary)
   addResults(all, summary, options.convert)
   return summary
-}
-
-/** For the `resources` of a chart that was read. Record ids are in hex. */
-export function summarizeChart(resources: readonly ChartResource[], options: ReadOptions): Summary {
-  // One at a time, so that the content of documents does not stay in memory.
-  const entries = resources.flatMap((each) => [entryOf(each)].filter(isSummarized))
-  return summarize(entries, options)
 }

@@ -1,7 +1,7 @@
 /** The summary of a chart. Dates are as their records wrote them, or ''. */
-import type { Flag } from './flags.ts'
-import type { Kind } from './items.ts'
-import type { text } from './words.ts'
+import type { Flag } from '../flags.ts'
+import type { Kind } from '../facts.ts'
+import type { text } from '../words/words.ts'
 
 /** From the most dangerous down. `grave` is anaphylaxis or the like, and `denial` is no allergy. */
 export const RISKS = 'grave high severe moderate unknown mild low denial'.split(' ')

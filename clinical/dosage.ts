@@ -4,7 +4,7 @@ import { distinct, joined, lookUp, objectOf, textAt, textOf, textsAt, valuesAt }
 import type { Json } from './json.ts'
 import { codesOf, conceptOrCode, conceptWords, folded } from './values.ts'
 import { numberWords, quantityWords, rangeWords, valueWords } from './values.ts'
-import { text } from './words.ts'
+import { text } from './words/words.ts'
 
 const words = text.dosage
 const ENDS = ['boundsDuration', 'boundsPeriod.end', 'count']

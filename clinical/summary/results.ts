@@ -1,13 +1,13 @@
 /** The latest result of each test, with its range and trend. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { hasFlag, type RecordFacts } from './items.ts'
-import { compare, distinct, joined, textAt, textsAt } from './json.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
+import { compare, distinct, joined, textAt, textsAt } from '../json.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameOf, placeOf } from './lines.ts'
 import { sameThings, sourceOf, whenOf } from './lines.ts'
-import { numberAs, quantityOf, unitKey, usualRanges, type Convert } from './quantities.ts'
+import { numberAs, quantityOf, unitKey, usualRanges, type Convert } from '../units/quantities.ts'
 import type { Measure, Result, Summary } from './types.ts'
-import { conceptWords, numberWords, quantityWords, rangeWords, unitWords } from './values.ts'
-import { text } from './words.ts'
+import { conceptWords, numberWords, quantityWords, rangeWords, unitWords } from '../values.ts'
+import { text } from '../words/words.ts'
 
 const words = text.summary
 const EARLIER_MAX = 3

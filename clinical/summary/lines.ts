@@ -1,12 +1,12 @@
 /** Finds the records that are about one thing, and makes the parts that all lines share. */
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import type { Flag } from './flags.ts'
-import type { RecordFacts } from './items.ts'
-import { distinct, joined, textAt, textsAt, valuesAt } from './json.ts'
+import type { Flag } from '../flags.ts'
+import type { RecordFacts } from '../facts.ts'
+import { distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
 import type { Conflict, Fact, Source } from './types.ts'
-import { codesOf, conceptOrCode, dateWords, folded } from './values.ts'
-import { text } from './words.ts'
+import { codesOf, conceptOrCode, dateWords, folded } from '../values.ts'
+import { text } from '../words/words.ts'
 
 /** Their codes name one thing each. A code of ICD or ATC, or a hospital's own, may cover many. */
 const EXACT = /^http:\/\/(?:loinc\.org|snomed\.info|www\.nlm\.nih\.gov)/

@@ -1,8 +1,8 @@
 /** A record's status, and when a medicine or a condition begins and ends. */
 import { compare, listOf, lookUp, objectOf, textAt, textOf, valuesAt, type Json } from './json.ts'
-import { numberIn } from './quantities.ts'
+import { numberIn } from './units/quantities.ts'
 import { codesOf, conceptWords, DAY_MS, hasPassed, instantOf, valueWords } from './values.ts'
-import { text } from './words.ts'
+import { text } from './words/words.ts'
 
 const SNOMED = { 55561003: 'active', 73425007: 'inactive', 413322009: 'resolved' }
 const DECISIVE = /^(?:entered-in-error|refuted|not-\w+|cancelled|(?:in)?active|resolved|remission)$/

@@ -1,6 +1,6 @@
 /** Compares quantities with each other and with their reference ranges. */
-import { listOf, lookUp, objectOf, textAt, textOf, type Json } from './json.ts'
-import { conceptOrCode } from './values.ts'
+import { listOf, lookUp, objectOf, textAt, textOf, type Json } from '../json.ts'
+import { conceptOrCode } from '../values.ts'
 
 /** Converts between two UCUM units. Undefined if they do not measure the same thing. */
 export type Convert = (value: number, from: string, to: string) => number | undefined
