@@ -1,6 +1,6 @@
 /** English names for common codes that arrive without words. The code is always shown with its name. */
 import { lookUp } from './json.ts'
-import { codes } from './words/words.ts'
+import { codes } from './words/phrases.ts'
 
 /** Only categories whose name is true of every code within them. */
 const ICD_10 = codes(`B20 HIV disease, C18 Colon cancer, C34 Cancer of bronchus or lung,

@@ -4,9 +4,10 @@ import { flagsOf, type Flag, type ReadOptions } from './flags.ts'
 import { distinct, joined, listOf, lookUp, objectOf, textAt } from './json.ts'
 import { textOf, textsAt, valuesAt, type Json } from './json.ts'
 import { containedIn, Links, type Entry } from './links.ts'
-import { codesOf, codeWords, conceptOrCode, conceptWords, humanize, numberWords } from './values.ts'
-import { instantOf, personName, quantityWords, resultWords } from './values.ts'
-import { unitWords, valueWords } from './values.ts'
+import { ingredientWords } from './medication.ts'
+import { observationWords } from './observation.ts'
+import { codeWords, conceptOrCode, conceptWords, humanize } from './values.ts'
+import { instantOf, personName } from './values.ts'
 import { text } from './words/words.ts'
 
 export type Kind = (typeof KINDS)[number][1] | 'vitals' | 'other'
@@ -28,6 +29,10 @@ export interface RecordFacts extends Entry {
   /** What its Medication holds, if the name gives no strength. */
   readonly strength?: string
   readonly flags: readonly Flag[]
+  /** The Medication that it cites. */
+  readonly drug?: Json | undefined
+  /** The Encounter that it belongs to, if the reader has it. */
+  readonly visit?: Json | undefined
 }
 
 const KINDS = [
@@ -50,23 +55,12 @@ const DATES = `effectiveDateTime effectivePeriod.start effectiveInstant onsetDat
   date effectivePeriod.end issued created start onsetPeriod.start dateAsserted whenHandedOver`.split(
   /\s+/,
 )
-const SYSTOLIC = '8480-6'
-const DIASTOLIC = '8462-4'
 
 export const typeWords = (type: string): string => lookUp(text.types, type) ?? humanize(type)
 
 /** Readings from watches and the like, which the Devices screen shows. An implant is not one. */
 export const isDeviceData = ({ json }: Pick<Entry, 'json'>): boolean =>
   textsAt(json, 'extension.url').includes('urn:stele:device:facts')
-
-function ingredientWords(medication: unknown): string {
-  const parts = valuesAt(medication, 'ingredient').map(objectOf)
-  const words = parts.map(({ itemCodeableConcept: item, itemReference, strength }) => {
-    const name = conceptWords(item ?? itemReference) || codeWords(item)
-    return name && joined([name, valueWords(strength).replace(/:1$/, '')])
-  })
-  return joined(words, ' + ')
-}
 
 /** The name that a resource has by itself, or ''. */
 export function ownTitle(json: Json): string {
@@ -88,18 +82,6 @@ export function ownTitle(json: Json): string {
   return names.find(Boolean) ?? ''
 }
 
-function componentWords(json: Json): string {
-  const parts = listOf(json['component']).map(objectOf)
-  const [upper, lower] = [SYSTOLIC, DIASTOLIC].map((code) =>
-    objectOf(parts.find((part) => codesOf(part['code']).includes(code))?.['valueQuantity']),
-  ) as [Json, Json]
-  const isPlain = (each: Json): boolean => typeof each['value'] === 'number' && !each['comparator']
-  if (isPlain(upper) && isPlain(lower) && unitWords(upper) === unitWords(lower))
-    return `${numberWords(upper['value'])}/${quantityWords(lower)}`
-  const lines = parts.map((part) => joined([conceptOrCode(part['code']), resultWords(part)], ': '))
-  return joined(lines, '; ')
-}
-
 export const reactionsOf = (json: unknown): string[] =>
   valuesAt(json, 'reaction').flatMap((each) => {
     const signs = valuesAt(each, 'manifestation').map((one) => conceptWords(one) || codeWords(one))
@@ -107,7 +89,7 @@ export const reactionsOf = (json: unknown): string[] =>
   })
 
 export function valueOf(json: Json): string {
-  if (json['resourceType'] === 'Observation') return resultWords(json) || componentWords(json)
+  if (json['resourceType'] === 'Observation') return observationWords(json)
   const lines = [
     dosageWords(json),
     // The components of an infusion, as the feed stores them.
@@ -160,7 +142,9 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const ms = instantOf(date)
   const lacksStrength = valuesAt(drug, 'ingredient.strength').length > 0 && !/\b\d/.test(title)
   const strength = lacksStrength ? ingredientWords(drug) : ''
-  return { kind, type, title, value, date, ms, concept, strength, flags, ...entry }
+  const encounter = own['encounter'] ?? own['context']
+  const visit = encounter === undefined ? undefined : links.target(entry, encounter)
+  return { kind, type, title, value, date, ms, concept, strength, flags, drug, visit, ...entry }
 }
 
 export const hasFlag = ({ flags }: RecordFacts, ...codes: readonly string[]): boolean =>

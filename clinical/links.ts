@@ -111,4 +111,6 @@ export class Links<T extends Entry> {
 
 /** What the reading of another record may need to look into. */
 export const isCited = ({ json }: Entry): boolean =>
-  /^(?:Medication|Patient|RelatedPerson|Device|BodyStructure)$/.test(textOf(json?.['resourceType']))
+  /^(?:Medication|Patient|RelatedPerson|Device|BodyStructure|Encounter|Specimen)$/.test(
+    textOf(json?.['resourceType']),
+  )

@@ -1,5 +1,7 @@
 /** The latest result of each test, with its range and trend. */
 import { groupBy } from '../../primitives/group-by.ts'
+import type { ReadOptions } from '../flags.ts'
+import type { Entry, Links } from '../links.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt } from '../json.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameOf, placeOf } from './lines.ts'
@@ -103,7 +105,12 @@ function resultOf(all: readonly RecordFacts[], summary: Summary, convert?: Conve
 }
 
 /** Abnormal results come first, and then the newest. */
-export function addResults(readings: RecordFacts[], summary: Summary, convert?: Convert): void {
+export function addResults(
+  readings: RecordFacts[],
+  _links: Links<Entry>,
+  summary: Summary,
+  { convert }: ReadOptions,
+): void {
   const results = readings.filter(({ kind }) => kind === 'results' || kind === 'vitals')
   // A report may have the code of its only result.
   for (const own of groupBy(results, (each) => each.type + focusOf(each)).values())

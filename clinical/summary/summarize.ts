@@ -44,8 +44,25 @@ export function summarize(records: readonly Entry[], options: ReadOptions): Summ
   const people = valuesAt(survivors.length > 0 ? survivors : patients, 'json')
   const heading = patientOf(people, nowMs, valuesAt(patients, 'json'))
   const patient = { ...heading, records: patients.map(sourceOf) }
-  const lists = { allergies: [], medicines: [], problems: [], results: [] }
-  const summary: Summary = { patient, ...lists, conflicts: [], notes: [], past: [] }
+  const summary: Summary = {
+    patient,
+    allergies: [],
+    medicines: [],
+    problems: [],
+    results: [],
+    codeStatus: [],
+    alerts: [],
+    implants: [],
+    pregnancy: [],
+    cultures: [],
+    vaccinations: [],
+    operations: [],
+    pastIllnesses: [],
+    visitDiagnoses: [],
+    conflicts: [],
+    notes: [],
+    past: [],
+  }
   const differ = Object.values(DIFFERS).some((test) =>
     people.some((a) => people.some((b) => test(a, b))),
   )
@@ -58,6 +75,6 @@ export function summarize(records: readonly Entry[], options: ReadOptions): Summ
   addAllergies(byKind.get('allergies') ?? [], nowMs, summary)
   addMedicines(byKind.get('medicines') ?? [], nowMs, summary)
   addProblems(byKind.get('conditions') ?? [], nowMs, summary)
-  addResults(all, summary, options.convert)
+  addResults(all, links, summary, options)
   return summary
 }

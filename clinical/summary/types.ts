@@ -23,6 +23,8 @@ export interface Line {
 export interface Fact extends Line {
   readonly kind: Kind
   readonly name: string
+  /** The name for a patient, in her language, if the terminology has one. */
+  readonly plainName?: string
   readonly codes: readonly { readonly system: string; readonly code: string }[]
   readonly date: string
   readonly flags: readonly Flag[]
@@ -55,6 +57,24 @@ export interface Result extends Fact {
   readonly trend: keyof typeof text.summary.trends | null
   /** The few results before it, newest first, and in its unit where they convert. */
   readonly earlier: readonly Source[]
+  readonly group?: 'laboratory' | 'vitals' | 'survey' | 'other'
+  /** The name of its panel, such as "Blood count". */
+  readonly panel?: string
+  /** What the test measures, in a few plain words. */
+  readonly about?: string
+}
+
+/** One organism of one specimen. `name` is the organism. */
+export interface Culture extends Fact {
+  readonly specimen: string
+  readonly susceptibilities: readonly Susceptibility[]
+}
+
+export interface Susceptibility {
+  readonly drug: string
+  /** The interpretation, and the measured value if there is one. */
+  readonly value: string
+  readonly isResistant: boolean
 }
 
 export interface Conflict extends Line {
@@ -78,6 +98,18 @@ export interface Summary {
   readonly medicines: Medicine[]
   readonly problems: Fact[]
   readonly results: Result[]
+  /** Orders and directives about resuscitation. This list and the next three belong in the heading. */
+  readonly codeStatus: Fact[]
+  readonly alerts: Fact[]
+  readonly implants: Fact[]
+  readonly pregnancy: Fact[]
+  readonly cultures: Culture[]
+  readonly vaccinations: Fact[]
+  readonly operations: Fact[]
+  /** Illnesses that are over and still matter, such as a cancer in remission. */
+  readonly pastIllnesses: Fact[]
+  /** The diagnoses of finished visits that are on no problem list. */
+  readonly visitDiagnoses: Fact[]
   readonly conflicts: Conflict[]
   /** Neither current nor past, such as an order not to give a drug. Always show these. */
   readonly notes: Fact[]

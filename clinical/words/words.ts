@@ -1,10 +1,7 @@
 /** Every word that the reading of a chart adds to what its records say. */
-
-const times = (n: string): string => (n === '1' ? 'once' : n === '2' ? 'twice' : `${n} times`)
-const some = (n: string, unit: string): string => `${n} ${unit}${n === '1' ? '' : 's'}`
-/** A table of codes, written as `CODE words, CODE words`. */
-export const codes = (list: string): Readonly<Record<string, string>> =>
-  Object.fromEntries(list.split(/,\s+/).map((each) => each.split(/ (.*)/, 2)))
+import { dosage } from './medicines.ts'
+import { codes, some } from './phrases.ts'
+import { results } from './results.ts'
 
 export const text = {
   decimalSign: '.',
@@ -108,43 +105,8 @@ export const text = {
   above: 'Above the range',
   below: 'Below the range',
   range: (range: string): string => `range ${range}`,
-  dosage: {
-    units: codes('s second, min minute, h hour, d day, wk week, mo month, a year'),
-    events: codes(`mon Monday, tue Tuesday, wed Wednesday, thu Thursday, fri Friday, sat Saturday,
-      sun Sunday, MORN in the morning, NOON at noon, AFT in the afternoon, EVE in the evening,
-      NIGHT at night, HS at bedtime, WAKE on waking, PHS after sleep, C with meals,
-      CM with breakfast, CD with lunch, CV with dinner, AC before meals, ACM before breakfast,
-      ACD before lunch, ACV before dinner, PC after meals, PCM after breakfast, PCD after lunch,
-      PCV after dinner, MORN.early in the early morning, MORN.late in the late morning,
-      EVE.early in the early evening, EVE.late in the late evening`),
-    schedules: codes(`QD once a day, BID twice a day, TID 3 times a day, QID 4 times a day,
-      QOD every other day, AM in the morning, PM in the afternoon or evening, BED at bedtime,
-      QHS at bedtime, WK once a week, MO once a month`),
-    routes: codes(`PO oral, 26643006 oral, IV intravenous, 47625008 intravenous, IM intramuscular,
-      78421000 intramuscular, SC subcutaneous, SQ subcutaneous, 34206005 subcutaneous,
-      SL sublingual, 37839007 sublingual, PR rectal, 37161004 rectal, TD transdermal,
-      45890007 transdermal, TP topical, 6064005 topical, IH inhaled, 447694001 inhaled`),
-    times,
-    some,
-    every(n: string, period: string, unit: string): string {
-      if (period !== '1')
-        return `${/^1?$/.test(n) ? '' : `${times(n)} `}every ${some(period, unit)}`
-      return n === '' ? `per ${unit}` : `${times(n)} ${unit === 'hour' ? 'an' : 'a'} ${unit}`
-    },
-    /** The prescriber's own words, to which a language can add a warning. */
-    written: (words: string): string => words,
-    bare: (dose: string): string => `a dose of ${dose},`,
-    on: (days: string): string => `on ${days}`,
-    at: (what: string): string => `at ${what}`,
-    over: (span: string): string => `over ${span}`,
-    lasting: (span: string): string => `for ${span}`,
-    count: (n: string): string => `${some(n, 'dose')} in all`,
-    asNeeded: (reason: string): string => (reason ? `as needed for ${reason}` : 'as needed'),
-    limit: (amount: string): string => `at most ${amount}`,
-    next: '; then ',
-    noDose: 'no dose recorded',
-    none: 'no dosage recorded',
-  },
+  dosage,
+  results,
   ips: {
     title: 'International Patient Summary',
     alerts: 'Alerts',
@@ -199,6 +161,7 @@ export type ChartWords = typeof text
 const copy = (): ChartWords => ({
   ...text,
   dosage: { ...text.dosage },
+  results: { ...text.results },
   summary: { ...text.summary },
 })
 const ENGLISH = copy()
@@ -215,8 +178,11 @@ export function inEnglish<T>(read: () => T): T {
 }
 
 /** Sets the language of all later readings in this page or process. Records keep their own words. */
-export function setChartWords({ dosage, summary, ...rest }: ChartWords): void {
-  Object.assign(text, rest)
-  Object.assign(text.dosage, dosage)
-  Object.assign(text.summary, summary)
+export function setChartWords(words: ChartWords): void {
+  const groups = {
+    dosage: Object.assign(text.dosage, words.dosage),
+    results: Object.assign(text.results, words.results),
+    summary: Object.assign(text.summary, words.summary),
+  }
+  Object.assign(text, words, groups)
 }

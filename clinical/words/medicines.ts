@@ -1,0 +1,39 @@
+/** The words for medicines and their dosages. */
+import { codes, some, times } from './phrases.ts'
+
+export const dosage = {
+  units: codes('s second, min minute, h hour, d day, wk week, mo month, a year'),
+  events: codes(`mon Monday, tue Tuesday, wed Wednesday, thu Thursday, fri Friday, sat Saturday,
+      sun Sunday, MORN in the morning, NOON at noon, AFT in the afternoon, EVE in the evening,
+      NIGHT at night, HS at bedtime, WAKE on waking, PHS after sleep, C with meals,
+      CM with breakfast, CD with lunch, CV with dinner, AC before meals, ACM before breakfast,
+      ACD before lunch, ACV before dinner, PC after meals, PCM after breakfast, PCD after lunch,
+      PCV after dinner, MORN.early in the early morning, MORN.late in the late morning,
+      EVE.early in the early evening, EVE.late in the late evening`),
+  schedules: codes(`QD once a day, BID twice a day, TID 3 times a day, QID 4 times a day,
+      QOD every other day, AM in the morning, PM in the afternoon or evening, BED at bedtime,
+      QHS at bedtime, WK once a week, MO once a month`),
+  routes: codes(`PO oral, 26643006 oral, IV intravenous, 47625008 intravenous, IM intramuscular,
+      78421000 intramuscular, SC subcutaneous, SQ subcutaneous, 34206005 subcutaneous,
+      SL sublingual, 37839007 sublingual, PR rectal, 37161004 rectal, TD transdermal,
+      45890007 transdermal, TP topical, 6064005 topical, IH inhaled, 447694001 inhaled`),
+  times,
+  some,
+  every(n: string, period: string, unit: string): string {
+    if (period !== '1') return `${/^1?$/.test(n) ? '' : `${times(n)} `}every ${some(period, unit)}`
+    return n === '' ? `per ${unit}` : `${times(n)} ${unit === 'hour' ? 'an' : 'a'} ${unit}`
+  },
+  /** The prescriber's own words, to which a language can add a warning. */
+  written: (words: string): string => words,
+  bare: (dose: string): string => `a dose of ${dose},`,
+  on: (days: string): string => `on ${days}`,
+  at: (what: string): string => `at ${what}`,
+  over: (span: string): string => `over ${span}`,
+  lasting: (span: string): string => `for ${span}`,
+  count: (n: string): string => `${some(n, 'dose')} in all`,
+  asNeeded: (reason: string): string => (reason ? `as needed for ${reason}` : 'as needed'),
+  limit: (amount: string): string => `at most ${amount}`,
+  next: '; then ',
+  noDose: 'no dose recorded',
+  none: 'no dosage recorded',
+}

@@ -1,0 +1,5 @@
+import type * as en from '../chart-words.ts'
+
+export const results: typeof en.text.results = {
+  otherPanel: 'Otros resultados',
+}
