@@ -4,7 +4,7 @@ import { flagsOf, type Flag, type ReadOptions } from './flags.ts'
 import { distinct, joined, listOf, lookUp, objectOf, textAt } from './json.ts'
 import { textOf, textsAt, valuesAt, type Json } from './json.ts'
 import { containedIn, Links, type Entry } from './links.ts'
-import { ingredientWords } from './medication.ts'
+import { citedDrug, ingredientWords } from './medication.ts'
 import { observationWords } from './observation.ts'
 import { codeWords, conceptOrCode, conceptWords, humanize } from './values.ts'
 import { instantOf, personName } from './values.ts'
@@ -128,11 +128,10 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const own = json ?? {}
   const name = textOf(own['resourceType'])
   const type = json ? typeWords(name) : text.file
-  const cited = own['medicationReference']
-  const drug = cited === undefined ? undefined : links.target(entry, cited)
-  const concept = drug?.['code'] ?? CONCEPTS.flatMap((path) => valuesAt(own, path))[0]
-  const title =
-    ownTitle(own) || ownTitle(drug ?? {}) || textAt(cited, 'display') || codeWords(concept) || type
+  const cited = citedDrug(entry, links)
+  const { drug, strength } = cited
+  const concept = cited.concept ?? CONCEPTS.flatMap((path) => valuesAt(own, path))[0]
+  const title = ownTitle(own) || cited.name || codeWords(concept) || type
   const date = textAt(own, ...DATES)
   const isResult = name === 'Observation'
   const flags = flagsOf(own, isResult && links.isWithdrawn(entry), options)
@@ -140,8 +139,6 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const kind = kindOf(name, json)
   const value = valueOf(own)
   const ms = instantOf(date)
-  const lacksStrength = valuesAt(drug, 'ingredient.strength').length > 0 && !/\b\d/.test(title)
-  const strength = lacksStrength ? ingredientWords(drug) : ''
   const encounter = own['encounter'] ?? own['context']
   const visit = encounter === undefined ? undefined : links.target(entry, encounter)
   return { kind, type, title, value, date, ms, concept, strength, flags, drug, visit, ...entry }

@@ -1,42 +1,11 @@
 /** Decides whether an allergy, a medicine or a problem holds today. In doubt, it does. */
 import { lastDayOf, statusOf } from './course.ts'
+import { deniedBy } from './denials.ts'
 import { hasFlag, type RecordFacts } from './facts.ts'
-import { textsAt } from './json.ts'
-import { codesOf, DAY_MS, folded, instantOf } from './values.ts'
+import { DAY_MS, instantOf } from './values.ts'
 
 const RECENT_MS = 90 * DAY_MS
 const OVER = /^(?:entered-in-error|refuted|cancelled|declined|not-\w+|stopped|discontinued|ended)$/
-/** By what they deny. They match whole texts: "NKDA except latex" is an allergy. */
-const DENIALS = Object.entries({
-  medication: /^(?:409137002|nk[dm]a|no (?:known )?(?:drug|medication|medicine) allerg(?:y|ies))$/,
-  food: /^(?:429625007|nkfa|no (?:known )?food allerg(?:y|ies))$/,
-  environment: /^(?:428607008|nkea|no (?:known )?environmental allerg(?:y|ies))$/,
-  latex: /^(?:1003774007|716184000|no (?:known )?latex allergy)$/,
-  any: new RegExp(
-    '^(?:716186003|160244002|160245001|787481004|nka|n(?:one|il)(?: known)?|' +
-      'keine (?:bekannten )?allergien(?: bekannt)?|(?:sin|no) alergias(?: conocidas)?|' +
-      '(?:pas d|aucune )allergies?(?: connues?)?|geen (?:bekende )?allergieen(?: bekend)?|' +
-      '(?:no|denies) (?:known |current |active )*' +
-      '(?:allerg(?:y|ies)|medications?|problems(?: or disability)?)(?: known)?)$',
-  ),
-  nothing: /^(?:no (?:\w+ info|information(?: about .*)?)|not on file|1631000175102)$/,
-})
-
-/** What a statement such as "no known drug allergy" denies. Undefined for any other record. */
-export function deniedBy({ concept, title }: RecordFacts): string | undefined {
-  if (/\b(?:except|but|other than|apart)\b/i.test(title)) return undefined
-  const texts = [...codesOf(concept).filter((code) => /^(?:\d|no-|nk)/i.test(code)), title]
-  const plain = texts.map((each) => folded(each.replaceAll(/\(nk\w?a\)|\./gi, '')))
-  return DENIALS.find(([, pattern]) => plain.some((each) => pattern.test(each)))?.[0]
-}
-
-/** An allergy without a category may be of any. */
-export function contradicts(denied: string, { json, title }: RecordFacts): boolean {
-  if (denied === 'any' || denied === 'nothing') return denied === 'any'
-  if (denied === 'latex') return /latex/i.test(title)
-  const categories = textsAt(json, 'category').map((each) => each.replace('biologic', 'medication'))
-  return categories.length === 0 || categories.includes(denied)
-}
 
 export function standingOf(
   one: RecordFacts,

@@ -5,9 +5,11 @@ import { firstOfEach } from './lines.ts'
 import { RISKS, type Allergy, type Summary } from './types.ts'
 import { folded } from '../values.ts'
 import { text } from '../words/words.ts'
-import { lineOf, reconcile, type Thing } from './reconcile.ts'
+import { sameThings } from './lines.ts'
+import { disputes, lineOf, reconcile, type Rules, type Thing } from './reconcile.ts'
 
 const words = text.summary
+const RULES: Rules = { group: sameThings, disputes }
 const GRAVE =
   /ana(?:ph|f)[yi]la|angio.?o?edema|stevens.johnson|epidermal necrolysis|\b(?:39579001|41291007)\b/i
 
@@ -31,6 +33,7 @@ export function addAllergies(
   nowMs: number,
   summary: Summary,
 ): void {
-  for (const each of reconcile(readings, nowMs, summary)) summary.allergies.push(allergyOf(each))
+  for (const each of reconcile(readings, nowMs, summary, RULES))
+    summary.allergies.push(allergyOf(each))
   summary.allergies.sort((a, b) => RISKS.indexOf(a.risk) - RISKS.indexOf(b.risk))
 }

@@ -9,9 +9,11 @@ import { placeOf, recordWords } from './lines.ts'
 import { type Medicine, type Summary } from './types.ts'
 import { conceptWords, dateWords, folded } from '../values.ts'
 import { inEnglish, text } from '../words/words.ts'
-import { lineOf, reconcile, type Thing } from './reconcile.ts'
+import { sameThings } from './lines.ts'
+import { disputes, lineOf, reconcile, type Rules, type Thing } from './reconcile.ts'
 
 const words = text.summary
+const RULES: Rules = { group: sameThings, disputes }
 
 function medicineOf(thing: Thing, summary: Summary): Medicine {
   const { lead, current } = thing
@@ -40,7 +42,7 @@ export function addMedicines(
   nowMs: number,
   summary: Summary,
 ): void {
-  const medicines = reconcile(readings, nowMs, summary)
+  const medicines = reconcile(readings, nowMs, summary, RULES)
   // Tablets of two strengths have two codes, and stay on two lines.
   const leads = medicines.map(({ lead }) => lead).filter(({ concept }) => conceptWords(concept))
   const byName = groupBy(leads, ({ title }) => folded(title).split(/ ?\b\d/)[0])

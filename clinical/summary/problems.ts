@@ -4,9 +4,11 @@ import { distinct, textAt } from '../json.ts'
 import { type Fact, type Summary } from './types.ts'
 import { conceptWords, dateWords } from '../values.ts'
 import { text } from '../words/words.ts'
-import { lineOf, reconcile, type Thing } from './reconcile.ts'
+import { sameThings } from './lines.ts'
+import { disputes, lineOf, reconcile, type Rules, type Thing } from './reconcile.ts'
 
 const words = text.summary
+const RULES: Rules = { group: sameThings, disputes }
 
 function problemOf(thing: Thing): Fact {
   const onsets = thing.current.map(({ json }) => textAt(json, 'onsetDateTime', 'onsetPeriod.start'))
@@ -31,6 +33,7 @@ export function addProblems(
   nowMs: number,
   summary: Summary,
 ): void {
-  for (const each of reconcile(readings, nowMs, summary)) summary.problems.push(problemOf(each))
+  for (const each of reconcile(readings, nowMs, summary, RULES))
+    summary.problems.push(problemOf(each))
   summary.problems.sort((a, b) => Number(isSocial(a)) - Number(isSocial(b)))
 }

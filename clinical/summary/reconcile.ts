@@ -4,8 +4,8 @@ import { endOf } from '../course.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt } from '../json.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameKey, nameOf } from './lines.ts'
-import { sameThings } from './lines.ts'
-import { contradicts, deniedBy, standingOf } from '../standing.ts'
+import { contradicts, deniedBy } from '../denials.ts'
+import { standingOf } from '../standing.ts'
 import { type Fact, type Summary } from './types.ts'
 import { codeWords, conceptWords, dateWords, instantOf } from '../values.ts'
 import { text } from '../words/words.ts'
@@ -18,14 +18,22 @@ export interface Thing {
   readonly isDisputed: boolean
 }
 
+/** What differs between the lists. */
+export interface Rules {
+  /** Groups the records that belong on one line, and keeps their order. */
+  group(readings: readonly RecordFacts[]): RecordFacts[][]
+  /** Whether a past record of the group says that what `lead` calls current is not so. */
+  disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean
+}
+
 const words = text.summary
 
 /** When it was last stated. An onset may lie long before that. */
-const statedMs = ({ json, ms }: RecordFacts): number =>
+export const statedMs = ({ json, ms }: RecordFacts): number =>
   Math.max(ms, instantOf(textAt(json, 'recordedDate', 'dateAsserted')))
 
 /** Whether a record says that what `lead` calls current is not so. An earlier episode does not. */
-function disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean {
+export function disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean {
   if (hasFlag(other, 'entered-in-error', 'cancelled', 'do-not-perform')) return false
   if (hasFlag(other, 'refuted') || other.kind === 'allergies') return true
   if (other.kind === 'medicines' && !hasFlag(other, 'stopped', 'not-taken')) return false
@@ -55,10 +63,11 @@ export function reconcile(
   readings: readonly RecordFacts[],
   nowMs: number,
   summary: Summary,
+  rules: Rules,
 ): Thing[] {
   const things: Thing[] = []
   const denials: RecordFacts[][] = []
-  for (const all of sameThings(readings)) {
+  for (const all of rules.group(readings)) {
     const by = Object.fromEntries(groupBy(all, (each) => standingOf(each, nowMs)))
     const { current = [], denial = [], note = [], past = [] } = by
     const lead = current.find((each) => !hasFlag(each, 'starts', 'unknown')) ?? current[0]
@@ -69,7 +78,7 @@ export function reconcile(
     else if (!lead && !deniedBy(last))
       summary[note.includes(last) ? 'notes' : 'past'].push(factOf(last, all))
     if (!lead) continue
-    const against = past.filter((each) => disputes(each, lead, nowMs))
+    const against = past.filter((each) => rules.disputes(each, lead, nowMs))
     const held = current.filter((each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'))
     const others = firstOfEach([...bans, ...against, ...held], ({ source }) => source)
     if (others.length > 0) summary.conflicts.push(conflictOf('status', lead, others))
