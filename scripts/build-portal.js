@@ -10,7 +10,7 @@ const target = join(root, 'dist/portal')
 const STAMP = 'SOURCES'
 
 const hash = createHash('sha256')
-const files = ['portal', 'client', 'privacy', 'primitives'].flatMap((folder) =>
+const files = ['portal', 'client', 'clinical', 'privacy', 'primitives'].flatMap((folder) =>
   readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
 )
 for (const path of [...files.filter((each) => /\.\w+$/.test(each)).sort(), 'package.json'])
