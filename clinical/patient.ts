@@ -1,13 +1,15 @@
 /** Whether Patient resources agree on who it is, and the heading that they give together. */
+import { deathOf } from './death.ts'
 import { distinct, joined, lookUp, textAt, textsAt, valuesAt } from './json.ts'
+import { wordsOf } from './names.ts'
 import type { PatientLine } from './summary/types.ts'
-import { dateWords, DAY_MS, foldedWords, personName, writtenMs } from './values.ts'
+import { dateWords, DAY_MS, personName, writtenMs } from './values.ts'
 import { text } from './words/words.ts'
 
 function namesOf(json: unknown): string[][] {
   const names = valuesAt(json, 'name').map((name) => {
     const parts = joined([...textsAt(name, 'given'), ...textsAt(name, 'family')])
-    return foldedWords(parts || joined(textAt(name, 'text').split(',').reverse()))
+    return wordsOf(parts || joined(textAt(name, 'text').split(',').reverse()))
   })
   return names.filter((words) => words.length > 0)
 }
@@ -56,17 +58,40 @@ function ageWords(birthDate: string, atMs: number): string {
 export const sexWords = (sex: string): string =>
   sex.replaceAll(/\w+/g, (code) => lookUp(text.summary.sexes, code) ?? code)
 
+const RECORD_NUMBER = /^(?:MRN?|PI)$|\bMRN\b|medical record|hospital number/i
+/** Social security numbers, which C-CDA gives without a type. */
+const NOT_SHOWN = /us-ssn$|2\.16\.840\.1\.113883\.4\.1$/
+/** Nobody reads a longer one from a wristband: it is a database's key. */
+const NUMBER_LENGTH_MAX = 20
+const UNTYPED_MAX = 2
+
+/** The identifiers that are marked as record numbers, or else the first that may be one. */
+function recordNumbers(patient: unknown): string[] {
+  const all = valuesAt(patient, 'identifier').filter((id) => textAt(id, 'value'))
+  const typesOf = (id: unknown): string[] => [
+    ...textsAt(id, 'type.coding.code'),
+    ...textsAt(id, 'type.text'),
+    ...textsAt(id, 'system'),
+  ]
+  const marked = all.filter((id) => typesOf(id).some((type) => RECORD_NUMBER.test(type)))
+  if (marked.length > 0) return textsAt(marked, 'value')
+  const untyped = all.filter(
+    (id) => !textAt(id, 'type.coding.code') && !NOT_SHOWN.test(textAt(id, 'system')),
+  )
+  const values = distinct(textsAt(untyped, 'value'))
+  const short = values.filter((value) => value.length <= NUMBER_LENGTH_MAX)
+  return short.length > 0 ? short.slice(0, UNTYPED_MAX) : values.slice(0, 1)
+}
+
 /** The fullest details count. A death in any of `all` does too, merged duplicates included. */
 export function patientOf(people: unknown[], nowMs: number, all = people): PatientLine {
   const fullest = (texts: string[]): string => texts.sort((a, b) => b.length - a.length)[0] ?? ''
   const name = fullest(people.map(personName))
   const birthDate = fullest(textsAt(people, 'birthDate'))
   const sex = distinct(textsAt(people, 'gender').filter((each) => each !== 'unknown')).join('/')
-  const deathDate =
-    fullest(textsAt(all, 'deceasedDateTime')) ||
-    (valuesAt(all, 'deceasedBoolean').includes(true) ? '' : null)
-  const isOwn = (id: unknown): boolean => /^(?:MR|PI|)$/.test(textAt(id, 'type.coding.code'))
-  const numbers = distinct(textsAt(valuesAt(people, 'identifier').filter(isOwn), 'value'))
+  const deaths = all.flatMap((each) => deathOf(each) ?? [])
+  const deathDate = deaths.length > 0 ? fullest(deaths) : null
+  const numbers = distinct(people.flatMap(recordNumbers))
   const age = ageWords(birthDate, deathDate === null ? nowMs : writtenMs(deathDate))
   const parts = [
     name,

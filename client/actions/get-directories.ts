@@ -1,11 +1,11 @@
 /** Reads the institutions' staff directories, verified against the ledger, and finds people in them. */
+import { wordsOf } from '../../clinical/names.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { isStaffOf } from '../../primitives/staff-directory.ts'
 import type { StaffEntry } from '../../primitives/staff-directory.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { provenAccounts, provenMembers } from '../proven-rows.ts'
 import { fetchDirectory } from '../staff/fetch-directory.ts'
-import { wordsOf } from '../staff/name-words.ts'
 import { mainAccount, provenPeople } from '../staff/people.ts'
 import type { DirectoryState } from '../staff/fetch-directory.ts'
 

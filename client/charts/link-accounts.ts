@@ -1,4 +1,5 @@
 /** Groups patients' notes into persons. A name never links two accounts; only their notes do. */
+import { wordsOf } from '../../clinical/names.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { NoteContent } from '../../privacy/patient-note.ts'
@@ -31,14 +32,6 @@ export function linkAccounts<T extends OpenedNote>(notes: readonly T[]): T[][] {
   }
   return persons
 }
-
-const wordsOf = (text: string): string[] =>
-  text
-    .normalize('NFKD')
-    .replaceAll(/\p{M}/gu, '')
-    .toLowerCase()
-    .split(/[^\p{L}\p{N}]+/u)
-    .filter((word) => word !== '')
 
 /**
  * Whether `query` is at least 8 digits of the sender's account id, or each of its words is a whole

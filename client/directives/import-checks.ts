@@ -1,4 +1,5 @@
 /** Checks a FHIR Consent against what the wallet and the chart know, before it is signed. */
+import { fold } from '../../clinical/names.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { RpcRecordVersion } from '../../primitives/rpc-types.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
@@ -27,10 +28,7 @@ export interface KnownAccount {
 const localName = (reference = ''): string | undefined =>
   /(?:^|\/)(Patient\/[^/?#]+)(?:\/_history\/[^/]+)?$/.exec(reference)?.[1]
 
-function wordsOf(name: string): string[] {
-  const folded = name.normalize('NFKD').replaceAll(/\p{M}/gu, '').toLowerCase()
-  return folded.match(/\p{L}{2,}/gu) ?? []
-}
+const wordsOf = (name: string): string[] => fold(name).match(/\p{L}{2,}/gu) ?? []
 
 function documentsOf({ stored, tags }: KnownAccount): [StoredConsent, ConsentDocument][] {
   return stored.flatMap((each) => {

@@ -1,7 +1,8 @@
 /** Who a chart is about, by its own Patient resources. */
+import { wordsOf } from '../../clinical/names.ts'
 import type { ChartResource } from '../charts/types.ts'
 import { listOf, resourceOf, textOf } from '../../clinical/json.ts'
-import { foldedWords, nameWords, personName } from '../../clinical/values.ts'
+import { nameWords, personName } from '../../clinical/values.ts'
 import { keyOf } from './items.ts'
 
 export interface Person {
@@ -37,7 +38,7 @@ export function differsFrom(person: Person, note: Pick<Person, 'name' | 'birthDa
   const a = person.birthDate
   const b = note.birthDate
   if (!a.startsWith(b) && !b.startsWith(a)) return true
-  const words = foldedWords(note.name)
-  const fits = (name: string): boolean => words.every((word) => foldedWords(name).includes(word))
+  const words = wordsOf(note.name)
+  const fits = (name: string): boolean => words.every((word) => wordsOf(name).includes(word))
   return person.names.length > 0 && !person.names.some(fits)
 }

@@ -1,6 +1,6 @@
 /** A search by name and birth date, as the gateway asks it of the custodian. */
+import { wordsOf } from '../../clinical/names.ts'
 import { array, boolean, fixedBytes, struct, text, type Infer } from '../../primitives/codec.ts'
-import { fold } from '../patients/patient-identity.ts'
 
 /** The size of the request is the only limit. */
 const unbounded = { max: 2 ** 24 }
@@ -26,8 +26,6 @@ export interface Searchable {
   readonly words: string
   readonly birthDates: readonly string[]
 }
-
-export const wordsOf = (name: string): string[] => fold(name).match(/[\p{L}\p{N}]+/gu) ?? []
 
 /** O'Brien is found as OBrien and as Brien. */
 export function searchable(names: readonly string[], birthDates: readonly string[]): Searchable {

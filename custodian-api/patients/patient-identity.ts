@@ -3,6 +3,7 @@
  * The rules catch misfiled data. They do not prove that two descriptions are of one person.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { fold, wordsOf } from '../../clinical/names.ts'
 import { isPlaceholder } from '../../interop/fhir/patient-numbers.ts'
 import { array, boolean, struct, text, u64 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
@@ -312,33 +313,8 @@ const COMMON_WORDS: ReadonlySet<string> = new Set(
 
 export const isCommonWord = (word: string): boolean => COMMON_WORDS.has(word)
 
-/** Letters that Unicode does not split into a base letter and an accent. */
-const PLAIN_LETTERS: Readonly<Record<string, string>> = {
-  ß: 'ss',
-  æ: 'ae',
-  œ: 'oe',
-  ø: 'o',
-  ł: 'l',
-  đ: 'd',
-  ð: 'd',
-  þ: 'th',
-  ı: 'i',
-  ς: 'σ',
-}
-
-/** Lower case without accents or apostrophes. Müller, Mueller and Muller become one spelling. */
-export function fold(name: string): string {
-  return name
-    .normalize('NFKD')
-    .toLowerCase()
-    .replaceAll(/[\p{M}'’ʼ]/gu, '')
-    .replaceAll(/\P{ASCII}/gu, (letter) => PLAIN_LETTERS[letter] ?? letter)
-    .replaceAll(/(?<=[aou])e/g, '')
-}
-
 /** Whether `name` has every word of `wanted`, in any order, letter case or accents. */
 export function hasName(name: string, wanted: string): boolean {
-  const wordsOf = (each: string): string[] => fold(each).match(/[\p{L}\p{N}]+/gu) ?? []
   const words = wordsOf(name)
   const asked = wordsOf(wanted)
   return asked.length > 0 && asked.every((word) => words.includes(word))

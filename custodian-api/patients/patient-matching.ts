@@ -1,8 +1,8 @@
 /** Chooses among the accounts that hold a patient's numbers (docs/staff/patient-identity.md). */
+import { fold } from '../../clinical/names.ts'
 import { isSsn } from '../../interop/fhir/patient-numbers.ts'
 import {
   compareIdentities,
-  fold,
   identifierKey,
   identifying,
   isCommonWord,

@@ -4,11 +4,12 @@
  * the labels of an internal entry, which outlast an erasure (docs/reference/spec/packs.md#tombstones).
  */
 import { createCipheriv, createDecipheriv } from 'node:crypto'
+import { fold } from '../../clinical/names.ts'
 import { concatBytes, fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'
 import { createTagDictionary, type TagDictionary } from '../../privacy/tags.ts'
-import { fold, identifierKey, identifying, notesOf, sourceIdKey } from './patient-identity.ts'
+import { identifierKey, identifying, notesOf, sourceIdKey } from './patient-identity.ts'
 import type { PatientIdentity } from './patient-identity.ts'
 import { isUnnamed, mainNumber } from './patient-matching.ts'
 

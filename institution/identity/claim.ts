@@ -1,6 +1,6 @@
 /** Reads who a converted message or document says that its patient is. */
+import { fold } from '../../clinical/names.ts'
 import {
-  fold,
   identifierKey,
   identifying,
   toIdentity,

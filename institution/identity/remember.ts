@@ -1,7 +1,7 @@
 /** Tells the custodian what a message says that is new about a patient, if anything is. */
 import { isDeepStrictEqual } from 'node:util'
+import { fold } from '../../clinical/names.ts'
 import {
-  fold,
   mergeIdentities,
   NO_IDENTITY,
   notesOf,

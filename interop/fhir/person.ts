@@ -1,4 +1,6 @@
 /** What files say about a person, and whether two such descriptions can be of one person. */
+import { deathOf } from '../../clinical/death.ts'
+import { wordsOf } from '../../clinical/names.ts'
 import { asList, asObject, asText, type JsonObject } from './json.ts'
 import { fhirRoles, type NumberRoles } from './patient-numbers.ts'
 import { identifiersOf, systemKey, type Identifier } from './search.ts'
@@ -44,7 +46,7 @@ export function personOf(patient: JsonObject): Person {
     roles: fhirRoles(patient['identifier']),
     names,
     birthDates,
-    deceased: patient['deceasedBoolean'] === true || Boolean(asText(patient['deceasedDateTime'])),
+    deceased: deathOf(patient) !== undefined,
   })
 }
 
@@ -113,15 +115,7 @@ const TITLES: ReadonlySet<string> = new Set(
 
 /** The words that can identify somebody: lower case, without accents, titles or initials. */
 export function nameWords(text: string): string[] {
-  const plain = text
-    .normalize('NFKD')
-    .toLowerCase()
-    .replaceAll(/[\p{M}'’]/gu, '')
-  const words = plain
-    .replaceAll('ß', 'ss')
-    .replaceAll(/(?<=[aou])e/g, '')
-    .split(/[^\p{L}\p{N}]+/u)
-  return words.filter((word) => !/^[a-z]?$/.test(word) && !TITLES.has(word))
+  return wordsOf(text).filter((word) => !/^[a-z]?$/.test(word) && !TITLES.has(word))
 }
 
 function fitsName(display: string, { text, given, family }: HumanName): boolean {

@@ -1,11 +1,11 @@
 /** Searches the staff directories as someone types. What is typed never leaves the device. */
+import { wordsOf } from '../../../clinical/names.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Role } from '../../../primitives/calls/attributes.ts'
 import { isStaffOf } from '../../../primitives/staff-directory.ts'
 import type { Client } from '../../create-client.ts'
 import { provenMembers } from '../../proven-rows.ts'
 import { fetchDirectory } from '../../staff/fetch-directory.ts'
-import { wordsOf } from '../../staff/name-words.ts'
 import { entryOfPerson, mainAccount, provenPeople } from '../../staff/people.ts'
 import { provenStanding } from '../standing.ts'
 

@@ -1,5 +1,5 @@
 /** How likely a stored Patient is the person whom a caller describes. */
-import { wordsOf } from '../../../custodian-api/messages/name-query.ts'
+import { wordsOf } from '../../../clinical/names.ts'
 import { asList, asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { comparePersons, contradictions, personOf } from '../../../interop/fhir/person.ts'
 import type { FhirJson } from '../json.ts'

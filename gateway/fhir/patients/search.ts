@@ -1,5 +1,5 @@
 /** A search for Patient by name and birth date, among the institution's own patients. */
-import { wordsOf } from '../../../custodian-api/messages/name-query.ts'
+import { wordsOf } from '../../../clinical/names.ts'
 import type { DaySpan, NameQuery, NameTerm } from '../../../custodian-api/messages/name-query.ts'
 import { isCommonWord } from '../../../custodian-api/patients/patient-identity.ts'
 import { toHex } from '../../../primitives/bytes.ts'

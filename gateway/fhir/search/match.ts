@@ -1,5 +1,6 @@
 /** `Patient/$match` (IHE ITI-119): finds Patients by identifier, name and birth date, and grades them. */
-import { wordsOf, type NameQuery } from '../../../custodian-api/messages/name-query.ts'
+import { wordsOf } from '../../../clinical/names.ts'
+import type { NameQuery } from '../../../custodian-api/messages/name-query.ts'
 import { asList, asObject } from '../../../interop/fhir/json.ts'
 import { personOf, type Person } from '../../../interop/fhir/person.ts'
 import { requireScope } from '../../auth/caller.ts'

@@ -1,7 +1,8 @@
 /** Checks MHD's Provide Document Bundle (ITI-65), and turns it into an ordinary transaction. */
 import { createHash } from 'node:crypto'
+import { textAt } from '../../../clinical/json.ts'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
-import { asObject, asText, valuesAt } from '../../../interop/fhir/json.ts'
+import { asObject, valuesAt } from '../../../interop/fhir/json.ts'
 import { personOf } from '../../../interop/fhir/person.ts'
 import { isSubmitted, SUBMITTED } from '../../../interop/fhir/subjects.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
@@ -17,7 +18,6 @@ import { asRefusal } from './refusals.ts'
 /** Each costs access decisions. */
 const REPLACED_MAX = 100
 
-const textAt = (value: unknown, path: string): string => asText(valuesAt(value, path)[0]) ?? ''
 const objectsAt = (value: unknown, path: string): FhirJson[] =>
   valuesAt(value, path).filter((each): each is FhirJson => asObject(each) !== undefined)
 
