@@ -1,11 +1,11 @@
 /** Finds patients by their names and numbers, in the lookup of the patient files. */
+import { wordsOf } from '../../clinical/names.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { joinedKeys } from './joined-numbers.ts'
 import type { IndexedFiles, StoreLayout } from '../lookup/indexed-files.ts'
 import {
   fitsQuery,
   searchable,
-  wordsOf,
   type NameQuery,
   type Searchable,
 } from '../../custodian-api/messages/name-query.ts'
