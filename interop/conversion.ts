@@ -26,6 +26,8 @@ export interface Conversion {
   readonly bundle: Uint8Array
   /** Names of the segments, fields or sections that were not mapped, with counts; never values. */
   readonly unmapped: readonly string[]
+  /** The positions of the clinical values that are only in the original, such as `OBX-5.3`. */
+  readonly uncharted?: readonly string[]
   readonly warnings: readonly string[]
   readonly patient?: PatientFacts
   readonly sender: Sender
@@ -63,6 +65,8 @@ export interface Hints {
   readonly keepsSetIds?: boolean
   /** Its type is TX or FT. */
   readonly isProse?: boolean | undefined
+  /** It is the text of a report: all of it, some later lines or parts alone, or an addition. */
+  readonly text?: 'whole' | 'excerpt' | 'addendum' | undefined
   /** The result that it follows from: its order's number, its code if known, and its OBX-4. */
   readonly source?: { identifier: unknown; code: string; subId: string } | undefined
   /** The sender says that it changes something sent before. */
