@@ -1,4 +1,4 @@
-/** A chart for people: its summary, its table, and what to say about the parts that are missing. */
+/** A chart for people: its table, and what to say about the parts that are missing. */
 import type { ChartContents, ChartResource } from '../../client/charts/types.ts'
 import { SHARE_FAULT_CODES } from '../../client/packs/codes.ts'
 import { entryOf } from '../../client/summary/items.ts'
@@ -6,11 +6,10 @@ import { statusOf } from '../../clinical/course.ts'
 import { read } from '../../clinical/facts.ts'
 import { distinct, joined } from '../../clinical/json.ts'
 import { isCited, Links, type Entry } from '../../clinical/links.ts'
-import type { Fact, Result, Summary } from '../../clinical/summary/types.ts'
-import { dateWords } from '../../clinical/values.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { documentText, isBinary } from './note-text.ts'
-import { bad, dim, plain, table } from './output.ts'
+import { plain, table } from './output.ts'
 
 type Cell = 'title' | 'value'
 const CELL_MAX = 56
@@ -60,41 +59,16 @@ export function chartRows(resources: readonly ChartResource[], linked = resource
   return resources.map((one) => ({ ...one, bytes: one.bytes?.length, ...summaryOf(one, links) }))
 }
 
-function factText({ text, kind, records, earlier = [] }: Fact & Partial<Result>): string {
-  const sources = distinct(records.map(({ source }) => source)).join(', ')
-  const shown = kind === 'medicines' && records.length > 1 ? records.slice(0, 3) : earlier
-  const lines = shown.map((each) => `${cell(each.text)} (${dateWords(each.date) || 'no date'})`)
-  const label = shown === earlier ? 'before' : `history (${shown.length} of ${records.length})`
-  const history = lines[0] ? `\n      ${label}: ${plain(lines.join('; '))}` : ''
-  return plain(text) + dim(`  [${plain(sources)}]${history}`)
-}
-
-/** An empty section says that nothing was read, and never that there is nothing. */
-export function summaryPage(summary: Summary): string {
-  const list = (title: string, lines: readonly { text: string }[]): string =>
-    lines[0] ? [title, ...lines.map(({ text }) => plain(text))].join('\n  ') : ''
-  const section = (title: string, facts: readonly Fact[]): string =>
-    facts[0] ? [title, ...facts.map(factText)].join('\n  ') : `${title}: unknown (no current entry)`
-  const parts = [
-    plain(summary.patient.text),
-    list(bad('Conflicts'), summary.conflicts),
-    section('Allergies', summary.allergies),
-    section('Medication', summary.medicines),
-    list('Also recorded', summary.notes),
-    section('Conditions', summary.problems),
-    section('Latest results', summary.results),
-    list('Not current', summary.past),
-  ]
-  return joined(parts, '\n\n')
-}
-
 export function chartTable(resources: readonly ChartResource[], linked = resources): string {
   const links = linksOf(linked)
   const rows = resources.map((resource) => {
     const { date, resourceType, codes, writer } = resource.descriptor
     const { title, value } = summaryOf(resource, links)
     const cells = [date?.slice(0, 10), resourceType, codes[0]?.code, title, value]
-    return [...cells, resource.source.name, writer].map(cell)
+    // An import that names no source is stored under the name of the command.
+    return [...cells, resource.source.name, writer === IMPORTER.value ? '(imported)' : writer].map(
+      cell,
+    )
   })
   return table([['DATE', 'TYPE', 'CODE', 'DESCRIPTION', 'VALUE', 'SOURCE', 'WRITER'], ...rows])
 }

@@ -3,7 +3,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { emergencyChartText } from '../../cli/commands/emergency/emergency-text.ts'
 import { hitTable } from '../../cli/commands/search/search-text.ts'
-import { chartRows, chartTable, summaryPage } from '../../cli/support/chart-text.ts'
+import { chartRows, chartTable } from '../../cli/support/chart-text.ts'
+import { summaryPage } from '../../cli/support/summary-page.ts'
 import { loadUnits, summarize } from '../../client/summary/index.ts'
 
 const options = { nowMs: Date.UTC(2025, 5, 15), convert: await loadUnits() }

@@ -89,11 +89,7 @@ t.test('the quick start prints what its page shows', SLOW, async (t) => {
   const { code, output } = await run(steps)
   t.equal(code, 0, 'every command succeeds', { output })
   showsOutput(t, 'docs/quick-start.md', output)
-  t.match(
-    output,
-    /Observation .* st-brigid +stele record put$/m,
-    'the chart has the second hospital',
-  )
+  t.match(output, /Observation .* st-brigid +\(imported\)$/m, 'the chart has the second hospital')
 
   const own = await run(['stele chart --as ana'])
   t.match(own, { code: 0, output: /depressive/ }, 'Ana sees her restricted diagnosis')

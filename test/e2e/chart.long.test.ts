@@ -378,7 +378,7 @@ t.test(
     const { stdout } = await as('synthea', 'chart', '--code', 'LOINC|8302-2', '--latest')
     t.match(
       stdout,
-      /^DATE.*\n\d{4}-\d\d-\d\d +Observation +8302-2 +Body Height +[\d.]+ cm +\S+ +stele record put\n$/,
+      /^DATE.*\n\d{4}-\d\d-\d\d +Observation +8302-2 +Body Height +[\d.]+ cm +\S+ +\(imported\)\n$/,
     )
   },
 )

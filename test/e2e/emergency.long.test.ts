@@ -79,7 +79,7 @@ t.test(
     t.match(shown, `Allergies\n  ${again.summary.allergies[0].text}`)
     t.match(
       await stele('chart', '--as', 'ana'),
-      /^DATE[^]*\nAllergies\n.*penicillin[^]*\nLatest results\n/,
+      /^Ana Silva[^]*\nAllergies\n.*penicillin[^]*\nLatest results\n[^]*\nAll records\nDATE/,
     )
     t.equal((await json('chart', '--as', 'ana', '--latest')).summary, null, 'not of a part')
     const types = again.resources.map(({ descriptor }) => descriptor.resourceType)

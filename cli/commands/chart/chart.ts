@@ -22,14 +22,14 @@ import type { AnonymousFlags } from '../../support/anonymous.ts'
 import { detailsOf, detailsOptions } from '../../support/audit-details-file.ts'
 import { ownParts, partsOfPatient } from '../../support/chart-parts.ts'
 import type { ChartPart } from '../../support/chart-parts.ts'
-import { chartRows, chartTable, chartWarnings } from '../../support/chart-text.ts'
-import { counted, summaryPage } from '../../support/chart-text.ts'
+import { chartRows, chartTable, chartWarnings, counted } from '../../support/chart-text.ts'
 import { collect, hexBytes, integer, openPerson } from '../../support/command-options.ts'
 import { personOptions } from '../../support/network-options.ts'
 import { ContentSpool } from './content-spool.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { isRelationGiven, openWholeWallet } from '../../support/patient-accounts.ts'
 import { patientId, memberNumber, prefixOf } from '../../support/references.ts'
+import { summaryPage } from '../../support/summary-page.ts'
 import { usage } from '../../support/usage.ts'
 import { forOption, wardParts } from '../../support/wards.ts'
 
@@ -256,7 +256,9 @@ async function report(
   } else if (json === true)
     printJson({ ...outcome, summary, resources: chartRows(resources, opened) })
   else if (resources.length > 0)
-    print(chartTable(resources, opened) + (summary ? `\n\n${summaryPage(summary)}` : ''))
+    print(
+      (summary ? `${summaryPage(summary)}\n\nAll records\n` : '') + chartTable(resources, opened),
+    )
   else print(narrowed ? 'no resource that you may see matches' : 'no resources to show')
   for (const line of chartWarnings(chart)) say(line)
   for (const each of failed)

@@ -5,8 +5,9 @@ import { peopleIn, summarizeChart } from '../../../client/summary/index.ts'
 import { resourceOf } from '../../../clinical/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { chartTable, summaryPage } from '../../support/chart-text.ts'
+import { chartTable } from '../../support/chart-text.ts'
 import { bad, plain } from '../../support/output.ts'
+import { summaryPage } from '../../support/summary-page.ts'
 
 const SUMMARIZED = /^(?:Patient$|AllergyIntolerance$|Condition$|Medication)/
 
