@@ -1,0 +1,132 @@
+/** Says of one resource which of the summary's lists for an emergency it bears on. */
+import { isDeviceData } from './facts.ts'
+import { textAt, textsAt, valuesAt, type Json } from './json.ts'
+import { ALERT, ALLERGY, DIRECTIVE, DUE_DATE, FULL_CODE } from './terminology/conditions.ts'
+import { GRAVE_ILLNESS, HISTORY, IN_PREGNANCY, LIMITED_CODE } from './terminology/conditions.ts'
+import { MENTION, PREGNANCY_END, PREGNANCY_STATUS } from './terminology/conditions.ts'
+import { PREGNANT, RESUSCITATION } from './terminology/conditions.ts'
+import { EQUIPMENT, IMPLANT, NOT_IMPLANTED, OPERATED } from './terminology/procedures.ts'
+import { OPERATION, SINGLE_IMPLANTS } from './terminology/procedures.ts'
+import { isAbout, termsOf, type Terms, type Topic } from './terminology/topics.ts'
+
+export type EmergencyKind =
+  | 'code-status'
+  | 'alert'
+  | 'implant'
+  | 'pregnancy'
+  | 'allergy'
+  | 'vaccination'
+  | 'operation'
+  | 'past-illness'
+  | 'culture'
+
+const CULTURE: Topic = {
+  loinc: '600-7, 630-4, 634-6, 6463-4, 11475-1, 29576-6',
+  names: `cultures?, [a-z]*cultivo, (bacteria|fungus|microorganism) identified, organism, isolate,
+    susceptib(le|ility|ilities), ^resistant$, ^sensitive$`,
+}
+/** HL7's codes for the scope and the categories of a Consent that is an advance directive. */
+const DIRECTIVE_CODE = /^(?:adr|acd|dnr|polst|hcd)$/i
+
+const isAny = (terms: Terms, ...topics: Topic[]): boolean =>
+  topics.some((topic) => isAbout(topic, terms))
+const isCodeStatus = (terms: Terms): boolean => isAny(terms, DIRECTIVE, LIMITED_CODE, FULL_CODE)
+
+export const isImplant = (terms: Terms): boolean =>
+  isAny(terms, IMPLANT, ...SINGLE_IMPLANTS) && !isAbout(NOT_IMPLANTED, terms)
+export const isEquipment = (terms: Terms): boolean =>
+  !isImplant(terms) && isAny(terms, EQUIPMENT, NOT_IMPLANTED)
+export const deviceTerms = (json: Json): Terms =>
+  termsOf(json['type'], textsAt(json, 'deviceName.name'), textAt(json, 'device.display'))
+
+export function isOperation(json: Json): boolean {
+  const terms = termsOf(json['code'], json['category'])
+  if (json['resourceType'] === 'Procedure') return isAbout(OPERATION, terms)
+  return isAbout(OPERATED, terms) || (isAbout(HISTORY, terms) && isAbout(OPERATION, terms))
+}
+
+function conditionKind(json: Json): EmergencyKind | undefined {
+  const terms = termsOf(json['code'])
+  if (isAny(terms, LIMITED_CODE, FULL_CODE)) return 'code-status'
+  if (isAbout(MENTION, terms)) return undefined
+  if (isAbout(ALLERGY, terms)) return 'allergy'
+  if (isAbout(ALERT, terms)) return 'alert'
+  if (isImplant(terms)) return 'implant'
+  if (isAny(terms, PREGNANT, IN_PREGNANCY, PREGNANCY_END)) return 'pregnancy'
+  if (isOperation(json)) return 'operation'
+  return isAbout(GRAVE_ILLNESS, terms) ? 'past-illness' : undefined
+}
+
+function procedureKind(json: Json): EmergencyKind | undefined {
+  const terms = termsOf(json['code'])
+  if (isAbout(MENTION, terms)) return undefined
+  const actions = textsAt(json, 'focalDevice.action.coding.code')
+  if (isImplant(terms) || actions.some((code) => /^(?:im|ex)planted$/.test(code))) return 'implant'
+  if (isAbout(PREGNANCY_END, terms)) return 'pregnancy'
+  return isOperation(json) ? 'operation' : undefined
+}
+
+function resultKind(json: Json): EmergencyKind | undefined {
+  const asked = termsOf(json['code'])
+  const answer = termsOf(json['valueCodeableConcept'])
+  if (json['resourceType'] === 'Observation') {
+    // Laboratories write DNR for "did not report", so only a coded answer counts by itself.
+    const coded = answer.filter(([field]) => field !== 'names')
+    if (isCodeStatus([...asked, ...coded])) return 'code-status'
+    if (isAny(asked, PREGNANCY_STATUS, DUE_DATE)) return 'pregnancy'
+    if (isAbout(PREGNANT, [...asked, ...coded])) return 'pregnancy'
+  }
+  const marks = ['interpretation', 'valueCodeableConcept', 'category'].map((key) => json[key])
+  const isCulture =
+    isAbout(CULTURE, [...asked, ...answer]) ||
+    textsAt(marks.flat(), 'coding.code').some((code) => /^(?:[SIR]|SDD|MB)$/.test(code)) ||
+    /microbiology/i.test(textAt(json, 'code.coding.system'))
+  return isCulture ? 'culture' : undefined
+}
+
+function isDirective(consent: Json): boolean {
+  const concepts = ['scope', 'category', 'provision.code'].flatMap((at) => valuesAt(consent, at))
+  const terms = termsOf(concepts, consent['policyRule'])
+  const codes = textsAt(concepts, 'coding.code')
+  const isRefusal = textAt(consent, 'provision.type') === 'deny' && isAbout(RESUSCITATION, terms)
+  // A consent to share records may name the directives among them.
+  if (codes.includes('patient-privacy') || codes.includes('research')) return codes.includes('dnr')
+  return codes.some((code) => DIRECTIVE_CODE.test(code)) || isCodeStatus(terms) || isRefusal
+}
+
+/**
+ * The status plays no part, because a record that ends something must be seen with it: a delivery
+ * is of the kind `pregnancy`. `allergy` is an allergy that was recorded as a Condition.
+ */
+export function emergencyKindOf(json: Json): EmergencyKind | undefined {
+  if (isDeviceData({ json })) return undefined
+  switch (json['resourceType']) {
+    case 'Condition':
+      return conditionKind(json)
+    case 'Procedure':
+      return procedureKind(json)
+    case 'Observation':
+    case 'DiagnosticReport':
+      return resultKind(json)
+    case 'Immunization':
+      return 'vaccination'
+    case 'Flag':
+      return isCodeStatus(termsOf(json['code'], json['category'])) ? 'code-status' : 'alert'
+    case 'Consent':
+      return isDirective(json) ? 'code-status' : undefined
+    case 'ServiceRequest': {
+      const terms = termsOf(json['code'], json['category'])
+      const isRefusal = json['doNotPerform'] === true && isAbout(RESUSCITATION, terms)
+      return isRefusal || isCodeStatus(terms) ? 'code-status' : undefined
+    }
+    case 'Device':
+    case 'DeviceUseStatement': {
+      // A patient's device that has only a trade name may be an implant.
+      const terms = deviceTerms(json)
+      const isHers = 'patient' in json || 'subject' in json
+      return isImplant(terms) || (isHers && !isEquipment(terms)) ? 'implant' : undefined
+    }
+    default:
+      return undefined
+  }
+}
