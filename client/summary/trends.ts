@@ -115,7 +115,7 @@ function converted(readings: readonly Reading[], convert: Convert | undefined): 
   const byPart = groupBy(readings, partKey)
   return readings.map((each) => {
     const { quantity } = byPart.get(partKey(each))![0]!
-    const value = numberAs(each.quantity, unitKey(quantity), convert)
+    const value = numberAs(each.quantity, unitKey(quantity), each.part['code'], convert)
     return Number.isFinite(value) ? { ...each, value, quantity } : each
   })
 }

@@ -66,7 +66,7 @@ function resultOf(all: readonly RecordFacts[], summary: Summary, convert?: Conve
   const measure = ({ json }: RecordFacts): Measure | null => {
     const quantity = quantityOf(json!)
     const unit = unitKey(own)
-    const value = numberAs(quantity, unit, convert)
+    const value = numberAs(quantity, unit, lead.concept, convert)
     const comparator = textAt(quantity, 'comparator')
     return Number.isFinite(value) ? { value, comparator, unit } : null
   }

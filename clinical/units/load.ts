@@ -1,19 +1,71 @@
-/** Converts units with the UCUM library of the U.S. National Library of Medicine. */
+/** The one converter of units. Their sizes come from the U.S. National Library of Medicine's UCUM library. */
+import { testOfTerm, type Test } from '../terminology/tests.ts'
 import type { Convert } from './quantities.ts'
+import { ucumCode } from './spellings.ts'
 
 /** The library writes to the console when it cannot parse a unit. */
 const TERM = String.raw`(?:10\*\d{1,2}|%|\d{1,4}|(?:[a-zA-Z]{1,5}|[a-z]{0,2}\[\w{1,8}\])\d?)`
 const PLAIN = new RegExp(`^/?${TERM}(?:[./]${TERM}){0,3}$`)
-/** UCUM counts a mole as a number, and would turn an HbA1c of 53 mmol/mol into 5.3 %. */
-const isMolar = (unit: string): boolean => /mol|eq|osm/.test(unit)
+/**
+ * Two units must agree in these. UCUM counts a mole as a number, takes an equivalent for a mole,
+ * and ignores annotations, such as that of a body surface or of D-dimer's two scales.
+ */
+const MARKS = /mol|eq|osm|\[IU\]|1\.73|FEU|DDU|[HL]PF|log/gi
+const AMOUNT = /^([munpf]?)(mol|eq)\b/
+/** The master equation between the NGSP's per cent and the IFCC's mmol/mol. */
+const NGSP = { slope: 0.09148, intercept: 2.152 }
+const REMEMBERED_MAX = 10_000
+
+const marksOf = (unit: string): string => String(unit.toLowerCase().match(MARKS))
+
+/** The unit in grams or moles as far as the analyte allows, and the factor that leads there. */
+function commonForm(written: string, test: Test | undefined): [string, number] {
+  const code = ucumCode(written, test) ?? written
+  const unit = test?.scale === 'units' ? code.replace('[IU]', 'U') : code
+  const amount = AMOUNT.exec(unit)?.[2]
+  const moles = amount === 'eq' ? 1 / (test?.charge ?? NaN) : 1
+  if (!amount || Number.isNaN(moles)) return [unit, 1]
+  return test?.gramsPerMole
+    ? [unit.replace(AMOUNT, '$1g'), moles * test.gramsPerMole]
+    : [unit.replace(AMOUNT, '$1mol'), moles]
+}
+
+/** The library converts nothing with [IU], even if only prefixes differ. */
+const forLibrary = (unit: string): string =>
+  unit
+    .replace('[IU]', 'U')
+    .replace('(24.h)', 'd')
+    .replaceAll(/\/?\{[^{}]*\}/g, '')
 
 /** Loads the library, which is too large to load with a page. */
 export async function loadUnits(): Promise<Convert> {
   const ucum = (await import('@lhncbc/ucum-lhc')).default.UcumLhcUtils.getInstance()
-  return (value, from, to) => {
-    if (!PLAIN.test(from) || !PLAIN.test(to) || isMolar(from) !== isMolar(to)) return undefined
-    const { toVal, msg } = ucum.convertUnitTo(from, value, to)
+
+  function convert(value: number, from: string, to: string, test: Test | undefined): number {
+    const [source, sourceFactor] = commonForm(from, test)
+    const [target, targetFactor] = commonForm(to, test)
+    const [a, b] = [source, target].map(forLibrary) as [string, string]
+    if (test?.scale === 'hba1c') {
+      if (a === 'mmol/mol' && b === '%') return value * NGSP.slope + NGSP.intercept
+      if (a === '%' && b === 'mmol/mol') return (value - NGSP.intercept) / NGSP.slope
+    }
+    if (marksOf(source) !== marksOf(target)) return NaN
+    const scaled = (value * sourceFactor) / targetFactor
+    if (a === b) return scaled
+    if (!PLAIN.test(a) || !PLAIN.test(b)) return NaN
+    const { toVal, msg } = ucum.convertUnitTo(a, scaled, b)
     // A message means that it guessed what a unit stands for.
-    return toVal === null || msg.length > 0 ? undefined : Number(toVal.toPrecision(12))
+    return toVal === null || msg.length > 0 ? NaN : toVal
+  }
+
+  // The library is slow, and a chart repeats its values and ranges.
+  const answers = new Map<string, number>()
+  return (value, from, to, terms = []) => {
+    const test = terms.map(testOfTerm).find(Boolean)
+    const key = [value, from, to, test?.position].join('\n')
+    if (answers.size > REMEMBERED_MAX) answers.clear()
+    const answer = answers.get(key) ?? convert(value, from, to, test)
+    answers.set(key, answer)
+    return Number.isFinite(answer) ? Number(answer.toPrecision(12)) : undefined
   }
 }

@@ -1,16 +1,22 @@
 /** Compares quantities with each other and with their reference ranges. */
-import { listOf, lookUp, objectOf, textAt, textOf, type Json } from '../json.ts'
-import { conceptOrCode } from '../values.ts'
+import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { listOf, objectOf, textAt, textOf, valuesAt, type Json } from '../json.ts'
+import { conceptOrCode, conceptWords } from '../values.ts'
+import { ucumCode } from './spellings.ts'
 
-/** Converts between two UCUM units. Undefined if they do not measure the same thing. */
-export type Convert = (value: number, from: string, to: string) => number | undefined
+/**
+ * Converts between two units. Undefined if they do not measure the same thing. `terms` say what
+ * was measured, each as `system|code` or as a name: mass, moles and equivalents need that.
+ */
+export type Convert = (
+  value: number,
+  from: string,
+  to: string,
+  terms?: readonly string[],
+) => number | undefined
 
-const SPELLINGS = {
-  ...{ mmhg: 'mm[Hg]', '°c': 'Cel', '°f': '[degF]', degf: '[degF]', bpm: '/min' },
-  ...{ lb: '[lb_av]', lbs: '[lb_av]', in: '[in_i]', 'k/ul': '10*3/uL', '1': '' },
-}
 const NUMBER = String.raw`(-?\d+(?:\.\d+)?)`
-const WRITTEN_VALUE = new RegExp(String.raw`^([<>]=?)? ?${NUMBER}$`)
+const WRITTEN_VALUE = new RegExp(String.raw`^([<>]=?)? ?${NUMBER} ?([%°\p{L}].*)?$`, 'u')
 const WRITTEN_RANGE = new RegExp(
   String.raw`^(?:${NUMBER} ?(?:-|–|to) ?${NUMBER}|[>≥]=? ?${NUMBER}|[<≤]=? ?${NUMBER}) ?([^\d\s.,]\S*)?$`,
 )
@@ -19,28 +25,26 @@ const WRITTEN_RANGE = new RegExp(
 const withPoints = (written: unknown): string =>
   textOf(written).replaceAll(/(?<=\d),(?=\d\d?(?!\d))/g, '.')
 
-/** A result, its range and the results before it mostly share one unit. */
-let lastUnit = { written: '', code: '' }
+/** A chart has few units, and many results. */
+const unitKeys = new Map<string, string>()
+const UNIT_KEYS_MAX = 1000
 
-/** The UCUM code of a unit, in whichever way a laboratory spelled it. */
+/** The UCUM code of a unit, in whichever way a laboratory spelled it, or else its own spelling. */
 export function unitKey(quantity: unknown): string {
   const written = textAt(quantity, 'code', 'unit')
-  if (written !== lastUnit.written)
-    lastUnit = { written, code: ucumOf(written.replaceAll(' ', '')) }
-  return lastUnit.code
+  if (unitKeys.size > UNIT_KEYS_MAX) unitKeys.clear()
+  if (!unitKeys.has(written))
+    unitKeys.set(written, written === '1' ? '' : (ucumCode(written) ?? written.replaceAll(' ', '')))
+  return unitKeys.get(written)!
 }
 
-function ucumOf(written: string): string {
-  return (
-    lookUp(SPELLINGS, written.toLowerCase()) ??
-    written
-      .replace(/[µμ]|mc(?=[gl])/gi, 'u')
-      .replace(/^(?:[munpk]g|[munp]?(?:mol|eq))\b/i, (unit) => unit.toLowerCase())
-      .replace(/\b([dmuf]?)l\b/gi, (_, prefix: string) => `${prefix.toLowerCase()}L`)
-      .replace(/\[?IU\]?/i, '[IU]')
-      .replace(/^x?10[\^E]/i, '10*')
-  )
-}
+/** Each code of a concept as `system|code`. */
+export const termsOf = (concept: unknown): string[] =>
+  valuesAt(concept, 'coding').flatMap((coding) => {
+    const system = textAt(coding, 'system')
+    const code = textAt(coding, 'code')
+    return code ? [`${codeSystemUri(system) ?? system}|${code}`] : []
+  })
 
 /** NaN unless the quantity has a number. */
 export function numberIn(quantity: unknown): number {
@@ -48,17 +52,26 @@ export function numberIn(quantity: unknown): number {
   return typeof value === 'number' ? value : Number(textOf(value) || NaN)
 }
 
-/** The quantity's number in another unit, or NaN. */
-export function numberAs(quantity: unknown, unit: string, convert: Convert | undefined): number {
+/** The quantity's number in another unit, or NaN. `concept` is the code of its test. */
+export function numberAs(
+  quantity: unknown,
+  unit: string,
+  concept: unknown,
+  convert?: Convert,
+): number {
   const value = numberIn(quantity)
   const own = unitKey(quantity)
-  return own === unit || Number.isNaN(value) ? value : (convert?.(value, own, unit) ?? NaN)
+  if (own === unit || Number.isNaN(value)) return value
+  return convert?.(value, own, unit, [...termsOf(concept), conceptWords(concept)]) ?? NaN
 }
 
-/** A result as a Quantity, also if it came as an integer or as a text such as "<20". */
+/** A result as a Quantity, also if it came as an integer or as a text such as "<20" or "7.0 %". */
 export function quantityOf({ valueQuantity, valueInteger, valueString }: Json): Json {
-  const [, comparator, value = valueInteger] = WRITTEN_VALUE.exec(withPoints(valueString)) ?? []
-  return objectOf(valueQuantity ?? { value, comparator })
+  if (valueQuantity) return objectOf(valueQuantity)
+  const [, comparator, value = valueInteger, unit] =
+    WRITTEN_VALUE.exec(withPoints(valueString)) ?? []
+  // "2 colonies seen" is a sentence.
+  return /\s/.test(unit ?? '') && !ucumCode(unit!) ? {} : { value, comparator, unit }
 }
 
 /** The normal ranges, or else the therapeutic ones. One that is only text, such as "3.5-5.1", gets its ends. */
@@ -84,7 +97,7 @@ export function positionOf(part: Json, convert?: Convert): 'above' | 'below' | u
   const unit = unitKey(quantity)
   const sign = textAt(quantity, 'comparator')
   const limit = (end: unknown): number =>
-    unit && textAt(end, 'code', 'unit') ? numberAs(end, unit, convert) : numberIn(end)
+    unit && textAt(end, 'code', 'unit') ? numberAs(end, unit, part['code'], convert) : numberIn(end)
   const sides = usualRanges(part).map((range) => {
     const low = limit(range['low'])
     const high = limit(range['high'])

@@ -1,7 +1,7 @@
 /** Computes the cells that depend on events: a category, a measurement, and the days to an event. */
 import type { StudyCriterion } from '../../client/studies/study-types.ts'
 import { textAt } from '../../clinical/json.ts'
-import { numberIn, type Convert } from '../../clinical/units/quantities.ts'
+import { numberIn, unitKey, type Convert } from '../../clinical/units/quantities.ts'
 import {
   daysText,
   measurementText,
@@ -13,7 +13,6 @@ import type { VALUE_WARNINGS } from './criteria.ts'
 import { isExact, isWithin, mayBeWithin } from './days.ts'
 import type { Fact } from './facts.ts'
 import { isPartOf, meets, originOf, outermost, periodOf, type Timeline } from './timeline.ts'
-import { valueIn } from './units.ts'
 
 /** Its text, or why a record could not be used. Then it is empty, unless `text` is set. */
 export type Cell = string | { readonly reason: keyof typeof VALUE_WARNINGS; readonly text?: string }
@@ -52,7 +51,8 @@ function valueCell(column: Measurement, { value, terms }: Fact, convert: Convert
   const { quantity } = value!
   if (!Number.isFinite(numberIn(quantity))) return { reason: 'not-a-number' }
   if (textAt(quantity, 'comparator') !== '') return { reason: 'comparator' }
-  const converted = valueIn(column.unit, quantity, terms, convert)
+  const unit = textAt(quantity, 'unit') === column.unit ? column : quantity
+  const converted = convert(numberIn(quantity), unitKey(unit), unitKey(column), terms)
   if (converted === undefined) return { reason: 'unit' }
   const text = measurementText(column, converted)
   return Math.abs(converted - Number(text)) > column.step ? { reason: 'outside', text } : text

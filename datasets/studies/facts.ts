@@ -5,6 +5,7 @@ import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/j
 import { isCited, Links, type Entry } from '../../clinical/links.ts'
 import { patientOf } from '../../clinical/patient.ts'
 import { holds, rankOf } from '../../clinical/summary/results.ts'
+import { quantityOf } from '../../clinical/units/quantities.ts'
 import { withContained } from '../../clinical/summary/summarize.ts'
 import { conceptWords } from '../../clinical/values.ts'
 import { readCoding, SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
@@ -14,7 +15,6 @@ import { dayNumber, spanOf } from './days.ts'
 import { daysOf, type EventDays } from './event-days.ts'
 import { denialDay, replacements } from './later-records.ts'
 import { padded } from './terms.ts'
-import { resultQuantity } from './units.ts'
 import { containedDiagnoses, deathAtDischarge, Visits } from './visits.ts'
 
 const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
@@ -273,7 +273,7 @@ function resultsOf(fact: Fact, reading: RecordFacts): Fact[] {
       looseTerms: [...stated, ...answers.filter(isLoose)],
       ...((hasValue || isBare) && {
         value: {
-          quantity: resultQuantity(part),
+          quantity: quantityOf(part),
           rank: rankOf(reading),
           isMissing: hasValue && isMissing,
         },

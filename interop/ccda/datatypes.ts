@@ -1,10 +1,15 @@
 /** Converts HL7 v3 codes, identifiers and quantities to FHIR's data types. */
+import { ucumCode } from '../../clinical/units/spellings.ts'
+import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import { mappedCode, mappedUnit } from '../senders.ts'
 import { decimal, prune, type Fields } from './output.ts'
 import { lookUp, take, type Scope } from './scope.ts'
 import { HL7, systemOf, UCUM, urnOf } from './systems.ts'
-import { isUcum, UCUM_BY_SPELLING } from './ucum.ts'
 import { all, descendants, first, type Element } from './xml.ts'
+
+/** FHIR requires UCUM for vital signs. Any other unit may be that of a dose, and stays as written. */
+const vitalSignUnit = (unit: string): string | undefined =>
+  /^(?:mm ?Hg|bpm|lbs?|in|degF|kg\/m\^2)$/.test(unit) ? ucumCode(unit) : undefined
 
 export interface Coding {
   readonly system?: string | undefined
@@ -150,7 +155,7 @@ export function quantity(scope: Scope, element: Element | undefined): Fields | u
   const unit = source!.attributes['unit']
   const code =
     mappedUnit(scope.sender, unit) ??
-    (unit === undefined || isUcum(unit) ? unit : lookUp(UCUM_BY_SPELLING, unit))
+    (unit === undefined || isUcum(unit) ? unit : vitalSignUnit(unit))
   return { value, unit: unit === '1' ? undefined : unit, system: code && UCUM, code }
 }
 

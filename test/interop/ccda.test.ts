@@ -4,7 +4,7 @@ import t from 'tap'
 import { convertCcda, looksLikeCcda } from '../../interop/ccda/convert.ts'
 import { CCDA_ERRORS } from '../../interop/ccda/errors.ts'
 import { CCDA_LIMITS } from '../../interop/ccda/limits.ts'
-import { isUcum } from '../../interop/ccda/ucum.ts'
+import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import { warningText } from '../../interop/fhir/warnings.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import {

@@ -1,5 +1,6 @@
 import type * as en from '../chart-words.ts'
 
 export const results: typeof en.text.results = {
+  language: 'es',
   otherPanel: 'Otros resultados',
 }

@@ -8,20 +8,10 @@ const BRACKETED =
 const OTHER = String.raw`%|min|h|d|wk|mo|a|deg|10[*^]|\[(?:${BRACKETED})\]`
 const TERM = new RegExp(String.raw`^(?:(?:${PREFIX}(?:${METRIC})|${OTHER})(?:[+-]?\d+)?|\d+)$`)
 
-/** Usual spellings of the units of vital signs, for which FHIR requires UCUM. */
-export const UCUM_BY_SPELLING = {
-  mmHg: 'mm[Hg]',
-  'mm Hg': 'mm[Hg]',
-  bpm: '/min',
-  lb: '[lb_av]',
-  lbs: '[lb_av]',
-  in: '[in_i]',
-  degF: '[degF]',
-  'kg/m^2': 'kg/m2',
-}
+export const UNIT_LENGTH_MAX = 64
 
 export function isUcum(unit: string): boolean {
-  if (unit.length > 64) return false
+  if (unit.length > UNIT_LENGTH_MAX) return false
   return unit
     .replace(/(?<=^|[./(])\{[!-z]*\}(?=$|[./)])/g, '1')
     .replace(/\{[!-z]*\}(?=$|[./)])/g, '')
