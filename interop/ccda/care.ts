@@ -20,6 +20,7 @@ import {
   notesOf,
   resource,
   statusIn,
+  statusOf,
   type Scope,
 } from './scope.ts'
 import { HL7 } from './systems.ts'
@@ -47,6 +48,7 @@ const ENCOUNTER_STATUSES = {
 const ENCOUNTER_CLASS = /^(?:AMB|EMER|FLD|HH|IMP|ACUTE|NONAC|OBSENC|PRENC|SS|VR)$/
 /** The FDA's root for unique device identifiers. */
 const UDI = '2.16.840.1.113883.3.3719'
+const MEDICAL_EQUIPMENT = '46264-8'
 
 function codeOf(scope: Scope, element: Element): Concept | undefined {
   return conceptOrText(scope, first(element, 'code'), first(element, 'text'))
@@ -149,17 +151,34 @@ export function goal(scope: Scope, element: Element): Fields | undefined {
   })
 }
 
+const devicesIn = (statement: Element): Element[] =>
+  all(statement, 'participant/participantRole').filter((each) => first(each, 'playingDevice'))
+
 /** The device of a Non-Medicinal Supply Activity. */
 export function device(scope: Scope, supply: Element): Fields | undefined {
-  const role = all(supply, 'participant/participantRole').find((each) =>
-    first(each, 'playingDevice'),
+  const [role] = devicesIn(supply)
+  return role === undefined || isNegated(supply) ? undefined : deviceOf(scope, supply, role)
+}
+
+/** The Medical Equipment section lists an implant as the procedure that put it in, or took it out. */
+export function implantsOf(scope: Scope, element: Element): Fields[] {
+  const isDone = /^(?:completed|active|)$/.test(statusOf(element) ?? '')
+  if (scope.section !== MEDICAL_EQUIPMENT || !isDone) return []
+  const isRemoval = /^(?:remov|explant)(?!.*(?:replac|insert))/i.test(
+    codeOf(scope, element)?.text ?? '',
   )
-  if (role === undefined || isNegated(supply)) return undefined
+  return devicesIn(element)
+    .map((role) => deviceOf(scope, element, role))
+    .filter(({ type, udiCarrier }) => !isEmpty([type, udiCarrier]))
+    .map((each) => ({ ...each, status: isRemoval ? 'inactive' : 'active' }))
+}
+
+function deviceOf(scope: Scope, statement: Element, role: Element): Fields {
   const udi = all(role, 'id').find(({ attributes }) => attributes['root'] === UDI)
   return resource(scope, 'Device', {
     identifier: identifiers(role),
     udiCarrier: [{ carrierHRF: udi?.attributes['extension'] }],
-    status: statusIn(scope, supply, {}),
+    status: statusIn(scope, statement, {}),
     manufacturer: textOf(first(role, 'scopingEntity/desc')),
     modelNumber:
       textOf(first(role, 'playingDevice/manufacturerModelName')) ??

@@ -116,6 +116,16 @@ export function nameOf({ text, coding }: Concept): string | undefined {
   return text ?? coding?.find(({ display }) => display)?.display ?? coding?.[0]?.code
 }
 
+const PLACEHOLDER = new RegExp(
+  '^(?:no (?:known )?(?:hospital discharge medications|medications administered)|' +
+    String.raw`no (?:medication|problem)s? (?:data|information)\b.*|` +
+    String.raw`(?:medication|problem)s?(?: administ\w+)? (?:excluded/)?not (?:available|documented))\.?$`,
+  'i',
+)
+
+/** A section must have an entry, so systems write one such as "No problem data is applicable". */
+export const isPlaceholder = ({ text = '' }: Concept): boolean => PLACEHOLDER.test(text)
+
 export function hasCode(value: Concept | undefined, ...codes: string[]): boolean {
   return value?.coding?.some(({ code }) => codes.includes(code)) ?? false
 }
@@ -139,7 +149,13 @@ export function identifiers(element: Element | undefined): Fields[] {
 
 /** A unit that is not UCUM stays as text. CDA gives it in a translation. */
 export function quantity(scope: Scope, element: Element | undefined): Fields | undefined {
-  const source = element?.attributes['value'] ? element : first(element, 'translation')
+  const translation = first(element, 'translation')
+  const { value: own, unit: ownUnit = '1' } = element?.attributes ?? {}
+  const isUnitTranslated =
+    ownUnit === '1' &&
+    translation?.attributes['value'] === own &&
+    first(translation, 'originalText')
+  const source = own && !isUnitTranslated ? element : translation
   const written = source?.attributes['value']
   const value = decimal(written)
   if (value === undefined) {

@@ -5,6 +5,7 @@ import {
   conceptOrText,
   concepts,
   identifiers,
+  isPlaceholder,
   nameOf,
   quantity,
   takeValues,
@@ -27,11 +28,14 @@ import {
   take,
   type Scope,
 } from './scope.ts'
+import { beginsWith, type Row } from './table.ts'
 import { authoredAt, periodOf, timeChoice } from './time.ts'
 import { all, attribute, first, textOf, type Element } from './xml.ts'
 
 const SHARED_STATUSES = {
   active: 'active',
+  ordered: 'active',
+  discontinued: 'stopped',
   completed: 'completed',
   aborted: 'stopped',
   suspended: 'on-hold',
@@ -39,27 +43,36 @@ const SHARED_STATUSES = {
 }
 const STATEMENT_STATUSES = { ...SHARED_STATUSES, cancelled: 'not-taken', new: 'intended' }
 const REQUEST_STATUSES = { ...SHARED_STATUSES, cancelled: 'cancelled', new: 'draft' }
-/** The values of a Medication Status observation, by name and by SNOMED CT code. */
+/** The values of a Medication Status observation or of a table's status, by name and by SNOMED CT code. */
 const OBSERVED_STATUSES = {
   active: 'active',
+  current: 'active',
+  ordered: 'active',
+  taking: 'active',
   55561003: 'active',
   'on hold': 'on-hold',
   421139008: 'on-hold',
   'no longer active': 'completed',
   inactive: 'completed',
+  completed: 'completed',
+  expired: 'completed',
+  'prior history': 'completed',
   73425007: 'completed',
   392521001: 'completed',
   discontinued: 'stopped',
+  stopped: 'stopped',
   410546004: 'stopped',
 }
+/** The sections that list what a patient takes: her medications, and those at discharge. */
+const MEDICATION_LISTS = ['10160-0', '10183-2', '75311-1']
 const TIMING_EVENT = /^(?:HS|WAKE|[AP]?C[MDV]?)$/
 
-function productOf(scope: Scope, activity: Element): Concept | typeof UNKNOWN {
+function productOf(scope: Scope, activity: Element): Concept | undefined {
   const product = first(activity, 'consumable/manufacturedProduct')
   const material =
     first(product, 'manufacturedMaterial') ?? first(product, 'manufacturedLabeledDrug')
   const texts = [first(material, 'name'), first(activity, 'text')]
-  return conceptOrText(scope, first(material, 'code'), ...texts) ?? UNKNOWN
+  return conceptOrText(scope, first(material, 'code'), ...texts)
 }
 
 /** The `effectiveTime` that says when, as opposed to how often. */
@@ -69,10 +82,9 @@ function courseOf(activity: Element): Element | undefined {
   )
 }
 
-/** Many systems write `completed` for every medicine, and its real status in an observation. */
-function currentStatus(scope: Scope, activity: Element, table: Record<string, string>): string {
-  const stated = statusIn(scope, activity, table) ?? 'unknown'
-  if (!['completed', 'active', 'unknown'].includes(stated)) return stated
+const isListed = ({ section = '' }: Scope): boolean => MEDICATION_LISTS.includes(section)
+
+function observedStatus(scope: Scope, activity: Element): string | undefined {
   const observation = statementsIn(activity).find(
     (each) =>
       !isNegated(each) &&
@@ -84,11 +96,41 @@ function currentStatus(scope: Scope, activity: Element, table: Record<string, st
   const observed =
     lookUp(OBSERVED_STATUSES, words?.toLowerCase()) ??
     lookUp(OBSERVED_STATUSES, value?.attributes['code'])
-  if (observed === undefined) return stated
-  scope.used.add(observation!)
-  const end = attribute(courseOf(activity), 'high', 'value')?.slice(0, 8)
+  if (observed !== undefined) scope.used.add(observation!)
+  return observed
+}
+
+/** Many systems write `completed` for every medicine, and its real status elsewhere or nowhere. */
+function currentStatus(scope: Scope, activity: Element, row: Row | undefined): string {
+  const statuses = isEvent(activity) ? STATEMENT_STATUSES : REQUEST_STATUSES
+  const stated = statusIn(scope, activity, statuses) ?? 'unknown'
+  if (!['completed', 'active', 'unknown'].includes(stated)) return stated
+  const course = courseOf(activity)
+  const end = attribute(course, 'high', 'value')?.slice(0, 8)
+  const shown = lookUp(OBSERVED_STATUSES, row?.status)
+  const observed = observedStatus(scope, activity)
+  // "Ordered" beside an end that only the table has is the order's status, not the course's.
+  if (observed === undefined && end === undefined && row?.hasEnd && row.status === 'ordered')
+    return stated
+  const real = observed ?? shown
+  if (real === undefined) {
+    const isOpen =
+      end === undefined && !row?.hasEnd && !(isEvent(activity) && course?.attributes['value'])
+    return stated === 'completed' && isOpen && isListed(scope) ? 'unknown' : stated
+  }
   const isOver = end !== undefined && end < (scope.day ?? '').slice(0, end.length)
-  return isOver && (observed === 'active' || observed === 'on-hold') ? stated : observed
+  if (real === 'active' || real === 'on-hold') return isOver ? stated : real
+  // If the entry and the table disagree, the medicine stays in sight with its doubt.
+  const isDisputed = (observed === undefined ? stated : shown) === 'active'
+  return isDisputed && !isOver ? 'unknown' : real
+}
+
+/** An entry's text is often its name or its whole row, and the instructions stand in a column. */
+function instructionsOf(scope: Scope, activity: Element, row: Row | undefined): string | undefined {
+  const own = first(activity, 'text')
+  const text = scope.narrative.text(own)
+  const isRepeat = text === undefined || (textOf(own) === undefined && row && beginsWith(row, text))
+  return isRepeat ? (row?.instructions ?? text) : text
 }
 
 function repeatOf(scope: Scope, activity: Element): Fields {
@@ -116,7 +158,12 @@ function repeatOf(scope: Scope, activity: Element): Fields {
   return { frequency: 1, period: decimal(value), periodMax, periodUnit: unit, when }
 }
 
-function dosageOf(scope: Scope, activity: Element, bounds: Fields = {}): Fields {
+function dosageOf(
+  scope: Scope,
+  activity: Element,
+  row: Row | undefined,
+  bounds: Fields = {},
+): Fields {
   const textsOf = (template: string): string =>
     take(scope, activity, template)
       .flatMap((each) => scope.narrative.text(first(each, 'text')) ?? [])
@@ -135,7 +182,7 @@ function dosageOf(scope: Scope, activity: Element, bounds: Fields = {}): Fields 
   }
   const { event, ...course } = bounds
   return {
-    text: textsOf('22.4.147') || scope.narrative.text(first(activity, 'text')),
+    text: textsOf('22.4.147') || instructionsOf(scope, activity, row),
     patientInstruction: textsOf('22.4.20'),
     timing: { event, repeat: { ...course, ...repeatOf(scope, activity) } },
     ...(reason ? { asNeededCodeableConcept: reason } : { asNeededBoolean: precondition && true }),
@@ -146,10 +193,13 @@ function dosageOf(scope: Scope, activity: Element, bounds: Fields = {}): Fields 
   }
 }
 
-export function medication(scope: Scope, activity: Element): Fields {
+export function medication(scope: Scope, activity: Element): Fields | undefined {
+  const product = productOf(scope, activity)
+  if (product && isPlaceholder(product)) return undefined
+  const row = scope.table?.rowOf(activity, product && nameOf(product))
   const common = {
     identifier: identifiers(activity),
-    medicationCodeableConcept: productOf(scope, activity),
+    medicationCodeableConcept: product ?? UNKNOWN,
     subject: scope.patient,
     reasonCode: takeValues(scope, activity, '22.4.19'),
     note: take(scope, activity, '22.4.64').map((comment) => ({
@@ -160,22 +210,27 @@ export function medication(scope: Scope, activity: Element): Fields {
     const isRefused = isNegated(activity) && !isNullified(scope, activity)
     return resource(scope, 'MedicationStatement', {
       ...common,
-      status: isRefused ? 'not-taken' : currentStatus(scope, activity, STATEMENT_STATUSES),
+      status: isRefused ? 'not-taken' : currentStatus(scope, activity, row),
       statusReason: isRefused ? takeValues(scope, activity, '24.3.88') : undefined,
       ...timeChoice(scope, 'effective', courseOf(activity)),
       dateAsserted: authoredAt(scope, activity),
-      dosage: [dosageOf(scope, activity)],
+      dosage: [dosageOf(scope, activity, row)],
     })
   }
   const { boundsDateTime, boundsPeriod } = timeChoice(scope, 'bounds', courseOf(activity))
+  // In a list of medications, the mood INT is how a prescription is written.
+  const isPrescribed =
+    activity.attributes['moodCode'] === 'INT' &&
+    isListed(scope) &&
+    !hasTemplate(activity, '22.4.42')
   return resource(scope, 'MedicationRequest', {
     ...common,
-    status: currentStatus(scope, activity, REQUEST_STATUSES),
-    intent: intentOf(activity),
+    status: currentStatus(scope, activity, row),
+    intent: isPrescribed ? 'order' : intentOf(activity),
     doNotPerform: isNegated(activity) || undefined,
     authoredOn: authoredAt(scope, activity),
     requester: addPractitioner(scope, first(activity, 'author/assignedAuthor')),
-    dosageInstruction: [dosageOf(scope, activity, { event: [boundsDateTime], boundsPeriod })],
+    dosageInstruction: [dosageOf(scope, activity, row, { event: [boundsDateTime], boundsPeriod })],
   })
 }
 
@@ -184,7 +239,7 @@ export function intentOf({ attributes: { moodCode } }: Element): string {
   return moodCode === 'RQO' || moodCode === 'ARQ' ? 'order' : 'plan'
 }
 
-export function immunization(scope: Scope, activity: Element): Fields {
+export function immunization(scope: Scope, activity: Element): Fields | undefined {
   if (!isEvent(activity)) return medication(scope, activity)
   const product = first(activity, 'consumable/manufacturedProduct')
   const isSkipped =
@@ -204,7 +259,7 @@ export function immunization(scope: Scope, activity: Element): Fields {
     identifier: identifiers(activity),
     status: statusIn(scope, activity, {}) ?? (isSkipped ? 'not-done' : 'completed'),
     statusReason: refusals[0],
-    vaccineCode: productOf(scope, activity),
+    vaccineCode: productOf(scope, activity) ?? UNKNOWN,
     patient: scope.patient,
     ...(date === undefined ? { occurrenceString: 'unknown' } : { occurrenceDateTime: date }),
     recorded: authoredAt(scope, activity),

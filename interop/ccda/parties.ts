@@ -1,4 +1,5 @@
 /** Maps the patient, and the people, devices and organizations that take part in care. */
+import { isFillerDate } from '../../clinical/death.ts'
 import { concept, concepts, genderOf, identifiers, isEmpty } from './datatypes.ts'
 import type { Fields, Reference } from './output.ts'
 import { lookUp, resource, type Scope } from './scope.ts'
@@ -69,7 +70,9 @@ export function patientOf(scope: Scope, role: Element): Fields {
     telecom: telecoms(role),
     gender: genderOf(person),
     birthDate: dateOf(scope, first(person, 'birthTime')),
-    ...(died === undefined ? { deceasedBoolean: isDead } : { deceasedDateTime: died }),
+    ...(died === undefined || isFillerDate(died)
+      ? { deceasedBoolean: isDead }
+      : { deceasedDateTime: died }),
     address: addresses(role),
     maritalStatus: concept(scope, first(person, 'maritalStatusCode')),
     contact: all(person, 'guardian').flatMap((guardian) => {

@@ -7,6 +7,7 @@ import {
   hasCode,
   hl7Concept,
   identifiers,
+  isPlaceholder,
   nameOf,
   qualified,
   takeAge,
@@ -90,10 +91,23 @@ function impliedStatus(scope: Scope, observation: Element): string | undefined {
   return nullFlavor === 'UNK' && concern === 'inactive' ? 'resolved' : concern
 }
 
+/** What the table calls active stays in sight, whatever its entry says. */
+function clinicalStatus(
+  scope: Scope,
+  observation: Element,
+  value: Concept | undefined,
+  observed: string | undefined,
+): string | undefined {
+  const status = observed ?? impliedStatus(scope, observation)
+  if (status !== undefined && status !== 'inactive' && status !== 'resolved') return status
+  const row = scope.table?.rowOf(observation, value && nameOf(value))
+  return row?.status === 'active' ? 'active' : status
+}
+
 export function condition(scope: Scope, observation: Element): Fields | undefined {
   const value = conceptOrText(scope, first(observation, 'value'), first(observation, 'text'))
   const isAbsent = isNegated(observation)
-  if (value === undefined) return undefined
+  if (value === undefined || isPlaceholder(value)) return undefined
   const isNone =
     isAbsent &&
     (hasCode(value, '55607006', '64572001', '404684003', '160245001') ||
@@ -102,9 +116,8 @@ export function condition(scope: Scope, observation: Element): Fields | undefine
   const isError = isNullified(scope, observation)
   const { start, end } = periodOf(scope, first(observation, 'effectiveTime'))
   const isListed = isWithin(scope, '22.4.3', '1.27') || scope.section === '11450-4'
-  const status =
-    codeIn(PROBLEM_STATUSES, takeValues(scope, observation, '22.4.6', '1.50')) ??
-    impliedStatus(scope, observation)
+  const observed = codeIn(PROBLEM_STATUSES, takeValues(scope, observation, '22.4.6', '1.50'))
+  const status = clinicalStatus(scope, observation, value, observed)
   const isOngoing = status === 'active' || status === 'recurrence'
   if (isOngoing && end !== undefined) scope.output.warn('an active problem has an end, left out')
   const category = isListed ? 'problem-list-item' : 'encounter-diagnosis'
@@ -189,10 +202,8 @@ export function allergy(scope: Scope, observation: Element): Fields | undefined 
   const scopeOfNone = (saysNone && worded) || category
   const stated = value ?? (text === '' ? kind : { ...kind, text })
   const none = statesNone ? value : (lookUp(NO_ALLERGY_BY_CATEGORY, scopeOfNone) ?? NO_ALLERGY)
-  const status =
-    codeIn(STATUSES, takeValues(scope, observation, '22.4.28', '1.39')) ??
-    impliedStatus(scope, observation) ??
-    'active'
+  const observed = codeIn(STATUSES, takeValues(scope, observation, '22.4.28', '1.39'))
+  const status = clinicalStatus(scope, observation, value, observed) ?? 'active'
   return resource(scope, 'AllergyIntolerance', {
     identifier: identifiers(observation),
     clinicalStatus: hl7Concept(

@@ -3,6 +3,7 @@ import type { Sender } from '../senders.ts'
 import { checkLimit } from './limits.ts'
 import type { Fields, Output, Reference } from './output.ts'
 import { HL7, systemOf } from './systems.ts'
+import type { Table } from './table.ts'
 import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
 
 export interface Label {
@@ -35,6 +36,7 @@ export interface Scope {
   readonly patient?: Reference
   /** The code of the nearest section. */
   readonly section?: string | undefined
+  readonly table?: Table
   /** The act or organizer around the statement. */
   readonly parent?: Parent
 }

@@ -1,5 +1,5 @@
 /** Walks the sections of a document, picks the mapping of each entry, and reports the rest. */
-import { device, encounter, goal, procedure, serviceRequest } from './care.ts'
+import { device, encounter, goal, implantsOf, procedure, serviceRequest } from './care.ts'
 import { immunization, medication } from './medications.ts'
 import { hasImagingCode, joinBloodPressures, observation, report } from './observations.ts'
 import type { Fields, Reference } from './output.ts'
@@ -17,6 +17,7 @@ import {
   type Parent,
   type Scope,
 } from './scope.ts'
+import { Table } from './table.ts'
 import { all, attribute, descendants, first, textOf, type Element } from './xml.ts'
 
 type Mapping = (scope: Scope, statement: Element) => Fields | undefined
@@ -94,8 +95,12 @@ function mappingOf(scope: Scope, statement: Element): Mapping | undefined {
 function isGroup(statement: Element): boolean {
   if (statement.name === 'organizer') return !hasTemplate(statement, '22.4.45', '1.23')
   if (statement.name !== 'act') return false
+  const holdsProblem = all(statement, 'entryRelationship')
+    .filter(({ attributes }) => attributes['typeCode'] === 'SUBJ')
+    .some((each) => hasTemplate(first(each, 'observation'), '22.4.4', '22.4.7', '1.28', '1.18'))
   const isBareConcern =
-    templatesOf(statement).length === 0 && attribute(statement, 'code', 'code') === 'CONC'
+    templatesOf(statement).length === 0 &&
+    (attribute(statement, 'code', 'code') === 'CONC' || (holdsProblem && isEvent(statement)))
   return isBareConcern || hasTemplate(statement, ...WRAPPERS)
 }
 
@@ -136,7 +141,8 @@ class Walker {
   section(outer: Scope, section: Element): void {
     const code = attribute(section, 'code', 'code')
     const labels = all(section, 'confidentialityCode')
-    const scope = { ...withLabels(outer, labels), section: code ?? outer.section }
+    const table = new Table(first(section, 'text'), outer.output.spend)
+    const scope = { ...withLabels(outer, labels), section: code ?? outer.section, table }
     if (first(section, 'subject') && scope.section !== FAMILY_HISTORY) {
       return scope.output.skip(`${sectionName(code)}, which is about another person`)
     }
@@ -182,6 +188,7 @@ class Walker {
       return [mapped]
     }
     const nested = this.#nested(scope, statement)
+    if (mapping === procedure) nested.push(...implantsOf(scope, statement))
     const link = (type: string): Reference[] =>
       this.#add(
         scope,
