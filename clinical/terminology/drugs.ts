@@ -1,0 +1,221 @@
+/** Recognises a drug by its name or its code. A name with any unknown word is not recognised. */
+import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { distinct, textAt, valuesAt } from '../json.ts'
+import { conceptWords, foldedWords } from '../values.ts'
+import { DISTINCT_SALTS, FORMS, JOINING_WORDS, LOCAL_PATCHES, METALS } from './drug-forms.ts'
+import { PLAIN_WORDS, SALTS, SITES } from './drug-forms.ts'
+import { DRUG_TABLE } from './drug-table.ts'
+
+export interface Drug {
+  /** US names in lower case, sorted. */
+  readonly ingredients: readonly string[]
+  /** Where a local form acts, such as `eye`. It is '' if the form is systemic or not known. */
+  readonly site: string
+  /** Equal for one drug, in any brand or strength. */
+  readonly key: string
+  /** Its strength, form and salt, which tell the products of one drug apart. */
+  readonly variant: string
+}
+
+/** What one name of the table stands for. */
+interface Meaning {
+  readonly ingredients: readonly string[]
+  readonly implied: readonly string[]
+}
+
+interface Index {
+  /** Brands as they are written, and other names by their `spelling`. */
+  readonly brands: Map<string, Meaning>
+  readonly generics: Map<string, Meaning>
+  readonly byCode: Map<string, string>
+  readonly ingredients: Map<string, { readonly names: string[]; readonly usualForm: string }>
+  /** For each word that is no drug: a site, a form, `salt`, `metal`, `joining` or `plain`. */
+  readonly roles: Map<string, string>
+}
+
+const RXNORM = 'http://www.nlm.nih.gov/research/umls/rxnorm'
+const PHRASE_WORDS_MAX = 3
+const NAME_LENGTH_MAX = 400
+const STRENGTH =
+  /\d[\d.,]*[ -]?(?:%|(?:m?c?g|[uµμ]g|(?:micro|milli)?grams?|gm|ml|l|meq|mmol|units?|unt|iu|ui|h|hrs?|hours?)\b)|\bu-?[1-5]00\b|\bNDA\d+/gi
+/** Such as "20/12.5 mg" or "70-30", but not "5 mg/5 mL". */
+const TWO_STRENGTHS = /\d ?(?:mc?g)? ?[/-] ?\d[\d.,]*(?![\d.,]| ?(?:ml|l|g|h|hrs?|hours?)\b)/i
+const SYSTEMIC = /\b(?:tab(?:let)?s?|comprimidos?|syrup|inject\w+|infusion|iv|intravenous)\b/i
+
+const wordsOf = (name: string): string[] =>
+  foldedWords(name.replaceAll(/[+&]/g, ' and ').replaceAll(/\d+/g, ' $& '))
+
+/** One spelling for English, international and Spanish names: "phenytoin" and "fenitoína". */
+const spelling = (word: string): string =>
+  word.length < 5
+    ? word
+    : word
+        .replaceAll('ph', 'f')
+        .replaceAll(/(?<=[ct])h|^e(?=s[pt])/g, '')
+        .replaceAll('y', 'i')
+        .replaceAll(/([a-z])\1/g, '$1')
+        .replace(/(?:um|[aeo])$/, '')
+        .replace(/ur$/, 'id')
+
+function addEntry(index: Index, entry: string, usualForm: string): void {
+  const [head = '', others] = entry.split(': ')
+  const [, own = '', code] = /^(.*?)(?: (\d+))?$/.exec(head)!
+  const ingredients = own.split(' + ')
+  const names: string[] = []
+  for (const written of [own, ...(others?.split(', ') ?? [])]) {
+    const [name = '', form = ''] = written.split(' (')
+    if (name.includes('+')) continue
+    const meaning = { ingredients, implied: wordsOf(form) }
+    const words = wordsOf(name)
+    names.push(name)
+    if (/^[A-Z]/.test(name)) index.brands.set(words.join(' '), meaning)
+    else {
+      const spelt = words.map(spelling)
+      index.generics.set(spelt.join(' '), meaning)
+      // Spanish turns two words round: "ácido fólico", "cloruro de potasio".
+      for (const between of spelt.length === 2 ? [' ', ' de '] : [])
+        index.generics.set(spelt.toReversed().join(between), meaning)
+    }
+  }
+  if (code) index.byCode.set(code, own)
+  if (ingredients.length === 1) index.ingredients.set(own, { names, usualForm })
+}
+
+let parsed: Index | undefined
+
+/** The table, which is parsed on first use. */
+export function drugIndex(): Index {
+  if (parsed) return parsed
+  const salt = `${SALTS} ${DISTINCT_SALTS}`
+  const lists = {
+    ...SITES,
+    ...FORMS,
+    salt,
+    metal: METALS,
+    joining: JOINING_WORDS,
+    plain: PLAIN_WORDS,
+  }
+  const roles = new Map<string, string>()
+  for (const [role, list] of Object.entries(lists))
+    for (const word of list.split(/\s+/)) roles.set(spelling(word), role)
+  parsed = {
+    brands: new Map(),
+    generics: new Map(),
+    byCode: new Map(),
+    ingredients: new Map(),
+    roles,
+  }
+  for (const section of DRUG_TABLE.trim().split('\n\n')) {
+    const [heading = '', ...entries] = section.split(/\n|; /)
+    for (const entry of entries) addEntry(parsed, entry, /\((.*)\)/.exec(heading)?.[1] ?? '')
+  }
+  return parsed
+}
+
+const roleOf = (word: string): string =>
+  drugIndex().roles.get(spelling(word)) ?? (/^\d+$/.test(word) ? 'plain' : 'unknown')
+
+/** Splits a text into the ingredients that it names, longest name first, and its other words. */
+function scan(text: string): { ingredients: string[]; others: string[] } {
+  const { brands, generics } = drugIndex()
+  const words = wordsOf(text.slice(0, NAME_LENGTH_MAX).replaceAll(STRENGTH, ' '))
+  const spelt = words.map(spelling)
+  const meaningOf = (from: number, to: number): Meaning | undefined =>
+    brands.get(words.slice(from, to).join(' ')) ?? generics.get(spelt.slice(from, to).join(' '))
+  const ingredients: string[] = []
+  const others: string[] = []
+  for (let at = 0; at < words.length;) {
+    let end = Math.min(at + PHRASE_WORDS_MAX, words.length)
+    while (end > at + 1 && !meaningOf(at, end)) end--
+    const meaning = meaningOf(at, end)
+    ingredients.push(...(meaning?.ingredients ?? []))
+    others.push(...(meaning?.implied ?? [words[at]!]))
+    at = end
+  }
+  return { ingredients: distinct(ingredients).sort(), others }
+}
+
+/** The known ingredients that a text mentions, whatever else it says. This proves no identity. */
+export const ingredientsIn = (text: string): string[] => scan(text).ingredients
+
+/** Where the form or the route that a text names acts, or '' if it names no local one. */
+export function siteIn(text: string): string {
+  const roles = foldedWords(text).map(roleOf)
+  return Object.keys(SITES).find((site) => roles.includes(site)) ?? ''
+}
+
+function siteOf(ingredients: readonly string[], form: string): string {
+  const roles = foldedWords(form).map(roleOf)
+  if (roles.includes('patch'))
+    return ingredients.some((each) => LOCAL_PATCHES.includes(each)) ? 'skin' : ''
+  const usual = ingredients.map((each) => drugIndex().ingredients.get(each)?.usualForm)
+  const site = siteIn(form) || (SYSTEMIC.test(form) ? '' : siteIn(usual.join(' ')))
+  return site || (roles.includes('drops') && !/\b(?:oral|po)\b/i.test(form) ? 'drops' : '')
+}
+
+/** Whether a name holds more than the ingredients that were found in it. */
+function holdsMore(name: string, ingredients: readonly string[], others: string[]): boolean {
+  const isInsulin = ingredients.every((each) => each.startsWith('insulin'))
+  const roles = others.filter((word) => !(isInsulin && word === 'insulin')).map(roleOf)
+  if (roles.includes('unknown')) return true
+  if (ingredients.length === 1 && (roles.includes('joining') || TWO_STRENGTHS.test(name)))
+    return true
+  // Calcium is a salt in "atorvastatin calcium", and an ingredient in "calcium/vitamin D3".
+  if (
+    roles.includes('metal') &&
+    /calciferol|ascorbic|pyridoxine|calcium|magnesium/.test(ingredients.join())
+  )
+    return true
+  const parts = name.split(/[/+&-]| (?:and|with|in) /i).map(scan)
+  const isMineral = (word: string): boolean => /metal|salt/.test(roleOf(word))
+  if (parts.some((part) => part.ingredients.length === 0 && part.others.some(isMineral)))
+    return true
+  // A name in brackets repeats the drug. If it names another, one of the two is not what it seems.
+  return name
+    .split(/[()[\]]/)
+    .map(ingredientsIn)
+    .every(({ length }) => length < ingredients.length)
+}
+
+/** `route` is whatever else is known of the route or the form, in words or codes. */
+export function drugNamed(name: string, route = ''): Drug | undefined {
+  if (name.length > NAME_LENGTH_MAX) return undefined
+  // RxNorm names every ingredient and then a brand in square brackets, which need not be known.
+  const [, generic, brand = ''] = /^(.+)\[([^[\]]+)\]$/.exec(name) ?? []
+  if (generic && ingredientsIn(brand).length === 0 && !/\b(?:with|plus|mix)\b|\+/i.test(brand))
+    return drugNamed(generic, route)
+  const { ingredients, others } = scan(name)
+  if (ingredients.length === 0 || holdsMore(name, ingredients, others)) return undefined
+  const site = siteOf(ingredients, `${others.join(' ')} ${route}`)
+  const strengths = name.toLowerCase().match(/\d[\d.,]* ?(?:mc?g|g\b|%)?/g) ?? []
+  const forms = others.map(roleOf).filter((role) => role in FORMS)
+  const salts = DISTINCT_SALTS.split(/\s+/).filter((salt) => others.includes(salt))
+  const variant = distinct([...strengths, ...forms.sort(), ...salts])
+    .join()
+    .replaceAll(' ', '')
+  return { ingredients, site, key: `${ingredients.join(' + ')}|${site}`, variant }
+}
+
+export const rxNormCodings = (concept: unknown): unknown[] =>
+  valuesAt(concept, 'coding').filter((coding) => {
+    const system = textAt(coding, 'system')
+    return (codeSystemUri(system) ?? system) === RXNORM
+  })
+
+/** By its name, or else by RxNorm: the name of a product, or the codes of all its ingredients. */
+export function drugOf(concept: unknown, name: string, route = ''): Drug | undefined {
+  const named = drugNamed(name, route)
+  const codings = rxNormCodings(concept)
+  if (named || codings.length === 0) return named
+  const mentioned = conceptWords(concept) ? ingredientsIn(name) : []
+  const product = codings.map(conceptWords).find((display) => /\d/.test(display))
+  const coded = codings.map((each) => drugIndex().byCode.get(textAt(each, 'code')))
+  // The code of acetaminophen does not say that "Tylenol PM" has nothing else in it.
+  if (!product && (mentioned.length > 0 || coded.includes(undefined))) return undefined
+  const drug = drugNamed(product ?? coded.join(' / '), `${name} ${route}`)
+  return mentioned.every((each) => drug?.ingredients.includes(each)) ? drug : undefined
+}
+
+/** The spellings and brands of one ingredient, its own name first. */
+export const drugNames = (ingredient: string): readonly string[] =>
+  drugIndex().ingredients.get(ingredient)?.names ?? []
