@@ -58,8 +58,25 @@ export function dayWords(ms: number): string {
   return `${day.getUTCDate()} ${text.months[day.getUTCMonth()]} ${day.getUTCFullYear()}`
 }
 
-/** In the precision and zone in which it was written. Anything else stays as it is. */
-export function dateWords(date: string, { withTime = false } = {}): string {
+let isLocalTime = false
+
+/** Makes all later readings in this page or process write times by this device's clock, or stops that. */
+export function setLocalTime(isOn: boolean): void {
+  isLocalTime = isOn
+}
+
+/** Senders write midnight where they know only the day, which must not become the day before. */
+function localDate(date: string): string {
+  const [, , , , time, , zone] = DATE.exec(date) ?? []
+  const ms = instantOf(date)
+  if (zone === undefined || ms === -Infinity) return date
+  if (time === '00:00') return date.slice(0, 10)
+  return new Date(ms - new Date(ms).getTimezoneOffset() * 60_000).toISOString().slice(0, 16)
+}
+
+/** In the precision in which it was written, and by default in its zone. Anything else stays as it is. */
+export function dateWords(written: string, { withTime = false } = {}): string {
+  const date = isLocalTime ? localDate(written) : written
   const [, year, month, day, time, , zone] = DATE.exec(date) ?? []
   const ms = writtenMs(date)
   if (month === undefined || Number.isNaN(ms)) return date

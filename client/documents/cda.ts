@@ -1,5 +1,5 @@
 /** What a person reads of a CDA document: its header, and the narrative of each section. */
-import { distinct } from '../../clinical/json.ts'
+import { distinct, type Json } from '../../clinical/json.ts'
 import { dateWords } from '../../clinical/values.ts'
 import { allNamed, tag, tagsIn, wordsIn, type Tag } from './tree.ts'
 import type { DocumentWords } from './words.ts'
@@ -11,12 +11,13 @@ export const tagsAt = (from: Tag, path: string): Tag[] =>
     .split('.')
     .reduce((found, step) => found.flatMap(tagsIn).filter(({ name }) => name === step), [from])
 
-function timeWords(time: Tag): string {
-  const written = time.attributes['value']
-  if (!written) return tagsIn(time).map(timeWords).join(' – ')
-  const [, year, month, day] = /^(\d{4})(\d\d)?(\d\d)?/.exec(written) ?? []
-  return dateWords([year, month, day].filter(Boolean).join('-'))
+function dayOf(time: Tag): string {
+  const [, year, month, day] = /^(\d{4})(\d\d)?(\d\d)?/.exec(time.attributes['value'] ?? '') ?? []
+  return [year, month, day].filter(Boolean).join('-')
 }
+
+const timeWords = (time: Tag): string =>
+  time.attributes['value'] ? dateWords(dayOf(time)) : tagsIn(time).map(timeWords).join(' – ')
 
 const namesIn = (from: Tag): string[] =>
   [...allNamed(from, 'name'), ...allNamed(from, 'softwarename')].map(nameWords)
@@ -30,6 +31,17 @@ function sectionsOf(from: Tag): Tag[] {
     ...tagsAt(from, 'component.section').flatMap(sectionsOf),
   ]
 }
+
+/** Whom the header names, in the form of FHIR Patients. */
+export const cdaPatients = (document: Tag): Json[] =>
+  tagsAt(document, 'recordtarget.patientrole.patient').map((patient) => ({
+    name: tagsAt(patient, 'name').map((name) => ({
+      text: nameWords(name),
+      given: tagsAt(name, 'given').map(nameWords),
+      family: tagsAt(name, 'family').map(nameWords).join(' '),
+    })),
+    birthDate: tagsAt(patient, 'birthtime').map(dayOf)[0],
+  }))
 
 export function cdaPage(document: Tag, words: DocumentWords): Tag {
   const at = (path: string): Tag[] => tagsAt(document, path)

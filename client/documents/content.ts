@@ -1,7 +1,8 @@
 /** Finds a record's files, and tells what each one holds. No URL is ever fetched. */
 import { isObject, textOf, type Json } from '../../clinical/json.ts'
 import { containedIn } from '../../clinical/links.ts'
-import { cdaPage, tagsAt } from './cda.ts'
+import { DIFFERS } from '../../clinical/patient.ts'
+import { cdaPage, cdaPatients, tagsAt } from './cda.ts'
 import { decodeText } from './characters.ts'
 import { simplify } from './note.ts'
 import { rtfPage } from './rtf.ts'
@@ -23,6 +24,8 @@ export interface Content {
   readonly note?: Part[] | undefined
   /** The file that a CDA document wraps. */
   readonly body?: AttachedFile | undefined
+  /** Whom a CDA document says it is about, as FHIR Patients. */
+  readonly patients?: readonly Json[]
 }
 
 const TEXT_BYTES_MAX = 20_000_000
@@ -152,9 +155,23 @@ export function contentOf(
   const cda = has('clinicaldocument')
   if (cda) {
     const [body] = tagsAt(cda, 'component.nonxmlbody.text').map(bodyOf)
-    return { format: 'txt', note: simplify(cdaPage(cda, words), words), body }
+    return {
+      format: 'txt',
+      note: simplify(cdaPage(cda, words), words),
+      body,
+      patients: cdaPatients(cda),
+    }
   }
   const isHtml = /html/i.test(type) || ['html', 'body', 'div', 'p', 'table'].some(has)
   if (!root || !(isHtml || has('svg'))) return { format: 'txt', note: [tag('pre', [source])] }
   return { format: isHtml ? 'txt' : 'svg', note: simplify(root, words) }
+}
+
+/** Whether a document's header has a name or birth date that none of the chart's Patients has. */
+export function namesAnother({ patients = [] }: Content, owners: readonly Json[]): boolean {
+  return (['name', 'birthDate'] as const).some((field) => {
+    const known = owners.filter((owner) => owner[field] !== undefined)
+    const isOther = (named: Json): boolean => known.every((owner) => DIFFERS[field](named, owner))
+    return known.length > 0 && patients.some(isOther)
+  })
 }

@@ -12,14 +12,11 @@ import { recordLabels } from '../directives/record-labels.ts'
 const isOrdinary = ({ labels, at }: Labelled): boolean =>
   isWithinConfidentiality(decodeFlags(labels.flags[at]!).confidentiality, 'N')
 
-/**
- * Each client signs as one of her accounts. A record whose label none can see counts as sensitive.
- * So does the original of a sensitive record, and a file or drug that only such records cite.
- */
-export async function ordinaryResources(
+/** Whether a record is ordinary, or undefined if no client can see the label of its version. */
+async function labelReader(
   clients: readonly Client[],
   resources: readonly ChartResource[],
-): Promise<ChartResource[]> {
+): Promise<(resource: ChartResource) => boolean | undefined> {
   const lists = await Promise.all(
     clients.map(async (client) => {
       const account = client.signer()
@@ -32,9 +29,29 @@ export async function ordinaryResources(
   const byRecord = new Map(lists.flat())
   const charts = new Set(lists.flat().flatMap(([, { linked }]) => linked?.chart ?? []))
   const others: MergedCharts = (own) => [...charts].filter((each) => each !== own)
-  return resources.filter(({ record, version }) => {
+  return ({ record, version }) => {
     const found = byRecord.get(toHex(record))
-    if (found?.version !== version) return false
+    if (found?.version !== version) return undefined
     return found.linked ? passesWithLinks(found.linked, others, isOrdinary) : isOrdinary(found)
-  })
+  }
+}
+
+/**
+ * Each client signs as one of her accounts. A record whose label none can see counts as sensitive.
+ * So does the original of a sensitive record, and a file or drug that only such records cite.
+ */
+export async function ordinaryResources(
+  clients: readonly Client[],
+  resources: readonly ChartResource[],
+): Promise<ChartResource[]> {
+  return resources.filter(await labelReader(clients, resources))
+}
+
+/** Only the records that the ledger shows to be sensitive. A descriptor may have an older level. */
+export async function sensitiveResources(
+  clients: readonly Client[],
+  resources: readonly ChartResource[],
+): Promise<ChartResource[]> {
+  const isKnownOrdinary = await labelReader(clients, resources)
+  return resources.filter((each) => isKnownOrdinary(each) === false)
 }

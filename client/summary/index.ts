@@ -9,6 +9,7 @@ export type { Convert } from '../../clinical/units/quantities.ts'
 export type {
   Allergy,
   Conflict,
+  Culture,
   Fact,
   Line,
   Medicine,
@@ -25,7 +26,7 @@ export {
   type ReadOptions,
 } from '../../clinical/flags.ts'
 export { isDeviceData, typeWords, type Kind } from '../../clinical/facts.ts'
-export { itemsOf, keyOf, referenceWords, type Item } from './items.ts'
+export { authorsOf, itemsOf, keyOf, referenceWords, type Item } from './items.ts'
 export {
   isObject,
   joined,
@@ -46,6 +47,7 @@ export {
   dateWords,
   dayWords,
   foldedWords,
+  setLocalTime,
 } from '../../clinical/values.ts'
 export { humanize, numberWords, resultWords, valueWords } from '../../clinical/values.ts'
 export { sexWords } from '../../clinical/patient.ts'

@@ -1,7 +1,7 @@
 /** Turns the records of a chart into the lines of a list, and resolves references among them. */
 import { ownTitle, read, typeWords, type RecordFacts } from '../../clinical/facts.ts'
 import type { ReadOptions } from '../../clinical/flags.ts'
-import { objectOf, resourceOf, textOf } from '../../clinical/json.ts'
+import { distinct, objectOf, resourceOf, textAt, textOf, valuesAt } from '../../clinical/json.ts'
 import { containedIn, Links, type Entry } from '../../clinical/links.ts'
 import { conceptWords, instantOf } from '../../clinical/values.ts'
 import { text } from '../../clinical/words/words.ts'
@@ -24,6 +24,22 @@ export function referenceWords(from: Pick<Item, 'json' | 'resolve'>, reference: 
   const target = containedIn(from.json, reference) ?? from.resolve(reference)?.json
   if (target === undefined) return textOf(display)
   return ownTitle(target) || textOf(display) || typeWords(textOf(target['resourceType']))
+}
+
+/** The elements that name a record's author, best first. Whoever performed care need not have written of it. */
+const AUTHORS = ['author', 'requester', 'recorder', 'resultsInterpreter']
+
+/** Who wrote a record, by its own word. Its descriptor names only who stored it. */
+export function authorsOf(item: Pick<Item, 'json' | 'resolve'>): string[] {
+  const references = AUTHORS.map((path) => valuesAt(item.json, path)).find((all) => all.length > 0)
+  const nameOf = (reference: unknown): string =>
+    ownTitle(containedIn(item.json, reference) ?? item.resolve(reference)?.json ?? {}) ||
+    textAt(reference, 'display')
+  const names = (references ?? []).map((reference) => {
+    const role = containedIn(item.json, reference) ?? item.resolve(reference)?.json
+    return nameOf(role?.['practitioner']) || nameOf(reference)
+  })
+  return distinct(names)
 }
 
 export const entryOf = (resource: ChartResource): Entry => ({

@@ -4,8 +4,11 @@ import type { ShownChart } from './gaps.tsx'
 
 /** A smaller chart is shown only when it is whole. */
 const LARGE = 500
+/** Each part is summarized anew, which must not hold up the reading. */
+const PAUSE_MS = 1000
 /** No results: the report that withdrew one, or a later value, may be on a later page. */
-const LISTED = /^(?:Patient|AllergyIntolerance|Condition|Medication\w*)$/
+const LISTED =
+  /^(?:Patient|AllergyIntolerance|Condition|Medication\w*|Flag|Consent|ServiceRequest|Device\w*|Encounter|Procedure|Immunization)$/
 
 /** Runs `read`, and calls `onPart` between its pages. It is never called after `read` has ended. */
 export async function withFirstPart<T>(
@@ -14,10 +17,12 @@ export async function withFirstPart<T>(
 ): Promise<T> {
   const listed = new Map<string, ChartResource>()
   let count = 0
+  let nextMs = 0
   let isOver = false
   let timer: ReturnType<typeof setTimeout> | undefined
   function show(): void {
     timer = undefined
+    nextMs = Date.now() + PAUSE_MS
     const resources = [...listed.values()]
     if (!isOver)
       onPart({ resources, missing: [], failed: [], loadedMs: Date.now(), isLoading: true })
@@ -26,7 +31,8 @@ export async function withFirstPart<T>(
     const isListed = LISTED.test(resource.descriptor.resourceType ?? '')
     if (isListed) listed.set(`${toHex(resource.record)} ${resource.section}`, resource)
     count++
-    if (count === LARGE || (count > LARGE && isListed)) timer ??= setTimeout(show)
+    if (count === LARGE || (count > LARGE && isListed))
+      timer ??= setTimeout(show, Math.max(0, nextMs - Date.now()))
     return resource
   }
   return read({ partial: true, keep }).finally(() => (isOver = true))

@@ -17,6 +17,10 @@ export interface ShownChart {
   readonly isLoading?: boolean
   /** It holds only the hits of a search. */
   readonly isSelection?: boolean
+  /** It holds only what the first step of break-glass opens. */
+  readonly isEmergencySummary?: boolean
+  /** For the patient: the ids of the records that ordinary sharing does not open. */
+  readonly closed?: ReadonlySet<string> | 'unknown' | undefined
   /** That of break-glass. It goes into the download too. */
   readonly caution?: string
 }

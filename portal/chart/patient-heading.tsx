@@ -1,13 +1,14 @@
-/** Who the patient is, and their allergies. It stays in view, and needs no session. */
+/** Who the patient is, and what an emergency needs. It stays in view, and needs no session. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
-import { chartWords, dateWords, joined, sexWords, type Summary } from 'stele/summary'
+import { chartWords, dateWords, joined, sexWords, type Fact, type Summary } from 'stele/summary'
 import { text } from '../text/summary.ts'
+import { WARNINGS } from './lines.tsx'
 import './language.ts'
 import './summary.css'
 
 /** What fits two lines of a phone. The first entry is always shown in full. */
-const CHARACTERS = { allergies: 60, numbers: 36 }
+const CHARACTERS = { allergies: 60, warnings: 120, numbers: 36 }
 
 function Shortened({
   all,
@@ -28,6 +29,14 @@ function Shortened({
       )}
     </>
   )
+}
+
+/** A doubt or a dispute must not be lost on the way to the heading. */
+function markedName({ name, flags, remarks }: Fact): string {
+  const doubts = flags.filter(({ tone }) => tone !== 'info').map(({ words }) => words)
+  const disputes = remarks.filter((each) => each === chartWords.summary.disputed)
+  const marks = joined([...doubts, ...disputes], ', ')
+  return marks ? `${name} (${marks})` : name
 }
 
 export function PatientHeading(props: {
@@ -55,6 +64,17 @@ export function PatientHeading(props: {
         <b>{text.allergiesLabel}</b> <Shortened all={names} room={CHARACTERS.allergies} />{' '}
         {props.isLoading ? <i>{text.unfinished}</i> : names.length === 0 && text.allergiesUnknown}
       </p>
+      <div class="patient-warnings">
+        {WARNINGS.filter((list) => props.summary[list].length > 0).map((list) => (
+          <p key={list} class={list === 'codeStatus' || list === 'alerts' ? 'danger' : 'warning'}>
+            <b>{text.clinical[list]}:</b>{' '}
+            <Shortened
+              all={props.summary[list].map(markedName)}
+              room={list === 'codeStatus' ? Infinity : CHARACTERS.warnings}
+            />
+          </p>
+        ))}
+      </div>
     </div>
   )
 }

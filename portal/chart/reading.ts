@@ -1,6 +1,13 @@
 /** Reads a chart's records for the screen: the summary at once, and the rest on first use. */
-import { useEffect, useMemo, useState } from 'preact/hooks'
-import { isDeviceData, itemsOf, loadUnits, summarizeChart, trendsOf } from 'stele/summary'
+import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks'
+import {
+  isDeviceData,
+  itemsOf,
+  loadUnits,
+  setLocalTime,
+  summarizeChart,
+  trendsOf,
+} from 'stele/summary'
 import type { Convert, Flag, Item, Summary, Trend } from 'stele/summary'
 import type { Network } from '../app/network.ts'
 import { text } from '../text/summary.ts'
@@ -27,7 +34,10 @@ function asHit(item: Item): Item {
   return { ...item, flags: [...item.flags, flag] }
 }
 
-export function useReading(network: Network, chart: ShownChart): ScreenReading {
+/** With `everyday`, times are local while the screen shows. What is handed to a doctor keeps its zones. */
+export function useReading(network: Network, chart: ShownChart, everyday = false): ScreenReading {
+  setLocalTime(everyday)
+  useLayoutEffect(() => () => setLocalTime(false), [])
   const [needsUnits, setNeedsUnits] = useState(false)
   const [units, setUnits] = useState<{ convert?: Convert }>()
   useEffect(() => {

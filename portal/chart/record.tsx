@@ -1,7 +1,7 @@
 /** Everything that one record says. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { dateWords, type Item, type Trend } from 'stele/summary'
+import { authorsOf, dateWords, type Item } from 'stele/summary'
 import { FileCard } from '../documents/file-card.tsx'
 import { NoteView } from '../documents/note-view.tsx'
 import { text } from '../text/chart.ts'
@@ -9,6 +9,7 @@ import { Card, Note } from '../ui/page.tsx'
 import { detailsOf, type Detail } from './details.ts'
 import { Flags } from './flags.tsx'
 import { OverTime } from './over-time.tsx'
+import type { ScreenReading } from './reading.ts'
 
 const CHARACTERS_MAX = 200_000
 
@@ -17,20 +18,27 @@ interface Opens {
 }
 
 export function RecordView(
-  props: Opens & { readonly item: Item; readonly trends: readonly Trend[] },
+  props: Opens & { readonly item: Item; readonly reading: ScreenReading },
 ): JSX.Element {
-  const { item, trends, onOpen } = props
+  const { item, reading, onOpen } = props
   const { facts, narrative, files, codes, isCut } = useMemo(() => detailsOf(item), [item])
   const negation = item.flags.find(({ negates }) => negates)
-  const { writer } = item.resource.descriptor
+  const { writer = '' } = item.resource.descriptor
+  const authors = authorsOf(item).join(', ')
+  const owners = reading
+    .items()
+    .flatMap(({ json }) => (json?.['resourceType'] === 'Patient' ? [json] : []))
   const origin = [
     { label: text.source, words: item.resource.source.name },
-    ...(writer === undefined ? [] : [{ label: text.writer, words: writer }]),
+    { label: text.author, words: authors },
+    { label: text.writer, words: writer },
     { label: text.date, words: dateWords(item.date) || text.noDate },
-  ]
+  ].filter(({ words }) => words)
   // A letter matters more than the fields that describe it.
   const isLetter = item.kind === 'documents' && files.length > 0 && facts.length > 0
-  const cards = files.map((file, at) => <FileCard key={`${item.key} ${at}`} file={file} />)
+  const cards = files.map((file, at) => (
+    <FileCard key={`${item.key} ${at}`} file={file} owners={owners} />
+  ))
   return (
     <>
       {negation && <Note tone="danger">{text.doesNotApply(negation.words)}</Note>}
@@ -57,7 +65,7 @@ export function RecordView(
           </details>
         )}
       </Card>
-      <OverTime trends={trends.filter(({ items }) => items.includes(item))} />
+      <OverTime trends={reading.trends().filter(({ items }) => items.includes(item))} />
       {narrative.length > 0 && (
         <Card title={text.summary}>
           <NoteView note={narrative} />

@@ -1,174 +1,197 @@
 /** A summary as a clinician or a patient reads it. It needs no session and no network. */
 import type { ComponentChildren, JSX } from 'preact'
-import { chartWords, dateWords, joined } from 'stele/summary'
+import { chartWords } from 'stele/summary'
 import type { Allergy, Fact, Line, Result, Summary } from 'stele/summary'
 import { text } from '../text/summary.ts'
-import { Flags } from './flags.tsx'
+import { Badge } from '../ui/page.tsx'
+import type { ShownChart } from './gaps.tsx'
+import { closedWords, cultureParts, factParts, resultParts, sourcesOf, WARNINGS } from './lines.tsx'
+import { Section, type SectionProps } from './section.tsx'
 import './language.ts'
 import './summary.css'
 
 interface Props {
   readonly summary: Summary
-  /** Headings for a patient. */
+  /** Without it the summary is a document to hand over or print, and no list is shortened. */
+  readonly chart?: ShownChart
+  /** Headings and names for a patient. */
   readonly everyday?: boolean | undefined
   /** Leads to a line's records. Without it, each line names its sources. */
   readonly onOpen?: (line: Line) => void
-  /** With it, only the first results and all abnormal ones are listed. */
-  readonly onResults?: () => void
-  /** More records are on their way. */
-  readonly isLoading?: boolean | undefined
 }
 
-const RESULTS_FIRST = 8
-/** Longer values are questionnaires and reports. */
-const VALUE_CHARACTERS = 24
-const ARROWS = { rising: '↗', falling: '↘', unchanged: '→' }
+type Title = keyof typeof text.clinical
+
+const FIRST = { results: 8, history: 5, diagnoses: 12, cultures: 4 }
 
 const isDangerous = ({ risk }: Allergy): boolean => /^(?:grave|high|severe)$/.test(risk)
 const isBan = ({ flags }: Fact): boolean => flags.some(({ code }) => code === 'do-not-perform')
-const isShort = ({ value }: Result): boolean => value.length <= VALUE_CHARACTERS
 
-function firstResults(results: readonly Result[]): Result[] {
-  const rank = (each: Result): number => (each.isAbnormal ? 0 : isShort(each) ? 1 : 2)
-  return results
-    .toSorted((a, b) => rank(a) - rank(b))
-    .filter(({ isAbnormal }, at) => isAbnormal || at < RESULTS_FIRST)
-}
-
-export function SummaryView(props: Props): JSX.Element {
-  const { summary, everyday, onOpen, onResults, isLoading } = props
-  const { conflicts, allergies, medicines, problems, past } = summary
-  const titles = everyday ? text.everyday : text.clinical
-  const results = onResults ? firstResults(summary.results) : summary.results
-  const bans = summary.notes.filter(isBan)
-  const notes = summary.notes.filter((one) => !isBan(one))
-
-  const row = (line: Line, content: ComponentChildren = line.text, tone = ''): JSX.Element => (
+function row(
+  { chart, onOpen }: Props,
+  line: Line,
+  content: ComponentChildren = line.text,
+  tone = '',
+): JSX.Element {
+  const closed = typeof chart?.closed === 'object' && closedWords(line, chart.closed)
+  const mark = closed && (
+    <Badge tone="info" icon="lock">
+      {closed}
+    </Badge>
+  )
+  return (
     <li class={tone}>
       {onOpen ? (
         <button class="line" type="button" onClick={() => onOpen(line)}>
-          {content}
+          {content} {mark}
         </button>
       ) : (
         <div class="line">
-          {content} <small>{sourcesOf(line)}</small>
+          {content} <small>{sourcesOf(line)}</small> {mark}
         </div>
       )}
     </li>
   )
-  const plain = (lines: readonly Line[]): JSX.Element => <ul>{lines.map((one) => row(one))}</ul>
-  function panel(kind: keyof typeof text.none, count: number, rows: JSX.Element[]): JSX.Element {
-    const pending = kind === 'results' ? text.resultsPending : text.unfinished
-    return (
-      <section class="panel">
-        <header>
-          <h2>{titles[kind]}</h2>
-          {count > 0 && <span class="badge">{count}</span>}
-        </header>
-        {(isLoading || count === 0) && <p>{isLoading ? pending : text.none[kind]}</p>}
-        {rows.length > 0 && <ul>{rows}</ul>}
-        {kind === 'medicines' && count > 0 && text.untranslated && <p>{text.untranslated}</p>}
-        {count > rows.length && (
-          <button class="line line-more" type="button" onClick={onResults}>
-            {text.allResults(count)}
-          </button>
-        )}
-      </section>
-    )
-  }
+}
+
+function section(
+  { chart, everyday }: Props,
+  list: Title,
+  rows: readonly JSX.Element[],
+  more: Partial<SectionProps> = {},
+): JSX.Element {
+  const title = (everyday ? text.everyday : text.clinical)[list]
+  const notice = chart?.isLoading && rows.length > 0 ? text.unfinished : ''
+  return (
+    <Section
+      key={list}
+      {...{ title, rows, notice }}
+      {...more}
+      {...(!chart && { first: Infinity })}
+    />
+  )
+}
+
+/** These lists are shown even when empty, because an empty one must not read as "none". */
+function noticeOf({ chart }: Props, list: keyof typeof text.none, count: number): string {
+  if (chart?.isLoading) return list === 'results' ? text.resultsPending : text.unfinished
+  if (chart?.isEmergencySummary && list === 'results') return text.withFullChart.results
+  return count === 0 ? text.none[list] : ''
+}
+
+const factRows = (props: Props, facts: readonly Fact[], tone = ''): JSX.Element[] =>
+  facts.map((one) => row(props, one, factParts(one, props.everyday ?? false), tone))
+
+function Treatment(props: Props): JSX.Element {
+  const { summary, everyday = false } = props
+  const { allergies, medicines, notes } = summary
+  const count = allergies.filter(({ risk }) => risk !== 'denial').length
   const allergyRows = allergies.map((one) =>
     one.risk === 'denial'
-      ? row(one)
-      : row(one, factParts(one, one.reactions.join(', ')), isDangerous(one) ? 'danger' : ''),
+      ? row(props, one)
+      : row(
+          props,
+          one,
+          factParts(one, everyday, one.reactions.join(', ')),
+          isDangerous(one) ? 'danger' : '',
+        ),
   )
   const medicineRows = [
-    ...bans.map((one) => row(one, one.text, 'danger')),
-    ...medicines.map((one) => row(one, factParts(one, one.dosage || chartWords.dosage.none))),
+    ...notes.filter(isBan).map((one) => row(props, one, one.text, 'danger')),
+    ...medicines.map((one) =>
+      row(props, one, factParts(one, everyday, one.dosage || chartWords.dosage.none)),
+    ),
   ]
-  const problemRows = problems.map((one) => row(one, factParts(one)))
-  const resultRows = results.map((one) =>
-    row(one, resultParts(one), one.isAbnormal ? 'warning' : ''),
-  )
-  const resultPanel = panel('results', summary.results.length, resultRows)
-  const hasColumn = results.length > 0 || isLoading
+  const noteRows = notes.filter((one) => !isBan(one)).map((one) => row(props, one))
   return (
-    <div class="summary">
-      {conflicts.length > 0 && (
-        <section class="panel warning">
-          <header>
-            <h2>{titles.conflicts}</h2>
-          </header>
-          {plain(conflicts)}
-          {everyday && <p>{text.askAbout}</p>}
-        </section>
-      )}
-      <div class="summary-columns">
-        <div>
-          {panel(
-            'allergies',
-            allergies.filter(({ risk }) => risk !== 'denial').length,
-            allergyRows,
-          )}
-          {panel('medicines', medicines.length, medicineRows)}
-          {notes.length > 0 && (
-            <section class="panel">
-              <header>
-                <h2>{titles.notes}</h2>
-              </header>
-              {plain(notes)}
-            </section>
-          )}
-        </div>
-        <div>
-          {panel('problems', problems.length, problemRows)}
-          {!hasColumn && resultPanel}
-        </div>
-        {hasColumn && resultPanel}
-      </div>
-      {onOpen && past.length > 0 && (
-        <details class="panel" open={medicines.length + problems.length === 0}>
-          <summary>{text.past(past.length)}</summary>
-          {plain(past)}
-        </details>
-      )}
+    <div>
+      {WARNINGS.map((list) => section(props, list, factRows(props, summary[list], 'warning')))}
+      {section(props, 'allergies', allergyRows, {
+        count,
+        notice: noticeOf(props, 'allergies', count),
+      })}
+      {section(props, 'medicines', medicineRows, {
+        count: medicines.length,
+        notice: noticeOf(props, 'medicines', medicines.length),
+        children: medicines.length > 0 && text.untranslated && <p>{text.untranslated}</p>,
+      })}
+      {section(props, 'notes', noteRows)}
     </div>
   )
 }
 
-function sourcesOf({ records }: Line): string {
-  const names = joined([...new Set(records.map(({ source }) => source))], ', ')
-  return names && `(${names})`
+function History(props: Props): JSX.Element {
+  const { problems, pastIllnesses, visitDiagnoses, operations, vaccinations } = props.summary
+  const notice = noticeOf(props, 'problems', problems.length)
+  // Some hospitals keep no problem list, and then these are all that is known.
+  const first = problems.length === 0 ? FIRST.diagnoses : FIRST.history
+  return (
+    <div>
+      {section(props, 'problems', factRows(props, problems), { notice })}
+      {section(props, 'pastIllnesses', factRows(props, pastIllnesses))}
+      {section(props, 'visitDiagnoses', factRows(props, visitDiagnoses), { first })}
+      {section(props, 'operations', factRows(props, operations))}
+      {section(props, 'vaccinations', factRows(props, vaccinations), { first: FIRST.history })}
+    </div>
+  )
 }
 
-const historyOf = ({ kind, records }: Fact): string =>
-  kind === 'medicines' && records.length > 1 ? text.history(records.length) : ''
+export function Cultures(props: Props): JSX.Element {
+  const { cultures } = props.summary
+  const rows = cultures.map((one) => row(props, one, cultureParts(one)))
+  return section(props, 'cultures', rows, { first: FIRST.cultures })
+}
 
-const factParts = (fact: Fact, value = ''): JSX.Element => (
-  <>
-    <bdi class="line-name">{fact.name}</bdi> <Flags item={fact} />
-    {value && <br />}
-    <bdi>{value}</bdi> <small>{joined([...fact.remarks, historyOf(fact)], '; ')}</small>
-  </>
-)
-
-function resultParts(result: Result): JSX.Element {
-  const { name, value, range, trend, date, remarks } = result
-  const when = dateWords(date, { withTime: true }) || chartWords.summary.undated
+function Results(props: Props): JSX.Element {
+  const { summary, everyday = false } = props
+  const notice = noticeOf(props, 'results', summary.results.length + summary.cultures.length)
+  function group(name: NonNullable<Result['group']>): JSX.Element {
+    const own = summary.results.filter((each) => (each.group ?? 'other') === name)
+    // The order is the summary's, in which an old abnormal value does not lead. None is folded away.
+    const isFirst = ({ isAbnormal }: Result, at: number): boolean =>
+      isAbnormal || at < FIRST.results
+    const first = own.filter(isFirst)
+    const rows = [...first, ...own.filter((one, at) => !isFirst(one, at))].map((one) =>
+      row(props, one, resultParts(one, everyday), one.isAbnormal ? 'warning' : ''),
+    )
+    return section(props, name, rows, { first: first.length })
+  }
   return (
-    <>
-      <span class={isShort(result) ? 'line-pair' : 'line-long'}>
-        <bdi>{name}</bdi>{' '}
-        <bdi class="line-name">
-          {value}{' '}
-          {trend && (
-            <span role="img" aria-label={chartWords.summary.trends[trend]}>
-              {ARROWS[trend]}
-            </span>
-          )}
-        </bdi>
-      </span>
-      <Flags item={result} />{' '}
-      <small>{joined([range && chartWords.range(range), when, ...remarks], '; ')}</small>
-    </>
+    <div>
+      {section(props, 'results', [], { notice })}
+      {group('vitals')}
+      {group('laboratory')}
+      <Cultures {...props} />
+      {group('survey')}
+      {group('other')}
+    </div>
+  )
+}
+
+export function SummaryView(props: Props): JSX.Element {
+  const { summary, chart, everyday, onOpen } = props
+  const { conflicts, medicines, problems, past } = summary
+  const closed = chart?.closed
+  const conflictRows = conflicts.map((one) => row(props, one))
+  return (
+    <div class="summary">
+      {section(props, 'conflicts', conflictRows, {
+        tone: 'warning',
+        children: everyday && <p>{text.askAbout}</p>,
+      })}
+      <div class="summary-columns">
+        <Treatment {...props} />
+        <History {...props} />
+        <Results {...props} />
+      </div>
+      {onOpen && past.length > 0 && (
+        <details class="panel" open={medicines.length + problems.length === 0}>
+          <summary>{text.past(past.length)}</summary>
+          <ul>{past.map((one) => row(props, one))}</ul>
+        </details>
+      )}
+      {closed === 'unknown' && <p class="muted">{text.closedUnknown}</p>}
+      {typeof closed === 'object' && closed.size > 0 && <p class="muted">{text.closedMeans}</p>}
+    </div>
   )
 }

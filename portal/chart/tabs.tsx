@@ -94,16 +94,14 @@ export function Tabs(props: Props): JSX.Element {
 }
 
 function Tab(props: Props): JSX.Element {
-  const { chart, reading, view, everyday, onView, onOpen, onLine } = props
+  const { chart, reading, view, everyday = false, onOpen, onLine } = props
   const { summary } = reading
   const { isLoading } = chart
   const { tab } = view
-  if (tab === 'summary') {
-    const onResults = (): void => onView({ ...view, tab: 'results' })
-    return <SummaryView {...{ summary, everyday, isLoading, onResults }} onOpen={onLine} />
-  }
+  if (tab === 'summary') return <SummaryView {...{ summary, chart, everyday }} onOpen={onLine} />
   if (isLoading) return <Note>{text.partPending}</Note>
   if (tab === 'all') return <AllRecords {...props} />
+  if (chart.isEmergencySummary) return nothing(text.withFullChart[tab])
   const all = reading.items()
   if (tab === 'results') {
     if (summary.results.length === 0) return nothing(text.none.results)

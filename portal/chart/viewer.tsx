@@ -45,7 +45,7 @@ const buttons = (): HTMLElement[] => [
 
 export function ChartViewer(props: Props): JSX.Element {
   const { title, tabTitle, lead, back, chart, actions, notices, children, everyday } = props
-  const reading = useReading(useNetwork(), chart)
+  const reading = useReading(useNetwork(), chart, everyday)
   const [view, setView] = useState<View>({ tab: 'summary', filter: NO_FILTER, shown: {} })
   // Only keys are kept, so that a record which leaves the chart also leaves the screen and memory.
   const steps = useSteps<ReadonlySet<string>>()
@@ -103,7 +103,7 @@ export function ChartViewer(props: Props): JSX.Element {
         {heading}
         {cautions}
         <Gaps chart={chart} />
-        <RecordView item={item} trends={reading.trends()} onOpen={(next) => open([next])} />
+        <RecordView item={item} reading={reading} onOpen={(next) => open([next])} />
         <div class="actions">
           {json && (
             <Button icon="download" onClick={() => download('record.json', resource.bytes!)}>

@@ -1,19 +1,32 @@
 /** A file, open in the page if its format allows. It can always be downloaded. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
-import { contentOf, noteText, numberWords, type AttachedFile } from 'stele/summary'
+import {
+  contentOf,
+  namesAnother,
+  noteText,
+  numberWords,
+  type AttachedFile,
+  type Json,
+} from 'stele/summary'
 import { text } from '../text/chart.ts'
 import { text as documentText } from '../text/documents.ts'
 import { Button } from '../ui/button.tsx'
 import { download } from '../ui/download.ts'
-import { Card } from '../ui/page.tsx'
+import { Card, Note } from '../ui/page.tsx'
 import { NoteView } from './note-view.tsx'
 import { blobOf, PdfPages, Picture, PICTURES } from './picture.tsx'
 
-export function FileCard({ file }: { readonly file: AttachedFile }): JSX.Element {
+export function FileCard(props: {
+  readonly file: AttachedFile
+  /** The Patients of the chart that holds it. */
+  readonly owners: readonly Json[]
+}): JSX.Element {
+  const { file, owners } = props
   const { bytes, problem } = file
   const title = file.title || text.file
-  const { format, note, body } = useMemo(() => contentOf(file, documentText.added), [file])
+  const content = useMemo(() => contentOf(file, documentText.added), [file])
+  const { format, note, body } = content
   const blob = useMemo(() => bytes && PICTURES.test(format) && blobOf(bytes, format), [file])
   const size = bytes && text.fileSize(numberWords(Math.ceil(bytes.length / 1000)))
   // A downloaded SVG would run its scripts when opened.
@@ -27,6 +40,7 @@ export function FileCard({ file }: { readonly file: AttachedFile }): JSX.Element
   }
   return (
     <>
+      {namesAnother(content, owners) && <Note tone="danger">{documentText.otherPerson}</Note>}
       <Card title={title} lead={size}>
         {view()}
         {bytes && (
@@ -37,7 +51,7 @@ export function FileCard({ file }: { readonly file: AttachedFile }): JSX.Element
           </div>
         )}
       </Card>
-      {body && <FileCard file={body} />}
+      {body && <FileCard file={body} owners={owners} />}
     </>
   )
 }

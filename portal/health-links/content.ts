@@ -17,15 +17,10 @@ export interface Content {
   bundleOf(withSensitive: boolean): Json
 }
 
-const linesOf = ({
-  allergies,
-  medicines,
-  notes,
-  problems,
-  results,
-  conflicts,
-}: Summary): string[] =>
-  [allergies, medicines, notes, problems, results, conflicts].flat().map((line) => line.text)
+const linesOf = ({ patient: _patient, past: _past, ...lists }: Summary): string[] =>
+  Object.values(lists)
+    .flat()
+    .map((line) => line.text)
 
 export async function loadContent(network: Network, session: Session): Promise<Content> {
   const [chart, convert] = await Promise.all([ownChart(network, session), loadUnits()])

@@ -1,4 +1,4 @@
-/** The patient's first screen: what needs attention, who has access, recent activity and the summary. */
+/** The patient's first screen: what needs attention, her health, who has access, and recent activity. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Sharing, SharingGroup } from 'stele/portal'
@@ -16,6 +16,7 @@ import { formatMoment } from '../ui/format.ts'
 import { List, Row } from '../ui/list.tsx'
 import { Loaded, useLoad, type Load } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
+import { Loading } from '../ui/states.tsx'
 import { Decisions } from './decisions.tsx'
 
 const RECENT = 3
@@ -23,22 +24,30 @@ const RECENT = 3
 export default function Home(): JSX.Element {
   const sharing = useSharing()
   const feed = useFeed(false)
+  const share = (
+    <Button kind="primary" icon="plus" to="/sharing/new">
+      {sharingText.share}
+    </Button>
+  )
   return (
-    <Page title={text.title}>
+    <Page title={text.title} actions={share}>
       <Decisions />
+      <Health mayLoad={feed.isReady && (sharing.value ?? sharing.error) !== undefined} />
       <Access load={sharing} />
       <Recent feed={feed} />
-      {feed.isReady && (sharing.value ?? sharing.error) !== undefined && <Summary />}
     </Page>
   )
 }
 
-/** It loads after the other cards, and stands below them, so that it delays and moves nothing. */
-function Summary(): JSX.Element {
-  const { value, error } = useLoad(() => import('./own-summary.tsx'), [])
+/** Its large script waits for the other cards, so that it never delays stopping a sharing. */
+function Health({ mayLoad }: { readonly mayLoad: boolean }): JSX.Element {
+  const { value, error } = useLoad(
+    async () => (mayLoad ? import('./own-summary.tsx') : undefined),
+    [mayLoad],
+  )
   return (
     <Card title={text.health}>
-      {value && <value.OwnSummary />}
+      {value ? <value.OwnSummary /> : error === undefined && <Loading />}
       {error !== undefined && <Note tone="warning">{text.healthUnread}</Note>}
       <Button kind="quiet" to="/records">
         {text.seeRecords}
@@ -86,16 +95,11 @@ function Access({ load }: { readonly load: Load<Sharing> }): JSX.Element {
             {permitsOf(sharing).length > 0 && (
               <List>{permitsOf(sharing).map((group) => rowOf(group, sharing))}</List>
             )}
-            <div class="actions">
-              <Button kind="primary" icon="plus" to="/sharing/new">
-                {sharingText.share}
+            {sharing.groups.length > 0 && (
+              <Button kind="quiet" to="/sharing">
+                {text.seeSharing}
               </Button>
-              {sharing.groups.length > 0 && (
-                <Button kind="quiet" to="/sharing">
-                  {text.seeSharing}
-                </Button>
-              )}
-            </div>
+            )}
           </>
         )}
       </Loaded>

@@ -1,10 +1,10 @@
 /** The patient's summary on Home. */
 import type { JSX } from 'preact'
-import { navigate } from '../app/router.ts'
 import { useNetwork, useSession } from '../app/session.ts'
 import { Gaps, type ShownChart } from '../chart/gaps.tsx'
 import { useReading } from '../chart/reading.ts'
 import { SummaryView } from '../chart/summary-view.tsx'
+import { useClosed } from '../records/closed.ts'
 import { homeChart, useFirstPart } from '../records/own-chart.ts'
 import { text as homeText } from '../text/home.ts'
 import { text } from '../text/summary.ts'
@@ -23,17 +23,13 @@ export function OwnSummary(): JSX.Element {
 }
 
 function Shown({ chart }: { readonly chart: ShownChart }): JSX.Element {
-  const { summary, lacksUnits } = useReading(useNetwork(), chart)
+  const { summary, lacksUnits } = useReading(useNetwork(), chart, true)
+  const closed = useClosed(chart)
   return (
     <>
       <Gaps chart={chart} />
       {lacksUnits && <Note tone="warning">{text.noUnits}</Note>}
-      <SummaryView
-        everyday
-        summary={summary}
-        isLoading={chart.isLoading}
-        onResults={() => navigate('/records')}
-      />
+      <SummaryView everyday summary={summary} chart={{ ...chart, closed }} />
     </>
   )
 }

@@ -1,6 +1,7 @@
 /** Shows what an import would store: its patients, counts, closed records and warnings. */
 import type { JSX } from 'preact'
 import type { ImportPreview, PatientMatch } from 'stele/portal'
+import { dateWords } from 'stele/summary'
 import { text } from '../text/import.ts'
 import { formatNumber } from '../ui/format.ts'
 import { List, Row, Table } from '../ui/list.tsx'
@@ -36,7 +37,7 @@ export function Preview({ preview }: { readonly preview: ImportPreview }): JSX.E
             <Row
               key={at}
               title={name || text.unnamed}
-              detail={text.patientDetail(birthDate, records)}
+              detail={text.patientDetail(dateWords(birthDate), records)}
               aside={<Badge tone={TONES[match]}>{text.matches[match]}</Badge>}
             />
           ))}

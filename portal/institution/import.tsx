@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { previewImport, runImport, UPLOAD_BYTES_MAX } from 'stele/portal'
+import { dateWords } from 'stele/summary'
 import type { ImportChoices, ImportPreview, ImportStatus, Upload } from 'stele/portal'
 import { text } from '../text/import.ts'
 import { Button } from '../ui/button.tsx'
@@ -88,7 +89,7 @@ function Confirm(props: {
   const owners = [
     ...candidates.map((each) => ({
       value: each.account,
-      label: text.existing(each.name, each.birthDate),
+      label: text.existing(each.name, dateWords(each.birthDate)),
     })),
     ...(withoutAccount > 0 ? [{ value: null, label: text.someoneNew }] : []),
   ]

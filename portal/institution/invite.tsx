@@ -2,6 +2,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { cancelInvitation, findOwnPatients, listInvitations } from 'stele/portal'
+import { dateWords } from 'stele/summary'
 import type { Invitation, NewInvitation, OwnPatient } from 'stele/portal'
 import { roleName } from '../text/common.ts'
 import { text } from '../text/invite.ts'
@@ -96,7 +97,7 @@ function FindPatient({
                     key={patient.account}
                     title={patient.name || text.unnamed}
                     detail={[
-                      text.born(patient.birthDate),
+                      text.born(dateWords(patient.birthDate)),
                       ...(patient.hasJoined ? [] : [text.notJoined]),
                     ].join(' · ')}
                     aside={asideOf(patient)}

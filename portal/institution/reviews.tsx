@@ -4,6 +4,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { describeAlerts, listAlerts, toHex, watchAlerts } from 'stele'
 import { listEmergencyReviews, reviewEmergency, type PendingReview } from 'stele/emergency'
 import { getPatientDetails } from 'stele/portal'
+import { dateWords } from 'stele/summary'
 import { useNoticeWatch } from '../emergency/use-notice-watch.ts'
 import { text as common } from '../text/common.ts'
 import { text } from '../text/reviews.ts'
@@ -100,7 +101,11 @@ function Patient({ account }: { readonly account: string }): JSX.Element {
   if (value === undefined) return <>{error === undefined ? common.loading : text.patientUnread}</>
   if (value.patient === null) return <>{text.patientElsewhere}</>
   const { names, birthDates, identifiers } = value.patient
-  const parts = [names[0] ?? text.patientUnnamed, birthDates[0], identifiers[0]?.value]
+  const parts = [
+    names[0] ?? text.patientUnnamed,
+    dateWords(birthDates[0] ?? ''),
+    identifiers[0]?.value,
+  ]
   return <bdi>{parts.filter(Boolean).join(' · ')}</bdi>
 }
 

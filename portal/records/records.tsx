@@ -13,6 +13,7 @@ import { joinWords } from '../ui/format.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Note, Page } from '../ui/page.tsx'
 import { ReportMistake } from '../writing/report.tsx'
+import { useClosed } from './closed.ts'
 import { EraseRecord } from './erase-record.tsx'
 import { forgetChart, ownChart, useFirstPart } from './own-chart.ts'
 
@@ -25,6 +26,7 @@ export default function Records(): JSX.Element {
   const [erasedText, setErasedText] = useState<string>()
   const part = useFirstPart(session)
   const chart = load.value ?? (load.error === undefined ? part : undefined)
+  const closed = useClosed(chart)
   if (chart === undefined) {
     return (
       <Page title={text.title}>
@@ -54,7 +56,7 @@ export default function Records(): JSX.Element {
         title={text.title}
         tabTitle={text.title}
         lead={text.lead(placesOf(session.patientAccounts.map(({ member }) => member)))}
-        chart={chart}
+        chart={{ ...chart, closed }}
         everyday
         actions={
           <Button busy={refreshing.isPending} onClick={refresh}>

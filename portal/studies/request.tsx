@@ -1,4 +1,4 @@
-/** The form for a new study. */
+/** The form for a new study, in steps. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { countCohort, requestStudy, STUDY_FILE_CHARACTERS_MAX } from 'stele/portal'
@@ -17,6 +17,8 @@ import { explained, useGateway } from './gateway.ts'
 import { CONDITION_NAMES, MEASUREMENT_NAMES } from './presets.ts'
 
 const words = text.form
+type Step = keyof typeof words.steps
+const STEPS = Object.keys(words.steps) as Step[]
 const KINDS = (['table', 'series', 'file'] as const).map((value) => ({
   value,
   label: words.kinds[value],
@@ -37,21 +39,23 @@ function Checks<T>(props: {
   const { label, options, values, onChange } = props
   return (
     <Group label={label}>
-      {options.map(({ value, label: name }) => (
-        <Check
-          key={name}
-          label={name}
-          checked={values.includes(value)}
-          onChange={(isOn) =>
-            onChange(isOn ? [...values, value] : values.filter((each) => each !== value))
-          }
-        />
-      ))}
+      <div class="study-fields">
+        {options.map(({ value, label: name }) => (
+          <Check
+            key={name}
+            label={name}
+            checked={values.includes(value)}
+            onChange={(isOn) =>
+              onChange(isOn ? [...values, value] : values.filter((each) => each !== value))
+            }
+          />
+        ))}
+      </div>
     </Group>
   )
 }
 
-function Fields({ draft, set }: Editing): JSX.Element {
+function Fields({ draft, set, step }: Editing & { readonly step: Step }): JSX.Element {
   const sites = useNetwork()
     .settings.institutions.filter(({ portal }) => portal !== undefined)
     .map(({ member, name }) => ({ value: member, label: name }))
@@ -62,39 +66,54 @@ function Fields({ draft, set }: Editing): JSX.Element {
     value: draft[name],
     onInput: (value: string) => set({ [name]: value }),
   })
+  if (step === 'about')
+    return (
+      <>
+        <Field label={words.name} required maxLength={120} {...bound('title')} />
+        <Field
+          label={words.description}
+          hint={words.descriptionHint}
+          type="multiline"
+          required
+          maxLength={2000}
+          {...bound('description')}
+        />
+        <Checks
+          label={words.sites}
+          options={sites}
+          values={draft.sites}
+          onChange={(values) => set({ sites: values })}
+        />
+      </>
+    )
+  if (step === 'patients')
+    return (
+      <>
+        <Checks
+          label={isSeries ? words.cases : words.cohort}
+          options={CONDITIONS}
+          values={draft.conditions}
+          onChange={(conditions) => set({ conditions })}
+        />
+        <Field label={words.ageMin} type="number" {...bound('ageMin')} />
+        {!isSeries && <CohortBuilder draft={draft} set={set} />}
+      </>
+    )
+  if (step === 'columns')
+    return (
+      <>
+        <Checks
+          label={isSeries ? words.lines : words.columns}
+          options={isSeries ? PERSON : [...PERSON, ...MEASURED]}
+          values={draft.columns}
+          onChange={(columns) => set({ columns })}
+        />
+        <Field label={words.regions} hint={words.regionsHint} {...bound('regions')} />
+        {!isSeries && <ColumnBuilder draft={draft} set={set} />}
+      </>
+    )
   return (
     <>
-      <Field label={words.name} required maxLength={120} {...bound('title')} />
-      <Field
-        label={words.description}
-        hint={words.descriptionHint}
-        type="multiline"
-        required
-        maxLength={2000}
-        {...bound('description')}
-      />
-      <Checks
-        label={words.sites}
-        options={sites}
-        values={draft.sites}
-        onChange={(values) => set({ sites: values })}
-      />
-      <Checks
-        label={isSeries ? words.cases : words.cohort}
-        options={CONDITIONS}
-        values={draft.conditions}
-        onChange={(conditions) => set({ conditions })}
-      />
-      <Field label={words.ageMin} type="number" {...bound('ageMin')} />
-      {!isSeries && <CohortBuilder draft={draft} set={set} />}
-      <Checks
-        label={isSeries ? words.lines : words.columns}
-        options={isSeries ? PERSON : [...PERSON, ...MEASURED]}
-        values={draft.columns}
-        onChange={(columns) => set({ columns })}
-      />
-      <Field label={words.regions} hint={words.regionsHint} {...bound('regions')} />
-      {!isSeries && <ColumnBuilder draft={draft} set={set} />}
       <Field label={words.k} type="number" required {...bound('k')} />
       {isSeries && (
         <>
@@ -116,6 +135,9 @@ export function Request(props: {
   const set = (change: Partial<StudyDraft>): void =>
     setDraft((before) => ({ ...before, ...change }))
   const change = useChange()
+  const [step, setStep] = useState<Step>('about')
+  const steps = draft.kind === 'file' ? [] : STEPS
+  const next = steps[steps.indexOf(step) + 1]
   async function ask<T>(call: (...to: Parameters<typeof countCohort>) => Promise<T>): Promise<T> {
     const problem = problemOf(draft, STUDY_FILE_CHARACTERS_MAX)
     if (problem !== undefined) throw new UserError(problem)
@@ -127,17 +149,35 @@ export function Request(props: {
   const send = (): Promise<boolean> =>
     change.run(async () => props.onSent((await ask(requestStudy)).id))
   return (
-    <Page title={words.title} back={props.onBack}>
+    <Page
+      title={step === 'about' ? words.title : `${words.title}: ${words.steps[step]}`}
+      back={props.onBack}
+    >
+      <div class="actions" role="group" aria-label={words.stepList}>
+        {steps.map((each, at) => (
+          <button
+            key={each}
+            type="button"
+            class={each === step ? 'button primary' : 'button'}
+            aria-current={each === step && 'step'}
+            onClick={() => setStep(each)}
+          >
+            {at + 1}. {words.steps[each]}
+          </button>
+        ))}
+      </div>
       <Card>
-        <Form onSubmit={send}>
-          <Choice
-            label={words.kind}
-            options={KINDS}
-            value={draft.kind}
-            onChange={(kind) =>
-              set({ kind, columns: kind === 'table' ? emptyDraft().columns : [] })
-            }
-          />
+        <Form onSubmit={next ? () => setStep(next) : send}>
+          {step === 'about' && (
+            <Choice
+              label={words.kind}
+              options={KINDS}
+              value={draft.kind}
+              onChange={(kind) =>
+                set({ kind, columns: kind === 'table' ? emptyDraft().columns : [] })
+              }
+            />
+          )}
           {draft.kind === 'file' ? (
             <FileField
               label={words.file}
@@ -145,12 +185,15 @@ export function Request(props: {
               onChange={([file]) => set({ file })}
             />
           ) : (
-            <Fields draft={draft} set={set} />
+            <Fields step={step} draft={draft} set={set} />
           )}
-          {draft.kind !== 'series' && <Count draft={draft} count={() => ask(countCohort)} />}
+          {/* It stays mounted, because each count costs one of the institution's few. */}
+          <div hidden={draft.kind === 'series' || (next !== undefined && step !== 'patients')}>
+            <Count draft={draft} count={() => ask(countCohort)} />
+          </div>
           <ChangeStatus change={change} />
           <Button kind="primary" submit busy={change.isPending}>
-            {words.send}
+            {next ? words.next : words.send}
           </Button>
         </Form>
       </Card>

@@ -14,8 +14,8 @@ export const text = {
   at: (when: string, place: string): string => `${when} · Records at ${place}`,
   newEntry: (sentence: string): string => `New: ${sentence}`,
 
-  checked: 'Checked',
-  unchecked: 'Not checked',
+  checked: 'Entry proven genuine',
+  unchecked: 'Entry not proven',
   emergency: 'Emergency',
   refused: 'Refused',
   reasonGiven: (reason: string): string => `Their reason: “${reason}”`,

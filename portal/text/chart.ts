@@ -54,7 +54,8 @@ export const text = {
   deviceRecords: (n: number): string =>
     `Not listed here: ${count(n, 'record')} from watches and other devices. The download has them.`,
   source: 'From',
-  writer: 'Written by',
+  author: 'Written by',
+  writer: 'Added by',
   date: 'Date',
   noDate: 'No date',
   summary: 'Written summary',

@@ -13,6 +13,8 @@ export const text = {
     signer: 'Signed by',
     custodian: 'Kept by',
   },
+  otherPerson:
+    'This document may be about someone else. Its name or date of birth differs from that in these records.',
   struckStart: 'Struck out:',
   struckEnd: 'End of struck-out text.',
   page: (page: number, pages: number): string => `Page ${page} of ${pages}`,

@@ -18,6 +18,9 @@ export const text = {
   states: { running: 'Under way', done: 'Ready', failed: 'Failed', stopped: 'Stopped' },
   form: {
     title: 'New study',
+    stepList: 'Steps',
+    steps: { about: 'Purpose', patients: 'Patients', columns: 'Data', privacy: 'Privacy' },
+    next: 'Next',
     kind: 'What do you need?',
     kinds: { table: 'An anonymous table', series: 'A weekly count', file: 'I have a study file' },
     file: 'Study file',

@@ -19,7 +19,7 @@ t.test('two hospitals give one summary, whose lines lead to their sources', LONG
     /Edith May Marsh \d+ years · female.*C-20417, L-883 Allergies: Penicillin, Latex$/,
   )
   t.match(await panel('Conflicts'), /No known allergy.*Lakeside.*Penicillin/)
-  t.match(await panel('Latest results'), /Glucose < 30 mg\/dL.*Below the range range 70 to 140/)
+  t.match(await textOf('.summary'), /Glucose < 30 mg\/dL.*Below the range range 70 to 140/)
   await checkScreen(t, page, 'chart-summary')
   await press('Ramipril')
   t.match(await panel('Medicines'), /12 Aug 2026 · Lakeside Clinic.*3 Feb 2026 · City Hospital/)

@@ -6,12 +6,12 @@ import { withFirstPart } from '../../portal/chart/first-part.ts'
 const results = (length) => Array.from({ length }, () => 'Observation')
 
 /** The types in each part that is shown. */
-async function partsOf(...pages) {
+async function partsOf(pauseMs, ...pages) {
   const parts = []
   let n = 0
   async function read({ keep }) {
     for (const page of pages) {
-      await nextTurn()
+      await nextTurn(pauseMs)
       for (const resourceType of page)
         keep({ record: Uint8Array.of(++n >> 8, n), section: 1, descriptor: { resourceType } })
     }
@@ -24,10 +24,9 @@ async function partsOf(...pages) {
 }
 
 t.test('lists grow between pages, and hold no result', async (t) => {
-  t.strictSame(await partsOf(['Patient', ...results(600)], ['Condition'], ['DiagnosticReport']), [
-    'Patient',
-    'Patient,Condition',
-  ])
-  t.strictSame(await partsOf(['Patient'], ['Condition']), [], 'a small chart comes whole')
-  t.strictSame(await partsOf(['Patient', ...results(600)]), [], 'no part follows the whole')
+  const later = ['Condition', 'Flag', 'Consent', 'Device', 'Encounter', 'Procedure']
+  const pages = [['Patient', ...results(600)], later, ['DiagnosticReport']]
+  t.strictSame(await partsOf(600, ...pages), ['Patient', `Patient,${later}`])
+  t.strictSame(await partsOf(1, ['Patient'], ['Condition']), [], 'a small chart comes whole')
+  t.strictSame(await partsOf(1, ['Patient', ...results(600)]), [], 'no part follows the whole')
 })

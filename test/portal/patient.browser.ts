@@ -149,7 +149,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     const sentence = `Dr Rao (Lakeside Clinic) read ${resources.length} records for treatment.`
     await read()
     await link(sentence).getByText('2 requests').waitFor()
-    await link(sentence).getByText('Checked', { exact: true }).waitFor()
+    await link(sentence).getByText('Entry proven genuine', { exact: true }).waitFor()
     await press(link(sentence))
     await arrive('About this activity')
     await see(MARKUP)

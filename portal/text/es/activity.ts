@@ -13,8 +13,8 @@ export const text: typeof en.text = {
   at: (when, place) => `${when} · Registros en ${place}`,
   newEntry: (sentence) => `Nuevo: ${sentence}`,
 
-  checked: 'Comprobado',
-  unchecked: 'Sin comprobar',
+  checked: 'Autenticidad comprobada',
+  unchecked: 'Autenticidad sin comprobar',
   emergency: 'Emergencia',
   refused: 'Rechazado',
   reasonGiven: (reason) => `Motivo que dio: “${reason}”`,

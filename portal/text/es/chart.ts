@@ -55,7 +55,8 @@ export const text: typeof en.text = {
   deviceRecords: (n) =>
     `Esta lista no incluye ${records(n)} de relojes y otros aparatos. La descarga sí.`,
   source: 'De',
-  writer: 'Escrito por',
+  author: 'Escrito por',
+  writer: 'Añadido por',
   date: 'Fecha',
   noDate: 'Sin fecha',
   summary: 'Resumen escrito',

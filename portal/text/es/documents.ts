@@ -14,6 +14,8 @@ export const text: typeof en.text = {
     signer: 'Firmado por',
     custodian: 'Guardado por',
   },
+  otherPerson:
+    'Este documento puede ser de otra persona. El nombre o la fecha de nacimiento no coincide con estos registros.',
   struckStart: 'Tachado:',
   struckEnd: 'Fin del texto tachado.',
   page: (page, pages) => `Página ${page} de ${pages}`,

@@ -1,22 +1,36 @@
 import type * as en from '../summary.ts'
 import { counted } from './common.ts'
 
+const clinical = {
+  conflicts: 'Discrepancias',
+  allergies: 'Alergias',
+  medicines: 'Medicamentos actuales',
+  problems: 'Problemas activos',
+  results: 'Últimos resultados',
+  notes: 'También consta',
+  codeStatus: 'Reanimación',
+  alerts: 'Alertas',
+  implants: 'Implantes',
+  pregnancy: 'Embarazo',
+  pastIllnesses: 'Enfermedades pasadas importantes',
+  visitDiagnoses: 'Diagnósticos de visitas anteriores',
+  operations: 'Operaciones',
+  vaccinations: 'Vacunas',
+  vitals: 'Signos vitales',
+  laboratory: 'Resultados de laboratorio',
+  cultures: 'Cultivos',
+  survey: 'Cuestionarios',
+  other: 'Otros resultados',
+}
+
 export const text: typeof en.text = {
-  clinical: {
-    conflicts: 'Discrepancias',
-    allergies: 'Alergias',
-    medicines: 'Medicamentos actuales',
-    problems: 'Problemas activos',
-    results: 'Últimos resultados',
-    notes: 'También consta',
-  },
+  clinical,
   everyday: {
+    ...clinical,
     conflicts: 'En qué no coinciden los registros',
-    allergies: 'Alergias',
-    medicines: 'Medicamentos actuales',
     problems: 'Problemas de salud',
-    results: 'Últimos resultados',
-    notes: 'También consta',
+    codeStatus: 'Decisiones sobre reanimación',
+    cultures: 'Pruebas de gérmenes',
   },
   none: {
     allergies: 'Estos registros no indican alergias actuales. Eso no descarta que haya alguna.',
@@ -29,7 +43,17 @@ export const text: typeof en.text = {
   askAbout: 'Pregunte a un médico o farmacéutico cuál es correcto antes de cambiar algo.',
   history: (n) => counted(n, 'registro'),
   sources: 'Registros de origen',
-  allResults: (n) => `Ver los ${n} resultados`,
+  recordedAs: (name) => `registrado como “${name}”`,
+  closed: 'Cerrado salvo que lo comparta',
+  partlyClosed: 'Cerrado solo en parte',
+  closedMeans:
+    'Un dato cerrado es sensible: las personas con quienes comparte solo lo ven si usted incluye ese dato o su tema. El hospital que lo guarda puede usarlo, sus opciones de emergencia pueden abrirlo y una carta puede mencionarlo. Un dato cerrado en parte también tiene registros que no son sensibles.',
+  closedUnknown: 'No pudimos comprobar qué datos están cerrados a otras personas.',
+  withFullChart: {
+    results: 'Los resultados se abren con el expediente completo.',
+    visits: 'Las visitas se abren con el expediente completo.',
+    documents: 'Los documentos se abren con el expediente completo.',
+  },
   past: (n) => `Terminados, descartados o retirados (${n})`,
   patient: 'Paciente',
   allergiesLabel: 'Alergias:',

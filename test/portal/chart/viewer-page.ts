@@ -9,9 +9,10 @@ import './ui/layout.css'
 import './ui/controls.css'
 import { render } from 'preact'
 import { PortalContext } from './app/session.ts'
+import { ChartViewer } from './chart/viewer.tsx'
 import { PatientChart } from './clinician/patient-chart.tsx'
 
-window.show = (hospitals, more) => {
+window.show = (hospitals, { everyday, closed, ...more }) => {
   const accounts = hospitals.map((_, at) => ({
     subject: Uint8Array.of(at),
     source: { member: at + 1, name: ['City Hospital', 'Lakeside Clinic'][at] },
@@ -21,16 +22,19 @@ window.show = (hospitals, more) => {
       ...accounts[at],
       record: Uint8Array.of(at, n >> 8, n),
       section: 1,
-      descriptor: { resourceType: resource.resourceType, codes: [], fullUrl },
+      descriptor: { resourceType: resource.resourceType, codes: [], fullUrl, writer: 'Ida Importer' },
       bytes: new TextEncoder().encode(JSON.stringify(resource)),
     })),
   )
   const chart = { resources, missing: [], failed: [], loadedMs: Date.now(), ...more }
+  if (closed) chart.closed = new Set(closed)
   const portal = { network: { settings: { institutions: [] } }, session: { patientAccounts: [] } }
   render(null, document.querySelector('main'))
   render(
     <PortalContext.Provider value={portal}>
-      <PatientChart target={{ accounts }} chart={chart} back="/" />
+      {everyday
+        ? <ChartViewer title="Records" tabTitle="Records" chart={chart} everyday />
+        : <PatientChart target={{ accounts }} chart={chart} back="/" />}
     </PortalContext.Provider>,
     document.querySelector('main'),
   )
@@ -38,7 +42,7 @@ window.show = (hospitals, more) => {
 const HTML = `<!doctype html><html lang="en"><title>Chart</title>
   <div class="with-menu"><div class="header"></div><div></div><main class="main"></main></div>`
 
-/** `show` takes the bundle entries of each hospital, and further fields of the chart. */
+/** `show` takes the bundle entries of each hospital, and further fields of the chart or `everyday`. */
 export async function openViewer(t) {
   const { outputFiles } = await build({
     stdin: {
@@ -57,7 +61,9 @@ export async function openViewer(t) {
     logLevel: 'error',
   })
   const contentOf = (end) => outputFiles.find(({ path }) => path.endsWith(end)).text
-  const page = await (await startBrowser(t))('about:blank', DESKTOP)
+  const page = await (
+    await startBrowser(t)
+  )('about:blank', DESKTOP, { timezoneId: 'America/Chicago' })
   await page.route('**', (route) => route.fulfill({ contentType: 'text/html', body: HTML }))
   await page.goto('http://localhost/')
   await page.addStyleTag({ content: contentOf('.css') })

@@ -1,0 +1,87 @@
+/** What one line of the summary says. */
+import type { JSX } from 'preact'
+import { chartWords, dateWords, joined } from 'stele/summary'
+import type { Culture, Fact, Line, Result } from 'stele/summary'
+import { text } from '../text/summary.ts'
+import { Flags } from './flags.tsx'
+
+/** The lists that also stand in the patient's heading. */
+export const WARNINGS = ['codeStatus', 'alerts', 'implants', 'pregnancy'] as const
+/** Longer values are questionnaires and reports. */
+const VALUE_CHARACTERS = 24
+const ARROWS = { rising: '↗', falling: '↘', unchanged: '→' }
+
+const isShort = ({ value }: Result): boolean => value.length <= VALUE_CHARACTERS
+
+export const nameOf = (
+  { name, plainName }: Pick<Fact, 'name' | 'plainName'>,
+  everyday: boolean,
+): string => (everyday && plainName) || name
+
+export const whenOf = (date: string): string =>
+  dateWords(date, { withTime: true }) || chartWords.summary.undated
+
+export function sourcesOf({ records }: Line): string {
+  const names = joined([...new Set(records.map(({ source }) => source))], ', ')
+  return names && `(${names})`
+}
+
+/** A line with one ordinary record is not closed: others read it there. */
+export function closedWords({ records }: Line, closed: ReadonlySet<string>): string {
+  const count = records.filter(({ record }) => closed.has(record)).length
+  if (count === 0) return ''
+  return count === records.length ? text.closed : text.partlyClosed
+}
+
+export function factParts(fact: Fact, everyday: boolean, value = ''): JSX.Element {
+  const { kind, records, remarks } = fact
+  const name = nameOf(fact, everyday)
+  // The recorded name may hold the strength, without which "1 tablet" is no dose.
+  const recorded = name.toLowerCase() === fact.name.toLowerCase() ? '' : text.recordedAs(fact.name)
+  const history = kind === 'medicines' && records.length > 1 ? text.history(records.length) : ''
+  return (
+    <>
+      <bdi class="line-name">{name}</bdi> <Flags item={fact} />{' '}
+      {value && <bdi class="line-detail">{value}</bdi>}
+      <small>{joined([...remarks, history, recorded], '; ')}</small>
+    </>
+  )
+}
+
+export function resultParts(result: Result, everyday: boolean): JSX.Element {
+  const { value, range, trend, date, remarks, about } = result
+  return (
+    <>
+      <span class={isShort(result) ? 'line-pair' : 'line-long'}>
+        <bdi>{nameOf(result, everyday)}</bdi>{' '}
+        <bdi class="line-name">
+          {value}{' '}
+          {trend && (
+            <span role="img" aria-label={chartWords.summary.trends[trend]}>
+              {ARROWS[trend]}
+            </span>
+          )}
+        </bdi>
+      </span>
+      {everyday && about && <small class="line-detail">{about}</small>}
+      <Flags item={result} />{' '}
+      <small>{joined([range && chartWords.range(range), whenOf(date), ...remarks], '; ')}</small>
+    </>
+  )
+}
+
+export function cultureParts(culture: Culture): JSX.Element {
+  const { name, specimen, date, remarks, susceptibilities } = culture
+  const sorted = susceptibilities.toSorted((a, b) => Number(b.isResistant) - Number(a.isResistant))
+  return (
+    <>
+      <bdi class="line-name">{name}</bdi> <Flags item={culture} />
+      <small class="line-detail">{joined([specimen, whenOf(date), ...remarks], '; ')}</small>
+      {sorted.map(({ drug, value, isResistant }, at) => (
+        <bdi key={at} class={isResistant ? 'line-detail line-resistant' : 'line-detail'}>
+          {drug}: {value}
+        </bdi>
+      ))}
+    </>
+  )
+}

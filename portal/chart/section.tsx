@@ -1,0 +1,44 @@
+/** One titled list of the summary. */
+import type { ComponentChildren, JSX } from 'preact'
+import { useState } from 'preact/hooks'
+import { text } from '../text/summary.ts'
+
+export interface SectionProps {
+  readonly title: string
+  readonly rows: readonly JSX.Element[]
+  /** Default: the number of rows. */
+  readonly count?: number
+  /** The rows beyond these wait behind a button. */
+  readonly first?: number
+  /** Stands above the rows. A section with neither is not shown. */
+  readonly notice?: string
+  readonly tone?: 'warning'
+  readonly children?: ComponentChildren
+}
+
+export function Section(props: SectionProps): JSX.Element | null {
+  const { title, rows, count = rows.length, first = Infinity, notice, tone = '', children } = props
+  const [isOpen, setOpen] = useState(false)
+  if (rows.length === 0 && !notice) return null
+  return (
+    <section class={`panel ${tone}`}>
+      <header>
+        <h2>{title}</h2>
+        {count > 0 && <span class="badge">{count}</span>}
+      </header>
+      {notice && <p>{notice}</p>}
+      {rows.length > 0 && <ul>{isOpen ? rows : rows.slice(0, first)}</ul>}
+      {rows.length > first && (
+        <button
+          class="line line-more"
+          type="button"
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+        >
+          {isOpen ? text.fewer : text.andMore(rows.length - first)}
+        </button>
+      )}
+      {children}
+    </section>
+  )
+}

@@ -1,0 +1,17 @@
+/** Finds which of the patient's records her ordinary sharing does not open. */
+import { toHex } from 'stele'
+import { sensitiveResources } from 'stele/portal'
+import { useSession } from '../app/session.ts'
+import type { ShownChart } from '../chart/gaps.tsx'
+import { useLoad } from '../ui/load.tsx'
+
+export function useClosed(chart: ShownChart | undefined): ShownChart['closed'] {
+  const { patientAccounts } = useSession()
+  const { value, error } = useLoad(async () => {
+    if (chart === undefined || chart.isLoading) return undefined
+    const clients = patientAccounts.map(({ client }) => client)
+    const sensitive = await sensitiveResources(clients, chart.resources)
+    return new Set(sensitive.map(({ record }) => toHex(record)))
+  }, [chart])
+  return error === undefined ? value : 'unknown'
+}
