@@ -41,7 +41,12 @@ import {
 import { foundAccounts, nameQuery } from './messages/name-query.ts'
 import { packKeysSchema, packNotesSchema } from './messages/pack-keys.ts'
 import { labelsSchema, type RememberedLabels } from './patients/patient-file.ts'
-import { identitySchema, notesSchema, type PatientIdentity } from './patients/patient-identity.ts'
+import {
+  contactSchema,
+  identitySchema,
+  notesSchema,
+  type PatientIdentity,
+} from './patients/patient-identity.ts'
 import {
   accountList,
   claimMode,
@@ -79,6 +84,7 @@ export const TIMEOUT_MS = {
 const NO_NEW_DATA = { servesErased: true, needsBackup: false } as const
 
 const id = fixedBytes(32)
+const accountPairs = array(accountList, { max: 1_000_000 })
 const tagKey = fixedBytes(32)
 const transaction = bytes({ max: TRANSACTION_LIMITS.transactionBytesMax })
 const oneAccount = struct({ subject: id })
@@ -241,9 +247,24 @@ export const REQUESTS = {
   /** Pairs of accounts that have one record number. */
   duplicates: defineRequest({
     request: empty,
-    answer: tagged('duplicates', array(accountList, { max: 1_000_000 })),
+    answer: tagged('duplicates', accountPairs),
     timeoutMs: TIMEOUT_MS.scan,
     method: () => ({}),
+  }),
+  /** Pairs with a like name and birth date, from a year of birth backwards. `next` continues. */
+  likelyDuplicates: defineRequest({
+    request: struct({ year: u32 }),
+    answer: tagged('likelyDuplicates', struct({ pairs: accountPairs, next: optional(u32) })),
+    timeoutMs: TIMEOUT_MS.scan,
+  }),
+  /** From the chart's Patient, if it has one. */
+  contactDetails: defineRequest({
+    request: struct({ subject: id }),
+    answer: maybe('contactDetails', contactSchema),
+    servesErased: true,
+    method: (subject: Uint8Array) => ({ subject }),
+    needsBackup: false,
+    ifUnknown: () => undefined,
   }),
   /** The erased accounts of a person. */
   tombstones: defineRequest({

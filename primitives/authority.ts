@@ -376,6 +376,7 @@ const portal: Rows = {
   unmergePatients: OFFICE,
   listPatientMerges: OFFICE,
   listDuplicatePatients: OFFICE,
+  suggestDuplicatePatients: OFFICE,
   patientDetails: STEWARDS,
   document_patients: [...OFFICE, ...CLINICIANS, '(a clinician needs an active licence)'],
   document_add: [

@@ -14,6 +14,8 @@ export interface FeedSender {
   readonly lastHour: number
   /** Refused messages by error code. */
   readonly errors: Readonly<Record<string, { readonly count: number; readonly atMs: number }>>
+  /** Accepted messages with something left out, by the warning's code or by a position like OBX-5.3. */
+  readonly notCharted?: FeedSender['errors']
   readonly held: number
   readonly isSilent: boolean
 }

@@ -15,6 +15,8 @@ export interface PatientDetails {
   readonly birthDates: readonly string[]
   readonly identifiers: readonly { readonly system: string; readonly value: string }[]
   readonly deceased: boolean
+  /** Only from `comparePatients`. Each is empty if it is unknown or restricted. */
+  readonly contact?: { readonly sex: string; readonly address: string; readonly phone: string }
 }
 
 export interface ComparedPatients {
@@ -84,3 +86,22 @@ export const listDuplicatePatients = (
   at: PortalAddress,
   skip = 0,
 ): Promise<DuplicatePage> => callPortalSigned(client, at, 'listDuplicatePatients', { skip })
+
+/** Where a page of suggestions starts. They go from the youngest patients to the oldest. */
+export interface SuggestionPlace {
+  readonly year: number
+  readonly skip: number
+}
+
+export interface SuggestionPage {
+  readonly items: readonly DuplicatePatients[]
+  /** A page may be empty without being the last. */
+  readonly next: SuggestionPlace | null
+}
+
+/** Accounts with a like name and birth date, which nobody has merged or separated. */
+export const suggestDuplicatePatients = (
+  client: Client,
+  at: PortalAddress,
+  place: SuggestionPlace = { year: 9999, skip: 0 },
+): Promise<SuggestionPage> => callPortalSigned(client, at, 'suggestDuplicatePatients', place)

@@ -32,6 +32,9 @@ export const identitySchema = struct({
   deceased: boolean,
 })
 
+/** In words, and empty where unknown. The index does not keep these. */
+export const contactSchema = struct({ sex: value, address: value, phone: value })
+
 /** What the patient index adds to an identity. `identitySchema` is released, and cannot grow. */
 export const notesSchema = struct({
   /** Those of the identifiers that do not identify. */

@@ -10,7 +10,7 @@ import type {
 const STARTS = [1, 2, 3, 4, 6, 8, 12] as const
 const RUN = 3
 /** Earlier and later years share the lists of these two. */
-const YEARS = { first: 1900, last: 2100 } as const
+export const YEARS = { first: 1900, last: 2100 } as const
 
 const startsOf = (word: string): string[] =>
   STARTS.filter((length) => length <= word.length).map((length) => `^${word.slice(0, length)}`)

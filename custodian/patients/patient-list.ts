@@ -3,6 +3,7 @@ import { wordsOf } from '../../clinical/names.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { joinedKeys } from './joined-numbers.ts'
 import type { IndexedFiles, StoreLayout } from '../lookup/indexed-files.ts'
+import type { Row } from '../lookup/lookup.ts'
 import {
   fitsQuery,
   searchable,
@@ -96,6 +97,10 @@ export class PatientList {
     for await (const { id, note } of this.#files.find(await this.#files.rarest(choicesFor(query))))
       if (fitsQuery(note, query)) found.add(toHex(id))
     return [...found].sort().map(fromHex)
+  }
+
+  bornIn(year: number): AsyncGenerator<Row<PatientNote>> {
+    return this.#files.find([`year ${year}`])
   }
 
   /** The first accounts with an identifier of this system. */

@@ -15,6 +15,7 @@ import { freeBytesOf } from '../../storage/disk-space.ts'
 import type { Backups } from '../backup/backups.ts'
 import type { Genomes } from '../genomics/genomes.ts'
 import { findDuplicates } from '../patients/duplicates.ts'
+import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
 import type { PackRepair } from '../repair/pack-repair.ts'
 import type { Indexer } from '../search/indexer.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
@@ -120,6 +121,9 @@ export const HANDLERS: Handlers = {
   claimNoted: claim,
   reviews: (request, { keys, logger }) => answerReviewRequest(keys, logger, request),
   duplicates: (_, { keys }) => findDuplicates(keys.patients),
+  likelyDuplicates: ({ year }, { keys }) => findLikelyDuplicates(keys.patients.everyone, year),
+  contactDetails: async ({ subject }, { client, keys }) =>
+    (await import('./contact-details.ts')).readContactDetails(client, keys, subject),
   tombstones: (request, { tombstones }) => tombstones.answer(request),
   giveUpAccount: ({ subject }, { keys }) => keys.tombstones.add(subject),
 

@@ -21,13 +21,18 @@ const NOTICES = {
   MESSAGE_ERASED: "not stored: the patient's records were erased, and this shows no new care",
   MESSAGE_PARTLY_CLOSED: 'not charted in full: some of its records were withdrawn or erased',
   MESSAGE_NOT_CHARTED: 'kept as a document, but its content is not charted',
+  MESSAGE_PARTLY_CHARTED: 'not charted in full: only the original has',
   MESSAGE_NOT_COLLECTED:
     'not charted in full: the patient has forbidden the collection of some data',
 } as const
 
 export interface Outcome {
   readonly charted?: Charted
-  readonly notice?: { readonly code: keyof typeof NOTICES; readonly message: string }
+  readonly notice?: {
+    readonly code: keyof typeof NOTICES
+    readonly message: string
+    readonly positions?: readonly string[]
+  }
 }
 
 export interface Incoming {
@@ -41,6 +46,13 @@ export interface Incoming {
 const noticed = (code: keyof typeof NOTICES): Outcome => ({
   notice: { code, message: NOTICES[code] },
 })
+
+function leftOutOf({ isCharted, uncharted: positions = [] }: Conversion): Outcome {
+  if (!isCharted) return noticed('MESSAGE_NOT_CHARTED')
+  if (positions.length === 0) return {}
+  const code = 'MESSAGE_PARTLY_CHARTED'
+  return { notice: { code, message: `${NOTICES[code]} ${positions.join(', ')}`, positions } }
+}
 
 /** Yields each patient's outcome once the network has that part. Safe to repeat. */
 export async function* accept(
@@ -77,7 +89,7 @@ export async function* accept(
         return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
       if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }
       if (charted.closed > 0) return { charted, ...noticed('MESSAGE_PARTLY_CLOSED') }
-      return { charted, ...(!part.isCharted && noticed('MESSAGE_NOT_CHARTED')) }
+      return { charted, ...leftOutOf(part) }
     })
   }
 }

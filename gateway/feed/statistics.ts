@@ -16,6 +16,12 @@ const PAUSE_MS = 30_000
 /** Further senders without settings count as one. */
 const SENDERS_MAX = 200
 const OTHER = 'other'
+/** Further positions of one sender count under their warning's code. */
+const POSITIONS_MAX = 30
+/** The review queue shows these. */
+const QUEUED = ['MESSAGE_HELD', 'MESSAGE_SETTLED']
+
+type Counts = Record<string, FeedSender['errors'][string]>
 
 interface Tally {
   /** When the gateway first knew of the sender, which may never have sent anything. */
@@ -23,10 +29,23 @@ interface Tally {
   last?: NonNullable<FeedSender['last']>
   /** Pairs of a minute since 1970 and its messages, newest first. */
   readonly minutes: [number, number][]
-  readonly errors: Record<string, FeedSender['errors'][string]>
+  readonly errors: Counts
+  notCharted?: Counts
 }
 
-type Coded = { readonly code: string } | undefined
+type Coded = { readonly code: string; readonly positions?: readonly string[] } | undefined
+
+function addTo(
+  counts: Counts,
+  { code, positions = [code] }: NonNullable<Coded>,
+  atMs: number,
+): void {
+  const room = POSITIONS_MAX - Object.keys(counts).length
+  for (const key of new Set(
+    positions.map((each, at) => (each in counts || at < room ? each : code)),
+  ))
+    counts[key] = { count: (counts[key]?.count ?? 0) + 1, atMs }
+}
 
 /** Never throws, however broken the message is. */
 export function originOf({ institution }: GatewayContext, { profile }: Grant, bytes: Uint8Array) {
@@ -90,7 +109,8 @@ export class SenderStatistics {
       tally.last = { atMs, type }
       if (minutes[0]?.[0] === minute) minutes[0][1]++
       else if (minutes.unshift([minute, 1]) > 60) minutes.pop()
-      if (failure) errors[failure.code] = { count: (errors[failure.code]?.count ?? 0) + 1, atMs }
+      if (failure) addTo(errors, failure, atMs)
+      if (warning && !QUEUED.includes(warning.code)) addTo((tally.notCharted ??= {}), warning, atMs)
     }
     const outcome = (failure ?? warning)?.code ?? 'stored'
     this.#metrics.messages.inc({ sender: label, outcome })

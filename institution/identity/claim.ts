@@ -27,12 +27,15 @@ const patientIn = (bundle: unknown): Resource =>
     (each) => each['resourceType'] === 'Patient',
   ) ?? {}
 
+export const patientOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource =>
+  patientIn(JSON.parse(new TextDecoder().decode(bundle)))
+
 export const resourcesOf = ({ bundle }: Pick<Conversion, 'bundle'>): Resource[] =>
   valuesAt(JSON.parse(new TextDecoder().decode(bundle)), 'entry.resource') as Resource[]
 
 /** Its only `decided` is the digest under which a decision about these details is remembered. */
 export function claimOf({ bundle, patient: facts, sender }: Conversion): PatientIdentity {
-  const patient = patientIn(JSON.parse(new TextDecoder().decode(bundle)))
+  const patient = patientOf({ bundle })
   const person = personOf(patient)
   const { identifiers, roles } = facts?.numbers ?? {
     identifiers: person.identifiers,
@@ -73,17 +76,26 @@ const { rawJSON } = JSON as JSON & { rawJSON(text: string): object }
 const keepDigits = (_key: string, value: unknown, context?: { source: string }): unknown =>
   typeof value === 'number' ? rawJSON(context!.source) : value
 
-/** Takes numbers out of the conversion's Patient. The original message still has them. */
+/** `change` edits a copy of the conversion's Patient. The original message stays as it is. */
+export function withPatient(
+  conversion: Conversion,
+  change: (patient: Resource) => void,
+): Conversion {
+  const bundle: unknown = JSON.parse(new TextDecoder().decode(conversion.bundle), keepDigits)
+  change(patientIn(bundle))
+  return { ...conversion, bundle: Buffer.from(JSON.stringify(bundle)) }
+}
+
+/** Takes numbers out of the conversion's Patient. */
 export function withoutNumbers(conversion: Conversion, numbers: readonly Identifier[]): Conversion {
   if (numbers.length === 0) return conversion
-  const bundle: unknown = JSON.parse(new TextDecoder().decode(conversion.bundle), keepDigits)
-  const patient = patientIn(bundle)
   const isTaken = isAmong(numbers)
-  for (const field of ['identifier', 'link']) {
-    const rest = asList(patient[field]).filter(
-      (each) => !identifiersOf([each, ...valuesAt(each, 'other.identifier')]).some(isTaken),
-    )
-    patient[field] = rest.length > 0 ? rest : undefined
-  }
-  return { ...conversion, bundle: Buffer.from(JSON.stringify(bundle)) }
+  return withPatient(conversion, (patient) => {
+    for (const field of ['identifier', 'link']) {
+      const rest = asList(patient[field]).filter(
+        (each) => !identifiersOf([each, ...valuesAt(each, 'other.identifier')]).some(isTaken),
+      )
+      patient[field] = rest.length > 0 ? rest : undefined
+    }
+  })
 }

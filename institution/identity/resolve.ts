@@ -29,6 +29,7 @@ import { doubted, type Doubted, type PatientDecision } from './doubt.ts'
 import { identify, isCorrection, mayBeOnePerson, type Statement } from './identify.ts'
 import { changeLink, type MergeDone } from './merge-accounts.ts'
 import { remember } from './remember.ts'
+import { withFullName } from './short-name.ts'
 
 type Parts = Pick<Institution, 'client' | 'door' | 'member' | 'senders'>
 
@@ -74,7 +75,11 @@ export async function resolvePatient(
   const sent = claimOf(conversion)
   const candidates = await custodian.matchPatients(sent)
   const leads = isRegistration(parts.senders, conversion)
-  const { claim, likely } = narrow(sent, candidates, leads || conversion.type === 'CDA')
+  const asSent = { claim: sent, conversion }
+  // Registration may mean to shorten a name when it announces a change of the person.
+  const named =
+    leads && facts?.announcesChange ? asSent : await withFullName(parts, asSent, candidates)
+  const { claim, likely } = narrow(named.claim, candidates, leads || conversion.type === 'CDA')
   const statement = { claim, leads, event, atMs: Math.max(0, Date.parse(facts?.time ?? '') || 0) }
   const others = await findOthers(parts, conversion)
   const holders = others.flatMap((each) => each.holders)
@@ -174,7 +179,7 @@ export async function resolvePatient(
   const patient = { ...facts, leads: leads && isTrusted }
   return {
     account: own.account,
-    conversion: withoutNumbers({ ...conversion, patient }, all.identifiers.filter(isForeign)),
+    conversion: withoutNumbers({ ...named.conversion, patient }, all.identifiers.filter(isForeign)),
     merges,
     warnings,
   }

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { decideHeldMessage, getHeldMessage } from 'stele/portal'
 import type { HeldChoice, HeldMessage, HeldPerson } from 'stele/portal'
+import { dateWords } from 'stele/summary'
 import '../institution/institution.css'
 import { explainWith, useStaff } from '../institution/use-staff.ts'
 import { text as common } from '../text/common.ts'
@@ -83,8 +84,9 @@ export function Decide(props: { readonly held: HeldMessage; onDone(): void }): J
 
 function Person({ names, birthDates, identifiers }: HeldPerson): JSX.Element {
   const numbers = identifiers.map(({ system, value }) => (system ? `${value} (${system})` : value))
+  const dates = birthDates.map((date) => dateWords(date))
   const item = (label: string, all: readonly string[]) =>
     [label, all.join(', ') || text.none] as const
   const { name, born, numbers: numbered } = text.person
-  return <Facts items={[item(name, names), item(born, birthDates), item(numbered, numbers)]} />
+  return <Facts items={[item(name, names), item(born, dates), item(numbered, numbers)]} />
 }

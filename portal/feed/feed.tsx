@@ -54,6 +54,9 @@ function All({ onOpen }: { readonly onOpen: (held: HeldMessage) => void }): JSX.
           )}
         </Loaded>
       </Card>
+      {senders.value?.items.map((each) => (
+        <Problems key={each.name} {...each} />
+      ))}
       <Card title={text.decisions} lead={decisions.value?.items.length === 0 && text.none}>
         <Loaded load={decisions}>
           {({ items }) => (
@@ -80,14 +83,31 @@ function useRefresh({ value, reload }: Load<unknown>): void {
   }, [value])
 }
 
-const cellsOf = ({ name, isSilent, last, lastHour, held, errors }: FeedSender) => [
+const cellsOf = ({ name, isSilent, last, lastHour, held }: FeedSender) => [
   <>
     {name} {isSilent && <Badge tone="danger">{text.silent}</Badge>}
   </>,
   last ? `${formatMoment(last.atMs)} · ${last.type}` : text.none,
   lastHour,
   held,
-  Object.entries(errors).map(([code, { count, atMs }]) => (
-    <div key={code}>{text.error(code, count, formatMoment(atMs))}</div>
-  )),
 ]
+
+/** Nothing for a sender whose messages were all charted in full. */
+function Problems({ name, errors, notCharted = {} }: FeedSender): JSX.Element | null {
+  const rowsOf = (kind: 'refused' | 'notCharted', counts: FeedSender['errors']): JSX.Element[] =>
+    Object.entries(counts).map(([code, { count, atMs }]) => (
+      <Row
+        key={code}
+        title={text.causes[code] ?? text.otherCause[kind](code)}
+        detail={text.howOften(count, formatMoment(atMs))}
+        aside={<Badge tone={kind === 'refused' ? 'danger' : 'warning'}>{text.fates[kind]}</Badge>}
+      />
+    ))
+  const rows = [...rowsOf('refused', errors), ...rowsOf('notCharted', notCharted)]
+  if (rows.length === 0) return null
+  return (
+    <Card title={text.problemsOf(name)}>
+      <List>{rows}</List>
+    </Card>
+  )
+}

@@ -3,7 +3,14 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { comparePatients, findOwnPatients, listPatientMerges } from 'stele/portal'
 import { mergePatients, unmergePatients } from 'stele/portal'
-import type { ComparedPatients, OwnPatient, PatientDetails, PatientMerge } from 'stele/portal'
+import type {
+  ComparedPatients,
+  OwnPatient,
+  PatientDetails,
+  PatientMerge,
+  PatientPair,
+} from 'stele/portal'
+import { dateWords } from 'stele/summary'
 import { text } from '../text/patient-merges.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -14,8 +21,10 @@ import { List, Row, Table } from '../ui/list.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page } from '../ui/page.tsx'
 import { Empty } from '../ui/states.tsx'
+import { SuggestedMerges } from './suggested-merges.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
 
+const CONTACT_FIELDS = ['sex', 'address', 'phone'] as const
 const explain = explainWith(text.refused)
 
 export default function Merges(): JSX.Element {
@@ -26,8 +35,8 @@ export default function Merges(): JSX.Element {
   const [done, setDone] = useState<ComparedPatients>()
   const comparing = useChange('read')
   const list = useLoad(() => listPatientMerges(client, at), [client, done])
-  const compare = (): Promise<boolean> =>
-    comparing.run(() => comparePatients(client, at, { from, into }).then(show, explain))
+  const compare = (pair: PatientPair): Promise<boolean> =>
+    comparing.run(() => comparePatients(client, at, pair).then(show, explain))
   const rowOf = (merge: PatientMerge): JSX.Element => {
     const title = text.pair(
       merge.from.names[0] ?? text.unnamed,
@@ -58,13 +67,14 @@ export default function Merges(): JSX.Element {
         <Picker label={text.sides.from} value={from} onChange={setFrom} />
         <Picker label={text.sides.into} value={into} onChange={setInto} />
         {from && into && (
-          <Button kind="primary" busy={comparing.isPending} onClick={compare}>
+          <Button kind="primary" busy={comparing.isPending} onClick={() => compare({ from, into })}>
             {text.compare}
           </Button>
         )}
         <ChangeStatus change={comparing} />
       </Card>
       <div role="status">{done && <Note tone="good">{text.done[done.state]}</Note>}</div>
+      <SuggestedMerges lastChange={done} onCompare={compare} />
       <Card title={text.recent} lead={text.recentLead}>
         <Loaded load={list}>
           {(all) =>
@@ -100,7 +110,7 @@ function Picker(props: {
   const options = found.map(({ account, name, birthDate }) => ({
     value: account,
     label: name || text.unnamed,
-    hint: birthDate,
+    hint: dateWords(birthDate),
   }))
   return (
     <Form onSubmit={() => searching.run(search)}>
@@ -142,6 +152,11 @@ function Confirm(props: {
     of(from).join('; '),
     of(into).join('; '),
   ]
+  const contactRows = (from.contact || into.contact ? CONTACT_FIELDS : []).map((field) =>
+    row(text.fields[field], ({ contact }) => [contact?.[field] || text.notShown]),
+  )
+  const sexes = [from.contact?.sex, into.contact?.sex]
+  const hasOtherSex = sexes.includes('male') && sexes.includes('female')
   const differs = (['names', 'birthDates'] as const).some(
     (field) => !from[field].some((each) => into[field].includes(each)),
   )
@@ -152,12 +167,14 @@ function Confirm(props: {
         columns={[text.fields.detail, text.sides.from, text.sides.into]}
         rows={[
           row(text.fields.names, ({ names }) => names),
-          row(text.fields.born, ({ birthDates }) => birthDates),
+          row(text.fields.born, ({ birthDates }) => birthDates.map((date) => dateWords(date))),
+          ...contactRows,
           row(text.fields.numbers, ({ identifiers }) => identifiers.map(({ value }) => value)),
           row(text.fields.deceased, ({ deceased }) => [deceased ? text.yes : text.no]),
         ]}
       />
       {action === 'merge' && differs && <Note tone="warning">{text.differs}</Note>}
+      {action === 'merge' && hasOtherSex && <Note tone="warning">{text.otherSex}</Note>}
       <p>{text.effect[action]}</p>
       <div class="actions">
         <Button kind="primary" busy={change.isPending} onClick={() => change.run(confirm)}>

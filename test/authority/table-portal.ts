@@ -123,6 +123,7 @@ async function* office(scene) {
   yield call('mergePatients', pair)
   yield call('listPatientMerges')
   yield call('listDuplicatePatients', { skip: 0 })
+  yield call('suggestDuplicatePatients', { year: 1900, skip: 0 })
   yield call('unmergePatients', pair)
   const file = Buffer.from(
     JSON.stringify({ resourceType: 'Patient', id: 'new', name: [{ family: 'New' }] }),

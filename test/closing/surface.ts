@@ -74,7 +74,7 @@ export const EXCUSED = {
     identity.releaseRefusals, merge_accounts, merge_status, comparePatients, mergePatients,
     unmergePatients, listPatientMerges, listDuplicatePatients, POST /fhir/Patient/$merge,
     GET /fhir/Patient/:id/$conflicts, stele patient merge, stele patient unmerge, stele patient merges,
-    stele patient duplicates, stele patient release-refusals`,
+    suggestDuplicatePatients, stele patient duplicates, stele patient release-refusals`,
 
   'It is for records of format 1, which a new network does not write by default.': `
     records.register, access.request, stele access request, stele record repack`,

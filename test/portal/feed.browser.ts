@@ -24,6 +24,12 @@ await t.test('a held message, a merge and its undo', { timeout: 1_200_000 }, asy
     resultOf(ida, 5).replace('|P|', '|T|'),
   )
   t.same(answers, ['AA', 'AA MESSAGE_HELD', 'AA MESSAGE_HELD', 'AA', 'AR HL7_PROCESSING_ID'])
+  const contact = '|||4 Mill Lane^^Tarnby||555-0142'
+  await sendAll(
+    port,
+    resultOf(pid(newNumber(), 'Trevail^Odile^Mae', '19571123') + contact, 6),
+    resultOf(pid(newNumber(), 'Trevial^Odile', '19571123'), 7).replace('ORU^R01', 'DFT^P03'),
+  )
   const [{ account }] = await institution().door.searchPatients(kept)
   const values = async () => {
     const { json } = await fhir(1, 'GET', `Observation?patient=${toHex(account)}`)
@@ -36,11 +42,12 @@ await t.test('a held message, a merge and its undo', { timeout: 1_200_000 }, asy
   await signInAs(page, 'Kim Adler')
   await goTo(page, '/feed')
   await see(page, '1 waiting behind it')
-  await see(page, 'HL7_PROCESSING_ID: 1')
+  await see(page, 'The message is marked as training or test data.')
+  await see(page, 'This kind of message is kept only as a document.')
   await checkScreen(t, page, 'feed')
   await press(/ORU\^R01 2 from LAB at North/)
-  await see(page, '1916-02-03')
-  await see(page, '1961-02-03')
+  await see(page, '3 Feb 1916')
+  await see(page, '3 Feb 1961')
   await checkScreen(t, page, 'feed-held')
   await press('This patient: Ida Marlowe')
   await press('Confirm', dialog)
@@ -48,6 +55,16 @@ await t.test('a held message, a merge and its undo', { timeout: 1_200_000 }, asy
   await see(page, 'Filed under a known patient')
   t.same(await values(), [1, 2, 3])
 
+  await goTo(page, '/merges')
+  const suggested = page.getByRole('button', { name: /Odile Trevial and Odile Mae Trevail/ })
+  await suggested.waitFor()
+  await checkScreen(t, page, 'merge-suggestions')
+  await suggested.click()
+  for (const detail of ['23 Nov 1957', 'female', '4 Mill Lane, Tarnby', '555-0142'])
+    t.match(await dialog.innerText(), detail)
+  await press('Merge', dialog)
+  await suggested.waitFor({ state: 'detached' })
+  await goTo(page, '/feed')
   await goTo(page, '/merges')
   for (const [name, number, found] of [
     ['Duplicate', duplicate, 'Ida Penhale'],

@@ -1,6 +1,11 @@
-/** Lists the accounts that have one record number and are not merged. */
+/** Lists the accounts that may be one person's, and are not merged. */
 import { listMergeHistory } from '../../../client/actions/merges.ts'
-import type { DuplicatePage, DuplicatePatients } from '../../../client/portal/patient-merges.ts'
+import type {
+  DuplicatePage,
+  DuplicatePatients,
+  SuggestionPage,
+  SuggestionPlace,
+} from '../../../client/portal/patient-merges.ts'
 import { provenAccounts } from '../../../client/proven-rows.ts'
 import { notesOf } from '../../../custodian-api/patients/patient-identity.ts'
 import {
@@ -11,9 +16,12 @@ import {
 } from '../../../custodian-api/patients/patient-matching.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { closedAmong } from '../../core/contract-calls.ts'
 import { comparePair } from '../../core/merges.ts'
 
 const PAGE = 25
+/** Merged pairs stay alike, so a page may have to pass over many. */
+const CHECKED_MAX = 250
 
 export async function listDuplicates(
   context: GatewayContext,
@@ -29,6 +37,26 @@ export async function listDuplicates(
       state !== 'merged' && from.identifiers.length > 0 && into.identifiers.length > 0,
   )
   return { items, next: skip + PAGE < pairs.length ? skip + PAGE : null }
+}
+
+export async function suggestDuplicates(
+  context: GatewayContext,
+  { year, skip }: SuggestionPlace,
+): Promise<SuggestionPage> {
+  const { client, door: custodian } = context.institution
+  const { pairs, next } = await custodian.likelyDuplicates({ year })
+  const items: DuplicatePatients[] = []
+  let at = skip
+  while (items.length < PAGE && at < Math.min(pairs.length, skip + CHECKED_MAX)) {
+    const pair = pairs[at++]!
+    const history = await listMergeHistory(client, pair[0]!)
+    if (history.some(({ from, into }) => [from, into].includes(toHex(pair[1]!)))) continue
+    if ((await closedAmong(context, pair.map(toHex))).size > 0) continue
+    const described = await describe(context, pair)
+    if (described.state === 'separate') items.push({ ...described, isClear: false })
+  }
+  if (at < pairs.length) return { items, next: { year, skip: at } }
+  return { items, next: next === null ? null : { year: next, skip: 0 } }
 }
 
 async function describe(context: GatewayContext, pair: Uint8Array[]): Promise<DuplicatePatients> {

@@ -1,7 +1,8 @@
 /** The methods with which the records office merges two patients, and undoes that. */
 import { Type } from 'typebox'
 import { getDirectories } from '../../../client/actions/get-directories.ts'
-import { equalBytes, toHex } from '../../../primitives/bytes.ts'
+import type { PatientDetails } from '../../../client/portal/patient-merges.ts'
+import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import type { PortalApi } from '../../core/api.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { changeMerge, comparePair, listMerges } from '../../core/merges.ts'
@@ -9,11 +10,13 @@ import { findPatientAccount } from '../../core/own-patients.ts'
 import { badRequest, notFound } from '../../core/refusal.ts'
 import { CLOSED, hex32, nothing } from '../../core/schemas.ts'
 import { methodsFor, RECORDS_OFFICE } from '../../core/staff-methods.ts'
-import { listDuplicates } from './duplicates.ts'
+import { listDuplicates, suggestDuplicates } from './duplicates.ts'
 
 const patient = Type.String({ minLength: 1, maxLength: 200 })
 const named = Type.Object({ from: patient, into: patient }, CLOSED)
 const page = Type.Object({ skip: Type.Integer({ minimum: 0 }) }, CLOSED)
+const year = Type.Integer({ minimum: 0, maximum: 9999 })
+const place = Type.Object({ ...page.properties, year }, CLOSED)
 const accounts = Type.Object({ from: hex32, into: hex32 }, CLOSED)
 
 export function serveMerges(api: PortalApi, context: GatewayContext): void {
@@ -25,10 +28,16 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
     if (found === undefined) throw notFound(`${text} does not name exactly one patient here`)
     return found.patient
   }
-  define('comparePatients', named, async (asked) => {
+  async function withContact(details: PatientDetails): Promise<PatientDetails> {
+    const contact = await institution.door.contactDetails(fromHex(details.account))
+    return { ...details, ...(contact && { contact }) }
+  }
+  define('comparePatients', named, async (asked, { account }) => {
     const [from, into] = await Promise.all([accountOf(asked.from), accountOf(asked.into)])
     if (from === into) throw badRequest('both name the same account')
-    return comparePair(context, { from, into })
+    const pair = await comparePair(context, { from, into })
+    context.logger.info({ by: toHex(account), from, into }, 'two patients were compared')
+    return { ...pair, from: await withContact(pair.from), into: await withContact(pair.into) }
   })
 
   for (const action of ['merge', 'unmerge'] as const) {
@@ -41,5 +50,6 @@ export function serveMerges(api: PortalApi, context: GatewayContext): void {
     })
   }
   define('listDuplicatePatients', page, ({ skip }) => listDuplicates(context, skip))
+  define('suggestDuplicatePatients', place, (asked) => suggestDuplicates(context, asked))
   define('listPatientMerges', nothing, async () => ({ items: await listMerges(context) }))
 }

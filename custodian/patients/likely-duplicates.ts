@@ -1,0 +1,61 @@
+/**
+ * Finds pairs of accounts that are probably one person. It reads the lookup's lists by year of
+ * birth, which earlier releases wrote too, so it needs no index of its own.
+ */
+import { wordsOf } from '../../clinical/names.ts'
+import { NO_IDENTITY } from '../../custodian-api/patients/patient-identity.ts'
+import { hasSameName, isUnnamed } from '../../custodian-api/patients/patient-matching.ts'
+import type { Candidate } from '../../custodian-api/patients/patient-matching.ts'
+import { isMistyped, isShortFor } from '../../custodian-api/patients/similar-names.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { YEARS } from './name-terms.ts'
+import type { PatientList } from './patient-list.ts'
+
+/** One request starts no further year after so many patients. */
+const PATIENTS_PER_REQUEST = 10_000
+/** Two patients are compared only if their names have a word that starts with the same letters. */
+const START_LETTERS = 4
+/** Each is compared with so many others at most. It bounds the work for a default birth date. */
+const COMPARED_MAX = 16
+
+/** The pairs, in a stable order, from one year of birth back to the year after `next`. */
+export async function findLikelyDuplicates(
+  everyone: PatientList,
+  from: number,
+): Promise<{ pairs: Uint8Array[][]; next: number | null }> {
+  const pairs = new Map<string, Uint8Array[]>()
+  const blocks = new Map<string, Candidate[]>()
+  let year = Math.min(from, YEARS.last)
+  for (let count = 0; year >= YEARS.first && count < PATIENTS_PER_REQUEST; year--) {
+    for await (const { id: account, note } of everyone.bornIn(year)) {
+      count++
+      const identity = { ...NO_IDENTITY, names: [...note.names], birthDates: [...note.birthDates] }
+      const patient = { account, identity }
+      for (const key of blockKeys(patient)) {
+        const block = blocks.get(key) ?? []
+        for (const other of block.filter((each) => areLikelyOne(each, patient))) {
+          const pair = [other.account, account].sort(Buffer.compare)
+          pairs.set(pair.map(toHex).join(), pair)
+        }
+        blocks.set(key, [...block, patient].slice(-COMPARED_MAX))
+      }
+    }
+  }
+  return { pairs: [...pairs.values()], next: year < YEARS.first ? null : year }
+}
+
+/** A birth date whose day and month are swapped gives the same keys. */
+function blockKeys({ identity }: Candidate): Set<string> {
+  const date = identity.birthDates[0]?.split('-').sort() ?? []
+  const words = date.length < 3 || isUnnamed(identity) ? [] : identity.names.flatMap(wordsOf)
+  return new Set(words.map((word) => `${date.join()} ${word.slice(0, START_LETTERS)}`))
+}
+
+function areLikelyOne(one: Candidate, other: Candidate): boolean {
+  if (toHex(one.account) === toHex(other.account)) return false
+  if (hasSameName(one.identity, other.identity)) return true
+  if (one.identity.birthDates[0] !== other.identity.birthDates[0]) return false
+  const a = one.identity.names[0]!
+  const b = other.identity.names[0]!
+  return isShortFor(a, b) || isShortFor(b, a) || isMistyped(a, b)
+}

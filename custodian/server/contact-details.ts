@@ -1,0 +1,45 @@
+/** Reads the few elements of a stored Patient by which the records office tells two people apart. */
+import type { RequestResult } from '../../custodian-api/wire.ts'
+import { IDENTITY_LIMITS } from '../../custodian-api/patients/patient-identity.ts'
+import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { Client } from '../../client/create-client.ts'
+import { newestTagged } from '../../institution/charts/log-index.ts'
+import { canPack, levelOf } from '../../institution/charts/stored-chart.ts'
+import { typed } from '../../institution/charts/tagged-chart.ts'
+import { valuesAt } from '../../interop/fhir/json.ts'
+import { textAt } from '../../interop/updates/elements.ts'
+import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import type { CustodianKeys } from '../stores/master-key.ts'
+import { readBodies } from '../updates/bodies.ts'
+
+const ADDRESS_PARTS = ['line', 'city', 'state', 'postalCode']
+
+const addressWords = (address: unknown): string =>
+  ADDRESS_PARTS.flatMap((part) => valuesAt(address, part)).join(', ') || textAt(address, 'text')
+
+const joined = (values: readonly string[]): string =>
+  values.filter(Boolean).join('; ').slice(0, IDENTITY_LIMITS.charactersMax).toWellFormed()
+
+/** No consent covers this, so a Patient above the normal level gives only her sex. */
+export async function readContactDetails(
+  client: Client,
+  keys: CustodianKeys,
+  subject: Uint8Array,
+): Promise<RequestResult<'contactDetails'>> {
+  const tagKey = await keys.tagKey(subject)
+  if (tagKey === undefined || !(await canPack(client, { subject }))) return undefined
+  const log = await followChartLog(client, subject)
+  const entry = newestTagged(log, createTagDictionary(tagKey).tagOf(typed('Patient')))
+  const body = entry && (await readBodies({ client, packs: keys.packs }, log, [entry])).get(entry)
+  if (!entry || !body) return undefined
+
+  const patient: unknown = JSON.parse(body.text)
+  const shown = isWithinConfidentiality(levelOf(entry), 'N') ? patient : {}
+  const phones = valuesAt(shown, 'telecom').filter((each) => textAt(each, 'system') !== 'email')
+  return {
+    sex: joined([textAt(patient, 'gender')]),
+    address: joined(valuesAt(shown, 'address').map(addressWords)),
+    phone: joined(phones.map((each) => textAt(each, 'value'))),
+  }
+}

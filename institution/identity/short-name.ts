@@ -1,0 +1,69 @@
+/** Recognises a patient whose name a sender has cut short, and keeps her full name. */
+import { mergedAccounts } from '../../client/actions/merges.ts'
+import { wordsOf } from '../../clinical/names.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { holds, isUnnamed, mainNumber } from '../../custodian-api/patients/patient-matching.ts'
+import type { Candidate } from '../../custodian-api/patients/patient-matching.ts'
+import { isShortFor } from '../../custodian-api/patients/similar-names.ts'
+import type { Conversion } from '../../interop/conversion.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { Institution } from '../core/institution.ts'
+import { patientOf, withPatient } from './claim.ts'
+
+type Parts = Pick<Institution, 'client' | 'door'>
+
+interface Sent {
+  readonly claim: PatientIdentity
+  readonly conversion: Conversion
+}
+
+/** Changes nothing unless the record number and the full birth date agree. */
+export async function withFullName(
+  parts: Parts,
+  sent: Sent,
+  candidates: readonly Candidate[],
+): Promise<Sent> {
+  const { claim, conversion } = sent
+  const [name = ''] = claim.names
+  const born = claim.birthDates.find((date) => date.length === 'YYYY-MM-DD'.length)
+  const holder = candidates.find(({ identity }) => holds(identity, mainNumber(claim)))
+  if (!born || !holder?.identity.birthDates.includes(born) || isUnnamed(claim)) return sent
+
+  const { names } = holder.identity
+  const fuller = names.find((each) => isShortFor(name, each))
+  // The system with the narrow field may have been the first to send her.
+  const stored = fuller ?? names.slice(0, 1).find((each) => isShortFor(each, name))
+  if (stored === undefined || name === names[0]) return sent
+
+  const details = await parts.door.contactDetails(holder.account)
+  if (wordsOf(name)[0] !== wordsOf(stored)[0]) {
+    const sexes = [details?.sex, patientOf(conversion)['gender']]
+    if (sexes.includes('male') && sexes.includes('female')) return sent
+    if (await fitsAnother(parts, holder, fuller ? name : stored, born)) return sent
+  }
+  if (!fuller) return { conversion, claim: { ...claim, names: [...claim.names, stored] } }
+  return {
+    claim: { ...claim, names },
+    // A chart that has no Patient yet is better off with the short name than with none.
+    conversion: details ? withPatient(conversion, (patient) => delete patient['name']) : conversion,
+  }
+}
+
+/** Whether another patient who was born that day, such as her twin, has a name that begins so. */
+async function fitsAnother(
+  { client, door: custodian }: Parts,
+  { account }: Candidate,
+  short: string,
+  born: string,
+): Promise<boolean> {
+  const words = wordsOf(short)
+  const found = await custodian.findByName({
+    names: [[{ words: [words[0]!, words.at(-1)!], isInside: false }]],
+    born: [[{ from: born, to: born }]],
+  })
+  // A custodian of an earlier release cannot tell.
+  if (found === undefined) return true
+  if (found.length < 2) return false
+  const own = (await mergedAccounts(client, account)).accounts.map(toHex)
+  return found.some((each) => !own.includes(toHex(each)))
+}
