@@ -13,6 +13,15 @@ const lowered = (name: string): string => name.replace(/^\p{Lu}(?=\p{Ll})/u, (a)
 const timeUnit = (code: string): string => lookUp(words.units, code) ?? code.replace(/s$/, '')
 const unless = (part: string, say: (part: string) => string): string => part && say(part)
 
+/** Whether a text has a phrase in it as whole words, so that "2.5 mg" does not say "5 mg". */
+function says(whole: string, phrase: string): boolean {
+  const spaced = (each: string): string => ` ${each} `.toLowerCase().replaceAll(/[,.;] /g, ' ')
+  return spaced(whole).includes(spaced(phrase))
+}
+
+const withoutRepeats = (parts: readonly string[]): string[] =>
+  parts.filter((part, at) => part && !parts.slice(0, at).some((each) => says(each, part)))
+
 function timingWords(timing: Json): string {
   const repeat = objectOf(timing['repeat'])
   const span = (key: string): string => {
@@ -74,11 +83,12 @@ function stepWords(dosage: Json): string {
     ...valuesAt(dosage, 'additionalInstruction').map(conceptWords).map(words.written),
   ]
   // The text may be the whole dosage or only a remark, so neither replaces the other.
-  const written = words.written(textAt(dosage, 'text', 'patientInstruction'))
-  const all = joined(parts, ', ')
+  const texts = [textAt(dosage, 'text'), textAt(dosage, 'patientInstruction')]
+  const written = words.written(withoutRepeats(texts).join('; '))
+  const all = withoutRepeats(parts).join(', ')
   if (written === '') return all && !parts[0] ? `${all}, ${words.noDose}` : all
-  const isSaid = all === '' || ` ${written} `.toLowerCase().includes(` ${all} `.toLowerCase())
-  return isSaid ? written : `${all} (“${written}”)`
+  if (all === '' || says(written, all)) return written
+  return says(all, written) ? all : `${all} (“${written}”)`
 }
 
 export function dosageWords(json: Json): string {

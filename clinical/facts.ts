@@ -5,6 +5,7 @@ import { distinct, joined, listOf, lookUp, objectOf, textAt } from './json.ts'
 import { textOf, textsAt, valuesAt, type Json } from './json.ts'
 import { containedIn, Links, type Entry } from './links.ts'
 import { citedDrug, ingredientWords } from './medication.ts'
+import { endingOf } from './medicine-end.ts'
 import { observationWords } from './observation.ts'
 import { codeWords, conceptOrCode, conceptWords, humanize } from './values.ts'
 import { instantOf, personName } from './values.ts'
@@ -33,6 +34,8 @@ export interface RecordFacts extends Entry {
   readonly drug?: Json | undefined
   /** The Encounter that it belongs to, if the reader has it. */
   readonly visit?: Json | undefined
+  /** The day on which its stay or its course ended a medicine that states no last day. */
+  readonly ended?: string | undefined
 }
 
 const KINDS = [
@@ -141,7 +144,9 @@ export function read(entry: Entry, links: Links<Entry>, options: ReadOptions): R
   const ms = instantOf(date)
   const encounter = own['encounter'] ?? own['context']
   const visit = encounter === undefined ? undefined : links.target(entry, encounter)
-  return { kind, type, title, value, date, ms, concept, strength, flags, drug, visit, ...entry }
+  const ending =
+    kind === 'medicines' ? endingOf(own, title, visit, flags, options.nowMs) : { flags }
+  return { kind, type, title, value, date, ms, concept, strength, drug, visit, ...ending, ...entry }
 }
 
 export const hasFlag = ({ flags }: RecordFacts, ...codes: readonly string[]): boolean =>

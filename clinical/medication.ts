@@ -1,7 +1,8 @@
 /** Reads what a Medication holds. */
-import { joined, objectOf, textAt, valuesAt, type Json } from './json.ts'
+import { joined, lookUp, objectOf, textAt, valuesAt, type Json } from './json.ts'
 import type { Entry, Links } from './links.ts'
 import { codeWords, conceptWords, valueWords } from './values.ts'
+import { text } from './words/words.ts'
 
 /** What a record says through the Medication that it cites. */
 export interface CitedDrug {
@@ -14,21 +15,62 @@ export interface CitedDrug {
 
 const NO_DRUG: CitedDrug = { drug: undefined, concept: undefined, name: '', strength: '' }
 
-export function ingredientWords(medication: unknown): string {
+/** Some hospitals give the name as a code or an identifier, of a system such as `medication-name`. */
+function writtenName(concept: unknown, medication?: Json): string {
+  const all = [...valuesAt(concept, 'coding'), ...valuesAt(medication, 'identifier')]
+  const named = all.find(
+    (each) =>
+      /name$/i.test(textAt(each, 'system')) || /^\p{L}{2,} \p{L}/u.test(textAt(each, 'code')),
+  )
+  return conceptWords(concept) || textAt(named, 'code', 'value').replaceAll(/\s+/g, ' ')
+}
+
+/** `find` resolves an ingredient that is another Medication. */
+export function ingredientWords(
+  medication: unknown,
+  find?: (reference: unknown) => Json | undefined,
+): string {
   const parts = valuesAt(medication, 'ingredient').map(objectOf)
   const words = parts.map(({ itemCodeableConcept: item, itemReference, strength }) => {
-    const name = conceptWords(item ?? itemReference) || codeWords(item)
+    const cited = itemReference ? find?.(itemReference) : undefined
+    const concept = item ?? cited?.['code']
+    const name = writtenName(concept, cited) || conceptWords(itemReference) || codeWords(concept)
     return name && joined([name, valueWords(strength).replace(/:1$/, '')])
   })
-  return joined(words, ' + ')
+  // A mixture must not pass for the part of it that has a name.
+  return words.some(Boolean) ? words.map((each) => each || text.dosage.unnamedPart).join(' + ') : ''
+}
+
+/** A code without words may be the identifier of a Medication that has them. */
+function nameOfCode(concept: unknown, find: (reference: unknown) => Json | undefined): string {
+  const { system, code: value } = objectOf(valuesAt(concept, 'coding')[0])
+  const drug =
+    system && !/^0*$/.test(String(value)) ? find({ identifier: { system, value } }) : undefined
+  return writtenName(drug?.['code'], drug)
 }
 
 export function citedDrug(entry: Entry, links: Links<Entry>): CitedDrug {
-  const cited = entry.json?.['medicationReference']
-  if (cited === undefined) return NO_DRUG
-  const drug = links.target(entry, cited)
+  const { medicationReference: cited, medicationCodeableConcept: own } = entry.json ?? {}
+  if (cited === undefined && own === undefined) return NO_DRUG
+  const find = (reference: unknown): Json | undefined => links.target(entry, reference)
+  if (cited === undefined) return { ...NO_DRUG, name: writtenName(own) || nameOfCode(own, find) }
+  const drug = find(cited)
   const concept = drug?.['code']
-  const name = conceptWords(concept) || ingredientWords(drug) || textAt(cited, 'display')
+  const name = writtenName(concept, drug) || ingredientWords(drug, find) || textAt(cited, 'display')
   const lacksStrength = valuesAt(drug, 'ingredient.strength').length > 0 && !/\b\d/.test(name)
-  return { drug, concept, name, strength: lacksStrength ? ingredientWords(drug) : '' }
+  return { drug, concept, name, strength: lacksStrength ? ingredientWords(drug, find) : '' }
+}
+
+/** A name without RxNorm's shorthand and a pharmacy's capitals. Every strength stays. */
+export function plainDrugName(name: string): string {
+  const { productWords } = text.dosage
+  const terms = new RegExp(String.raw`\b(?:${Object.keys(productWords).join('|')})\b`, 'gi')
+  const plain = name
+    .replace(/^(?:A?NDA\d+ )?(?:\d+ ACTUAT )?/, '')
+    // The volume of a syringe and the hours of a patch are part of the dose.
+    .replace(/^([\d.]+ (?:ML|HR)) (.*)/, '$2, $1')
+    .replaceAll(terms, (term) => lookUp(productWords, term.toLowerCase()) ?? term)
+    .replaceAll(/\b(?=\w*[a-z])(?=\w*[A-Z]{2})[A-Za-z]{6,}\b/g, (word) => word.toLowerCase())
+    .replace(/\[([^[\]]*)\]/, '($1)')
+  return plain.charAt(0).toUpperCase() + plain.slice(1)
 }

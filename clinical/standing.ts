@@ -1,7 +1,8 @@
 /** Decides whether an allergy, a medicine or a problem holds today. In doubt, it does. */
-import { lastDayOf, statusOf } from './course.ts'
+import { lastDayOf, startOf, statusOf } from './course.ts'
 import { deniedBy } from './denials.ts'
 import { hasFlag, type RecordFacts } from './facts.ts'
+import { isSpentDose } from './medicine-end.ts'
 import { DAY_MS, instantOf } from './values.ts'
 
 const RECENT_MS = 90 * DAY_MS
@@ -20,7 +21,9 @@ export function standingOf(
   if (hasFlag(one, 'do-not-perform')) return status === 'completed' ? 'past' : 'note'
   if (type === 'MedicationAdministration' && status === 'in-progress') return 'current'
   if (type === 'MedicationAdministration' || type === 'MedicationDispense')
-    return nowMs - ms < RECENT_MS ? 'note' : 'past'
+    return Math.abs(nowMs - ms) < RECENT_MS && !isSpentDose(one, nowMs) ? 'note' : 'past'
+  // Release 0.3.0 stored the open prescriptions of a C-CDA as completed plans.
+  if (status === 'completed' && hasFlag(one, 'plan') && startOf(json)) return 'note'
   // Some systems call every entry of a medication list completed, meaning the entry.
   if (status === 'completed')
     return type === 'MedicationStatement' || instantOf(lastDayOf(json)) > nowMs ? 'note' : 'past'

@@ -1,26 +1,103 @@
-/** The list of current medicines. */
+/** The list of current medicines. docs/clinicians/medicines.md has the rules. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { dosagesOf, lastDayOf } from '../course.ts'
 import { dosageKey } from '../dosage.ts'
-import { valueOf, type RecordFacts } from '../facts.ts'
-import { compare, distinct } from '../json.ts'
+import { hasFlag, valueOf, type RecordFacts } from '../facts.ts'
+import { compare, distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
+import { Links } from '../links.ts'
+import { plainDrugName } from '../medication.ts'
+import { wardUse } from '../medicine-end.ts'
+import { standingOf } from '../standing.ts'
+import { drugNamed, drugOf, ingredientsIn } from '../terminology/drugs.ts'
 import { conflictOf, firstOfEach } from './lines.ts'
 import { placeOf, recordWords } from './lines.ts'
 import { type Medicine, type Summary } from './types.ts'
-import { conceptWords, dateWords, folded } from '../values.ts'
+import { codeWords, conceptOrCode, dateWords, DAY_MS } from '../values.ts'
 import { inEnglish, text } from '../words/words.ts'
-import { sameThings } from './lines.ts'
-import { disputes, lineOf, reconcile, type Rules, type Thing } from './reconcile.ts'
+import { disputes, lineOf, reconcile, statedMs, type Thing } from './reconcile.ts'
+import { sameMedicines } from './same-medicines.ts'
 
 const words = text.summary
-const RULES: Rules = { group: sameThings, disputes }
+/** Reasons for a stop that say nothing against the drug. They match whole texts. */
+const ROUTINE =
+  /^(?:(?:re-?order\w*|renew\w*|refill\w*|duplicate|expired|complete\w*|finished|discharge\w*|transfer\w*|dos(?:e|age)|adjust\w*|change\w*|formulary|order|prescription|therapy|treatment|course|patient|of|at) ?)+$/i
+const HARM = /bleed|ha?emorrh|advers|allerg|anaphyl|angio|reaction|side.effect|toleran|toxic|rash/i
+
+const isStatement = ({ json }: RecordFacts): boolean =>
+  json?.['resourceType'] === 'MedicationStatement'
+const notesOf = ({ json }: RecordFacts): string[] => textsAt(json, 'note.text')
+const noteWords = (one: RecordFacts): string[] =>
+  notesOf(one).map(text.dosage.written).map(words.note)
+
+/** Whether a record that stops a drug speaks against `lead`, which has it as current. */
+export function disputesMedicine(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean {
+  if (hasFlag(other, 'entered-in-error', 'do-not-perform')) return false
+  const reasons = valuesAt(other.json, 'statusReason').map(conceptOrCode)
+  const isStopped = hasFlag(other, 'stopped', 'discontinued', 'not-taken')
+  // A record's date is that of the prescription. The stop may have come at any time since.
+  if ([...reasons, ...(isStopped ? notesOf(other) : [])].some((each) => HARM.test(each)))
+    return true
+  if (!isStopped) return false
+  if (reasons.some((each) => !ROUTINE.test(each)))
+    return other.source !== lead.source || !lastDayOf(other.json!) || disputes(other, lead, nowMs)
+  // A ward stops all its orders in the end, which says nothing about what is taken at home.
+  const [use, leadUse] = [other, lead].map(({ json, title, visit }) => wardUse(json!, title, visit))
+  if (leadUse === 'no' && (use === 'yes' || (use === 'maybe' && isStatement(lead)))) return false
+  return disputes(other, lead, nowMs)
+}
+
+/** Marks what a source listed at one visit, without a status, if it took a new list at a later one. */
+function markEarlierLists(readings: readonly RecordFacts[]): RecordFacts[] {
+  const visitOf = ({ json }: RecordFacts): string => textAt(json, 'context.reference')
+  const isListed = (one: RecordFacts): boolean =>
+    isStatement(one) && hasFlag(one, 'unknown') && visitOf(one) !== '' && one.ms > -Infinity
+  const listed = readings.filter(isListed).sort((a, b) => compare(statedMs(b), statedMs(a)))
+  const bySource = groupBy(listed, ({ source }) => source)
+  return readings.map((one) => {
+    const last = isListed(one) ? bySource.get(one.source)![0]! : one
+    if (visitOf(last) === visitOf(one) || statedMs(last) - statedMs(one) < DAY_MS) return one
+    const said = text.dosage.earlierList(dateWords(textAt(last.json, 'dateAsserted') || last.date))
+    return { ...one, flags: [...one.flags, { code: 'earlier-list', words: said, tone: 'warning' }] }
+  })
+}
+
+/** Names a record that has only a code, or only its class first: by its other codings or its order. */
+function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
+  const { concept, title, json = {} } = one
+  if (textAt(concept, 'text')) return one
+  const displays = textsAt(concept, 'coding.display')
+  if (displays.length > 1 && ingredientsIn(title).length === 0)
+    return { ...one, title: displays.find((each) => drugNamed(each)) ?? title }
+  if (displays.length > 0 || title !== codeWords(concept)) return one
+  const order = orders.find(one, json['request'] ?? valuesAt(json, 'authorizingPrescription')[0])
+  if (order && order.title !== order.type)
+    return { ...one, title: order.title, concept: order.concept, drug: order.drug }
+  const isBare = title.startsWith(text.code('RxNorm', ''))
+  return { ...one, title: (isBare && drugOf(concept, title)?.ingredients.join(' / ')) || title }
+}
+
+/** A current line has its notes as remarks. Any other record shows them with its dosage. */
+function withNotes(one: RecordFacts, nowMs: number): RecordFacts {
+  if (notesOf(one).length === 0 || standingOf(one, nowMs) === 'current') return one
+  return { ...one, value: joined([one.value, ...noteWords(one)], '; ') }
+}
+
+const isEarlier = ({ flags }: Pick<Medicine, 'flags'>): boolean =>
+  flags.some(({ code }) => code === 'earlier-list')
+
+/** An earlier list counts only where nothing else has the medicine. */
+function withoutEarlierLists(thing: Thing): Thing {
+  const current = thing.current.filter((each) => !isEarlier(each))
+  if (current.length === 0) return thing
+  return { ...thing, current, lead: isEarlier(thing.lead) ? current[0]! : thing.lead }
+}
 
 function medicineOf(thing: Thing, summary: Summary): Medicine {
   const { lead, current } = thing
   const dosed = [lead, ...current].filter(({ value }) => value)
   const doses = inEnglish(() => firstOfEach(dosed, ({ json }) => dosageKey(valueOf(json!))))
   // Orders of one day and place, such as a regular dose and one when needed, belong together.
-  const differ = distinct(doses.map(placeOf)).length > 1
+  const differ = !isEarlier(lead) && distinct(doses.map(placeOf)).length > 1
   if (differ) summary.conflicts.push(conflictOf('dosage', doses[0]!, doses.slice(1)))
   const last = lastDayOf(lead.json!)
   const strengths = firstOfEach([lead, ...current], ({ strength = '' }) => strength).map((each) =>
@@ -30,11 +107,14 @@ function medicineOf(thing: Thing, summary: Summary): Medicine {
   )
   const fact = lineOf(thing, lead.value || text.dosage.none, [
     ...strengths.map((each) => each ?? ''),
+    ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
     lead.date && words.dated(dateWords(lead.date)),
     last && text.upTo(dateWords(last)),
+    ...distinct([lead, ...current].flatMap(noteWords)),
     ...doses.filter((each) => each !== lead).map((each) => words.also(recordWords(each))),
   ])
-  return { ...fact, dosage: lead.value, steps: dosagesOf(lead.json!) }
+  const plainName = plainDrugName(fact.name)
+  return { ...fact, plainName, dosage: lead.value, steps: dosagesOf(lead.json!) }
 }
 
 export function addMedicines(
@@ -42,12 +122,23 @@ export function addMedicines(
   nowMs: number,
   summary: Summary,
 ): void {
-  const medicines = reconcile(readings, nowMs, summary, RULES)
-  // Tablets of two strengths have two codes, and stay on two lines.
-  const leads = medicines.map(({ lead }) => lead).filter(({ concept }) => conceptWords(concept))
-  const byName = groupBy(leads, ({ title }) => folded(title).split(/ ?\b\d/)[0])
-  for (const [stem, [one, ...others]] of byName)
-    if (stem && others.length > 0) summary.conflicts.push(conflictOf('products', one!, others))
+  const orders = new Links(readings, ({ json }) => json?.['resourceType'] === 'MedicationRequest')
+  const named = readings.map((one) => withNotes(withName(one, orders), nowMs))
+  const products = sameMedicines(markEarlierLists(named))
+  const ofDrug = new Map(products.map(({ records, related }) => [records[0], related]))
+  const medicines = reconcile(readings, nowMs, summary, {
+    group: () => products.map(({ records }) => records),
+    related: ([first]) => ofDrug.get(first!)!,
+    disputes: disputesMedicine,
+  }).map(withoutEarlierLists)
+  const taken = medicines.filter(({ lead }) => !isEarlier(lead))
+  for (const same of groupBy(taken, ({ all }) => ofDrug.get(all[0]!)).values()) {
+    const [one, ...others] = same.map(({ lead }) => lead)
+    if (others.length > 0) summary.conflicts.push(conflictOf('products', one!, others))
+  }
   for (const each of medicines) summary.medicines.push(medicineOf(each, summary))
-  summary.medicines.sort((a, b) => compare(a.name.toLowerCase(), b.name.toLowerCase()))
+  summary.medicines.sort(
+    (a, b) =>
+      compare(isEarlier(a), isEarlier(b)) || compare(a.name.toLowerCase(), b.name.toLowerCase()),
+  )
 }

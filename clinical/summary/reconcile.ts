@@ -22,6 +22,8 @@ export interface Thing {
 export interface Rules {
   /** Groups the records that belong on one line, and keeps their order. */
   group(readings: readonly RecordFacts[]): RecordFacts[][]
+  /** The records that may speak against a group, its own among them. By default, only those. */
+  related?(group: readonly RecordFacts[]): readonly RecordFacts[]
   /** Whether a past record of the group says that what `lead` calls current is not so. */
   disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean
 }
@@ -69,8 +71,10 @@ export function reconcile(
   const denials: RecordFacts[][] = []
   for (const all of rules.group(readings)) {
     const by = Object.fromEntries(groupBy(all, (each) => standingOf(each, nowMs)))
-    const { current = [], denial = [], note = [], past = [] } = by
-    const lead = current.find((each) => !hasFlag(each, 'starts', 'unknown')) ?? current[0]
+    const { current = [], denial = [], note = [] } = by
+    const lead =
+      current.find((each) => !hasFlag(each, 'starts', 'unknown', 'due-to-end', 'of-stay')) ??
+      current[0]
     const bans = note.filter((each) => hasFlag(each, 'do-not-perform'))
     const last = all.find((each) => !hasFlag(each, 'entered-in-error')) ?? all[0]!
     denials.push(...groupBy(denial, ({ source }) => source).values())
@@ -78,9 +82,13 @@ export function reconcile(
     else if (!lead && !deniedBy(last))
       summary[note.includes(last) ? 'notes' : 'past'].push(factOf(last, all))
     if (!lead) continue
-    const against = past.filter((each) => rules.disputes(each, lead, nowMs))
+    const related = groupBy(rules.related?.(all) ?? all, (each) => standingOf(each, nowMs))
+    const banned = (related.get('note') ?? []).filter((each) => hasFlag(each, 'do-not-perform'))
+    const against = (related.get('past') ?? []).filter((each) => rules.disputes(each, lead, nowMs))
     const held = current.filter((each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'))
-    const others = firstOfEach([...bans, ...against, ...held], ({ source }) => source)
+    const others = firstOfEach([...banned, ...against, ...held], ({ source, json }) =>
+      JSON.stringify([source, json?.['statusReason'], json?.['note']]),
+    )
     if (others.length > 0) summary.conflicts.push(conflictOf('status', lead, others))
     things.push({ lead, current, all, isDisputed: others.length > 0 })
   }

@@ -45,7 +45,7 @@ export const PLAIN_WORDS = `tablet tablets tab tabs tabletten tabletas filmtable
   powder granules packet sachet spray aerosol lozenge gum film coated enteric ec dr delayed immediate ir
   release gastro resistant chewable disintegrating odt dispersible effervescent sublingual sl buccal
   metered dose dry actuat actuation prefilled auto system medicated pf usp human porcine micronized
-  macrocrystals low extra strength adult starter pack product containing only precisely conventional
+  macrocrystals low strength adult starter pack product containing only precisely conventional
   in for as de per each once twice daily weekly bid tid qid prn mg ml hr`
 
 /** They promise a further ingredient. */

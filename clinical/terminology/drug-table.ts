@@ -42,7 +42,7 @@ amiloride 644: Midamor; triamterene 10763: Dyrenium; tolvaptan 358257: Samsca
 hydralazine 5470: Apresoline; minoxidil 6984: Loniten, Rogaine (topical); methyldopa 6876: Aldomet
 clonidine 2599: Catapres; doxazosin 49276: Cardura; prazosin 8629: Minipress; terazosin 37798: Hytrin
 nitroglycerin 4917: glyceryl trinitrate, Nitrostat, Nitrolingual, Nitro-Dur (patch)
-isosorbide mononitrate 28004: Imdur (er); isosorbide dinitrate 6058: Isordil; nitroprusside 7476
+isosorbide mononitrate: Imdur (er); isosorbide dinitrate 6058: Isordil; nitroprusside 7476
 ranolazine 35829: Ranexa; ivabradine 1649480: Corlanor, Procoralan; sacubitril 1656328
 amiodarone 703: Cordarone, Pacerone; dronedarone 233698: Multaq; sotalol 9947: Betapace
 flecainide 4441: Tambocor; propafenone 8754: Rythmol; dofetilide 49247: Tikosyn; mexiletine 6926
@@ -186,7 +186,7 @@ fluconazole 4450: Diflucan; itraconazole 28031: Sporanox; voriconazole 121243: V
 posaconazole 282446: Noxafil; micafungin 325887: Mycamine; caspofungin 140108; amphotericin b 732
 nystatin 7597; terbinafine 37801; ketoconazole 6135: Nizoral; clotrimazole 2623; miconazole 6932
 acyclovir 281: Zovirax; valacyclovir 73645: Valtrex; famciclovir 68099: Famvir; ganciclovir 4678
-valganciclovir 275891: Valcyte; oseltamivir 260101: Tamiflu; remdesivir 2284718: Veklury
+valganciclovir 275891: Valcyte; oseltamivir 260101: Tamiflu; remdesivir: Veklury
 tenofovir disoproxil 300195: Viread; tenofovir alafenamide 1721603: Vemlidy; entecavir 306266: Baraclude
 emtricitabine 276237: Emtriva; lamivudine 68244: Epivir; abacavir 190521: Ziagen; zidovudine 11413
 dolutegravir 1433868: Tivicay; raltegravir 719872: Isentress; bictegravir 1999660
@@ -235,7 +235,7 @@ montelukast 88249: Singulair; theophylline 10438; roflumilast 1091836: Daliresp;
 guaifenesin 5032: Mucinex; dextromethorphan 3289; benzonatate 18993: Tessalon; pseudoephedrine 8896
 fluticasone 41126: Flovent (inhaled), Flixotide (inhaled), Flonase (nasal)
 budesonide 19831: Pulmicort (inhaled), Rhinocort (nasal), Entocort; beclomethasone 1347: Qvar (inhaled)
-mometasone 108118: Asmanex (inhaled), Nasonex (nasal), Elocon (topical); oxymetazoline 7812
+mometasone 108118: Asmanex (inhaled), Nasonex (nasal), Elocon (topical); oxymetazoline 7812: Mucinex Nasal (nasal)
 
 # Bronchodilators (inhaled)
 albuterol 435: salbutamol, Ventolin, ProAir, Proventil; levalbuterol 237159: levosalbutamol, Xopenex
@@ -257,6 +257,7 @@ capsaicin 1992; permethrin 33199; benzoyl peroxide 1418; silver sulfadiazine 979
 # Eyes and skin, in several forms
 timolol 10600: Timoptic (eye); pilocarpine 8328; olopatadine 135391: Patanol (eye)
 tretinoin 10753; isotretinoin 6064: Accutane; bacitracin 1291; chlorhexidine 2358
+ketotifen 6146: Zaditor (eye), Claritin Eye (eye)
 
 # Minerals and vitamins
 potassium chloride 8591: kcl, Klor-Con, K-Dur, K-Tab; potassium citrate 54993: Urocit-K

@@ -25,7 +25,7 @@ export const dosage = {
   },
   /** The prescriber's own words, to which a language can add a warning. */
   written: (words: string): string => words,
-  bare: (dose: string): string => `a dose of ${dose},`,
+  bare: (dose: string): string => `${dose} (unit not recorded),`,
   on: (days: string): string => `on ${days}`,
   at: (what: string): string => `at ${what}`,
   over: (span: string): string => `over ${span}`,
@@ -36,4 +36,23 @@ export const dosage = {
   next: '; then ',
   noDose: 'no dose recorded',
   none: 'no dosage recorded',
+  unnamedPart: 'an unnamed ingredient',
+  endedWithStay: (day: string): string => `Ended with the hospital stay${day && ` on ${day}`}`,
+  ofEndedStay: (day: string): string => `Ordered during a hospital stay that ended ${day}`.trim(),
+  ofStay: 'Ordered for a hospital stay, which may be over',
+  dueToEnd: (day: string): string => `Due to have ended ${day}`,
+  earlierList: (day: string): string => `From an earlier visit’s list (the latest is of ${day})`,
+  /** RxNorm's terms, as a patient reads them. */
+  productWords: {
+    ...codes('mg mg, mcg mcg, ml mL, meq mEq, unt units, hr h, actuat puff, injection injection'),
+    'extended release oral tablet': 'slow-release tablet',
+    'extended release oral capsule': 'slow-release capsule',
+    'oral tablet': 'tablet',
+    'oral capsule': 'capsule',
+    'metered dose inhaler': 'inhaler',
+    'injectable solution': 'injection',
+    'injectable suspension': 'injection',
+    'ophthalmic solution': 'eye drops',
+    'transdermal system': 'patch',
+  },
 }

@@ -103,9 +103,13 @@ function impliedEnd(json: Json, start: Span): Span | undefined {
   return days > 0 ? { first: start.first + days - 1, last: start.last + days - 1 } : undefined
 }
 
-function lastDateOf(event: StudyEvent, { json = {}, date }: RecordFacts, nowMs: number): string {
+function lastDateOf(
+  event: StudyEvent,
+  { json = {}, date, ended }: RecordFacts,
+  nowMs: number,
+): string {
   if (event === 'visit') return textAt(json, 'period.end')
-  if (event === 'medicine') return lastDayOf(json) || (endOf(json, nowMs) ?? '')
+  if (event === 'medicine') return lastDayOf(json) || (ended ?? endOf(json, nowMs) ?? '')
   if (event === 'diagnosis' || event === 'allergy') return endOf(json, nowMs) ?? ''
   return 'performedPeriod' in json ? textAt(json, 'performedPeriod.end') : date
 }

@@ -12,6 +12,8 @@ import { TAG_SYSTEMS } from '../../fhir-consent/vocabulary.ts'
 import { hasFlag } from '../../../clinical/facts.ts'
 import { textAt, textsAt } from '../../../clinical/json.ts'
 import { nameOf, sameThings } from '../../../clinical/summary/lines.ts'
+import { disputesMedicine } from '../../../clinical/summary/medicines.ts'
+import { sameMedicines } from '../../../clinical/summary/same-medicines.ts'
 import { standingOf } from '../../../clinical/standing.ts'
 import { itemsOf, type Item } from '../../summary/items.ts'
 import { compileSharing, type IncludedRecord, type SharingChoices } from './choices.ts'
@@ -59,14 +61,18 @@ const neededBy = (item: Item): Item[] =>
     .filter(({ json }) => /^(?:Medication|Binary)$/.test(textAt(json, 'resourceType')))
 
 function currentThings(items: readonly Item[], kind: Thing['kind'], nowMs: number): Thing[] {
-  return sameThings(items.filter((each) => each.kind === kind)).flatMap((all) => {
-    const current = all.filter((each) => /current|note/.test(standingOf(each, nowMs)))
+  const own = items.filter((each) => each.kind === kind)
+  const lines =
+    kind === 'medicines'
+      ? sameMedicines(own)
+      : sameThings(own).map((records) => ({ records, related: records }))
+  return lines.flatMap(({ records, related }) => {
+    const current = records.filter((each) => /current|note/.test(standingOf(each, nowMs)))
     if (current.length === 0) return []
     // History stays closed, but an order without the later word that it was stopped would mislead.
-    const since = current.reduce((latest, { ms }) => Math.max(latest, ms), -Infinity)
-    const against = all.filter(
-      (each) =>
-        hasFlag(each, 'refuted') || (hasFlag(each, 'stopped', 'not-taken') && each.ms >= since),
+    const lead = current.reduce((latest, each) => (each.ms > latest.ms ? each : latest))
+    const against = related.filter(
+      (each) => hasFlag(each, 'refuted') || disputesMedicine(each, lead, nowMs),
     )
     return [{ kind, name: nameOf(current[0]!), date: '', parts: [...current, ...against] }]
   })

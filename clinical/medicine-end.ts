@@ -1,0 +1,194 @@
+/** When a medicine without a last day is over: with its hospital stay, or when its course runs out. */
+import { daysIn, dosagesOf, expiryOf, lastDayOf, startOf, statusOf } from './course.ts'
+import type { Flag } from './flags.ts'
+import { lookUp, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
+import { codesOf, conceptWords, dateWords, DAY_MS, hasPassed, instantOf } from './values.ts'
+import { text } from './words/words.ts'
+
+/** Its flags, with what its stay or its course implies, and the day on which either ended it. */
+export interface Ending {
+  readonly flags: readonly Flag[]
+  readonly ended?: string
+}
+
+interface Dose {
+  readonly json: Json | undefined
+  readonly title: string
+  readonly visit?: Json | undefined
+  readonly ms: number
+}
+
+const words = text.dosage
+const OPEN = /^(?:active|unknown|on-hold|in-progress)$/
+const STAY = /\b(?:imp|acute|nonac|ss|obsenc|emer|inpatient|emergency)\b/i
+const FOR_HOME = /discharge|community|outpatient|patient ?specified|home/i
+const BY_VEIN = /\b(?:iv|ivpb|intravenous(?:ly)?|infusion|drip|47625008|c38276)\b/i
+/** From this length, "for 30 days" is often the supply of a medicine that goes on. */
+const SUPPLY_DAYS = 28
+/** A course may begin late, so for this long after its end it is only marked. */
+const LATE_START_MS = 30 * DAY_MS
+const COURSE_DAYS_MAX = 3660
+const UNIT_DAYS = { h: 1 / 24, d: 1, wk: 7, mo: 30 }
+const NUMBERS = 'zero one two three four five six seven eight nine ten'.split(' ')
+const LENGTH =
+  /(?:\bfor |\bdurante |\bpor |(?:\bx|×) ?)(\d+|[a-z]+) ?(d(?:ays?|[ií]as?)?|weeks?|semanas?)\b/g
+const ONE_DOSE =
+  /\b(?:single dose|one[- ]time (?:only|dose)|once only|(?:for |x ?)(?:1|one) dose|dosis [uú]nica)\b|\bonce\.?$/
+const RECURS =
+  /\b(?:daily|day|week\w*|month\w*|year\w*|annual\w*|every|each|morning|night\w*|bedtime|at once|cada|d[ií]a|q\w{1,3})\b/
+/** Words after which a length is not that of the whole treatment, or does not count from the order. */
+const UNCERTAIN = new RegExp(
+  String.raw`\b(?:prn|needed|required|if|when|case|onset|flares?|outbreaks?|repeat\w*|cycles?|off|hold|` +
+    String.raw`stop|until|continu\w+|thereafter|follow\w+|increas\w+|decreas\w+|reduc\w+|prior|start\w*|` +
+    String.raw`(?:before|after)(?! meals| food)|month\w*|(?:every|each|per|a) (?:\d+ days|(?:\d+ )?weeks?)|si|ciclos?|mes)\b`,
+)
+/** One dose of these is kept at hand for an emergency. */
+const RESCUE = /epi(?:nephrine|pen)|adrenalin|auvi|nalox|narcan|glucag|nitrogly|baqsimi|diastat/i
+/** One dose of these acts for weeks or months. */
+const LONG_ACTING =
+  /platin|rubicin|taxel|decanoate|prolia|reclast|mirena|nexplanon|implant|intrauterine|depo|mab\b|zoledron|leupro|gestrel|medroxy/i
+
+const FLUIDS =
+  /flush|intake|gastric|water|^(?:[\d.]+% )?(?:dextrose|sodium chloride|nacl|lactated|solution)/i
+
+const allWords = (concepts: unknown[]): string =>
+  concepts.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
+
+function isStay(visit: Json): boolean {
+  const lengthMs = instantOf(textAt(visit, 'period.end')) - instantOf(textAt(visit, 'period.start'))
+  return STAY.test(allWords([visit['class']])) || ('hospitalization' in visit && lengthMs >= DAY_MS)
+}
+
+/** '' if the visit is over without a date, and undefined if it is not known to be over. */
+function visitEnd(visit: Json | undefined, nowMs: number): string | undefined {
+  const end = textAt(visit, 'period.end')
+  const status = statusOf(visit?.['status'])
+  if (/^(?:finished|completed|discharged)$/.test(status)) return end
+  return /^(?:unknown)?$/.test(status) && hasPassed(end, nowMs) ? end : undefined
+}
+
+/** Whether it was for use in hospital. An order without a category may be a discharge prescription. */
+export function wardUse(json: Json, name: string, visit: Json | undefined): 'yes' | 'maybe' | 'no' {
+  const category = allWords(valuesAt(json, 'category'))
+  const type = json['resourceType']
+  if (FOR_HOME.test(category) || json['reportedBoolean'] || json['reportedReference']) return 'no'
+  if (/inpatient/i.test(category)) return 'yes'
+  const supply = objectOf(json['dispenseRequest'])
+  const isSupplied =
+    supply['numberOfRepeatsAllowed'] || supply['expectedSupplyDuration'] || json['daysSupply']
+  if (type === 'MedicationStatement' || isSupplied || (visit && !isStay(visit))) return 'no'
+  if (type !== 'MedicationRequest') return visit && !json['quantity'] ? 'yes' : 'no'
+  const dosages = dosagesOf(json)
+  const isByVein = BY_VEIN.test(`${name} ${allWords([...dosages, ...valuesAt(dosages, 'route')])}`)
+  if (!visit) return isByVein && 'encounter' in json ? 'maybe' : 'no'
+  const lastDay = textAt(visit, 'period.end').slice(0, 10)
+  if (expiryOf(json) && expiryOf(json).slice(0, 10) <= lastDay) return 'yes'
+  // An infusion for use at home is ordered on the last day or the day before.
+  const isEarly = instantOf(textAt(json, 'authoredOn')) < instantOf(lastDay) - DAY_MS
+  return isByVein && isEarly ? 'yes' : 'maybe'
+}
+
+/** Whether a dose belongs to a finished stay, and no longer matters to the next doctor. */
+export function isSpentDose({ json = {}, title, visit, ms }: Dose, nowMs: number): boolean {
+  if (visitEnd(visit, nowMs) === undefined || wardUse(json, title, visit) !== 'yes') return false
+  return FLUIDS.test(title) || (nowMs - ms > DAY_MS && !LONG_ACTING.test(title))
+}
+
+/** The days that an instruction gives, if each of its steps states one length. Otherwise NaN. */
+function writtenDays(instruction: string): number {
+  const steps = instruction
+    .replace(/,? (?:and )?then stop\.?$/, '')
+    .split(/\b(?:then|luego|despu[eé]s)\b/)
+  return steps.reduce((sum, step) => {
+    const [length, second] = step.matchAll(LENGTH)
+    if (UNCERTAIN.test(step) || second) return NaN
+    if (!length) return ONE_DOSE.test(step) && !RECURS.test(step) ? sum + 1 : NaN
+    const [whole, count = '', unit = ''] = length
+    // A further dose after the length is a step without an end.
+    if (/\d|daily/.test(step.slice(length.index + whole.length))) return NaN
+    const number = NUMBERS.includes(count) ? NUMBERS.indexOf(count) : Number(count)
+    return sum + number * (unit.startsWith('d') ? 1 : 7)
+  }, 0)
+}
+
+function stepDays(dosage: Json): number {
+  if (dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']) return NaN
+  const repeat = objectOf(valuesAt(dosage, 'timing.repeat')[0])
+  const instructions = ['text', 'patientInstruction'].flatMap((key) => textsAt(dosage, key))
+  const lengths = instructions.map((each) => writtenDays(each.toLowerCase()))
+  const isOpen = (each: string, at: number): boolean =>
+    !lengths[at] && (UNCERTAIN.test(each.toLowerCase()) || /\bthen\b/i.test(each))
+  if (instructions.some(isOpen)) return NaN
+  const count = Number(repeat['countMax'] ?? repeat['count'])
+  const period = Number(repeat['period']) * (lookUp(UNIT_DAYS, textAt(repeat, 'periodUnit')) ?? NaN)
+  const isOnce =
+    count === 1 || /^(?:(?:once|1x) ?)+$/i.test(allWords(valuesAt(dosage, 'timing.code')))
+  const counted = (count * period) / Number(repeat['frequency'] ?? 1) || (isOnce ? 1 : NaN)
+  const written = Math.max(0, ...lengths.filter(Boolean))
+  // "As a single dose" beside a schedule says how each dose is taken.
+  return (
+    daysIn(repeat['boundsDuration']) || counted || (period && written === 1 ? NaN : written || NaN)
+  )
+}
+
+/** The day by which a course should be over, with all its repeats, and whether it surely is. */
+function courseEnd(
+  json: Json,
+  name: string,
+  nowMs: number,
+): { day: string; isOver: boolean } | undefined {
+  if (/continuous|seasonal/.test(allWords([json['courseOfTherapyType']]))) return undefined
+  const fills = 1 + (Number(valuesAt(json, 'dispenseRequest.numberOfRepeatsAllowed')[0]) || 0)
+  const days = fills * dosagesOf(json).reduce((sum, each) => sum + stepDays(each), 0)
+  if (!(days > 0 && days < COURSE_DAYS_MAX)) return undefined
+  if (days === fills && (RESCUE.test(name) || LONG_ACTING.test(name))) return undefined
+  const start =
+    startOf(json) ||
+    textsAt(dosagesOf(json), 'timing.event').sort().at(-1) ||
+    textAt(json, 'dispenseRequest.validityPeriod.start', 'authoredOn', 'dateAsserted')
+  const endMs = instantOf(start.slice(0, 10)) + (Math.ceil(days) - 1) * DAY_MS
+  if (start.length < 10 || !Number.isFinite(endMs) || endMs + 2 * DAY_MS > nowMs) return undefined
+  const isOver = fills === 1 && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
+  return { day: new Date(endMs).toISOString().slice(0, 10), isOver }
+}
+
+export function endingOf(
+  json: Json,
+  name: string,
+  visit: Json | undefined,
+  flags: readonly Flag[],
+  nowMs: number,
+): Ending {
+  const isOpen =
+    OPEN.test(statusOf(json['status']) || 'unknown') &&
+    json['resourceType'] !== 'MedicationDispense'
+  if (!isOpen || flags.some(({ code, negates }) => negates || code === 'ended')) return { flags }
+  const marked = (code: string, said: string, kept = flags): Ending => ({
+    flags: [...kept, { code, words: said, tone: 'warning' }],
+  })
+  const over = (ended: string, said: string): Ending => ({
+    ...marked(
+      'ended',
+      said,
+      flags.filter(({ code }) => !OPEN.test(code) && code !== 'expired'),
+    ),
+    ended,
+  })
+  const use = wardUse(json, name, visit)
+  const left = use === 'no' ? undefined : visitEnd(visit, nowMs)
+  const begins = (startOf(json) || textAt(json, 'authoredOn')).slice(0, 10)
+  const outlasts = lastDayOf(json) !== '' || (left && begins > left)
+  // An emergency or intensive care visit may be one part of a stay that goes on.
+  const mayGoOn = visit?.['partOf'] && nowMs - instantOf(left ?? '') < LATE_START_MS
+  if (left !== undefined && use === 'yes' && !outlasts && !mayGoOn)
+    return over(left, words.endedWithStay(dateWords(left)))
+  const course = lastDayOf(json) ? undefined : courseEnd(json, name, nowMs)
+  if (course) {
+    const said = words.dueToEnd(dateWords(course.day))
+    return course.isOver && json['status'] !== 'on-hold'
+      ? over(course.day, said)
+      : marked('due-to-end', said)
+  }
+  if (left !== undefined) return marked('of-stay', words.ofEndedStay(dateWords(left)))
+  return use !== 'no' && !visit ? marked('of-stay', words.ofStay) : { flags }
+}

@@ -1,0 +1,114 @@
+/** Finds the records that are provably about one product, and the products of one drug. */
+import { groupBy } from '../../primitives/group-by.ts'
+import { dosagesOf } from '../course.ts'
+import type { RecordFacts } from '../facts.ts'
+import { compare, distinct, textAt, textsAt, valuesAt } from '../json.ts'
+import { drugIndex, drugOf, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
+import { siteIn, withoutStrength, type Drug } from '../terminology/drugs.ts'
+import { codesOf, codeWords, conceptWords, folded } from '../values.ts'
+import { codeKeys, nameKey } from './lines.ts'
+
+/** The records of one line, in their order. */
+export interface Product<T> {
+  readonly records: T[]
+  /** The records of its drug, in any brand or strength. The products of one drug share this list. */
+  readonly related: T[]
+}
+
+/** What one way of naming and coding a medicine proves. */
+interface Identity {
+  readonly drug: Drug | undefined
+  readonly drugKey: string
+  readonly key: string
+  readonly site: string
+  readonly isNamed: boolean
+  readonly mentions: string
+  readonly codes: readonly string[]
+}
+
+const STANDARD = /rxnorm\||snomed|\/ndc\||dmd\.nhs|\/atc\|/
+const FILLER = /\|[09-]+$|rxnorm\|.*[^\d,]/
+const PLACEHOLDER =
+  /^(?:(?:unknown|other|unspecified|misc\w*|non ?formulary|medications?|medicines?|drugs?|or|medicament) ?)+$/
+const CLASS_NAME = /^(?:insulin|vitamin|antibiotic|inhaler|eye drop|supplement)s?$/
+const WRITTEN_ROUTE =
+  /\b(?:(?:each|both|left|right|affected|the) (?:eye|ear|nostril)s?|topically|by mouth|orally|tablets?|mg)\b/gi
+
+function routeOf({ json = {}, drug }: RecordFacts): string {
+  const dosages = dosagesOf(json)
+  const stated = [...valuesAt(dosages, 'route'), ...valuesAt(drug, 'form')]
+  const words = stated.flatMap((each) => [...codesOf(each), conceptWords(each)]).join(' ')
+  return words || (textsAt(dosages, 'text').join().match(WRITTEN_ROUTE) ?? []).join(' ')
+}
+
+/** Undefined if nothing says what the medicine is. */
+function identityOf(one: RecordFacts, route: string): Identity | undefined {
+  const { title, concept } = one
+  const isNamed =
+    title !== one.type && title !== codeWords(concept) && !PLACEHOLDER.test(folded(title))
+  const all = codeKeys(one).filter((key) => !FILLER.test(key))
+  const codes = all.filter((key) => STANDARD.test(key))
+  const drug = drugOf(concept, title, route)
+  const mentions = (drug?.ingredients ?? ingredientsIn(title)).join()
+  const site = drug?.site ?? siteIn(`${title} ${route}`)
+  const shared = { drug, site, isNamed, mentions, codes }
+  if (drug) return { ...shared, key: `${drug.key} ${drug.variant}`, drugKey: drug.key }
+  if (!isNamed && codes.length === 0 && (all.length === 0 || conceptWords(concept)))
+    return undefined
+  // The only words of a concept may be those of its class.
+  const isOwnName =
+    textAt(concept, 'text') || rxNormCodings(concept).map(conceptWords).includes(title)
+  const isDisplay = !isOwnName && valuesAt(concept, 'coding').length > 1
+  const isVague = !isNamed || isDisplay || CLASS_NAME.test(folded(title))
+  const proof = isVague ? [...all, ...textsAt(one.drug, 'identifier.value')].sort() : ''
+  const key = `${nameKey(title)}|${site} ${proof}`
+  return { ...shared, key, drugKey: isVague ? key : `${withoutStrength(title)}|${site}` }
+}
+
+/** The identity that others take on because they share its code, by their key. Joins never chain. */
+function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
+  const rank = ({ drug, isNamed }: Identity): number => Number(!isNamed) * 2 + Number(!drug)
+  const uses = identities
+    .toSorted((a, b) => rank(a) - rank(b) || compare(a.key, b.key))
+    .flatMap((one) => one.codes.map((code) => ({ code, one })))
+  const joins = [...groupBy(uses, ({ code }) => code)].flatMap(([code, sharing]) => {
+    const all = sharing.map(({ one }) => one)
+    const differ = (by: (each: Identity) => string): boolean => distinct(all.map(by)).length > 1
+    if (
+      differ(({ mentions }) => mentions) ||
+      differ(({ drug }) => drug?.key ?? '') ||
+      differ(({ site }) => site)
+    )
+      return []
+    // Any other code may stand for a class or an ingredient, and only names a record without words.
+    const isProduct = code.includes('rxnorm') && !drugIndex().byCode.has(code.split('|')[1]!)
+    if (!isProduct && differ(({ isNamed, key }) => (isNamed ? key : ''))) return []
+    return all.filter(({ key }) => key !== all[0]!.key).map(({ key }) => ({ key, to: all[0]! }))
+  })
+  const agreed = [...groupBy(joins, ({ key }) => key).values()].filter((all) =>
+    all.every(({ to }) => to.drugKey === all[0]!.to.drugKey),
+  )
+  return new Map(agreed.map(([first]) => [first!.key, first!.to]))
+}
+
+export function sameMedicines<T extends RecordFacts>(readings: readonly T[]): Product<T>[] {
+  const identities = new Map<T, Identity | undefined>()
+  for (const named of groupBy(readings, ({ title }) => title.toLowerCase()).values()) {
+    const byRoute = groupBy(named, routeOf)
+    const routes = distinct([...byRoute.keys()]).sort()
+    // A record without a route has that of its namesakes, if they agree.
+    const usual = new Set(routes.map(siteIn)).size === 1 ? routes[0]! : ''
+    for (const [route, all] of byRoute)
+      for (const same of groupBy(all, (one) => one.drug ?? JSON.stringify(one.concept)).values()) {
+        const identity = identityOf(same[0]!, route || usual)
+        for (const each of same) identities.set(each, identity)
+      }
+  }
+  const joins = joinsByCode([...new Set(identities.values())].flatMap((each) => each ?? []))
+  for (const [one, own] of identities) identities.set(one, own && (joins.get(own.key) ?? own))
+  const drugKey = (one: T): string | T => identities.get(one)?.drugKey ?? one
+  const byDrug = groupBy(readings, drugKey)
+  return [...groupBy(readings, (one) => identities.get(one)?.key ?? one).values()].map(
+    (records) => ({ records, related: byDrug.get(drugKey(records[0]!))! }),
+  )
+}
