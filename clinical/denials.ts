@@ -19,6 +19,10 @@ const DENIALS = Object.entries({
   nothing: /^(?:no (?:\w+ info|information(?: about .*)?)|not on file|1631000175102)$/,
 })
 
+/** An allergy on the problem list has no category, so its name must do. */
+const NO_DRUG =
+  /^(?:allergy to )?(?:food|(?:pea)?nut|egg|milk|(?:shell)?fish|seafood|pollen|latex|environmental)s?(?: allergy)?$/i
+
 /** What a statement such as "no known drug allergy" denies. Undefined for any other record. */
 export function deniedBy({ concept, title }: RecordFacts): string | undefined {
   if (/\b(?:except|but|other than|apart)\b/i.test(title)) return undefined
@@ -31,6 +35,7 @@ export function deniedBy({ concept, title }: RecordFacts): string | undefined {
 export function contradicts(denied: string, { json, title }: RecordFacts): boolean {
   if (denied === 'any' || denied === 'nothing') return denied === 'any'
   if (denied === 'latex') return /latex/i.test(title)
+  if (denied === 'medication' && json?.['resourceType'] === 'Condition') return !NO_DRUG.test(title)
   const categories = textsAt(json, 'category').map((each) => each.replace('biologic', 'medication'))
   return categories.length === 0 || categories.includes(denied)
 }

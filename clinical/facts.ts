@@ -55,9 +55,9 @@ const TITLES = ['code', 'medicationCodeableConcept', 'vaccineCode', 'title', 'de
 const CONCEPTS = ['code', 'medicationCodeableConcept', 'vaccineCode', 'reaction.substance']
 const DATES = `effectiveDateTime effectivePeriod.start effectiveInstant onsetDateTime
   occurrenceDateTime performedDateTime performedPeriod.start period.start authoredOn recordedDate
-  date effectivePeriod.end issued created start onsetPeriod.start dateAsserted whenHandedOver`.split(
-  /\s+/,
-)
+  date effectivePeriod.end issued created start onsetPeriod.start dateAsserted whenHandedOver
+  dateTime provision.period.start occurrencePeriod.start timingDateTime timingPeriod.start
+  recordedOn`.split(/\s+/)
 
 export const typeWords = (type: string): string => lookUp(text.types, type) ?? humanize(type)
 
@@ -80,6 +80,7 @@ export function ownTitle(json: Json): string {
     ...textsAt(json, 'deviceName.name'),
     ...textsAt(json, 'content.attachment.title'),
     ...valuesAt(json, 'reaction.substance').map(conceptWords),
+    type === 'Consent' ? conceptWords(json['category']) : '',
     type === 'CarePlan' ? conceptWords(listOf(json['category']).at(-1)) : '',
   ]
   return names.find(Boolean) ?? ''

@@ -1,31 +1,57 @@
 /** The list of allergies, with the most dangerous first. */
+import { groupBy } from '../../primitives/group-by.ts'
 import { reactionsOf, type RecordFacts } from '../facts.ts'
-import { distinct, textsAt } from '../json.ts'
-import { firstOfEach } from './lines.ts'
+import { lookUp, textAt, textsAt, valuesAt } from '../json.ts'
 import { RISKS, type Allergy, type Summary } from './types.ts'
-import { folded } from '../values.ts'
+import { conceptWords, folded } from '../values.ts'
 import { text } from '../words/words.ts'
-import { sameThings } from './lines.ts'
+import { sameByProof } from './same.ts'
+import { notesOf } from './stated.ts'
 import { disputes, lineOf, reconcile, type Rules, type Thing } from './reconcile.ts'
 
 const words = text.summary
-const RULES: Rules = { group: sameThings, disputes }
+const RULES: Rules = { group: sameByProof, disputes }
 const GRAVE =
   /ana(?:ph|f)[yi]la|angio.?o?edema|stevens.johnson|epidermal necrolysis|\b(?:39579001|41291007)\b/i
+
+/** Each sign with the worst severity that was recorded for it, or with none. */
+function gradedSigns(all: readonly unknown[]): { sign: string; grade: string }[] {
+  const signs = valuesAt(all, 'reaction').flatMap((reaction) =>
+    reactionsOf({ reaction }).map((sign) => ({ sign, grade: textAt(reaction, 'severity') })),
+  )
+  return [...groupBy(signs, ({ sign }) => folded(sign)).values()].map((same) => ({
+    sign: same[0]!.sign,
+    grade: RISKS.find((risk) => same.some(({ grade }) => grade === risk)) ?? 'unknown',
+  }))
+}
+
+const gradeWords = (grade: string): string => lookUp(words.severities, grade) ?? ''
 
 /** The worst that any source has recorded counts. */
 function allergyOf(thing: Thing): Allergy {
   const all = thing.current.map(({ json }) => json)
-  const reactions = firstOfEach(reactionsOf(all), folded)
-  const signs = [thing.lead.title, reactions, textsAt(all, 'reaction.manifestation.coding.code')]
-  const grades = [...textsAt(all, 'reaction.severity'), ...textsAt(all, 'criticality')]
+  const graded = gradedSigns(all)
+  const reactions = graded.map(({ sign }) => sign)
+  const codes = textsAt(all, 'reaction.manifestation.coding.code')
+  const signs = [thing.current.map(({ title }) => title), reactions, codes]
+  // An allergy on the problem list has one severity for the whole.
+  const overall = valuesAt(all, 'severity').map((each) => folded(conceptWords(each)))
+  const severities = [...textsAt(all, 'reaction.severity'), ...overall]
+  const worst = RISKS.find((each) => severities.includes(each)) ?? 'unknown'
+  const isMixed = graded.some(({ grade }) => grade !== worst)
+  const grades = [...severities, ...textsAt(all, 'criticality')]
+  if (isMixed) grades.push(...graded.map(({ grade }) => grade))
   if (GRAVE.test(signs.join())) grades.push('grave')
-  const risks = RISKS.filter((each) => grades.includes(each))
-  const severity = risks.map((each) => words.severities[each]).find(Boolean) ?? ''
+  const risk = RISKS.find((each) => grades.includes(each)) ?? 'unknown'
+  const shown = graded.map(({ sign, grade }) =>
+    isMixed && gradeWords(grade) ? `${sign} (${gradeWords(grade).toLowerCase()})` : sign,
+  )
+  const isSaid = isMixed && (worst === 'mild' || graded.some(({ grade }) => grade === worst))
   const type = all.every((json) => json!['type'] === 'intolerance') ? words.intolerance : ''
-  const notes = distinct(textsAt(all, 'note.text')).map(words.note)
-  const fact = lineOf(thing, reactions.join(', '), [severity, type, ...notes])
-  return { ...fact, risk: risks[0] ?? 'unknown', reactions }
+  const more = [isSaid ? '' : gradeWords(worst), type, ...notesOf(thing.current)]
+  const fact = lineOf(thing, shown.join(', '), more)
+  const remarks = [...shown.filter((each) => !reactions.includes(each)), ...fact.remarks]
+  return { ...fact, remarks, risk, reactions }
 }
 
 export function addAllergies(

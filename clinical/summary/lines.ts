@@ -1,6 +1,7 @@
 /** Finds the records that are about one thing, and makes the parts that all lines share. */
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { groupBy } from '../../primitives/group-by.ts'
+import { isFiller } from '../fillers.ts'
 import type { Flag } from '../flags.ts'
 import type { RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
@@ -10,11 +11,6 @@ import { text } from '../words/words.ts'
 
 /** Their codes name one thing each. A code of ICD or ATC, or a hospital's own, may cover many. */
 const EXACT = /^http:\/\/(?:loinc\.org|snomed\.info|www\.nlm\.nih\.gov)/
-/** "Unknown", "other", "allergy to drug", "transfer-degraded entry", a class of ATC and the like. */
-const VAGUE_CODES = `unk oth other misc 0 261665006 74964007 416098002 419199007 414285001 419511003
-  64572001 410942007 105590001 418038007 420134006 609328004 59037007 62014003
-  196411000000103 196421000000109 196461000000101 196471000000108`.replaceAll(/\s+/g, '|')
-const VAGUE = new RegExp(String.raw`NullFlavor|data-absent|atc\|.{0,6}$|\|(?:${VAGUE_CODES})$`, 'i')
 
 const codingsOf = ({ concept }: RecordFacts): Fact['codes'] =>
   valuesAt(concept, 'coding').flatMap((coding) => {
@@ -25,7 +21,7 @@ const codingsOf = ({ concept }: RecordFacts): Fact['codes'] =>
 
 /** One for each system, with all its codes: a combination drug also lists those of its parts. */
 export function codeKeys(reading: RecordFacts): string[] {
-  const codings = codingsOf(reading).filter(({ system, code }) => !VAGUE.test(`${system}|${code}`))
+  const codings = codingsOf(reading).filter(({ system, code }) => !isFiller(system, code))
   const bySystem = groupBy(codings, ({ system }) => system || reading.source)
   return [...bySystem].map(([system, all]) => `${system}|${distinct(textsAt(all, 'code')).sort()}`)
 }

@@ -26,6 +26,8 @@ export interface Rules {
   related?(group: readonly RecordFacts[]): readonly RecordFacts[]
   /** Whether a past record of the group says that what `lead` calls current is not so. */
   disputes(other: RecordFacts, lead: RecordFacts, nowMs: number): boolean
+  /** Default: `standingOf`. */
+  readonly standing?: typeof standingOf
 }
 
 const words = text.summary
@@ -67,10 +69,11 @@ export function reconcile(
   summary: Summary,
   rules: Rules,
 ): Thing[] {
+  const { standing = standingOf } = rules
   const things: Thing[] = []
   const denials: RecordFacts[][] = []
   for (const all of rules.group(readings)) {
-    const by = Object.fromEntries(groupBy(all, (each) => standingOf(each, nowMs)))
+    const by = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
     const { current = [], denial = [], note = [] } = by
     const lead =
       current.find((each) => !hasFlag(each, 'starts', 'unknown', 'due-to-end', 'of-stay')) ??

@@ -1,22 +1,23 @@
 /** One reconciled summary of a patient's records. docs/clinicians/summary.md has the rules. */
-import { groupBy } from '../../primitives/group-by.ts'
+import { emergencyKindOf } from '../emergency-kind.ts'
 import type { ReadOptions } from '../flags.ts'
 import { isDeviceData, read } from '../facts.ts'
 import { compare, objectOf, textAt, valuesAt } from '../json.ts'
-import { addAllergies } from './allergies.ts'
-import { conflictOf, sourceOf } from './lines.ts'
+import { conflictOf, firstOfEach, sourceOf } from './lines.ts'
 import { isCited, Links, type Entry } from '../links.ts'
 import { addMedicines } from './medicines.ts'
-import { addProblems } from './problems.ts'
+import { addLists } from './lists.ts'
 import { DIFFERS, patientOf } from '../patient.ts'
 import { addResults } from './results.ts'
-import type { Summary } from './types.ts'
+import type { Line, Summary } from './types.ts'
 
 const TYPES = /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|DiagnosticReport)$/
 
 const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
 export const isSummarized = (entry: Entry): boolean =>
-  isCited(entry) || (TYPES.test(typeOf(entry)) && !isDeviceData(entry))
+  isCited(entry) ||
+  (TYPES.test(typeOf(entry)) && !isDeviceData(entry)) ||
+  emergencyKindOf(entry.json ?? {}) !== undefined
 
 /** A report may hold its results inside itself. */
 export function withContained(entry: Entry): Entry[] {
@@ -71,10 +72,12 @@ export function summarize(records: readonly Entry[], options: ReadOptions): Summ
     const sides = patients.map((each) => ({ ...each, title: patientOf([each.json], nowMs).text }))
     summary.conflicts.push(conflictOf(differ ? 'identity' : 'details', sides[0]!, sides.slice(1)))
   }
-  const byKind = groupBy(all, ({ kind }) => kind)
-  addAllergies(byKind.get('allergies') ?? [], nowMs, summary)
-  addMedicines(byKind.get('medicines') ?? [], nowMs, summary)
-  addProblems(byKind.get('conditions') ?? [], nowMs, summary)
-  addResults(all, links, summary, options)
-  return summary
+  const rest = addLists(all, links, nowMs, summary)
+  const medicines = rest.filter(({ kind }) => kind === 'medicines')
+  addMedicines(medicines, nowMs, summary)
+  addResults(rest, links, summary, options)
+  // A record that is in two lists ends, or is disputed, in both.
+  const keyOf = ({ text, records: [first] }: Line): string => `${text} ${first?.record}`
+  const conflicts = firstOfEach(summary.conflicts, keyOf)
+  return { ...summary, conflicts, past: firstOfEach(summary.past, keyOf) }
 }

@@ -35,7 +35,8 @@ export const IMPLANT: Topic = {
 /** Said of an implant's name, these make it something else. */
 export const NOT_IMPLANTED: Topic = {
   names: `external(?! iliac), wearable, temporary, transcutaneous, wandering, (limb|leg|arm) prosthesis,
-    prosthetic (limb|leg|arm), ^no, needs?, declined, refused, planned, programmer`,
+    prosthetic (limb|leg|arm), ^no, needs?, declined, refused, planned, programmer,
+    causing abnormal, cause of abnormal, device implant and( or)? graft, graft implant`,
 }
 export const EQUIPMENT: Topic = {
   names: `[a-z]*chair, walk(er|ing), rollator, cane, crutch(es)?, bed, commode, scooter, brace, splint,

@@ -107,6 +107,25 @@ export const text = {
   range: (range: string): string => `range ${range}`,
   dosage,
   results,
+  lists: {
+    directive: 'Advance directive',
+    decisions: { full: 'For resuscitation', limited: 'Do not resuscitate' },
+    refused: (what: string): string => `No ${what}`,
+    notInForce: (what: string): string => `Not in force: ${what}`,
+    maybeImplanted: 'not known whether implanted',
+    pregnancyEnded: (by: string): string => `A pregnancy has ended: ${by}`,
+    atVisit: (day: string): string => (day ? `at the visit of ${day}` : 'at a visit'),
+    earlier: (count: number): string => `and ${count} earlier`,
+    /** The further sections of an International Patient Summary. */
+    sections: {
+      directives: 'Code status and advance directives',
+      devices: 'Implants',
+      pregnancy: 'Pregnancy',
+      vaccinations: 'Vaccinations',
+      procedures: 'Operations',
+      history: 'Past illnesses and diagnoses of past visits',
+    },
+  },
   ips: {
     title: 'International Patient Summary',
     alerts: 'Alerts',
@@ -162,6 +181,7 @@ const copy = (): ChartWords => ({
   ...text,
   dosage: { ...text.dosage },
   results: { ...text.results },
+  lists: { ...text.lists },
   summary: { ...text.summary },
 })
 const ENGLISH = copy()
@@ -182,6 +202,7 @@ export function setChartWords(words: ChartWords): void {
   const groups = {
     dosage: Object.assign(text.dosage, words.dosage),
     results: Object.assign(text.results, words.results),
+    lists: Object.assign(text.lists, words.lists),
     summary: Object.assign(text.summary, words.summary),
   }
   Object.assign(text, words, groups)

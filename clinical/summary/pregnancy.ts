@@ -1,0 +1,90 @@
+/** Whether the patient is pregnant. A pregnancy runs out, or a later record ends it. */
+import { hasFlag, type RecordFacts } from '../facts.ts'
+import { joined, textAt } from '../json.ts'
+import { DUE_DATE, IN_PREGNANCY, PREGNANCY_END, PREGNANT } from '../terminology/conditions.ts'
+import { isAbout, termsOf } from '../terminology/topics.ts'
+import { DAY_MS, instantOf } from '../values.ts'
+import { text } from '../words/words.ts'
+import { conflictOf, factOf, sourceOf } from './lines.ts'
+import { ended, isAffirmed, isDenied, isLapsed, isType, isVoid } from './stated.ts'
+import { isOfVisit, plainLine, whenStated } from './stated.ts'
+import type { Summary } from './types.ts'
+
+const WEEK_MS = 7 * DAY_MS
+const PREGNANCY_MS = 43 * WEEK_MS
+const OVERDUE_MS = 4 * WEEK_MS
+/** By the length of a date: one that gives only a year or a month may mean its last day. */
+const VAGUE_DAYS: Readonly<Record<number, number>> = { 4: 365, 7: 30 }
+
+const dueMs = ({ json, concept }: RecordFacts): number =>
+  isAbout(DUE_DATE, termsOf(concept))
+    ? instantOf(textAt(json, 'valueDateTime', 'valueDate', 'valueString'))
+    : -Infinity
+
+/** Undefined for an answer such as "unknown". */
+function saysPregnant(reading: RecordFacts): boolean | undefined {
+  const { json = {}, concept, value } = reading
+  const isAnswered = isType(reading, 'Observation') && value !== ''
+  const terms = termsOf(isAnswered ? (json['valueCodeableConcept'] ?? value) : concept)
+  if (isDenied(json) || isAbout(PREGNANCY_END, terms)) return false
+  const isSaid = isAbout(PREGNANT, terms) || isAbout(IN_PREGNANCY, terms)
+  return isSaid || isAffirmed(json) || dueMs(reading) > -Infinity ? true : undefined
+}
+
+function hasRunOut(reading: RecordFacts, nowMs: number): boolean {
+  if (dueMs(reading) > -Infinity) return dueMs(reading) + OVERDUE_MS < nowMs
+  const latestMs = reading.ms + (VAGUE_DAYS[reading.date.length] ?? 0) * DAY_MS
+  return latestMs > -Infinity && latestMs + PREGNANCY_MS < nowMs
+}
+
+/** A diagnosis that says no more than that she is pregnant is not on the problem list too. */
+export const isPregnancyOnly = (each: RecordFacts): boolean =>
+  isType(each, 'Condition') && isAbout(PREGNANT, termsOf(each.concept)) && !!saysPregnant(each)
+
+const endMs = ({ json, ms }: RecordFacts): number =>
+  Math.max(ms, instantOf(textAt(json, 'abatementDateTime')))
+
+/** The day on which an earlier birth was written into her history says nothing of this pregnancy. */
+const isDatedEvent = (each: RecordFacts): boolean =>
+  !isType(each, 'Condition') ||
+  isOfVisit(each) ||
+  textAt(each.json, 'onsetDateTime', 'abatementDateTime') !== ''
+
+export function addPregnancy(
+  readings: readonly RecordFacts[],
+  nowMs: number,
+  summary: Summary,
+): void {
+  const valid = readings.filter((each) => !isVoid(each) && !hasFlag(each, 'other-subject'))
+  const running = valid.filter(
+    (each) => saysPregnant(each) && !isLapsed(each) && !hasRunOut(each, nowMs),
+  )
+  const against = valid.filter(
+    (each) => saysPregnant(each) === false || (isPregnancyOnly(each) && isLapsed(each)),
+  )
+  // A test may be falsely negative, so it contradicts a pregnancy and does not end it.
+  const ends = against.filter((each) => !isDenied(each.json!) && isDatedEvent(each))
+  const endOf = ({ ms }: RecordFacts): RecordFacts | undefined =>
+    ends.find((each) => ms > -Infinity && endMs(each) >= ms && endMs(each) <= nowMs)
+  const current = running.filter((each) => !endOf(each))
+  for (const each of readings.filter((one) => isPregnancyOnly(one) && !current.includes(one)))
+    summary.past.push(factOf(isLapsed(each) || isVoid(each) ? each : ended(each, ''), [each]))
+  const end = running.map(endOf).find(Boolean)
+  if (end) {
+    const title = text.lists.pregnancyEnded(end.title)
+    summary.notes.push(factOf({ ...end, title }, [end, ...running.filter(endOf)]))
+  }
+  const lead = current.find(isPregnancyOnly) ?? current[0]
+  if (lead === undefined) return
+  const denial = against.find((each) => endMs(each) >= current[0]!.ms)
+  if (denial) summary.conflicts.push(conflictOf('status', current[0]!, [denial]))
+  const said = ({ title, value }: RecordFacts): string => joined([title, value], ': ')
+  const due = current.find((each) => dueMs(each) > -Infinity)
+  const line = plainLine(
+    [{ ...lead, title: said(lead) }],
+    whenStated(lead) || text.summary.undated,
+    due && due !== lead ? said(due) : '',
+    denial ? text.summary.disputed : '',
+  )
+  summary.pregnancy.push({ ...line, records: current.map(sourceOf) })
+}

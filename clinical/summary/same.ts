@@ -1,0 +1,81 @@
+/** Groups records only where a name, or a code that is known to name one thing, proves them one. */
+import { codeSystemUri } from '../../primitives/code-systems.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { codeName } from '../code-names.ts'
+import type { RecordFacts } from '../facts.ts'
+import { distinct } from '../json.ts'
+import { codeWords, folded, foldedWords } from '../values.ts'
+import { codeKeys, nameKey, nameOf } from './lines.ts'
+
+const EXACT = /snomed|rxnorm/
+const FILLER = /^(?:other|unknown|misc(?:ellaneous)?|drug|food|substance|see (?:comment|note)s?|)$/
+const ALLERGY_TO =
+  /^(?:(?:personal )?history of |h\/o:? )?al+erg\w+ (?:status )?(?:to|a(?: la|l)?) | allergy$/i
+/** Names that differ in these are two things, whatever their code. */
+const QUALIFIERS = /\d+|\b(?:left|right|no|not)\b/g
+const STEM_LENGTH = 5
+
+const isNameless = ({ title, type, concept }: RecordFacts): boolean =>
+  title === type || title === codeWords(concept)
+
+/** What its name says that it is, or '' for a name that says nothing. */
+function meaningOf(reading: RecordFacts): string {
+  if (isNameless(reading)) return ''
+  const name = nameOf(reading).replace(/,? (?:unspecified|nos)$/i, '')
+  const key = reading.kind === 'allergies' ? allergenKey(name) : nameKey(name)
+  return FILLER.test(key) ? '' : key
+}
+
+function allergenKey(name: string): string {
+  const allergen = name.replace(ALLERGY_TO, '')
+  return nameKey(allergen).replace(/(?<=\w{2}[^su])s$/, '')
+}
+
+/** Whether the code that these records share shows their different names to mean one thing. */
+function isProof(key: string, named: readonly RecordFacts[]): boolean {
+  const [system = '', code = ''] = key.split(/[| ]/)
+  const known = EXACT.test(system) ? codeName(system, code) : undefined
+  if (known === undefined) return false
+  const qualifiers = named.map(({ title }) => folded(title).match(QUALIFIERS)?.join() ?? '')
+  if (distinct(qualifiers).length > 1) return false
+  // A source that gives one code to two names uses it for a class, or as a filler.
+  const bySource = [...groupBy(named, ({ source }) => source).values()]
+  if (bySource.some((own) => distinct(own.map(meaningOf)).length > 1)) return false
+  const stem = folded(known.replace(ALLERGY_TO, '')).slice(0, STEM_LENGTH)
+  return named.every(
+    ({ kind, title }) =>
+      kind !== 'allergies' || foldedWords(title).some((word) => word.startsWith(stem)),
+  )
+}
+
+/** Its codes of public systems, each with the side of the body. */
+function publicKeys(reading: RecordFacts): string[] {
+  const site = folded(nameOf(reading).slice(reading.title.length))
+  return codeKeys(reading)
+    .filter((key) => codeSystemUri(key.split('|')[0]!) !== undefined)
+    .filter((key) => reading.kind !== 'allergies' || EXACT.test(key))
+    .map((key) => `${key} ${site}`)
+}
+
+/** Keeps the order of the records. */
+export function sameByProof<T extends RecordFacts>(readings: readonly T[]): T[][] {
+  const parents = new Map<T, T>()
+  const rootOf = (each: T): T => (parents.has(each) ? rootOf(parents.get(each)!) : each)
+  function join(same: readonly T[]): void {
+    const [root, ...others] = new Set(same.map(rootOf))
+    for (const each of others) parents.set(each, root!)
+  }
+  for (const [meaning, same] of groupBy(readings, meaningOf)) if (meaning) join(same)
+  const uses = readings.flatMap((one) => publicKeys(one).map((key) => ({ key, one })))
+  const byCode = [...groupBy(uses, ({ key }) => key)].map(([key, sharing]) => {
+    const all = sharing.map(({ one }) => one)
+    return { key, named: all.filter((one) => !isNameless(one)), nameless: all.filter(isNameless) }
+  })
+  for (const { key, named } of byCode) if (isProof(key, named)) join(named)
+  // A record without a name joins once, so that its two codes never tie two names together.
+  for (const { named, nameless } of byCode) {
+    const free = nameless.filter((one) => isNameless(rootOf(one)))
+    join(new Set(named.map(rootOf)).size === 1 ? [...named, ...free] : free)
+  }
+  return [...groupBy(readings, rootOf).values()]
+}

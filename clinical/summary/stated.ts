@@ -1,0 +1,74 @@
+/** When and how firmly a record states something, for the lists that show it with its date. */
+import { hasFlag, type RecordFacts } from '../facts.ts'
+import { distinct, textAt, textsAt, type Json } from '../json.ts'
+import { codesOf, conceptWords, dateWords, hasPassed, instantOf } from '../values.ts'
+import { text } from '../words/words.ts'
+import { lineOf } from './reconcile.ts'
+import type { Fact } from './types.ts'
+
+const ENDS = {
+  Flag: 'period.end',
+  Consent: 'provision.period.end',
+  ServiceRequest: 'occurrencePeriod.end',
+  DeviceUseStatement: 'timingPeriod.end',
+}
+const NO = /^(?:no?|false|neg(?:ative)?|not detected|absent|373067005|260385009|LA32-8)$/i
+const YES = /^(?:y(?:es)?|true|pos(?:itive)?|detected|present|373066001|10828004|LA33-6)$/i
+
+function answersOf(json: Json): string[] {
+  const answer = json['valueCodeableConcept'] ?? json['valueString']
+  return [...codesOf(answer), conceptWords(answer), String(json['valueBoolean'])]
+}
+
+export const isDenied = (json: Json): boolean => answersOf(json).some((each) => NO.test(each))
+export const isAffirmed = (json: Json): boolean => answersOf(json).some((each) => YES.test(each))
+
+export const isType = ({ json }: RecordFacts, type: string): boolean =>
+  json?.['resourceType'] === type
+
+/** It was never so, or has not happened. */
+export const isVoid = (each: RecordFacts): boolean =>
+  hasFlag(each, 'entered-in-error', 'refuted', 'not-done', 'cancelled', 'withdrawn') ||
+  hasFlag(each, 'rejected', 'preparation', 'intended')
+
+/** It was so, and no longer is. */
+export const isLapsed = (each: RecordFacts): boolean =>
+  hasFlag(each, 'ended', 'inactive', 'resolved', 'revoked', 'stopped')
+
+/** A diagnosis that was coded for one visit, and that nobody keeps up to date. */
+export function isOfVisit({ json = {} }: RecordFacts): boolean {
+  if (json['resourceType'] !== 'Condition' || codesOf(json['clinicalStatus'])[0]) return false
+  const categories = textsAt(json, 'category.coding.code')
+  if (conceptWords(json['clinicalStatus']) || categories.includes('problem-list-item')) return false
+  return categories.includes('encounter-diagnosis') || (!categories[0] && 'encounter' in json)
+}
+
+/** Gives a record the date of its visit if it has none, and marks it if its period is over. */
+export function inTime(reading: RecordFacts, nowMs: number): RecordFacts {
+  const { json, visit } = reading
+  const date = reading.date || textAt(visit, 'period.start', 'period.end')
+  const path = Object.entries(ENDS).find(([type]) => isType(reading, type))?.[1]
+  const end = path ? textAt(json, path) : ''
+  const dated = { ...reading, date, ms: instantOf(date) }
+  const isOver = hasPassed(end, nowMs) || (path && textAt(json, 'status') === 'completed')
+  return isOver ? ended(dated, end) : dated
+}
+
+export function ended(reading: RecordFacts, date: string): RecordFacts {
+  const flags = reading.flags.filter(({ code }) => code !== 'active')
+  flags.push({ code: 'ended', words: text.ended(dateWords(date)), tone: 'warning' })
+  return { ...reading, flags }
+}
+
+export function whenStated(reading: RecordFacts): string {
+  if (!isOfVisit(reading)) return reading.date && text.summary.dated(dateWords(reading.date))
+  const date = textAt(reading.visit, 'period.start') || reading.date
+  return text.lists.atVisit(dateWords(date))
+}
+
+export const notesOf = (all: readonly RecordFacts[]): string[] =>
+  distinct(all.flatMap(({ json }) => textsAt(json, 'note.text'))).map(text.summary.note)
+
+/** A line of records that all hold, newest first. */
+export const plainLine = (all: readonly RecordFacts[], ...remarks: string[]): Fact =>
+  lineOf({ lead: all[0]!, current: all, all, isDisputed: false }, '', remarks)
