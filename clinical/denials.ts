@@ -35,7 +35,7 @@ export function deniedBy({ concept, title }: RecordFacts): string | undefined {
 export function contradicts(denied: string, { json, title }: RecordFacts): boolean {
   if (denied === 'any' || denied === 'nothing') return denied === 'any'
   if (denied === 'latex') return /latex/i.test(title)
-  if (denied === 'medication' && json?.['resourceType'] === 'Condition') return !NO_DRUG.test(title)
   const categories = textsAt(json, 'category').map((each) => each.replace('biologic', 'medication'))
+  if (denied === 'medication' && categories.length === 0) return !NO_DRUG.test(title)
   return categories.length === 0 || categories.includes(denied)
 }

@@ -1,8 +1,8 @@
 /** The implants that a patient has, from devices, diagnoses and the operations that put them in. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { deviceTerms, isEquipment, isImplant } from '../emergency-kind.ts'
-import { ownTitle, type RecordFacts } from '../facts.ts'
-import { distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
+import { ownTitle, typeWords, type RecordFacts } from '../facts.ts'
+import { compare, distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
 import { REMOVAL, SINGLE_IMPLANTS } from '../terminology/procedures.ts'
 import { isAbout, termsOf, type Terms } from '../terminology/topics.ts'
@@ -35,7 +35,10 @@ function withDevice(reading: RecordFacts, device: Json = {}): RecordFacts {
   const { json, type } = reading
   const concept = reading.concept ?? device['type']
   const name = ownTitle(device) || textAt(json, 'device.display') || codeWords(concept)
-  const named = { ...reading, concept, title: (reading.title === type && name) || reading.title }
+  const title = reading.title === type ? name || text.unnamed(typeWords('Device')) : reading.title
+  // An implant whose status nobody knows is in place.
+  const flags = reading.flags.filter(({ code }) => code !== 'unknown')
+  const named = { ...reading, concept, title, flags }
   const isGone = device !== json && /^(?:inactive|entered-in-error)$/.test(textAt(device, 'status'))
   return isGone ? ended(named, '') : named
 }
@@ -61,11 +64,15 @@ export function addImplants(
     const own = terms(each)
     const name = foldedWords(nameOf(each)).filter((word) => !ACTION.test(word))
     const single = SINGLE_IMPLANTS.find((topic) => isAbout(topic, own))
-    return single ?? (each.title === each.type ? each.json : name.sort().join())
+    return single ?? name.sort().join()
   }
+  // A statement of use speaks for its Device. A Device that names no patient may be anyone's.
+  const uses = readings.filter((each) => isType(each, 'DeviceUseStatement') && !isVoid(each))
+  const used = new Set(uses.map(device))
   const all = readings
-    .filter((each) => !isType(each, 'Device') || 'patient' in each.json!)
+    .filter((each) => !isType(each, 'Device') || ('patient' in each.json! && !used.has(each.json)))
     .map((each) => withDevice(each, device(each)))
+    .sort((a, b) => compare(b.ms, a.ms) || compare(a.title, b.title))
     .filter((each) => isType(each, 'Procedure') || !isEquipment(terms(each)))
   const removals = all.filter((each) => isRemoval(each) && !isVoid(each))
   function withRemoval(one: RecordFacts): RecordFacts {

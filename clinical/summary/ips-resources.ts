@@ -1,10 +1,12 @@
 /** Copies from a record what the summary shows of it. The rest may tell of records that are left out. */
+import { emergencyKindOf } from '../emergency-kind.ts'
 import { hasFlag, ownTitle, type RecordFacts } from '../facts.ts'
 import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { firstOfEach } from './lines.ts'
 import { containedIn, type Entry, type Links } from '../links.ts'
 import type { PatientLine } from './types.ts'
-import { nameWords } from '../values.ts'
+import { isLapsed, isOfVisit, isType } from './stated.ts'
+import { conceptWords, folded, nameWords } from '../values.ts'
 import { text } from '../words/words.ts'
 
 export const SOURCE = 'urn:stele:source:'
@@ -13,19 +15,30 @@ const SHOWN = `resourceType modifierExtension extension (?:clinical|verification
   type category code criticality severity bodySite reaction (?:onset|abatement|effective|value)[A-Z].*
   recordedDate authoredOn dateAsserted issued whenHandedOver doNotPerform medicationCodeableConcept
   dosage dosageInstruction dispenseRequest dataAbsentReason interpretation referenceRange component
-  conclusion conclusionCode specimen statusReason form ingredient taken notGiven wasNotGiven notDone`
+  conclusion conclusionCode specimen statusReason form ingredient taken notGiven wasNotGiven notDone
+  method scope dateTime policyRule period orderDetail (?:occurrence|performed|timing)[A-Z].*
+  vaccineCode recordedOn deviceName manufacturer modelNumber safety`
 const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
 const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
 /** Those that the summary reads. */
 const EXTENSIONS =
-  /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period|data-absent-reason|diagnosesicherheit)$/i
+  /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details)$/i
 const DEPTH_MAX = 16
 const UNKNOWN = {
   extension: [
     { url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' },
   ],
 }
-const ALLERGY_STATUS = 'http://terminology.hl7.org/CodeSystem/allergyintolerance-clinical'
+const ALLERGY_STATUS = 'http://terminology.hl7.org/CodeSystem/allergyintolerance-'
+/** The references by which results belong together, and a dose to its order. */
+const LINKS = [
+  'hasMember',
+  'derivedFrom',
+  'result',
+  'specimen',
+  'request',
+  'authorizingPrescription',
+]
 
 /** Without references, and without the empty values that FHIR forbids. */
 function cleaned(value: unknown, depth = 0): unknown {
@@ -68,6 +81,8 @@ interface Target {
   readonly patient: Json
   /** Puts a resource into the bundle, and returns the reference to it. */
   add(resource: Json): Json
+  /** The reference to a record, if it is in the bundle or `ipsCited` takes it. */
+  cite(json: Json | undefined): Json | undefined
 }
 
 function medicineParts(reading: RecordFacts, shown: Json, { links, add }: Target): Json {
@@ -100,32 +115,142 @@ function focusOf(reading: RecordFacts, links: Links<Entry>): Json[] {
   })
 }
 
-/** What the IPS requires and the record lacks is given as unknown. */
-export function ipsResource(reading: RecordFacts, target: Target): Json {
-  const { json = {}, kind, title, concept, source } = reading
-  const shown = shownOf(json)
-  const tags = valuesAt(json, 'meta.tag').filter((tag) => hasFlag(reading, textAt(tag, 'code')))
-  const meta = cleaned({
+function metaOf(reading: RecordFacts): unknown {
+  const { json, source } = reading
+  return cleaned({
     source: SOURCE + encodeURIComponent(source.toWellFormed()),
     security: valuesAt(json, 'meta.security'),
-    tag: tags,
+    tag: valuesAt(json, 'meta.tag').filter((tag) => hasFlag(reading, textAt(tag, 'code'))),
   })
+}
+
+/** A visit, specimen or device that a record cites. Of a visit, only its class and time are told. */
+export function ipsCited(json: Json, subject: Json): Json | undefined {
+  const { resourceType, status = 'unknown', period, type } = shownOf(json)
+  const common = { resourceType, meta: cleaned({ security: valuesAt(json, 'meta.security') }) }
+  if (resourceType === 'Device') return { ...shownOf(json), ...common, patient: subject }
+  if (resourceType === 'Specimen') return { ...common, subject, type: type ?? UNKNOWN }
+  if (resourceType !== 'Encounter') return undefined
+  return { ...common, subject, status, period, class: cleaned(json['class']) ?? UNKNOWN }
+}
+
+/** The IPS lists a Device through a statement of its use. */
+export const ipsUse = (reading: RecordFacts, device: Json, subject: Json): Json => ({
+  resourceType: 'DeviceUseStatement',
+  meta: metaOf(reading),
+  status: isLapsed(reading) ? 'completed' : 'active',
+  subject,
+  _timingDateTime: UNKNOWN,
+  device,
+})
+
+/** The references that the summary follows, as far as their targets are in the bundle. */
+function linksOf(reading: RecordFacts, { links, cite }: Target): Json {
+  const { json = {}, kind, visit, date } = reading
+  const to = (reference: unknown): Json | undefined => cite(links.target(reading, reference))
+  const named = (reference: unknown): Json | undefined => {
+    const both = {
+      ...objectOf(cleaned({ display: textAt(reference, 'display') })),
+      ...to(reference),
+    }
+    return Object.keys(both).length > 0 ? both : undefined
+  }
+  const found: Record<string, unknown> = {}
+  for (const key of LINKS) {
+    const kept = listOf(json[key]).flatMap((each) => (key === 'specimen' ? named : to)(each) ?? [])
+    if (kept[0]) found[key] = Array.isArray(json[key]) ? kept : kept[0]
+  }
+  if (isType(reading, 'DeviceUseStatement')) found['device'] = named(json['device']) ?? UNKNOWN
+  const focal = valuesAt(json, 'focalDevice').map(objectOf)
+  if (focal[0])
+    found['focalDevice'] = focal.map(({ action, manipulated }) => ({
+      action: cleaned(action),
+      manipulated: to(manipulated) ?? UNKNOWN,
+    }))
+  if (isOfVisit(reading)) found['encounter'] = cite(visit) ?? UNKNOWN
+  else if (kind === 'medicines' || !date)
+    found['context' in json ? 'context' : 'encounter'] = cite(visit)
+  return found
+}
+
+const allergyStatus = (system: string, code: string): Json => ({
+  coding: [{ system: ALLERGY_STATUS + system, code }],
+})
+
+/** A receiver checks its orders against AllergyIntolerances, and never against Conditions. */
+function asAllergy(reading: RecordFacts, shown: Json): Json {
+  const { onsetDateTime, onsetPeriod, recordedDate } = shown
+  const severity = /^(?:mild|moderate|severe)$/.exec(folded(conceptWords(shown['severity'])))?.[0]
+  const isUnsure = hasFlag(reading, 'unconfirmed', 'provisional', 'differential')
+  const doubt = hasFlag(reading, 'refuted') ? 'refuted' : isUnsure && 'unconfirmed'
+  return {
+    resourceType: 'AllergyIntolerance',
+    clinicalStatus: allergyStatus('clinical', isLapsed(reading) ? 'resolved' : 'active'),
+    ...(doubt && { verificationStatus: allergyStatus('verification', doubt) }),
+    ...(severity && { reaction: [{ manifestation: [UNKNOWN], severity }] }),
+    onsetDateTime,
+    onsetPeriod,
+    recordedDate,
+  }
+}
+
+/** What a Consent decides, without the people and records that it names. */
+function provisionOf(provision: unknown, depth = 0): unknown {
+  const { type, period, code, provision: inner } = objectOf(provision)
+  const rules = depth > 0 ? [] : listOf(inner).map((each) => provisionOf(each, 1))
+  return cleaned({ type, period, code, provision: rules })
+}
+
+/** What the IPS requires and the record lacks is given as unknown. */
+export function ipsResource(reading: RecordFacts, target: Target): Json {
+  const { json = {}, kind, title, concept } = reading
+  const { patient } = target
+  const shown = shownOf(json)
+  const own = { meta: metaOf(reading), ...linksOf(reading, target) }
   const code = shown['code'] ?? cleaned(concept) ?? { text: title }
   const note = cleaned(listOf(json['note']).map((each) => ({ text: textAt(each, 'text') })))
   if (kind === 'allergies') {
-    const active = { coding: [{ system: ALLERGY_STATUS, code: 'active' }] }
-    const { status, clinicalStatus = status ? undefined : active } = shown
-    return { ...shown, meta, clinicalStatus, code, note, patient: target.patient }
+    const allergy = isType(reading, 'Condition') ? asAllergy(reading, shown) : shown
+    const active = allergyStatus('clinical', 'active')
+    const { status, clinicalStatus = status ? undefined : active } = allergy
+    return { ...allergy, ...own, clinicalStatus, code, note, patient }
   }
-  const common = { ...shown, meta, subject: target.patient }
-  if (kind === 'conditions') return { ...common, code }
-  const isDated =
-    /Request|Dispense/.test(textAt(json, 'resourceType')) ||
-    Object.keys(shown).some((key) => key.startsWith('effective'))
+  const common = { ...shown, ...own, subject: patient }
+  const dated = (element: string): Json =>
+    Object.keys(shown).some((key) => key.startsWith(element))
+      ? {}
+      : { [`_${element}DateTime`]: UNKNOWN }
+  switch (json['resourceType']) {
+    case 'Condition':
+      return { ...common, code, ...(emergencyKindOf(json) === 'code-status' && { note }) }
+    case 'Flag':
+      return { status: 'active', ...common, code }
+    case 'ServiceRequest':
+      return { status: 'unknown', intent: 'order', ...common, note }
+    case 'Procedure':
+      return { status: 'unknown', ...common, code, ...dated('performed') }
+    case 'DeviceUseStatement':
+      return { status: 'active', ...common, ...dated('timing') }
+    case 'Device':
+      return { ...shown, ...own, patient }
+    case 'Immunization':
+      return {
+        status: 'completed',
+        vaccineCode: code,
+        ...shown,
+        ...own,
+        patient,
+        ...dated('occurrence'),
+      }
+    case 'Consent': {
+      const required = { scope: UNKNOWN, category: [UNKNOWN], policyRule: UNKNOWN }
+      return { ...required, ...shown, ...own, patient, provision: provisionOf(json['provision']) }
+    }
+  }
   return {
     ...common,
     status: shown['status'] ?? 'unknown',
-    ...(!isDated && { _effectiveDateTime: UNKNOWN }),
+    ...(!/Request|Dispense/.test(textAt(json, 'resourceType')) && dated('effective')),
     ...(kind === 'medicines' ? medicineParts(reading, shown, target) : { code, note }),
     ...(hasFlag(reading, 'other-subject') && { focus: focusOf(reading, target.links) }),
   }

@@ -1,15 +1,18 @@
 /** A chart's summary as an International Patient Summary (IPS 2.0), and the records of such a bundle. */
 import { groupBy } from '../../primitives/group-by.ts'
 import type { ReadOptions } from '../flags.ts'
-import { ipsPatient, ipsResource, SOURCE } from './ips-resources.ts'
-import { read, type RecordFacts } from '../facts.ts'
-import { compare, objectOf, textAt, valuesAt, type Json } from '../json.ts'
-import { codeKeys, firstOfEach, nameOf, sameThings, sourceOf } from './lines.ts'
-import { isCited, Links, type Entry } from '../links.ts'
+import { ipsCited, ipsPatient, ipsResource, ipsUse, SOURCE } from './ips-resources.ts'
+import { hasFlag, type RecordFacts } from '../facts.ts'
+import { objectOf, textAt, valuesAt, type Json } from '../json.ts'
+import { codeKeys, firstOfEach, nameOf, sourceOf } from './lines.ts'
+import { loinc, narrative, sectionOf, sectionsOf } from './ips-sections.ts'
+import { Links, type Entry } from '../links.ts'
+import { sameByProof } from './same.ts'
 import { holds } from './results.ts'
 import { standingOf } from '../standing.ts'
-import { isSummarized, summarize, withContained } from './summarize.ts'
-import type { Source, Summary } from './types.ts'
+import { isType } from './stated.ts'
+import { readAll, summaryOf } from './summarize.ts'
+import type { Fact, Source, Summary } from './types.ts'
 import { instantOf } from '../values.ts'
 import { text as chartWords } from '../words/words.ts'
 
@@ -18,105 +21,112 @@ export interface IpsOptions extends ReadOptions {
   readonly cautions?: readonly string[]
 }
 
-const SECTIONS = [
-  ['allergies', '48765-2'],
-  ['medicines', '10160-0'],
-  ['conditions', '11450-4'],
-  ['results', '30954-2'],
-  ['vitals', '8716-3'],
+/** The lines of these lists rest on all their records, whatever their status. */
+const WHOLE_LISTS = [
+  'codeStatus',
+  'implants',
+  'pregnancy',
+  'cultures',
+  'vaccinations',
+  'operations',
+  'pastIllnesses',
+  'visitDiagnoses',
 ] as const
-const UNAVAILABLE = {
-  coding: [
-    { system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code: 'unavailable' },
-  ],
-}
 
-const loinc = (code: string): Json => ({ coding: [{ system: 'http://loinc.org', code }] })
+const isOther = ({ kind }: Fact): boolean => kind === 'other'
 
-function narrative(lines: readonly string[]): Json {
-  const escaped = (line: string): string =>
-    line
-      .replaceAll(/[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu, ' ')
-      .replaceAll('&', '&amp;')
-      .replaceAll('<', '&lt;')
-      .replaceAll('>', '&gt;')
-  const body = lines.map((line) => `<p>${escaped(line)}</p>`).join('')
-  return { status: 'generated', div: `<div xmlns="http://www.w3.org/1999/xhtml">${body}</div>` }
+/** Finds the records behind the sources of a line. */
+type Behind = (records: readonly Source[]) => RecordFacts[]
+
+function behindIn(readings: readonly RecordFacts[]): Behind {
+  const keyOf = ({ source, record }: Source | Entry): string => JSON.stringify([source, record])
+  const byRecord = groupBy(readings, keyOf)
+  return (records) =>
+    records.flatMap((each) => {
+      const all = byRecord.get(keyOf(each)) ?? []
+      // A report shares its record with the results that it contains.
+      const same = all.filter((one) => one.date === each.date && sourceOf(one).text === each.text)
+      return same.length > 0 ? same : all
+    })
 }
 
 /** The records that the current lines and the conflicts rest on. */
-function evidenceOf(
-  summary: Summary,
-  readings: readonly RecordFacts[],
-  nowMs: number,
-): Set<RecordFacts> {
-  const keyOf = ({ source, record, date, text }: Source): string =>
-    JSON.stringify([source, record, date, text])
-  const bySource = groupBy(readings, (each) => keyOf(sourceOf(each)))
-  const behind = (records: readonly Source[]): RecordFacts[] =>
-    records.flatMap((each) => bySource.get(keyOf(each)) ?? [])
+function evidenceOf(summary: Summary, behind: Behind, nowMs: number): Set<RecordFacts> {
   const spelling = (each: RecordFacts): string => `${nameOf(each)} ${codeKeys(each)}`
   const { allergies, medicines, problems, notes, results, conflicts } = summary
   const disputed = new Set(conflicts.flatMap(({ records }) => behind(records)))
   const renewal = (one: RecordFacts): string =>
     [one.source, one.type, spelling(one), sourceOf(one).text].join()
-  const listed = [...allergies, ...medicines, ...problems, ...notes].flatMap((fact) => {
-    const all = behind(fact.records)
-    const live = all.filter((each) => disputed.has(each) || standingOf(each, nowMs) !== 'past')
-    // An old record may be all that shows two names to mean one thing.
-    const bridges = sameThings(live).length > 1 ? firstOfEach([...live, ...all], spelling) : []
-    return [...(fact.kind === 'medicines' ? firstOfEach(live, renewal) : live), ...bridges]
-  })
+  const listed = [...allergies, ...medicines, ...problems, ...summary.alerts, ...notes].flatMap(
+    (fact) => {
+      const all = behind(fact.records)
+      const live = all.filter((each) => disputed.has(each) || standingOf(each, nowMs) !== 'past')
+      // An old record may be all that shows two names to mean one thing.
+      const bridges = sameByProof(live).length > 1 ? firstOfEach([...live, ...all], spelling) : []
+      return [...(fact.kind === 'medicines' ? firstOfEach(live, renewal) : live), ...bridges]
+    },
+  )
   const latest = results.flatMap(({ records, earlier }) => {
     const sinceMs = instantOf(earlier[0]?.date ?? '')
     return behind(records).filter(
       (one) => holds(one) && (one.ms >= sinceMs || one.ms === -Infinity),
     )
   })
-  return new Set([...listed, ...latest, ...disputed])
+  const whole = [...WHOLE_LISTS.flatMap((list) => summary[list]), ...notes.filter(isOther)]
+    .flatMap(({ records }) => behind(records))
+    .filter((each) => !hasFlag(each, 'entered-in-error'))
+  return new Set([...listed, ...latest, ...whole, ...disputed])
 }
 
 /** A document Bundle with new ids, in which every reference resolves. It takes what `summarize` takes. */
 export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
-  const summary = summarize(records, options)
+  const chart = readAll(records, options)
+  const { readings } = chart
+  const summary = summaryOf(chart, options)
   const words = chartWords.ips
-  const entries = records
-    .filter(isSummarized)
-    .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
-    .flatMap(withContained)
-  const links = new Links(entries, isCited)
-  const readings = entries.map((each) => read(each, links, options))
-  const evidence = evidenceOf(summary, readings, options.nowMs)
+  const behind = behindIn(readings)
+  const evidence = evidenceOf(summary, behind, options.nowMs)
+  const under = (...lists: Fact[][]): Set<RecordFacts> =>
+    new Set(lists.flat().flatMap((line) => behind(line.records)))
+  const history = under(summary.pastIllnesses, summary.visitDiagnoses, summary.operations)
+  for (const each of under(summary.problems)) history.delete(each)
 
   const uuid = crypto.randomUUID()
   const date = new Date(options.nowMs).toISOString()
-  const entry: Json[] = []
-  function add(resource: Json): Json {
-    // Ascending, because a summary orders the records of one instant by their ids.
-    const id = uuid.slice(0, -6) + String(entry.length).padStart(6, '0')
-    entry.push({ fullUrl: `urn:uuid:${id}`, resource: { ...resource, id } })
-    return { reference: `urn:uuid:${id}` }
-  }
-  const people = valuesAt(entries, 'json').filter(
+  // Ascending, because a summary orders the records of one instant by their ids.
+  const idOf = (at: number): string => uuid.slice(0, -6) + String(at).padStart(6, '0')
+  const resources: Json[] = []
+  const add = (resource: Json): Json => ({
+    reference: `urn:uuid:${idOf(resources.push(resource) - 1)}`,
+  })
+  const people = valuesAt(readings, 'json').filter(
     (one) => textAt(one, 'resourceType') === 'Patient',
   )
   const patient = add(ipsPatient(summary.patient, people))
-  const chosen = readings.filter((each) => each.kind !== 'other' && evidence.has(each))
-  const references = chosen.map((each) => add(ipsResource(each, { links, patient, add })))
-  const { allergies, medicines, problems, results, notes, conflicts } = summary
-  const sections = SECTIONS.flatMap(([kind, code]): Json[] => {
-    const facts = [...allergies, ...medicines, ...problems, ...results, ...notes]
-    const lines = facts.filter((each) => each.kind === kind).map(({ text }) => text)
-    const cited = references.filter((_, at) => chosen[at]!.kind === kind)
-    const section = {
-      title: words[kind],
-      code: loinc(code),
-      text: narrative(lines[0] ? lines : [words.empty]),
-    }
-    if (cited.length > 0) return [{ ...section, entry: cited }]
-    return kind === 'results' || kind === 'vitals' ? [] : [{ ...section, emptyReason: UNAVAILABLE }]
+  // Records cite each other, so each gets its place before any is written.
+  const chosen = readings.flatMap((reading) => {
+    const section = evidence.has(reading) && sectionOf(reading, history.has(reading))
+    return section ? [{ reading, section, at: resources.length, reference: add({}) }] : []
   })
-  const alerts = [...(options.cautions ?? []), ...conflicts.map(({ text }) => text), words.caution]
+  const placed = new Map(chosen.map(({ reading, reference }) => [reading.json, reference]))
+  function cite(json: Json | undefined): Json | undefined {
+    const cited = json && !placed.has(json) && ipsCited(json, patient)
+    if (cited) placed.set(json, add(cited))
+    return placed.get(json)
+  }
+  const target = { links: new Links(readings), patient, add, cite }
+  for (const { reading, section, at } of chosen)
+    resources[at] = ipsResource(
+      section === 'allergies' ? { ...reading, kind: section } : reading,
+      target,
+    )
+  const sections = sectionsOf(summary, options.cautions ?? [], (name) =>
+    chosen
+      .filter(({ section }) => section === name)
+      .map(({ reading, reference }) =>
+        isType(reading, 'Device') ? add(ipsUse(reading, reference, patient)) : reference,
+      ),
+  )
   add({
     resourceType: 'Composition',
     text: narrative([words.title, summary.patient.text]),
@@ -126,11 +136,12 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
     date,
     author: [add({ resourceType: 'Device', deviceName: [{ name: 'Stele', type: 'model-name' }] })],
     title: words.title,
-    section: [
-      { title: words.alerts, code: loinc('104605-1'), text: narrative(alerts) },
-      ...sections,
-    ],
+    section: sections,
   })
+  const entry = resources.map((resource, at) => ({
+    fullUrl: `urn:uuid:${idOf(at)}`,
+    resource: { ...resource, id: idOf(at) },
+  }))
   return {
     resourceType: 'Bundle',
     meta: { profile: ['http://hl7.org/fhir/uv/ips/StructureDefinition/Bundle-uv-ips'] },

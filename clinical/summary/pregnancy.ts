@@ -72,7 +72,7 @@ export function addPregnancy(
   const end = running.map(endOf).find(Boolean)
   if (end) {
     const title = text.lists.pregnancyEnded(end.title)
-    summary.notes.push(factOf({ ...end, title }, [end, ...running.filter(endOf)]))
+    summary.notes.push(factOf({ ...end, title, kind: 'other' }, [end, ...running.filter(endOf)]))
   }
   const lead = current.find(isPregnancyOnly) ?? current[0]
   if (lead === undefined) return

@@ -4,6 +4,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import { codeName } from '../code-names.ts'
 import type { RecordFacts } from '../facts.ts'
 import { distinct } from '../json.ts'
+import { drugNamed } from '../terminology/drugs.ts'
 import { codeWords, folded, foldedWords } from '../values.ts'
 import { codeKeys, nameKey, nameOf } from './lines.ts'
 
@@ -28,7 +29,9 @@ function meaningOf(reading: RecordFacts): string {
 
 function allergenKey(name: string): string {
   const allergen = name.replace(ALLERGY_TO, '')
-  return nameKey(allergen).replace(/(?<=\w{2}[^su])s$/, '')
+  return (
+    drugNamed(allergen)?.ingredients.join() ?? nameKey(allergen).replace(/(?<=\w{2}[^su])s$/, '')
+  )
 }
 
 /** Whether the code that these records share shows their different names to mean one thing. */

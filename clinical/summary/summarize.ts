@@ -1,14 +1,15 @@
 /** One reconciled summary of a patient's records. docs/clinicians/summary.md has the rules. */
 import { emergencyKindOf } from '../emergency-kind.ts'
 import type { ReadOptions } from '../flags.ts'
-import { isDeviceData, read } from '../facts.ts'
-import { compare, objectOf, textAt, valuesAt } from '../json.ts'
+import { isDeviceData, read, type RecordFacts } from '../facts.ts'
+import { compare, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { conflictOf, firstOfEach, sourceOf } from './lines.ts'
 import { isCited, Links, type Entry } from '../links.ts'
 import { addMedicines } from './medicines.ts'
 import { addLists } from './lists.ts'
 import { DIFFERS, patientOf } from '../patient.ts'
 import { addResults } from './results.ts'
+import { isOfVisit } from './stated.ts'
 import type { Line, Summary } from './types.ts'
 
 const TYPES = /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|DiagnosticReport)$/
@@ -31,15 +32,41 @@ export function withContained(entry: Entry): Entry[] {
   return [entry, ...inner.filter((each) => typeOf(each) === 'Observation')]
 }
 
-/** Pure: the same records, in any order, and the same options give the same summary. */
-export function summarize(records: readonly Entry[], options: ReadOptions): Summary {
-  const { nowMs } = options
+/** The records that a summary is made of, in an order that does not depend on the given one. */
+interface ReadChart {
+  readonly readings: readonly RecordFacts[]
+  readonly links: Links<Entry>
+}
+
+/** A visit may list its diagnoses, which then need not name it. */
+function withVisits(readings: readonly RecordFacts[]): RecordFacts[] {
+  const diagnoses = new Links(readings.filter((each) => isOfVisit(each) && !each.visit))
+  const visits = new Map<RecordFacts | undefined, Json | undefined>()
+  for (const visit of readings
+    .filter(({ kind }) => kind === 'visits')
+    .sort((a, b) => compare(a.ms, b.ms)))
+    for (const cited of valuesAt(visit.json, 'diagnosis.condition'))
+      visits.set(diagnoses.find(visit, cited), visit.json)
+  return readings.map((each) => (visits.has(each) ? { ...each, visit: visits.get(each) } : each))
+}
+
+export function readAll(records: readonly Entry[], options: ReadOptions): ReadChart {
   const entries = records
     .filter(isSummarized)
     .sort((a, b) => compare(a.source, b.source) || compare(a.record, b.record))
     .flatMap(withContained)
   const links = new Links(entries, isCited)
-  const all = entries.map((one) => read(one, links, options)).sort((a, b) => compare(b.ms, a.ms))
+  return { readings: withVisits(entries.map((one) => read(one, links, options))), links }
+}
+
+/** Pure: the same records, in any order, and the same options give the same summary. */
+export function summarize(records: readonly Entry[], options: ReadOptions): Summary {
+  return summaryOf(readAll(records, options), options)
+}
+
+export function summaryOf({ readings, links }: ReadChart, options: ReadOptions): Summary {
+  const { nowMs } = options
+  const all = readings.toSorted((a, b) => compare(b.ms, a.ms))
   const patients = all.filter((each) => typeOf(each) === 'Patient')
   const survivors = patients.filter(({ isReplaced }) => !isReplaced)
   const people = valuesAt(survivors.length > 0 ? survivors : patients, 'json')

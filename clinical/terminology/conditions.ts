@@ -35,7 +35,7 @@ export const LIMITED_CODE: Topic = {
 /** Says nothing of what was decided: the record's value does. */
 export const DIRECTIVE: Topic = {
   snomed: '304251008',
-  loinc: '75320-2, 42348-3, 81329-5',
+  loinc: '75320-2, 75278-2, 42348-3, 81329-5',
   names: `(code|resuscitation|cpr) status, advanced? (care )?directives?, living will, [pm]olst`,
 }
 export const RESUSCITATION: Topic = {
@@ -98,7 +98,8 @@ export const GRAVE_ILLNESS: Topic = {
     pulmonary embol(ism|us), (vein|venous) thrombo(sis|embolism), endocarditis, tuberculosis,
     ([a-z]*cerebral|intracranial|subarachnoid|subdural|gastrointestinal|gi) (ha?emorrhage|bleed(ing)?),
     heparin induced thrombocytopenia, anaphyla(xis|ctic), stevens johnson, hepatitis [bc], meningitis,
-    epilepsy, heart failure, ketoacidosis, pancreatitis, septic shock, (pre)?eclampsia, infarto, ictus`,
+    epilepsy, heart failure, ketoacidosis, pancreatitis, septic shock, (pre)?eclampsia, infarto, ictus,
+    ${ALERT.names}`,
   unless: 'suspected, risk, exposure, heat, without heart failure',
 }
 /** Lasting illnesses that change how a patient is treated. */

@@ -116,9 +116,11 @@ export const text = {
     pregnancyEnded: (by: string): string => `A pregnancy has ended: ${by}`,
     atVisit: (day: string): string => (day ? `at the visit of ${day}` : 'at a visit'),
     earlier: (count: number): string => `and ${count} earlier`,
+    seeAlerts: 'The section Alerts says what these records mean.',
     /** The further sections of an International Patient Summary. */
     sections: {
       directives: 'Code status and advance directives',
+      orders: 'Records of the code status',
       devices: 'Implants',
       pregnancy: 'Pregnancy',
       vaccinations: 'Vaccinations',

@@ -206,7 +206,7 @@ t.test('different things stay apart', async (t) => {
     [side('Left eye'), side('Right eye')],
   ])
     t.equal(of(...pair).problems.length, 2)
-  t.equal(of(problem(both('1', 'A')), problem(coded('E88', 'B', ICD))).problems.length, 1)
+  t.equal(of(problem(both('1', 'A')), problem(coded('E88', 'B', ICD))).problems.length, 2)
 })
 
 t.test('trends across units and bounds', async (t) => {

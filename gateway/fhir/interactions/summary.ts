@@ -13,6 +13,9 @@ import { joinHospitals, joinIdentified } from './hospitals.ts'
 
 const TYPES = `Patient AllergyIntolerance Condition Medication MedicationRequest MedicationStatement
   MedicationDispense MedicationAdministration Observation DiagnosticReport`.split(/\s+/)
+/** A token without one of these still gets a summary, which says what it lacks. */
+const FURTHER_TYPES = `Consent Flag ServiceRequest Device DeviceUseStatement Procedure Immunization
+  Encounter Specimen`.split(/\s+/)
 /** They are all in memory at once. Device readings do not count. */
 const RECORDS_MAX = 250_000
 
@@ -46,8 +49,12 @@ export async function summary(
   const limited = TYPES.find((type) => reading.filter?.limits(type))
   if (limited !== undefined)
     throw forbidden(`a summary needs the scope ${limited}.r without a query`)
+  const unread = FURTHER_TYPES.filter(
+    (type) => !reading.caller.scopes.allows(type, 'r') || reading.filter?.limits(type),
+  )
+  const types = [...TYPES, ...FURTHER_TYPES.filter((type) => !unread.includes(type))]
   const subject = await subjectOf(reading, id, params)
-  const selection = await selectMerged(reading, subject, { types: TYPES })
+  const selection = await selectMerged(reading, subject, { types })
   if (selection === undefined) {
     reading.requireComplete()
     throw notFound()
@@ -72,5 +79,7 @@ export async function summary(
   reading.requireEachChart()
   if (entries.length === 0) reading.requireInReach()
   const cautions = reading.issues.map(({ diagnostics }) => `May be incomplete: ${diagnostics}.`)
+  if (unread.length > 0)
+    cautions.push(`May be incomplete: the token's scopes leave out ${unread.join(', ')}.`)
   return ipsOf(entries, { nowMs: Date.now(), convert: await loadUnits(), cautions })
 }

@@ -134,8 +134,10 @@ export const text: typeof en.text = {
     pregnancyEnded: (by) => `Un embarazo terminó: ${by}`,
     atVisit: (day) => (day ? `en la visita del ${day}` : 'en una visita'),
     earlier: (count) => `y ${count} antes`,
+    seeAlerts: 'La sección Alertas explica estos registros.',
     sections: {
       directives: 'Reanimación y voluntades anticipadas',
+      orders: 'Registros sobre reanimación',
       devices: 'Implantes',
       pregnancy: 'Embarazo',
       vaccinations: 'Vacunas',

@@ -1,0 +1,106 @@
+/** The sections of an International Patient Summary: the lines that each shows, and what it cites. */
+import { emergencyKindOf } from '../emergency-kind.ts'
+import type { RecordFacts } from '../facts.ts'
+import { distinct, lookUp, textAt, type Json } from '../json.ts'
+import { text } from '../words/words.ts'
+import type { Fact, Line, Summary } from './types.ts'
+
+const CODES = {
+  alerts: '104605-1',
+  allergies: '48765-2',
+  medicines: '10160-0',
+  conditions: '11450-4',
+  results: '30954-2',
+  vitals: '8716-3',
+  directives: '42348-3',
+  // The IPS lets its section of directives cite no order, observation or diagnosis.
+  orders: '75320-2',
+  devices: '46264-8',
+  pregnancy: '10162-6',
+  vaccinations: '11369-6',
+  procedures: '47519-4',
+  history: '11348-0',
+}
+export type Section = keyof typeof CODES
+
+const REQUIRED: readonly Section[] = ['allergies', 'medicines', 'conditions']
+const BY_TYPE: Readonly<Record<string, Section>> = {
+  Flag: 'alerts',
+  Consent: 'directives',
+  Device: 'devices',
+  DeviceUseStatement: 'devices',
+}
+const UNAVAILABLE = {
+  coding: [
+    { system: 'http://terminology.hl7.org/CodeSystem/list-empty-reason', code: 'unavailable' },
+  ],
+}
+
+export const loinc = (code: string): Json => ({ coding: [{ system: 'http://loinc.org', code }] })
+
+export function narrative(lines: readonly string[]): Json {
+  const escaped = (line: string): string =>
+    line
+      .replaceAll(/[\p{Cc}\p{Cs}\uFFFE\uFFFF]/gu, ' ')
+      .replaceAll('&', '&amp;')
+      .replaceAll('<', '&lt;')
+      .replaceAll('>', '&gt;')
+  const body = lines.map((line) => `<p>${escaped(line)}</p>`).join('')
+  return { status: 'generated', div: `<div xmlns="http://www.w3.org/1999/xhtml">${body}</div>` }
+}
+
+/** A section may cite only some types, so a record can stand in another section than its line. */
+export function sectionOf(
+  { json = {}, kind }: RecordFacts,
+  isHistory: boolean,
+): Section | undefined {
+  const byType = lookUp(BY_TYPE, textAt(json, 'resourceType'))
+  if (byType) return byType
+  const list = emergencyKindOf(json)
+  if (list === 'code-status') return 'orders'
+  if (kind === 'conditions' && isHistory) return 'history'
+  if (list === 'allergy') return 'allergies'
+  if (list === 'pregnancy' && kind === 'results') return 'pregnancy'
+  return kind in CODES ? (kind as Section) : undefined
+}
+
+function linesOf(summary: Summary, cautions: readonly string[]): Record<Section, string[]> {
+  const { codeStatus, alerts, implants, pregnancy, results, notes, conflicts } = summary
+  const texts = (...lists: Line[][]): string[] => lists.flat().map((line) => line.text)
+  const of = (kind: Fact['kind']): Fact[] =>
+    [...results, ...notes].filter((one) => one.kind === kind)
+  const heading = texts(codeStatus, alerts, implants, pregnancy, of('other'), conflicts)
+  return {
+    alerts: [...cautions, ...heading, text.ips.caution],
+    allergies: texts(summary.allergies, of('allergies')),
+    medicines: texts(summary.medicines, of('medicines')),
+    conditions: texts(summary.problems, of('conditions')),
+    results: distinct(texts(summary.cultures, of('results'))),
+    vitals: texts(of('vitals')),
+    directives: texts(codeStatus),
+    orders: [],
+    devices: texts(implants),
+    pregnancy: texts(pregnancy),
+    vaccinations: texts(summary.vaccinations),
+    procedures: texts(summary.operations),
+    history: texts(summary.pastIllnesses, summary.visitDiagnoses),
+  }
+}
+
+export function sectionsOf(
+  summary: Summary,
+  cautions: readonly string[],
+  cited: (section: Section) => Json[],
+): Json[] {
+  const titles = { ...text.ips, ...text.lists.sections }
+  const lines = linesOf(summary, cautions)
+  return (Object.keys(CODES) as Section[]).flatMap((name): Json[] => {
+    const entry = cited(name)
+    const otherwise = entry[0] ? text.lists.seeAlerts : text.ips.empty
+    const shown = narrative(lines[name][0] ? lines[name] : [otherwise])
+    const section = { title: titles[name], code: loinc(CODES[name]), text: shown }
+    if (entry[0]) return [{ ...section, entry }]
+    if (REQUIRED.includes(name)) return [{ ...section, emptyReason: UNAVAILABLE }]
+    return lines[name][0] ? [section] : []
+  })
+}
