@@ -6,7 +6,7 @@ import { firstOfEach } from './lines.ts'
 import { containedIn, type Entry, type Links } from '../links.ts'
 import type { PatientLine } from './types.ts'
 import { isLapsed, isOfVisit, isType } from './stated.ts'
-import { conceptWords, folded, nameWords } from '../values.ts'
+import { codeWords, conceptWords, folded, nameWords } from '../values.ts'
 import { text } from '../words/words.ts'
 
 export const SOURCE = 'urn:stele:source:'
@@ -17,7 +17,8 @@ const SHOWN = `resourceType modifierExtension extension (?:clinical|verification
   dosage dosageInstruction dispenseRequest dataAbsentReason interpretation referenceRange component
   conclusion conclusionCode specimen statusReason form ingredient taken notGiven wasNotGiven notDone
   method scope dateTime policyRule period orderDetail (?:occurrence|performed|timing)[A-Z].*
-  vaccineCode recordedOn deviceName manufacturer modelNumber safety`
+  vaccineCode recordedOn deviceName manufacturer modelNumber safety courseOfTherapyType
+  reportedBoolean daysSupply quantity`
 const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
 const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
 /** Those that the summary reads. */
@@ -88,16 +89,22 @@ interface Target {
 function medicineParts(reading: RecordFacts, shown: Json, { links, add }: Target): Json {
   const { json = {}, title } = reading
   const drug = links.target(reading, json['medicationReference'])
-  const named = drug && { code: { text: title }, ...shownOf(drug) }
+  // The name may come from an identifier or another record, which the bundle lacks.
+  const worded = (concept: unknown): unknown =>
+    conceptWords(concept) || title === codeWords(concept)
+      ? cleaned(concept)
+      : { ...objectOf(cleaned(concept)), text: title }
+  const named = drug && { ...shownOf(drug), code: worded(drug['code']) }
+  const own = shown['medicationCodeableConcept']
   const parts = listOf(json['supportingInformation'])
     .map((each) => objectOf(containedIn(json, each)))
     .filter(({ ingredient }) => ingredient)
     .map((each, at) => ({ ...shownOf(each), id: `part-${at}` }))
   return {
-    ...(!shown['medicationCodeableConcept'] &&
-      (named
-        ? { medicationReference: { ...add(named), display: title } }
-        : { medicationCodeableConcept: { text: title } })),
+    ...(named && !own
+      ? { medicationReference: { ...add(named), display: title } }
+      : { medicationCodeableConcept: worded(own) }),
+    ...('reportedReference' in json && { reportedBoolean: true }),
     ...(json['resourceType'] === 'MedicationRequest' && { intent: shown['intent'] ?? 'order' }),
     ...(parts.length > 0 && {
       contained: parts,
@@ -131,7 +138,10 @@ export function ipsCited(json: Json, subject: Json): Json | undefined {
   if (resourceType === 'Device') return { ...shownOf(json), ...common, patient: subject }
   if (resourceType === 'Specimen') return { ...common, subject, type: type ?? UNKNOWN }
   if (resourceType !== 'Encounter') return undefined
-  return { ...common, subject, status, period, class: cleaned(json['class']) ?? UNKNOWN }
+  const visit = { ...common, subject, status, period, class: cleaned(json['class']) ?? UNKNOWN }
+  // Only whether it has these decides when its orders end.
+  const marks = ['hospitalization', 'partOf'].filter((key) => key in json)
+  return { ...visit, ...Object.fromEntries(marks.map((key) => [key, UNKNOWN])) }
 }
 
 /** The IPS lists a Device through a statement of its use. */
@@ -167,9 +177,9 @@ function linksOf(reading: RecordFacts, { links, cite }: Target): Json {
       action: cleaned(action),
       manipulated: to(manipulated) ?? UNKNOWN,
     }))
-  if (isOfVisit(reading)) found['encounter'] = cite(visit) ?? UNKNOWN
-  else if (kind === 'medicines' || !date)
-    found['context' in json ? 'context' : 'encounter'] = cite(visit)
+  const key = 'context' in json ? 'context' : 'encounter'
+  if ((visit || key in json) && (isOfVisit(reading) || kind === 'medicines' || !date))
+    found[key] = cite(visit) ?? UNKNOWN
   return found
 }
 
@@ -251,7 +261,8 @@ export function ipsResource(reading: RecordFacts, target: Target): Json {
     ...common,
     status: shown['status'] ?? 'unknown',
     ...(!/Request|Dispense/.test(textAt(json, 'resourceType')) && dated('effective')),
-    ...(kind === 'medicines' ? medicineParts(reading, shown, target) : { code, note }),
+    ...(kind === 'medicines' ? medicineParts(reading, shown, target) : { code }),
+    note,
     ...(hasFlag(reading, 'other-subject') && { focus: focusOf(reading, target.links) }),
   }
 }

@@ -3,17 +3,18 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { ReadOptions } from '../flags.ts'
 import { ipsCited, ipsPatient, ipsResource, ipsUse, SOURCE } from './ips-resources.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
-import { objectOf, textAt, valuesAt, type Json } from '../json.ts'
+import { objectOf, textAt, textsAt, valuesAt, type Json } from '../json.ts'
 import { codeKeys, firstOfEach, nameOf, sourceOf } from './lines.ts'
 import { loinc, narrative, sectionOf, sectionsOf } from './ips-sections.ts'
 import { Links, type Entry } from '../links.ts'
+import { sameMedicines } from './same-medicines.ts'
 import { sameByProof } from './same.ts'
 import { holds } from './results.ts'
 import { standingOf } from '../standing.ts'
 import { isType } from './stated.ts'
 import { readAll, summaryOf } from './summarize.ts'
 import type { Fact, Source, Summary } from './types.ts'
-import { instantOf } from '../values.ts'
+import { codeWords, instantOf } from '../values.ts'
 import { text as chartWords } from '../words/words.ts'
 
 export interface IpsOptions extends ReadOptions {
@@ -56,13 +57,14 @@ function evidenceOf(summary: Summary, behind: Behind, nowMs: number): Set<Record
   const { allergies, medicines, problems, notes, results, conflicts } = summary
   const disputed = new Set(conflicts.flatMap(({ records }) => behind(records)))
   const renewal = (one: RecordFacts): string =>
-    [one.source, one.type, spelling(one), sourceOf(one).text].join()
+    [one.source, one.type, spelling(one), sourceOf(one).text, textsAt(one.json, 'note.text')].join()
   const listed = [...allergies, ...medicines, ...problems, ...summary.alerts, ...notes].flatMap(
     (fact) => {
       const all = behind(fact.records)
       const live = all.filter((each) => disputed.has(each) || standingOf(each, nowMs) !== 'past')
       // An old record may be all that shows two names to mean one thing.
-      const bridges = sameByProof(live).length > 1 ? firstOfEach([...live, ...all], spelling) : []
+      const groups = fact.kind === 'medicines' ? sameMedicines(live) : sameByProof(live)
+      const bridges = groups.length > 1 ? firstOfEach([...live, ...all], spelling) : []
       return [...(fact.kind === 'medicines' ? firstOfEach(live, renewal) : live), ...bridges]
     },
   )
@@ -115,11 +117,18 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
     return placed.get(json)
   }
   const target = { links: new Links(readings), patient, add, cite }
-  for (const { reading, section, at } of chosen)
-    resources[at] = ipsResource(
-      section === 'allergies' ? { ...reading, kind: section } : reading,
-      target,
-    )
+  const names = new Map(
+    [...summary.medicines, ...summary.notes].flatMap((line) =>
+      behind(line.records).map((each) => [each, line.name] as const),
+    ),
+  )
+  for (const { reading, section, at } of chosen) {
+    // A dose that has only a code is named after its order.
+    const isBare = section === 'medicines' && reading.title === codeWords(reading.concept)
+    const title = (isBare && names.get(reading)) || reading.title
+    const kind = section === 'allergies' ? section : reading.kind
+    resources[at] = ipsResource({ ...reading, title, kind }, target)
+  }
   const sections = sectionsOf(summary, options.cautions ?? [], (name) =>
     chosen
       .filter(({ section }) => section === name)

@@ -85,7 +85,7 @@ export function reconcile(
     else if (!lead && !deniedBy(last))
       summary[note.includes(last) ? 'notes' : 'past'].push(factOf(last, all))
     if (!lead) continue
-    const related = groupBy(rules.related?.(all) ?? all, (each) => standingOf(each, nowMs))
+    const related = groupBy(rules.related?.(all) ?? all, (each) => standing(each, nowMs))
     const banned = (related.get('note') ?? []).filter((each) => hasFlag(each, 'do-not-perform'))
     const against = (related.get('past') ?? []).filter((each) => rules.disputes(each, lead, nowMs))
     const held = current.filter((each) => hasFlag(each, 'on-hold') !== hasFlag(lead, 'on-hold'))
