@@ -37,6 +37,7 @@ const NAMES = {
   'http://snomed.info/sct': codes(`91936005 Allergy to penicillin, 91935009 Allergy to peanut,
     300916003 Allergy to latex, 764146007 Penicillin, 372687004 Amoxicillin, 387458008 Aspirin,
     111088007 Latex, 256349002 Peanut, 762952008 Peanut, 39579001 Anaphylaxis, 41291007 Angioedema,
+    56018004 Wheezing, 247472004 Hives, 422587007 Nausea, 422400008 Vomiting, 418290006 Itching,
     126485001 Urticaria, 271807003 Rash, 38341003 Hypertension, 59621000 Essential hypertension,
     73211009 Diabetes mellitus, 46635009 Type 1 diabetes mellitus, 195967001 Asthma,
     44054006 Type 2 diabetes mellitus, 13645005 Chronic obstructive pulmonary disease,
@@ -50,6 +51,7 @@ const NAMES = {
     2085-9 HDL cholesterol, 2571-8 Triglycerides, 10839-9 Troponin I, 8867-4 Heart rate,
     9279-1 Respiratory rate, 8310-5 Body temperature, 29463-7 Body weight, 8302-2 Body height,
     39156-5 Body mass index, 59408-5 Oxygen saturation, 85354-9 Blood pressure,
+    3151-8 Inhaled oxygen flow rate, 3150-0 Inhaled oxygen concentration,
     8480-6 Systolic blood pressure, 8462-4 Diastolic blood pressure`),
 }
 

@@ -1,6 +1,7 @@
 /** What a reader must see beside a record's name: its status, and anything that negates it. */
 import { text } from './words/words.ts'
 import { endOf, expiryOf, startOf, statusOf } from './course.ts'
+import { deathOf } from './death.ts'
 import { joined, listOf, lookUp, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
 import { positionOf, type Convert } from './units/quantities.ts'
 import { codesOf, conceptOrCode, conceptWords, dateWords, hasPassed } from './values.ts'
@@ -26,7 +27,7 @@ const STATUSES = ['verificationStatus', 'status', 'clinicalStatus', 'lifecycleSt
 const USUAL = /^(?:final|finished|current|confirmed|available)$/
 const NEGATING = /^(?:entered-in-error|refuted|not-done|not-taken|cancelled|revoked|declined)$/
 const CALM = /^(?:active|completed|in-progress|resolved|inactive|amended|corrected)$/
-const CALM_RESULT = /^(?:N|NEG|ND|NR|S|normal|negative)$/i
+const CALM_RESULT = /^(?:N|NEG|ND|NR|S|normal|negative|susceptible|sensitive)$/i
 
 export const statusWords = (code: string): string => lookUp(text.statuses, code) ?? humanize(code)
 
@@ -43,7 +44,10 @@ function statusFlags(value: unknown, isCourse: boolean): Flag[] {
 }
 
 export function interpretationWords(value: unknown): string {
-  return lookUp(text.interpretations, codesOf(value)[0] ?? '') ?? conceptOrCode(value)
+  const [code = ''] = codesOf(value)
+  // A sender's R may be "reactive", so only the harmless letter is spelled out.
+  const own = code === 'S' && !conceptWords(value) ? text.results.verdicts.S : conceptOrCode(value)
+  return lookUp(text.interpretations, code) ?? own
 }
 
 /** The laboratory's own marks, and ours where the value lies outside the range that it gave. */
@@ -55,11 +59,13 @@ function resultFlags(part: Json, name: string, convert: Convert | undefined): Fl
   }))
   if (position && marks.every(({ isCalm }) => isCalm))
     marks.unshift({ words: text[position], isCalm: false })
+  const repeats = (words: string): boolean =>
+    !part['valueQuantity'] && words.toLowerCase() === resultWords(part).toLowerCase()
   return marks
-    .filter(({ words, isCalm }) => words && !(name && isCalm))
+    .filter(({ words, isCalm }) => words && !(isCalm && (name || repeats(words))))
     .map(({ words, isCalm }) => ({
       code: isCalm ? 'normal' : 'abnormal',
-      words: joined([name, words], ': '),
+      words: joined([name, repeats(words) ? text.interpretations.A : words], ': '),
       tone: isCalm ? 'info' : 'warning',
     }))
 }
@@ -104,7 +110,7 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
   if (type !== 'CarePlan' && (intent === 'proposal' || intent === 'plan'))
     add(intent, statusWords(intent))
   if (json['active'] === false) add('inactive', text.inactive)
-  if (json['deceasedBoolean'] === true || json['deceasedDateTime']) add('died', text.died)
+  if (deathOf(json) !== undefined) add('died', text.died)
   if (json['criticality'] === 'high') add('high-risk', text.highRisk, 'danger')
   if (textsAt(json, 'meta.tag.code').includes('possible-duplicate'))
     add('possible-duplicate', text.duplicate)

@@ -128,9 +128,9 @@ export function unitWords(quantity: unknown): string {
   const { unit, code } = objectOf(quantity)
   const written = textOf(unit) || textOf(code)
   if (written === '1') return ''
-  if (/^10[*^]\d/.test(written)) return `× 10^${written.slice(3)}`
+  if (/^10[*^+]\d/.test(written)) return `× 10^${written.slice(3)}`
   return (
-    lookUp(text.units, written) ??
+    lookUp(text.units, written.replace('[in_us]', '[in_i]')) ??
     written.replaceAll(/[{}]| \(unit of presentation\)/g, '').replace(/\[IU\]/i, 'IU')
   )
 }
@@ -200,9 +200,16 @@ export function valueWords(value: unknown): string {
   return KEYED.find(({ keys }) => own.every((key) => keys.has(key)))?.words(value) ?? ''
 }
 
+/** A code such as "masked" or "unknown" in the place of a value. */
+const isNullFlavor = (concept: unknown): boolean =>
+  /^\S*NullFlavor$/.test(textsAt(concept, 'coding.system').join(' ')) &&
+  /^(?:MSK|UNK|NI|NA|NAV|ASKU|NASK)$/.test(textAt(concept, 'text', 'coding.code'))
+
 /** The `value[x]` of an Observation or of one of its components. */
 export function resultWords(json: Json): string {
   const key = Object.keys(json).find((each) => /^value[A-Z]/.test(each))
+  if (key === 'valueCodeableConcept' && isNullFlavor(json[key]))
+    return text.noResult(conceptOrCode(json[key]))
   if (key !== undefined) return (key === 'valueQuantity' ? quantityWords : valueWords)(json[key])
   const reason = conceptOrCode(json['dataAbsentReason'])
   return reason && text.noResult(reason)

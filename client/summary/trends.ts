@@ -1,25 +1,28 @@
-/** Finds the results that can be drawn over time: those with one code and one unit. */
+/** Finds the results that can be drawn over time: those with one test and one unit. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { hasFlag } from '../../clinical/facts.ts'
-import { compare, listOf, objectOf, textAt, type Json } from '../../clinical/json.ts'
-import { codeKeys, sameThings } from '../../clinical/summary/lines.ts'
+import { listOf, objectOf, textAt, type Json } from '../../clinical/json.ts'
+import { LOINC_PREFIX } from '../../clinical/terminology/tests.ts'
+import type { Row } from '../../clinical/summary/rows.ts'
 import {
   numberAs,
   numberIn,
   quantityOf,
+  termsOf,
   unitKey,
   usualRanges,
   type Convert,
 } from '../../clinical/units/quantities.ts'
-import { holds } from '../../clinical/summary/results.ts'
 import { codesOf, codeWords, conceptWords, unitWords, writtenMs } from '../../clinical/values.ts'
 import type { Item } from './items.ts'
+import { seriesOf } from './panels.ts'
 
 /** Time, value, and the comparator if the value is only a bound. */
 type Point = [number, number, string?]
 
 export interface Trend {
   readonly key: string
+  /** The `key` of its row in `panelsOf`. */
+  readonly row?: string
   readonly name: string
   readonly unit: string
   /** Newest first. */
@@ -46,8 +49,14 @@ interface Reading {
 
 const SERIES_MAX = 3
 
-const partKey = ({ part, item }: Reading): string =>
-  part === item.json ? '' : (codeKeys({ ...item, concept: part['code'] }).sort()[0] ?? '')
+/** A component's local code may cover several names. */
+function partKey({ part, item }: Reading): string {
+  if (part === item.json) return ''
+  const terms = termsOf(part['code']).sort()
+  return (
+    terms.find((term) => term.startsWith(LOINC_PREFIX)) ?? `${terms} ${conceptWords(part['code'])}`
+  )
+}
 
 function readingsOf(item: Item): Reading[] {
   const { json = {}, date, ms } = item
@@ -79,14 +88,15 @@ function rangeOf(readings: readonly Reading[]): Trend['range'] {
   return ranges.every(([a, b]) => a === low && b === high) ? [low, high] : undefined
 }
 
-function trendOf(key: string, readings: readonly Reading[], all: readonly Item[]): Trend[] {
+function trendOf(key: string, readings: readonly Reading[], row: Row<Item>): Trend[] {
+  const { all, labels } = row
   const items = [...new Set(readings.map(({ item }) => item))]
   const [{ item, quantity }] = readings as [Reading]
   const lines = [...groupBy(readings, partKey).values()]
   // The many parts of a panel each get a chart.
   if (lines.length > SERIES_MAX) {
     return lines.flatMap((line, at) =>
-      trendOf(`${key} ${at}`, line, all).map((each) => ({
+      trendOf(`${key} ${at}`, line, row).map((each) => ({
         ...each,
         name: each.series[0]!.name,
       })),
@@ -104,10 +114,12 @@ function trendOf(key: string, readings: readonly Reading[], all: readonly Item[]
       .reverse(),
   }))
   const range = lines.length === 1 ? rangeOf(readings) : undefined
-  const name = lines.length === 1 ? series[0]!.name : item.title
+  const name = lines.length === 1 && partKey(readings[0]!) ? series[0]!.name : labels.name
   const latest = all[0]!
   const isPartial = items.length < all.length
-  return [{ key, name, unit: unitWords(quantity), items, latest, series, isPartial, range }]
+  return [
+    { key, row: row.key, name, unit: unitWords(quantity), items, latest, series, isPartial, range },
+  ]
 }
 
 /** In the unit of the newest result of each part, where that is possible. */
@@ -122,15 +134,11 @@ function converted(readings: readonly Reading[], convert: Convert | undefined): 
 
 /** Those with the most results come first. */
 export function trendsOf(items: readonly Item[], convert?: Convert): Trend[] {
-  const own = items.filter((each) => holds(each) && !hasFlag(each, 'other-subject', 'modified'))
-  const results = own.filter(({ json }) => json?.['resourceType'] === 'Observation')
-  results.sort((a, b) => compare(b.ms, a.ms))
-  return sameThings(results, true)
-    .flatMap((all) => {
-      const code = codeKeys(all[0]!).join() || all[0]!.key
-      const readings = converted(all.flatMap(readingsOf), convert)
+  return seriesOf(items)
+    .flatMap((row) => {
+      const readings = converted(row.all.flatMap(readingsOf), convert)
       const byUnit = groupBy(readings, ({ quantity }) => unitKey(quantity))
-      return [...byUnit].flatMap(([unit, group]) => trendOf(`${code} ${unit}`, group, all))
+      return [...byUnit].flatMap(([unit, group]) => trendOf(`${row.key} ${unit}`, group, row))
     })
     .sort((a, b) => b.items.length - a.items.length || a.name.localeCompare(b.name))
 }

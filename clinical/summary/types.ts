@@ -62,6 +62,8 @@ export interface Result extends Fact {
   readonly panel?: string
   /** What the test measures, in a few plain words. */
   readonly about?: string
+  /** It repeats a line of `cultures`, for programs that read only `results`. */
+  readonly isCulture?: true
 }
 
 /** One organism of one specimen. `name` is the organism. */

@@ -178,7 +178,7 @@ Vitamin D3 | Vitamina D3 | 1989-3 14635-7 | unit=ng/mL mass=400.64
 Digoxin | Digoxina | 10535-3 | unit=ng/mL mass=780.94
 Lithium | Litio | 14334-7 3719-2 | unit=mmol/L mass=6.94 charge=1
 Tacrolimus | Tacrolimus | 11253-2 | unit=ng/mL
-Vancomycin before a dose | Vancomicina antes de una dosis | 4092-3 | unit=mg/L
+Vancomycin before a dose (trough) | Vancomicina antes de una dosis | 4092-3 | unit=mg/L
 # Urine | Orina
 > What the kidneys let into the urine | Lo que los riñones dejan pasar a la orina
 Urine albumin | Albúmina en orina | 14957-5 1754-1 | unit=mg/L

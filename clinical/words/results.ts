@@ -4,4 +4,23 @@ export const results = {
   /** Chooses among the names in the table of tests. */
   language: 'en' as 'en' | 'es',
   otherPanel: 'Other results',
+  groups: {
+    laboratory: 'Other laboratory results',
+    vitals: 'Vital signs',
+    survey: 'Questionnaires',
+    other: 'Other results',
+  },
+  culture: 'Culture',
+  noOrganism: 'Organism not stated',
+  beside: (names: string[]): string => `found at the same time: ${names.join(', ')}`,
+  grew: (when: string, names: string[]): string =>
+    `a culture of ${when} found: ${names.join(', ')}`,
+  mic: (value: string): string => `MIC ${value}`,
+  verdicts: {
+    R: 'Resistant',
+    NS: 'Not susceptible',
+    SDD: 'Susceptible, depending on the dose',
+    I: 'Intermediate',
+    S: 'Susceptible',
+  },
 }

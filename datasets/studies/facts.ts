@@ -4,6 +4,7 @@ import { hasFlag, read, type RecordFacts } from '../../clinical/facts.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
 import { isCited, Links, type Entry } from '../../clinical/links.ts'
 import { patientOf } from '../../clinical/patient.ts'
+import { deathOf } from '../../clinical/death.ts'
 import { holds, rankOf } from '../../clinical/summary/results.ts'
 import { quantityOf } from '../../clinical/units/quantities.ts'
 import { withContained } from '../../clinical/summary/summarize.ts'
@@ -164,6 +165,7 @@ function peopleIn(entries: readonly Entry[]): Json[] {
   const people = entries
     .map(({ json }) => json!)
     .filter((each) => each['resourceType'] === 'Patient')
+    .map((each): Json => ({ ...each, deceasedDateTime: deathOf(each) || undefined }))
   const deceasedDateTime = textAt(people, 'deceasedDateTime') ? '' : deathAtDischarge(entries)
   return deceasedDateTime ? [...people, { deceasedDateTime }] : people
 }

@@ -1,5 +1,6 @@
 /** Decides whether a patient is in a study's cohort, and builds the patient's row. */
 import type { Study, StudyColumn, StudyEvents } from '../../client/studies/study-types.ts'
+import { deathOf } from '../../clinical/death.ts'
 import { loadUnits } from '../../clinical/units/load.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -158,7 +159,7 @@ function ageOf(patient: JsonObject, day: string): number | undefined {
   const written = asText(patient['birthDate'])
   if (written === undefined || !/^\d{4}(-\d\d){0,2}$/.test(written)) return undefined
   const born = written + '0000-07-15'.slice(written.length)
-  const died = asText(patient['deceasedDateTime'])?.slice(0, 10)
+  const died = deathOf(patient)?.slice(0, 10) || undefined
   const end = died !== undefined && died < day ? died + '0000-07-15'.slice(died.length) : day
   const years = Number(end.slice(0, 4)) - Number(born.slice(0, 4))
   const age = years - (end.slice(5) < born.slice(5) ? 1 : 0)

@@ -3,4 +3,22 @@ import type * as en from '../chart-words.ts'
 export const results: typeof en.text.results = {
   language: 'es',
   otherPanel: 'Otros resultados',
+  groups: {
+    laboratory: 'Otros análisis',
+    vitals: 'Signos vitales',
+    survey: 'Cuestionarios',
+    other: 'Otros resultados',
+  },
+  culture: 'Cultivo',
+  noOrganism: 'Microorganismo no indicado',
+  beside: (names) => `hallado al mismo tiempo: ${names.join(', ')}`,
+  grew: (when, names) => `un cultivo del ${when} halló: ${names.join(', ')}`,
+  mic: (value) => `CMI ${value}`,
+  verdicts: {
+    R: 'Resistente',
+    NS: 'No sensible',
+    SDD: 'Sensible, según la dosis',
+    I: 'Intermedio',
+    S: 'Sensible',
+  },
 }

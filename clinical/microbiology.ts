@@ -1,0 +1,81 @@
+/** Recognizes cultures, organisms and susceptibilities, each from one record. The lists are model-labelled. */
+import { listOf, objectOf, textAt, textsAt, type Json } from './json.ts'
+import { codesOf, conceptWords, resultWords } from './values.ts'
+
+const VERDICTS = [
+  ['R', /^(?:R|RES|SYN-R|30714006|r[eé]sist[ae]nte?\b.*)$/i],
+  ['NS', /^(?:NS|no[nt][- ]?susceptible)$/i],
+  ['SDD', /^(?:SDD|susceptible\W+dose\W+dependent)$/i],
+  ['I', /^(?:I|MS|264841006|intermedi(?:ate|o)|susceptible\W+increased exposure)$/i],
+  ['S', /^(?:S|VS|SUSC?|SENS|SYN-S|131196009|susceptible|sensi(?:tive|ble))$/i],
+] as const
+export type Verdict = (typeof VERDICTS)[number][0]
+
+const anyOf = (stems: string): RegExp => new RegExp(stems.replaceAll(/\s+/g, '|'), 'i')
+
+export const ANTIMICROBIAL = anyOf(String.raw`cill?in \bce(?:f|ph) penem m[yi]cin oxacin c[yi]clin
+  azole fungin amikacin aztreonam colistin polymyxin trimet nitrofur zolid planin rifamp isoniazid
+  ethambutol pyrazinamid amphoteri chloramph fusid mupirocin`)
+export const MICROBE = anyOf(String.raw`cocc(?:us|i)\b bacill bacter\b bacterium bacteroides monas\b
+  [a-z]{4}ella\b \bcoli\b \bstaph \bstrep(?!tom) aureus aeruginosa pneumoniae faec(?:ium|alis) proteus
+  serratia providencia ha?emophilus neisseria listeria clostridi candida\b aspergillus yeast
+  \bMRSA\b \bVRE\b \bspp?\b species gram.(?:posi|nega)`)
+export const TESTED = /suscept|antibiogra|sensitivities|\bMIC\b/i
+/** For these, R is "reactive", or it is the patient who is resistant or susceptible. */
+const OF_PATIENT = anyOf(String.raw`\bA[bg]\b antibod antigen \bIg[GMA] immun \bRPR reagin \bHIV
+  hepatitis \bHB[sc] rubella measles varicella protein insulin aspirin clopidogrel warfarin cancer`)
+const CULTURE =
+  /(?<!agri)cultures?\b|\bcult\b|cultivo|\bcx\b|organism|isolate\b|(?:bacteria|fungus).+identified/i
+const BESIDE_CULTURE = /count|comment|status|source|site|specimen type|stain|indicated|reflex|date/i
+const CULTURE_CODES = new Set(
+  `600-7 606-4 611-4 624-7 625-4 626-2 630-4 634-6 635-3 580-1 6462-6 6463-4 11475-1 17928-3 17934-1
+  41852-5 43409-2`.split(/\s+/),
+)
+
+const namesOf = ({ code }: Json): string =>
+  [conceptWords(code), ...textsAt(code, 'coding.display')].join(' ')
+
+/** The words may stand beside a concentration, as in ">=32 R". */
+export function verdictIn(value: unknown): Verdict | undefined {
+  const words = conceptWords(value).replaceAll(/[<>=≤≥]*\s*\d[\d./]*|\S*g\/m?l|[()]/gi, '')
+  const spellings = [words.trim(), ...codesOf(value)]
+  return VERDICTS.find(([, pattern]) => spellings.some((each) => pattern.test(each)))?.[0]
+}
+
+/** Of an Observation or a component. */
+export const verdictOf = ({
+  interpretation,
+  valueCodeableConcept,
+  valueString,
+}: Json): Verdict | undefined =>
+  [interpretation, valueCodeableConcept, valueString].flatMap(listOf).map(verdictIn).find(Boolean)
+
+/** Whether an Observation or a component says how an organism responds to one drug. */
+export function isSusceptibility(json: Json): boolean {
+  const name = namesOf(json)
+  const verdict = verdictOf(json)
+  if (!verdict && !TESTED.test(name)) return false
+  if (MICROBE.test(resultWords(json)) && isCulture(json)) return false
+  if (ANTIMICROBIAL.test(name)) return true
+  if (OF_PATIENT.test(name)) return false
+  if (TESTED.test(name)) return verdict !== undefined || 'valueQuantity' in json
+  // A bare letter may be a side or a marital status, and "intermediate" a risk.
+  const isPlain = 'interpretation' in json || /resist|suscept/i.test(resultWords(json))
+  return isPlain && verdict !== 'I'
+}
+
+/** Some senders put the organism in the place of the test. */
+export const hasOrganismCode = ({ code }: Json): boolean =>
+  textsAt(code, 'coding.system').some((system) => /organisms?$/i.test(system))
+
+/** Whether a record is a culture or its organism, whatever grew. */
+export function isCulture(json: Json): boolean {
+  const name = namesOf(json)
+  if (/survey|social-history/.test(textAt(json, 'category.coding.code'))) return false
+  return (
+    (CULTURE.test(name) && !BESIDE_CULTURE.test(name)) ||
+    hasOrganismCode(json) ||
+    codesOf(json['code']).some((code) => CULTURE_CODES.has(code)) ||
+    listOf(json['component']).some((part) => isSusceptibility(objectOf(part)))
+  )
+}
