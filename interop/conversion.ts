@@ -68,7 +68,8 @@ export interface Hints {
   /** It is the text of a report: all of it, some later lines or parts alone, or an addition. */
   readonly text?: 'whole' | 'excerpt' | 'addendum' | undefined
   /** The result that it follows from: its order's number, its code if known, and its OBX-4. */
-  readonly source?: { identifier: unknown; code: string; subId: string } | undefined
+  readonly source?:
+    { identifier: unknown; code: string; subId: string; setId?: number | undefined } | undefined
   /** The sender says that it changes something sent before. */
   readonly isChange?: boolean
   /** It is no snapshot, whatever its sender's setting. */

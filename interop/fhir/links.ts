@@ -1,5 +1,5 @@
 /** Finds every place where a resource points at another one. */
-import { asObject, type JsonObject } from './json.ts'
+import { asObject, valuesAt, type JsonObject } from './json.ts'
 
 export interface Link {
   /** The element that holds it, such as `encounter`. */
@@ -10,6 +10,13 @@ export interface Link {
   readonly target: JsonObject
   readonly isUrl: boolean
 }
+
+/** Marks an attachment whose URL names a DocumentReference of the same chart, which has the file. */
+export const OWN_DOCUMENT = { url: 'urn:stele:own-document', valueBoolean: true } as const
+
+export const citesOwnDocument = (attachment: JsonObject): boolean =>
+  valuesAt(attachment, 'extension.url').includes(OWN_DOCUMENT.url) &&
+  /^(?:urn:uuid:|DocumentReference\/)[\da-f-]+$/.test(String(attachment['url']))
 
 const URL_MEMBERS: ReadonlySet<string> = new Set(['url', 'valueUrl', 'valueUri'])
 /** They say where a document shows the resource, and take nothing from that document. */

@@ -2,16 +2,17 @@
 import { settleVisit } from '../updates/visits.ts'
 import { addAllergies } from './allergies.ts'
 import { patientIdentifiers, type Chart, type Reference } from './chart.ts'
-import { concept, conceptKey, standardConcept, TERMINOLOGY } from './codes.ts'
+import { concept, conceptKey, describedConcept, standardConcept, TERMINOLOGY } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
 import {
   clinician,
   entityIdentifier,
   identifier,
   identifierKey,
+  placeName,
   type Identifier,
 } from './datatypes.ts'
-import { CLEARED, clearedPaths, table, type Element } from './json.ts'
+import { CLEARED, clearedPaths, table } from './json.ts'
 import { named, type Segment } from './message.ts'
 import { addObservations } from './observations.ts'
 
@@ -95,7 +96,6 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   }
   const former = mrg && event === 'A50' ? identifier(mrg.first(5), facility, 'VN') : undefined
   const period = times.period(start, end, 'PV1-45')
-  const place = pv1.first(3)
   const visit = {
     identifier: [visitNumber(chart), former && { use: 'old', ...former }],
     status: settleVisit({}, facts)['status'],
@@ -121,16 +121,7 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
       admitSource: pv1.cleared(14) ?? concept(pv1.first(14), 'HL70023'),
       dischargeDisposition: undone ?? pv1.cleared(36) ?? concept(pv1.first(36), 'HL70112'),
     },
-    location: pv1.cleared(3) ?? [
-      {
-        location: {
-          display: [4, 1, 2, 3]
-            .map((at) => place(at))
-            .filter(Boolean)
-            .join(', '),
-        },
-      },
-    ],
+    location: pv1.cleared(3) ?? [{ location: { display: placeName(pv1.first(3)) } }],
   }
   const gone = PARTICIPANTS.flatMap(([field, role]) =>
     pv1.cleared(field) ? `participant.${role}` : [],
@@ -183,11 +174,4 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
     reasonCode: pr1.cleared(15) ?? [concept(pr1.first(15))],
   }
   chart.add('Procedure', [visitKey, key], procedure, [], { isPartial: pr1.get(20) !== '' })
-}
-
-/** DG1 and PR1 have a coding method, a code and a description in fields 2 to 4. */
-function describedConcept(segment: Segment): Element | undefined {
-  const code = concept(segment.first(3), segment.get(2))
-  const text = segment.first(4).text()
-  return text === '' ? code : { ...code, text }
 }

@@ -1,6 +1,6 @@
 /** Maps AL1 and IAM segments, which agree in their first five fields, to AllergyIntolerances. */
 import type { Chart } from './chart.ts'
-import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
+import { concept, conceptKey, standardConcept, UNKNOWN, wordsOf } from './codes.ts'
 import { entityIdentifier } from './datatypes.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import type { Segment } from './message.ts'
@@ -30,15 +30,14 @@ function addAllergy(chart: Chart, segment: Segment): void {
   const code = concept(segment.first(3))
   if (code === undefined && !iam?.get(7))
     return void chart.warnings.add(`an ${segment.name} without an allergen was left out`)
-  const manifestation = segment
-    .all(5)
-    .map((reaction) => ({ text: reaction(2) || reaction(1) || 'unknown' }))
+  const manifestation = segment.all(5).map((reaction) => ({ text: wordsOf(reaction) || 'unknown' }))
   const read = (field: number, lookUp: typeof severity): string | undefined => {
     const words = [segment.get(field), segment.get(field, 2)].filter(Boolean)
     const found = words.map(lookUp).find(Boolean)
     // HL7's codes for "unknown" and "miscellaneous" have no counterpart in FHIR.
     if (!found && words[0] && !/^(?:U|UNKNOWN|MA|MC)$/i.test(words[0]))
-      chart.warnings.add(
+      chart.omit(
+        `${segment.name}-${field}`,
         `an ${segment.name}-${field} is not a known code and is only in the original`,
       )
     return found

@@ -24,6 +24,8 @@ export class Chart {
   /** Every resource so far, apart from the Patient. */
   readonly added: Reference[] = []
   readonly warnings: Set<string>
+  /** The positions of the values that a mapping read, and could not chart. */
+  readonly omitted = new Set<string>()
   readonly spend: Spend
   readonly recorded: string | undefined
   readonly hints = new Map<string, Hints>()
@@ -44,7 +46,9 @@ export class Chart {
     this.spend = message.spend
     this.digest = sha256Hex(Buffer.from(segments.map(({ source }) => source).join('\r')))
     this.warnings = new Set(message.warnings)
-    this.times = new Times(segments[0]!, (text) => this.warnings.add(text))
+    this.times = new Times(segments[0]!, (text, place) =>
+      place ? this.omit(place, text) : this.warnings.add(text),
+    )
     const [evn] = named(segments, 'EVN')
     this.recorded = evn && (this.times.instant(evn, 2) ?? this.times.instant(evn, 6))
     this.#sender = [sendingApplication, sendingFacility].map((parts) => parts.find(Boolean))
@@ -80,6 +84,25 @@ export class Chart {
     })
     this.added.push({ reference: `urn:uuid:${id}` })
     return this.added.at(-1)!
+  }
+
+  /** Says that the value at a position, such as `AL1-4`, is only in the original, and why. */
+  omit(position: string, warning: string): void {
+    this.omitted.add(position)
+    this.warnings.add(warning)
+  }
+
+  /** What a table gives for the text or the code of a field. One that it lacks is reported. */
+  lookUp(
+    segment: Segment,
+    field: number,
+    find: (code: string) => string | undefined,
+  ): string | undefined {
+    const words = [segment.get(field, 2), segment.get(field)].filter(Boolean)
+    const found = words.map((each) => find(each.replaceAll(' ', '-'))).find(Boolean)
+    const position = `${segment.name}-${field}`
+    if (!found && words.length > 0) this.omit(position, `${position} is not a known code`)
+    return found
   }
 
   /** Tells the update rules that resources belong to a report or an immunization. */

@@ -1,7 +1,7 @@
 /** Turns coded values (CE, CWE) into FHIR concepts, and names their code systems. */
 import { mappedCode, type LocalCode } from '../senders.ts'
 import { table, type Element } from './json.ts'
-import { MESSAGE_LIMITS, type Value } from './message.ts'
+import { MESSAGE_LIMITS, type Segment, type Value } from './message.ts'
 
 export const TERMINOLOGY = 'http://terminology.hl7.org/CodeSystem'
 export const LOINC = 'http://loinc.org'
@@ -47,6 +47,8 @@ const isStandard = new Map(
   }).map(([number, codes]) => [number, new Set(codes.split(/\s+/))]),
 )
 
+const VERSIONS = [7, 8, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22]
+
 /** A stable URI for a name that only its sender defines. */
 export function localUri(...names: readonly string[]): string {
   const encode = (name: string): string => encodeURIComponent(Buffer.from(name).toString())
@@ -76,22 +78,80 @@ export function standardConcept(system: string, code: string | undefined): Eleme
   return code === undefined ? undefined : { coding: [{ system: `${TERMINOLOGY}/${system}`, code }] }
 }
 
-/** `system` applies where the value names none. */
-export function concept(value: Value, system = ''): Element | undefined {
+/** `system` applies where the value names none. A suffix, as in `71020&IMP`, is no part of the code. */
+export function concept(sent: Value, system = '', hasSuffix = false): Element | undefined {
+  const end = textEnd(sent.parts)
+  // Reads a component as if every `&`, and any `^` in the text, had been escaped.
+  const value = (at: number): string => {
+    if (at === 1) return hasSuffix ? sent(1) : sent.whole(1)
+    return at === 2 ? sent.whole(2, end) : sent.whole(at + end - 2)
+  }
+  // The versions and OIDs of code systems say nothing about the patient.
+  for (const at of sent.parts.length > 6 ? VERSIONS : []) value(at)
   const coding = [1, 4, 10].flatMap((at) => {
+    const name = value(at + 2).split('&')[0]!
     const code = value(at).replace(/\s+/g, ' ')
     if (code === '') return []
-    const uri = systemUri(value(at + 2) || (at === 1 ? system : ''), code)
-    const own = { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : value(at + 1) }
-    const oid = shortOidUri(value(at + 2))
-    return oid ? [{ ...own, system: oid }, own] : own
+    const uri = systemUri(name || (at === 1 ? system : ''), code)
+    const words = value(at + 1)
+    const own = { system: uri, code, display: uri?.startsWith(TERMINOLOGY) ? '' : words }
+    const oid = shortOidUri(name)
+    // Stored records and consents have a code such as `U&E` only up to its `&`, so both are written.
+    const cut = code.includes('&') ? sent(at, 1).replace(/\s+/g, ' ') : code
+    const codes = cut && cut !== code ? [{ ...own, code: cut }, own] : [own]
+    return oid ? [{ ...codes[0]!, system: oid }, ...codes] : codes
   })
-  for (const to of mappedCodings(value, system)) {
+  for (const to of mappedCodings(sent, system)) {
     const isSent = coding.some((each) => each.system === to.system && each.code === to.code)
     if (!isSent) coding.push({ display: '', ...to })
   }
-  const text = value(9) || value(2) || value(5)
+  const text = value(9) || value(2) || value(5) || (sent(1, 1) === value(1) ? '' : value(1))
   return coding.length === 0 && text === '' ? undefined : { coding, text }
+}
+
+/** The last component of the text. It is the second, unless the third is plainly no code system. */
+function textEnd(parts: readonly string[]): number {
+  const [code, text, third] = parts
+  if (!text || !third || isSystemName(third)) return 2
+  const system = [3, 4].find((at) => isSystemName(parts[at] ?? '') && !parts[5])
+  if (system !== undefined) return system
+  const isText = hasExponent(text, third) || (!code && !/^[A-Z\d_]{1,5}$/.test(third))
+  return isText ? 3 : 2
+}
+
+function isSystemName(name: string): boolean {
+  const uri = clinicalSystem(name) ?? otherSystem(name) ?? universalUri(name)
+  return uri !== undefined || /^(?:L|LOCAL|99\w+|HL7\d{4})$/i.test(name)
+}
+
+/** Whether the `^` between two components raises to a power, as in `10^9/L` or `kg/m^2`. */
+export function hasExponent(base: string, rest: string): boolean {
+  if (/(?<![\d.])10 ?$/.test(base)) return /^ ?[-+(]?\d\d?(?![\d*.])/.test(rest)
+  return /[a-z)]$/i.test(base) && /^(?:-\d|[2-5])(?![\w*]|\.\d+\.)/.test(rest)
+}
+
+/** The words of a field that some senders code, and others fill with text. */
+export function wordsOf(value: Value): string {
+  const [code = '', text = '', system = ''] = value.parts
+  const isAbbreviation = text.toLowerCase().startsWith(code.slice(0, 3).toLowerCase())
+  const isCode =
+    isAbbreviation || isSystemName(system) || /^(?:[A-Z]{1,3}|[A-Z]*\d[\w.-]*)$/.test(code)
+  if (!isCode || hasExponent(code, text))
+    return value.whole(1, value.parts.findLastIndex(Boolean) + 1)
+  const end = textEnd(value.parts)
+  // The words stand for the code, its system, and a translation that names its own.
+  value.whole(1, value.parts[5] ? 8 : end + 1)
+  return value.whole(2, end) || value.whole(1) || value.whole(5)
+}
+
+/** DG1 and PR1 have a coding method, a code and a description in fields 2 to 4. */
+export function describedConcept(segment: Segment): Element | undefined {
+  const code = concept(segment.first(3), segment.get(2))
+  const text = segment.first(4).text()
+  if (text === '') return code
+  // A coding keeps its own words. The other words of field 3 have no place but the text.
+  const words = segment.get(3) ? segment.first(3).whole(9) : code?.['text']
+  return { ...code, text: words && words !== text ? `${text} (${String(words)})` : text }
 }
 
 /** The standard codes that the sender's settings give for its own. */
@@ -106,7 +166,7 @@ export function mappedCodings(value: Value, system = ''): LocalCode['to'][] {
 
 /** What tells one concept from another, for ids. */
 export function conceptKey(value: Value): string {
-  return value(1) || value(4) || value(2) || value(9)
+  return value(1, 1) || value(4, 1) || value(2, 1) || value(9, 1)
 }
 
 export function isStandardCode(tableNumber: string, code: string): boolean {

@@ -22,6 +22,7 @@ const FLAGS: ReadonlyMap<string, readonly number[]> = new Map([
   ['PV1', [16]],
   ['PV2', [22]],
   ['ORC', [28]],
+  ['PRB', [25]],
   ['TXA', [18]],
 ])
 

@@ -5,14 +5,17 @@ import type { Conversion, ConvertOptions } from '../conversion.ts'
 import { senderOf, type Senders } from '../senders.ts'
 import { readHeader, type Header } from './ack.ts'
 import { isMove, mapAdmission, visitNumber } from './admission.ts'
+import { mapAppointment } from './appointments.ts'
 import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
 import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
 import { mapAdministrations, mapOrders } from './orders.ts'
 import { addPatient } from './patient.ts'
+import { mapProblems } from './problems.ts'
 import { mapLabResults, mapResults } from './results.ts'
 import { malformed, splitMessages } from './split.ts'
+import { unchartedIn } from './uncharted.ts'
 
 export interface ConvertedMessage {
   readonly header: Header
@@ -26,13 +29,19 @@ const MAPPINGS: ReadonlyMap<string, (chart: Chart) => void> = new Map([
   ['OUL', mapLabResults],
   ['VXU', mapImmunizations],
   ['MDM', mapDocument],
+  ['SIU', mapAppointment],
+  ['PPR', mapProblems],
   ['RAS', mapAdministrations],
-  ...['ORM', 'OML', 'OMG', 'OMI', 'OMP', 'RDE'].map((type) => [type, mapOrders] as const),
+  ...'ORM OML OMG OMI OMP RDE ORR ORL ORG ORI ORP RRE'
+    .split(' ')
+    .map((type) => [type, mapOrders] as const),
 ])
 /** These describe the message, not its patient. */
 const ENVELOPE: ReadonlySet<string> = new Set(['MSH', 'SFT', 'UAC', 'EVN', 'ARV'])
 /** Each of several patients gets a copy. */
 const ENVELOPE_LENGTH_MAX = 16 * 1024
+/** So many fit into the text of an acknowledgement. */
+const POSITIONS_MAX = 20
 const SKIPPED_ACK: Conversion = {
   bundle: Buffer.from('{"resourceType":"Bundle","type":"collection"}'),
   unmapped: [],
@@ -138,6 +147,10 @@ function convertPatient(
     chart.warnings.add(`a message of type ${header.type} is stored as a document`)
   addOriginal(chart, header, original, charset)
   const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
+  const lost = isCharted ? [...chart.omitted, ...unchartedIn(segments, header.type)] : []
+  const uncharted = [...new Set(lost)].slice(0, POSITIONS_MAX)
+  if (uncharted.length > 0)
+    chart.warnings.add(`not charted in full: only the original has ${uncharted.join(', ')}`)
   // Whole segments come first, because a long warning is cut short.
   const unmapped = [...groupBy(unread, (name) => name)]
     .sort(([a], [b]) => Number(a.includes('-')) - Number(b.includes('-')))
@@ -145,6 +158,7 @@ function convertPatient(
   return {
     bundle: chart.toBundle(),
     unmapped,
+    uncharted,
     warnings: [...chart.warnings],
     patient,
     sender,

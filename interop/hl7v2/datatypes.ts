@@ -1,8 +1,15 @@
 /** Turns identifiers, names, addresses, phone numbers and quantities into FHIR's. */
 import { mappedUnit } from '../senders.ts'
-import { isStandardCode, localUri, shortOidUri, standardConcept, universalUri } from './codes.ts'
+import {
+  hasExponent,
+  isStandardCode,
+  localUri,
+  shortOidUri,
+  standardConcept,
+  universalUri,
+} from './codes.ts'
 import { Decimal, table, type Element } from './json.ts'
-import type { Value } from './message.ts'
+import { cutBefore, type Value } from './message.ts'
 
 const OID = Symbol('second system')
 
@@ -13,8 +20,11 @@ export type Identifier = {
   readonly value: string
 }
 
-/** The first three components of a coded unit. */
-export type Unit = ((component: 1 | 2 | 3) => string) & Pick<Value, 'sender'>
+export interface Unit {
+  readonly name: string
+  /** In UCUM. */
+  readonly code: string | undefined
+}
 
 const nameUse = table({ official: 'L', usual: 'D', maiden: 'M', nickname: 'N', anonymous: 'S' })
 const addressUse = table({ home: 'H', work: 'B O', temp: 'C', old: 'BA', billing: 'BI' })
@@ -27,7 +37,12 @@ export function identifier(cx: Value, facility: string, type = ''): Identifier |
   const kind = cx(5) || type
   const system =
     authorityUri(cx(4, 1), cx(4, 2)) ?? localUri('facility', facility, ...(kind ? [kind] : []))
-  return { type: identifierType(kind), system, value: cx(1), ...secondSystem(cx(4, 1), cx(4, 2)) }
+  return {
+    type: identifierType(kind),
+    system,
+    value: cx(1, 1),
+    ...secondSystem(cx(4, 1), cx(4, 2)),
+  }
 }
 
 /** An EI: the number of an order or a document. */
@@ -37,8 +52,13 @@ export function entityIdentifier(
   type: string,
 ): Identifier | undefined {
   if (ei(1) === '') return undefined
-  const system = authorityUri(ei(2), ei(3)) ?? localUri('facility', facility, type)
-  return { type: identifierType(type), system, value: ei(1), ...secondSystem(ei(2), ei(3)) }
+  const system = authorityUri(ei(2, 1), ei(3, 1)) ?? localUri('facility', facility, type)
+  return {
+    type: identifierType(type),
+    system,
+    value: ei(1, 1),
+    ...secondSystem(ei(2, 1), ei(3, 1)),
+  }
 }
 
 function secondSystem(namespace: string, universalId: string): Pick<Identifier, typeof OID> {
@@ -72,7 +92,7 @@ function authorityUri(namespace: string, universalId: string): string | undefine
 
 export function humanName(xpn: Value): Element | undefined {
   if (xpn(1) + xpn(2) === '') return undefined
-  const given = [xpn(2), xpn(3)]
+  const given = [xpn.whole(2), xpn.whole(3)]
   const suffix = [xpn(4), xpn(6)]
   return { use: nameUse(xpn(7)), family: xpn(1), given, prefix: [xpn(5)], suffix }
 }
@@ -83,12 +103,21 @@ export function clinician(xcn: Value): Element | undefined {
   return display === '' ? undefined : { display }
 }
 
+/** A PL. A part with one `&`, such as `A&E`, is a name. With two it is a name and its OID. */
+export function placeName(pl: Value): string {
+  const names = [4, 1, 2, 3].map((at) =>
+    pl(at, 3) || /^\d/.test(pl(at, 2)) ? pl(at) : pl.whole(at),
+  )
+  return names.filter(Boolean).join(', ') || pl.whole(9)
+}
+
 export function address(xad: Value): Element | undefined {
-  const street = [xad(1, 1), xad(1, 2), xad(1, 3)].filter(Boolean).join(' ')
+  const parts = xad(1) === xad(1, 1) ? [xad(1), xad(1, 2), xad(1, 3)] : [xad(1)]
+  const street = parts.filter(Boolean).join(' ')
   if (street + xad(3) + xad(4) + xad(5) + xad(6) === '') return undefined
   return {
     use: addressUse(xad(7)),
-    line: [street, xad(2)],
+    line: [street, xad.whole(2)],
     city: xad(3),
     district: xad(9),
     state: xad(4),
@@ -106,18 +135,36 @@ export function telecom(xtn: Value, use: string): Element | undefined {
   return { system, value, use: xtn(3) === 'CP' ? 'mobile' : (phoneUse(xtn(2)) ?? use) }
 }
 
-export function unitOf({ sender }: Value, parts: readonly string[]): Unit {
-  return Object.assign((at: number) => parts[at - 1] ?? '', { sender })
+/** `parts` are the unit's code, text and code system, if they are not the components of `value`. */
+export function unitOf(value: Value, parts = unitParts(value)): Unit {
+  const [id = '', text = '', system = ''] = parts
+  // Some systems number their units, as in `43^mg/hr`.
+  const name = /^\d*$/.test(id) ? text || id : id
+  const isUcum = system.toUpperCase() === 'UCUM' && /^[^\s^]+$/.test(id)
+  return { name, code: mappedUnit(value.sender, id || text) ?? (isUcum ? id : undefined) }
 }
 
-/** The unit gets a system only if the sender says that it is UCUM, or its settings map it. */
-export function quantity(number: string, unit: Unit, comparator?: string): Element | undefined {
+/** A `^` before an exponent separates nothing. */
+function unitParts({ parts, whole }: Value): string[] {
+  const [, ...groups] = cutBefore(
+    parts.map((_, at) => whole(at + 1)),
+    (part, previous) => previous === undefined || !hasExponent(previous, part),
+  )
+  return groups.map((group) => group.join('^'))
+}
+
+export function quantity(
+  number: string,
+  unit: Unit | Value,
+  comparator?: string,
+): Element | undefined {
   const value = Decimal.parse(number)
   if (value === undefined) return undefined
-  const isUcum = unit(3).toUpperCase() === 'UCUM' && /^\S+$/.test(unit(1))
-  const code = mappedUnit(unit.sender, unit(1) || unit(2)) ?? (isUcum && unit(1))
-  const coded = code && { system: 'http://unitsofmeasure.org', code }
-  // Some systems number their units, as in `43^mg/hr`.
-  const name = /^\d*$/.test(unit(1)) ? unit(2) || unit(1) : unit(1)
-  return { value, comparator, unit: name, ...coded }
+  const { name, code } = 'parts' in unit ? unitOf(unit) : unit
+  return {
+    value,
+    comparator,
+    unit: name,
+    ...(code && { system: 'http://unitsofmeasure.org', code }),
+  }
 }

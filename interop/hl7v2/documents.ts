@@ -3,9 +3,10 @@ import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
 import { clinicalSystem, concept, localUri, mappedCodings } from './codes.ts'
 import { clinician, entityIdentifier, identifierKey } from './datatypes.ts'
+import { attachmentsOf } from './files.ts'
 import { table, type Element } from './json.ts'
-import { named } from './message.ts'
-import { attachmentsOf, TEXT_TYPES, textOf, valueType } from './observation-value.ts'
+import { cutBefore, named, type Segment } from './message.ts'
+import { TEXT_TYPES, textOf, valueType } from './observation-value.ts'
 import { addObservations } from './observations.ts'
 
 const completion = table({ final: 'AU LA', preliminary: 'DI DO IP IN PA' })
@@ -17,11 +18,9 @@ export function mapDocument(chart: Chart): void {
   const [txa] = named(segments, 'TXA')
   if (txa === undefined) return void chart.warnings.add('the MDM message has no TXA segment')
   const observations = named(segments, 'OBX')
-  const text = observations
-    .flatMap((obx) => (TEXT_TYPES.has(valueType(obx)) ? textOf(obx, 5) : []))
-    .join('\n')
-  const title = txa.get(25) || txa.get(2, 2) || txa.get(16)
-  const attachments = observations.flatMap((obx) => attachmentsOf(chart, obx))
+  const text = textWithHeadings(observations.filter((obx) => TEXT_TYPES.has(valueType(obx))))
+  const title = txa.first(25).text().trim() || txa.first(2).whole(2) || txa.first(16).whole(1)
+  const attachments = [...attachmentsOf(chart, observations).values()].flat()
   if (text.trim() !== '') {
     const data = Buffer.from(text).toString('base64')
     attachments.unshift({ contentType: 'text/plain; charset=utf-8', data, title })
@@ -60,11 +59,21 @@ export function mapDocument(chart: Chart): void {
     isPartial: attachments.length === 0,
     subId: isInParent ? JSON.stringify(attachments) : '',
   })
-  addObservations(
-    chart,
-    observations.filter((obx) => !DOCUMENT_TYPES.has(valueType(obx))),
-    {},
-  )
+  for (const obx of observations) if (DOCUMENT_TYPES.has(valueType(obx))) obx.skip(3)
+  const [, ...lines] = cutBefore(segments, ({ name }) => name === 'OBX')
+  addObservations(chart, lines.filter(([obx]) => !DOCUMENT_TYPES.has(valueType(obx!))).flat(), {})
+}
+
+/** If the lines have several names in OBX-3, each name is the heading of its lines. */
+function textWithHeadings(lines: readonly Segment[]): string {
+  const nameOf = (obx: Segment | undefined): string | undefined => obx?.first(3).whole(2)
+  const [, ...sections] = cutBefore(lines, (obx, last) => nameOf(obx) !== nameOf(last))
+  const texts = sections.map((section) => {
+    const text = section.map((obx) => textOf(obx, 5)).join('\n')
+    const heading = sections.length > 1 && text.trim() && nameOf(section[0])
+    return heading ? `${heading}:\n${text}` : text
+  })
+  return texts.join('\n')
 }
 
 /**

@@ -53,7 +53,7 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
     recorded: times.dateTime(rxa, 22) ?? (orc && times.dateTime(orc, 9)),
     primarySource: isHistorical || source === '00' ? !isHistorical : undefined,
     reportOrigin: isHistorical ? concept(rxa.first(9), 'NIP001') : undefined,
-    manufacturer: rxa.cleared(17) ?? { display: rxa.get(17, 2) || rxa.get(17) },
+    manufacturer: rxa.cleared(17) ?? { display: rxa.first(17).whole(2) || rxa.first(17).whole(1) },
     lotNumber: rxa.cleared(15) ?? rxa.get(15),
     expirationDate: rxa.cleared(16) ?? times.date(rxa, 16),
     site: rxr && (rxr.cleared(2) ?? concept(rxr.first(2), 'HL70163')),
@@ -68,5 +68,5 @@ function addImmunization(chart: Chart, rxa: Segment, order: readonly Segment[]):
   }
   const hints = { isChange: /^[UD]$/.test(rxa.get(21)), cancels: rxa.get(21) === 'D' }
   const partOf = chart.add('Immunization', [key], immunization, [], hints)
-  chart.adopt(partOf, addObservations(chart, order, { key, effective: given, partOf }))
+  chart.adopt(partOf, addObservations(chart, order, { key, effective: given, partOf }).results)
 }

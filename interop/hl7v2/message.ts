@@ -23,7 +23,12 @@ export const MESSAGE_LIMITS = {
 
 /** One repetition of a field. Positions count from 1; an absent or null (`""`) part is empty. */
 export interface Value {
+  /** Without `subcomponent`, the first one. But an `&` between spaces is text, and cuts nothing. */
   (component?: number, subcomponent?: number): string
+  /** For a name or a text: components `from` to `to`, with every delimiter in and between them. */
+  readonly whole: (from: number, to?: number) => string
+  /** The components as they were sent. Looking at them does not count as reading them. */
+  readonly parts: readonly string[]
   /** With its indentation, and with any delimiter that the sender failed to escape. */
   readonly text: () => string
   readonly sender: Sender
@@ -49,12 +54,18 @@ interface Syntax {
 // oxlint-disable-next-line no-control-regex -- FHIR strings must not hold these
 const CONTROL_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/g
 
+/** Later components share the last bit of a mask. */
+const COMPONENTS_MAX = 30
+const bitOf = (component: number): number => 1 << Math.min(component - 1, COMPONENTS_MAX)
+const hasContent = (part: string): boolean => /[^\s^&]/.test(part) && part.trim() !== '""'
+
 export class Segment {
   readonly name: string
   readonly source: string
   readonly #parsed: Hl7Segment
   readonly #syntax: Syntax
-  readonly #read = new Set<number>()
+  /** For each field that was read, and each repetition, a mask of the components read in full. */
+  readonly #read = new Map<number, number[]>()
 
   constructor(source: string, parsed: Hl7Segment, syntax: Syntax) {
     this.name = source.slice(0, 3)
@@ -68,8 +79,18 @@ export class Segment {
     if (!this.#read.has(field) && !['OBX-5', 'NTE-3'].includes(`${this.name}-${field}`)) {
       checkLimit('fieldLengthMax', this.#parsed.getField(field)?.toString().length ?? 0)
     }
-    this.#read.add(field)
-    return this.#peek(field)
+    if (!this.#read.has(field)) this.#read.set(field, [])
+    return this.#peek(field, this.#read.get(field))
+  }
+
+  /** A field as it was sent, to compare. This does not count as reading it. */
+  raw(field: number): string {
+    return this.#parsed.getField(field)?.toString() ?? ''
+  }
+
+  /** Counts a field as read, because the chart has what it says from elsewhere. */
+  skip(field: number): void {
+    for (const value of this.lines(field)) value.text()
   }
 
   all(field: number): Value[] {
@@ -107,19 +128,49 @@ export class Segment {
     )
   }
 
-  *#peek(field: number): Generator<Value> {
-    for (const parts of this.#parsed.getField(field)?.components ?? []) yield this.#value(parts)
+  /** The positions of the filled components of these fields that no mapping read in full. */
+  unreadComponents(fields: readonly number[]): string[] {
+    const found = new Set<string>()
+    for (const field of fields) {
+      this.#parsed.getField(field)?.components.forEach((parts, repetition) => {
+        const mask = this.#read.get(field)?.[repetition] ?? 0
+        const at = parts.findIndex((part, i) => !(mask & bitOf(i + 1)) && hasContent(part))
+        if (at >= 0) found.add(`${this.name}-${field}${mask === 0 ? '' : `.${at + 1}`}`)
+      })
+    }
+    return [...found]
   }
 
-  #value(parts: readonly string[]): Value {
+  *#peek(field: number, masks?: number[]): Generator<Value> {
+    let repetition = 0
+    for (const parts of this.#parsed.getField(field)?.components ?? [])
+      yield this.#value(parts, masks, repetition++)
+  }
+
+  #value(parts: readonly string[], masks?: number[], repetition = 0): Value {
     const { component, subcomponent, unescape, sender } = this.#syntax
     const clean = (text = ''): string =>
       text.trim() === '""' ? '' : unescape(text).replace(CONTROL_CHARACTERS, ' ')
-    const read = (at = 1, sub = 1): string => {
-      const part = parts[at - 1] ?? ''
-      return clean((subcomponent === '' ? [part] : part.split(subcomponent, sub))[sub - 1]).trim()
+    const take = (from: number, to: number): string => {
+      if (masks) masks[repetition] = (masks[repetition] ?? 0) | (2 * bitOf(to) - bitOf(from))
+      return clean(from === to ? parts[from - 1] : parts.slice(from - 1, to).join(component))
     }
-    return Object.assign(read, { sender, text: () => clean(parts.join(component)).trimEnd() })
+    const whole = (from: number, to = from): string =>
+      parts[from - 1] || to > from
+        ? take(from, to)
+            .trim()
+            .replace(/&{1,9}$/, '')
+        : ''
+    const read = (at = 1, sub?: number): string => {
+      const part = parts[at - 1] ?? ''
+      const cut = subcomponent === '' ? -1 : part.indexOf(subcomponent)
+      if (cut < 0) return part && (sub ?? 1) === 1 ? take(at, at).trim() : ''
+      if (sub === undefined && part[cut - 1] === ' ' && part[cut + 1] === ' ') return whole(at)
+      // Only a mapping that asks for a later subcomponent knows that there are several.
+      if ((sub ?? 1) > 1) take(at, at)
+      return clean(part.split(subcomponent, sub ?? 1)[(sub ?? 1) - 1]).trim()
+    }
+    return Object.assign(read, { sender, parts, whole, text: () => take(1, Infinity).trimEnd() })
   }
 }
 
@@ -129,7 +180,7 @@ function firstFilled(values: Iterable<Value>): Value | undefined {
 }
 
 export function isFilled(value: Value): boolean {
-  return /[^\s^&]/.test(value.text())
+  return value.parts.some(hasContent)
 }
 
 /** Takes a message as `splitMessages` gives it. Throws `HL7_MALFORMED` or `HL7_TOO_LARGE`. */
@@ -183,15 +234,15 @@ export function checkLimit(name: keyof typeof MESSAGE_LIMITS, count: number): vo
   })
 }
 
-/** Cuts a list of segments before each one for which `starts` holds. The first list is the rest. */
-export function cutBefore(
-  segments: readonly Segment[],
-  starts: (segment: Segment) => boolean,
-): [Segment[], ...Segment[][]] {
-  const groups: [Segment[], ...Segment[][]] = [[]]
-  for (const segment of segments) {
-    if (starts(segment)) groups.push([])
-    groups.at(-1)!.push(segment)
+/** Cuts a list before each item for which `starts` holds. The first list is the rest. */
+export function cutBefore<T>(
+  items: readonly T[],
+  starts: (item: T, previous: T | undefined) => boolean,
+): [T[], ...T[][]] {
+  const groups: [T[], ...T[][]] = [[]]
+  for (const [at, item] of items.entries()) {
+    if (starts(item, items[at - 1])) groups.push([])
+    groups.at(-1)!.push(item)
   }
   return groups
 }

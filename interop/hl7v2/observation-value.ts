@@ -1,8 +1,8 @@
-/** Turns OBX-5 into a FHIR value or an attachment, and OBX-7 into a reference range. */
+/** Turns OBX-5 into a FHIR value, and OBX-7 into a reference range. */
 import type { Chart } from './chart.ts'
 import { concept } from './codes.ts'
-import { quantity, unitOf, type Unit } from './datatypes.ts'
-import { table, type Element } from './json.ts'
+import { quantity, type Unit } from './datatypes.ts'
+import type { Element } from './json.ts'
 import { checkLimit, isFilled, type Segment, type Value } from './message.ts'
 
 export const TEXT_TYPES: ReadonlySet<string> = new Set(['ST', 'TX', 'FT', ''])
@@ -10,19 +10,6 @@ const CODED_TYPES: ReadonlySet<string> = new Set(['CE', 'CWE', 'CNE', 'CF', 'ID'
 const NUMBER = String.raw`([+-]?[\d.]{1,40})`
 const RANGE = new RegExp(`^${NUMBER} ?(?:-|to) ?${NUMBER}$`)
 const BOUND = new RegExp(`^([<>]=?) ?${NUMBER}$`)
-
-const mediaType = table({
-  'application/pdf': 'PDF',
-  'application/rtf': 'RTF',
-  'application/dicom': 'DICOM',
-  'image/jpeg': 'JPEG JPG',
-  'image/png': 'PNG',
-  'image/gif': 'GIF',
-  'image/tiff': 'TIFF TIF',
-  'text/html': 'HTML',
-  'text/xml': 'XML X-HL7-CDA-LEVEL-ONE',
-  'text/plain': 'PLAIN TXT TEXT',
-})
 
 export function valueType(obx: Segment): string {
   return obx.get(2).toUpperCase()
@@ -34,29 +21,32 @@ export function textOf(segment: Segment, field: number): string {
 }
 
 /** One `value[x]` for each repetition. A value that does not fit its type is kept as text. */
-export function valuesOf(chart: Chart, obx: Segment): Element[] {
+export function valuesOf(chart: Chart, obx: Segment, unit: Unit): Element[] {
   const type = valueType(obx)
   if (!isFilled(obx.first(5))) return []
-  const unit = [1, 2, 3].map((at) => obx.get(6, at))
   if (TEXT_TYPES.has(type)) {
     // Many laboratories send their numbers as text, and only the unit shows it.
     const text = textOf(obx, 5).trim()
-    const name = unit[0] || unit[1]
+    const { name } = unit
     if (!name || !/\d$/.test(text)) return [{ valueString: text }]
     const [, comparator, number = text] = BOUND.exec(text) ?? []
-    const valueQuantity = quantity(number, unitOf(obx.first(5), unit), comparator)
+    const valueQuantity = quantity(number, unit, comparator)
     return [valueQuantity ? { valueQuantity } : { valueString: `${text} ${name}` }]
   }
   return repetitionsOf(obx).map((value) => {
-    const typed = typedValue(chart, type, value, unitOf(value, unit))
+    const typed = typedValue(chart, type, value, unit)
     if (typed !== undefined && Object.values(typed)[0] !== undefined) return typed
     chart.warnings.add('an OBX-5 has no FHIR value of its type and was kept as text')
-    const text = type === 'SN' ? [1, 2, 3, 4].map((at) => value(at)).join('') : value.text()
-    return { valueString: `${text} ${unit[0]}`.trim() }
+    // In `>^10^5`, the third component is no separator but an exponent.
+    const isStructured = type === 'SN' && !/\d/.test(value(1) + value(3))
+    const text = isStructured
+      ? [1, 2, 3, 4].map((at) => value.whole(at)).join('')
+      : value.text().replace(/^([<>=]*)\^/, '$1')
+    return { valueString: `${text} ${unit.name}`.trim() }
   })
 }
 
-function repetitionsOf(obx: Segment): Value[] {
+export function repetitionsOf(obx: Segment): Value[] {
   const values: Value[] = []
   for (const value of obx.lines(5)) {
     if (isFilled(value)) checkLimit('repetitionCountMax', values.push(value))
@@ -104,9 +94,8 @@ function range(from: string, to: string, unit: Unit): Element | undefined {
 }
 
 /** FHIR's bounds are inclusive, so `<5` stays text alone. */
-export function referenceRange(obx: Segment): Element {
-  const text = obx.first(7).text().trim()
-  const unit = obx.first(6)
+export function referenceRange(obx: Segment, unit: Unit): Element {
+  const text = textOf(obx, 7).trim()
   const [, low = '', high = ''] = RANGE.exec(text) ?? []
   const [, comparator, bound = ''] = BOUND.exec(text) ?? []
   return {
@@ -114,31 +103,4 @@ export function referenceRange(obx: Segment): Element {
     high: quantity(comparator === '<=' ? bound : high, unit),
     text,
   }
-}
-
-/** The encapsulated data (ED) or pointers (RP) of an OBX. */
-export function attachmentsOf(chart: Chart, obx: Segment): Element[] {
-  const type = valueType(obx)
-  if (type !== 'ED' && type !== 'RP') return []
-  const title = obx.get(3, 2)
-  return repetitionsOf(obx).flatMap((value): Element[] => {
-    const subtype = value(type === 'ED' ? 3 : 4).replace(/^.*\//, '')
-    const contentType = mediaType(subtype) ?? mediaType(value(2)) ?? 'application/octet-stream'
-    const data = type === 'ED' ? decodeData(value(4), value(5)) : undefined
-    if (data !== undefined) return [{ contentType, data: data.toString('base64'), title }]
-    if (type === 'RP' && /^https?:\/\/[!-~]+$/.test(value(1))) return [{ url: value(1), title }]
-    chart.warnings.add(`an OBX-5 of type ${type} holds no readable data and was left out`)
-    return []
-  })
-}
-
-function decodeData(encoding: string, data: string): Buffer | undefined {
-  const packed = data.replace(/\s+/g, '')
-  if (packed === '') return undefined
-  if (/^A$/i.test(encoding)) return Buffer.from(data)
-  const isHex = /^hex$/i.test(encoding)
-  if (isHex && packed.length % 2 === 1) return undefined
-  if ((isHex ? /[^\da-f]/i : /[^A-Za-z\d+/=]|=[^=]/).test(packed)) return undefined
-  const bytes = Buffer.from(packed, isHex ? 'hex' : 'base64')
-  return bytes.length > 0 ? bytes : undefined
 }

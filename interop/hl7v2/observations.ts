@@ -1,35 +1,35 @@
 /** Maps OBX segments, with the NTE segments after them, to Observations and documents. */
+import { ucumCode } from '../../clinical/units/spellings.ts'
+import { isUcum } from '../../clinical/units/ucum-syntax.ts'
 import type { Hints } from '../conversion.ts'
+import { OWN_DOCUMENT } from '../fhir/links.ts'
 import { SECTION_URI } from '../updates/elements.ts'
-import type { Chart, Reference } from './chart.ts'
 import {
-  concept,
-  conceptKey,
-  clinicalSystem,
-  LOINC,
-  mappedCodings,
-  standardConcept,
-  UNKNOWN,
-} from './codes.ts'
-import { clinician, entityIdentifier, type Identifier } from './datatypes.ts'
+  HALVES,
+  halvesIn,
+  jointStatus,
+  loinc,
+  pairHalves,
+  panelOf,
+  PRESSURE_PANEL,
+} from './blood-pressure.ts'
+import { meaningOf, type Meaning, type Service } from './categories.ts'
+import type { Chart, Reference } from './chart.ts'
+import { concept, conceptKey, standardConcept, UNKNOWN } from './codes.ts'
+import { clinician, entityIdentifier, unitOf, type Identifier, type Unit } from './datatypes.ts'
+import { attachmentsOf } from './files.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment, type Value } from './message.ts'
-import {
-  attachmentsOf,
-  referenceRange,
-  TEXT_TYPES,
-  textOf,
-  valuesOf,
-  valueType,
-} from './observation-value.ts'
+import { referenceRange, textOf, valuesOf, valueType } from './observation-value.ts'
+import { joinedText, resultsIn, type Result } from './texts.ts'
 
 /** What the order or the immunization above some OBX segments says about them. */
 export interface Heading {
   readonly key?: string
   readonly effective?: string | undefined
   readonly status?: string | undefined
-  readonly category?: string | undefined
-  readonly specimen?: Reference | undefined
+  readonly service?: Service
+  readonly specimen?: Element | undefined
   readonly partOf?: Reference
   readonly recorded?: string | undefined
   /** Sets these apart from the order's other OBX segments. */
@@ -66,36 +66,85 @@ const sectionName = table({
   "Technician's comment": 'TCM',
 })
 const SUSCEPTIBILITY = /^(?:[SIR]|SDD|NS|susceptible|sensitive|intermediate|resistant)$/i
+const ORGANISM_NAME = /^(?!.*(?:count|comment)).*(?:\borg\b|organism|isolate|identified)/i
 const FLAGS = new Set(
   'L H LL HH LU HU < > N A AA U D B W S R I POS NEG IND DET ND RR WR NR'.split(' '),
 )
-/** FHIR requires the category vital-signs with these LOINC codes. */
-const VITAL_SIGNS = new Set(
-  '85353-1 9279-1 8867-4 2708-6 8310-5 8302-2 9843-4 29463-7 39156-5 85354-9 8480-6 8462-4'.split(
-    ' ',
-  ),
-)
+/** An NTE after one of these is about that segment. Any other, such as a Z segment, separates nothing. */
+const TAKES_NOTES = /PID|PV1|ORC|OB[RX]|SPM|SAC|RX[AEO]|AL1|IAM|DG1|PR[1B]|GOL|PTH|RGS|AI[GLPS]/
+/** Each line of a text and each piece of a file may repeat these. */
+const REPEATED_FIELDS = [3, 6, 7, 8, 17, 20]
 
-/** Returns the Observations. Encapsulated data becomes a DocumentReference beside them. */
+/** A result, and what is known of it before its resource is made. */
+interface Reading extends Result, Meaning {
+  /** The first of its lines. */
+  readonly obx: Segment
+  /** Its place in a blood pressure, or -1. */
+  readonly half: number
+  readonly section: string
+  readonly state: string
+  readonly key: readonly string[]
+  readonly hints: Hints
+}
+
+export interface Observed {
+  readonly results: readonly Reference[]
+  /** Attachments that cite the DocumentReferences which encapsulated data has become. */
+  readonly files: readonly Element[]
+  /** There are no results, or only addenda. */
+  readonly isPartial: boolean
+}
+
+const isFile = (obx: Segment): boolean => /^(?:ED|RP)$/.test(valueType(obx))
+
 export function addObservations(
   chart: Chart,
   segments: readonly Segment[],
   heading: Heading,
-): Reference[] {
-  let previous: Segment | undefined
-  const [, ...groups] = cutBefore(segments, (segment) => {
-    if (segment.name !== 'OBX') return false
-    const starts = previous === undefined || !continuesText(previous, segment)
-    previous = segment
-    return starts
-  })
-  const keepsSetIds = named(segments, 'OBX').some((obx, at) => Number(obx.get(1)) > at + 1)
-  return groups.flatMap((group) => addObservation(chart, group, heading, keepsSetIds))
+): Observed {
+  const all = named(segments, 'OBX')
+  const keepsSetIds = all.some((obx, at) => Number(obx.get(1)) > at + 1)
+  const attachments = attachmentsOf(chart, all)
+  const isPiece = (obx: Segment): boolean =>
+    isFile(obx) && !attachments.has(obx) && obx.all(5).length > 0
+  const [, ...groups] = cutBefore(
+    resultsIn(segments, heading.service),
+    ({ lines }, last) => !last || !isFile(last.lines[0]![0]) || !isPiece(lines[0]![0]),
+  )
+  const readings = groups.map((group) =>
+    readingOf(
+      chart,
+      { ...group[0], lines: group.flatMap(({ lines }) => lines) },
+      heading,
+      keepsSetIds,
+    ),
+  )
+  const partners = pairHalves(readings)
+  const results: Reference[] = []
+  const files: Element[] = []
+  let organism: Segment | undefined
+  let isListing = false
+  for (const reading of readings) {
+    const { obx, half } = reading
+    if (isFile(obx)) {
+      files.push(...addFile(chart, reading, attachments.get(obx) ?? []))
+    } else if (half !== 1 || !partners.has(reading)) {
+      results.push(addResult(chart, reading, partners.get(reading), heading, organism))
+      if (isSusceptibility(obx)) isListing = false
+      else if (ORGANISM_NAME.test(obx.raw(3))) {
+        // After two organisms in a row, nothing tells whose a susceptibility is.
+        organism = isListing ? undefined : obx
+        isListing = true
+      }
+    }
+  }
+  const isPartial = readings.every(({ obx, text }) => isFile(obx) || text === 'addendum')
+  return { results, files, isPartial }
 }
 
 function notesOf(group: readonly Segment[], main: string): Segment[] {
-  const end = group.findIndex(({ name }) => ![main, 'NTE', 'PRT', 'TCD', 'SID'].includes(name))
-  return named(end < 0 ? group : group.slice(0, end), 'NTE')
+  const [own] = cutBefore(group, ({ name }) => name !== main && TAKES_NOTES.test(name))
+  return named(own, 'NTE')
 }
 
 /** The text of the NTE segments that directly follow a segment. */
@@ -109,133 +158,177 @@ export function notesAfter(group: readonly Segment[], main: string): string {
 export const notesCleared = (group: readonly Segment[], main: string): symbol | undefined =>
   notesOf(group, main)[0]?.cleared(3)
 
-/** A long text comes as one OBX for each line. */
-function continuesText(first: Segment, next: Segment): boolean {
-  const isSame = (field: number): boolean => first.first(field).text() === next.first(field).text()
-  return ['TX', 'FT'].includes(valueType(first)) && [2, 3, 4, 11, 14].every(isSame)
+function readingOf(chart: Chart, result: Result, heading: Heading, keepsSetIds: boolean): Reading {
+  const { lines, text } = result
+  const obx = lines[0]![0]
+  const name = obx.first(3)
+  for (const [line] of lines.slice(1))
+    for (const field of REPEATED_FIELDS) if (line.raw(field) === obx.raw(field)) line.skip(field)
+  const section = text === 'addendum' ? 'ADT' : suffixOf(name)
+  const isStatusOnly = obx.get(11).toUpperCase() === 'U'
+  const meaning = meaningOf(obx, heading.service)
+  const states = lines.map(
+    ([line]) => chart.lookUp(line, 11, status) ?? heading.status ?? 'unknown',
+  )
+  const isSingle = lines.length === 1 && !obx.raw(5).includes('~') && !isFile(obx)
+  return {
+    ...result,
+    ...meaning,
+    obx,
+    half: isSingle ? HALVES.indexOf(meaning.vitalCode ?? '') : -1,
+    section,
+    state: jointStatus(states),
+    key: [heading.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)],
+    hints: {
+      recorded: heading.recorded,
+      subId: (heading.subId ?? '') + obx.get(4) + (section && `&${section}`),
+      isProse: /^(?:TX|FT)$/.test(valueType(obx)) || text !== undefined || undefined,
+      text,
+      setId: Number.parseInt(obx.get(1).slice(0, 9)) || undefined,
+      keepsSetIds,
+      isChange: isStatusOnly,
+      isPartial: isStatusOnly || text === 'addendum',
+    },
+  }
 }
 
-function addObservation(
+const suffixOf = (name: Value): string =>
+  !name(1) || sectionName(name(1, 2)) ? name(1, 2).toUpperCase() : ''
+
+/** Returns what its report cites it by. */
+function addFile(chart: Chart, reading: Reading, attachments: readonly Element[]): Element[] {
+  const { obx, lines, state, key, hints } = reading
+  const isError = state === 'entered-in-error'
+  const type = concept(obx.first(3))
+  if (attachments.length === 0 && !isError) return []
+  const document = {
+    status: isError ? state : 'current',
+    docStatus: documentStatus(state),
+    type,
+    subject: chart.subject,
+    date: chart.times.instant(obx, 14),
+    description: notesAfter(lines.flat(), 'OBX'),
+    content: (attachments.length > 0 ? attachments : [UNKNOWN]).map((attachment) => ({
+      attachment,
+    })),
+    context: { encounter: [chart.encounter] },
+  }
+  const { reference: url } = chart.add('DocumentReference', key, document, [], hints)
+  // The report repeats no title, because a consent or an erasure may close the file alone.
+  return isError
+    ? []
+    : [{ extension: [OWN_DOCUMENT], contentType: attachments[0]!['contentType'], url }]
+}
+
+/** `partner` is the diastolic pressure of a systolic one. `organism` is the last one before it. */
+function addResult(
   chart: Chart,
-  group: readonly Segment[],
+  reading: Reading,
+  partner: Reading | undefined,
   heading: Heading,
-  keepsSetIds: boolean,
-): Reference | [] {
+  organism: Segment | undefined,
+): Reference {
+  const { obx, half, key, hints } = reading
+  const { display, ...source } = sourceOf(obx, heading, organism)
+  const own = { ...observationOf(chart, reading, heading), derivedFrom: [{ display }] }
+  const other = partner && observationOf(chart, partner, heading)
+  const observation = half < 0 ? own : panelOf(half === 0 ? [own, other] : [other, own])
+  const value = hints.isChange || reading.lines.length > 1 ? undefined : obx.cleared(5)
+  const cleared = clearedPaths({ ...observation, value, unit: obx.cleared(6) })
+  const defaults = [
+    'derivedFrom',
+    ...(chart.times.dateTime(obx, 14) ? [] : ['effectiveDateTime']),
+    ...(heading.service?.isStated || reading.vitalCode ? [] : ['category']),
+    ...(heading.specimen?.['reference'] ? [] : ['specimen']),
+  ]
+  return chart.add('Observation', key, observation, [], { ...hints, cleared, defaults, ...source })
+}
+
+function observationOf(chart: Chart, reading: Reading, heading: Heading): Element {
   const { times, subject, encounter } = chart
-  const obx = group[0]!
-  const name = obx.first(3)
-  const type = valueType(obx)
-  const section = !name(1) || sectionName(name(1, 2)) ? name(1, 2).toUpperCase() : ''
-  const code = section ? sectionConcept(name, section) : (concept(name) ?? UNKNOWN)
-  const key = [heading.key ?? (obx.get(14) || chart.digest), conceptKey(name), obx.get(4)]
-  const state = status(obx.get(11)) ?? heading.status ?? 'unknown'
-  const isStatusOnly = obx.get(11).toUpperCase() === 'U'
-  const hints = {
-    recorded: heading.recorded,
-    subId: (heading.subId ?? '') + obx.get(4) + (section && `&${section}`),
-    isProse: type === 'TX' || type === 'FT' || undefined,
-    setId: Number.parseInt(obx.get(1).slice(0, 9)) || undefined,
-    keepsSetIds,
-    isChange: isStatusOnly,
-    isPartial: isStatusOnly,
-  }
-  if (type === 'ED' || type === 'RP') {
-    const content = attachmentsOf(chart, obx).map((attachment) => ({ attachment }))
-    const isError = state === 'entered-in-error'
-    if (content.length === 0 && !isError) return []
-    chart.add(
-      'DocumentReference',
-      key,
-      {
-        status: isError ? state : 'current',
-        docStatus: documentStatus(state),
-        type: concept(name),
-        subject,
-        date: times.instant(obx, 14),
-        description: notesAfter(group, 'OBX'),
-        content: content.length > 0 ? content : [{ attachment: UNKNOWN }],
-        context: { encounter: [encounter] },
-      },
-      [],
-      hints,
-    )
-    return []
-  }
-  const lines = group.filter((segment) => segment.name === 'OBX')
+  const { obx, lines, state, category, vitalCode } = reading
+  const group = lines.flat()
+  const code = codeOf(reading)
+  const unit = resultUnit(reading)
+  const halves = vitalCode === PRESSURE_PANEL ? halvesIn(obx, unit) : undefined
   const values =
-    lines.length > 1 && TEXT_TYPES.has(type)
-      ? [
-          {
-            valueString: lines
-              .map((line) => textOf(line, 5))
-              .join('\n')
-              .trim(),
-          },
-        ]
-      : valuesOf(chart, obx)
-  const isVital = [{ system: clinicalSystem(name(3)), code: name(1) }, ...mappedCodings(name)].some(
-    (each) => each.system === LOINC && VITAL_SIGNS.has(each.code),
-  )
-  const time = times.dateTime(obx, 14)
+    halves ?? (lines.length > 1 ? [{ valueString: joinedText(lines) }] : valuesOf(chart, obx, unit))
   const text = notesAfter(group, 'OBX')
-  const { display, ...source } = sourceOf(obx, heading)
-  const observation = {
+  const flagged = lines.find(([line]) => !/^N?$/.test(line.raw(8)))?.[0] ?? obx
+  return {
     identifier: [entityIdentifier(obx.first(21), chart.facility, 'observation')],
     partOf: [heading.partOf],
     status: state,
-    category: [standardConcept('observation-category', isVital ? 'vital-signs' : heading.category)],
+    category: [standardConcept('observation-category', category) ?? UNKNOWN],
     code,
     subject,
     encounter,
-    effectiveDateTime: time ?? heading.effective,
+    effectiveDateTime: times.dateTime(obx, 14) ?? heading.effective,
     issued: times.instant(obx, 19),
-    performer: obx.cleared(16) ?? [...obx.all(16).map(clinician), { display: obx.get(23) }],
+    performer: obx.cleared(16) ?? [
+      ...obx.all(16).map(clinician),
+      { display: obx.first(23).whole(1) },
+    ],
     ...(values.length === 1 && values[0]),
     dataAbsentReason:
       values.length === 0 ? standardConcept('data-absent-reason', 'unknown') : undefined,
-    interpretation: obx.cleared(8) ?? obx.all(8).map(interpretation),
+    interpretation: obx.cleared(8) ?? flagged.all(8).map(interpretation),
     note: text ? [{ text }] : notesCleared(group, 'OBX'),
     bodySite: obx.cleared(20) ?? concept(obx.first(20)),
     method: obx.cleared(17) ?? concept(obx.first(17)),
     specimen: heading.specimen,
-    referenceRange: obx.cleared(7) ?? [referenceRange(obx)],
-    derivedFrom: [{ display }],
+    referenceRange: obx.cleared(7) ?? [referenceRange(obx, unit)],
     component: values.length > 1 ? values.map((value) => ({ code, ...value })) : [],
   }
-  const value = isStatusOnly ? undefined : obx.cleared(5)
-  const cleared = clearedPaths({ ...observation, value, unit: obx.cleared(6) })
-  const defaults = ['derivedFrom', ...(time === undefined ? ['effectiveDateTime'] : [])]
-  return chart.add('Observation', key, observation, [], { ...hints, cleared, defaults, ...source })
 }
 
-function sectionConcept(name: Value, code: string): Element {
-  const { coding, text } = concept(name) ?? {}
-  return {
-    coding: [coding, { system: SECTION_URI, code }].flat(),
-    text: [text, sectionName(code) ?? code].filter(Boolean).join(': '),
+/** A sender may call a unit UCUM that is none, such as `beats/min`. */
+function resultUnit({ obx, test }: Reading): Unit {
+  const { name, code } = unitOf(obx.first(6))
+  if (name === '' || (code && (code !== name || isUcum(code)))) return { name, code }
+  return { name, code: ucumCode(name, test) }
+}
+
+/** The sender's codes come first, because the update rules know a result by its first one. */
+function codeOf({ obx, section, vitalCode }: Reading): Element {
+  const name = obx.first(3)
+  const own = concept(name, '', suffixOf(name) !== '')
+  const coding = (own?.['coding'] ?? []) as Element[]
+  if (section) {
+    const text = [...new Set([own?.['text'], sectionName(section) ?? section])].filter(Boolean)
+    return { coding: [...coding, { system: SECTION_URI, code: section }], text: text.join(': ') }
   }
+  if (!vitalCode || coding.length === 0 || coding.some(({ code }) => code === vitalCode))
+    return own ?? UNKNOWN
+  return { ...own, coding: [...coding, loinc(vitalCode)] }
 }
 
-/** A susceptibility names its organism in OBR-26, or shares its OBX-4. */
+const isSusceptibility = (obx: Segment): boolean =>
+  [obx.get(8), obx.raw(5).split('^', 1)[0]!].some((each) => SUSCEPTIBILITY.test(each)) ||
+  /suscept|\bMIC\b/i.test(obx.raw(3))
+
+/** A susceptibility names its organism in OBR-26, or shares its OBX-4, or else follows it. */
 function sourceOf(
   obx: Segment,
   { parent, parentOrder: identifier }: Heading,
+  organism: Segment | undefined,
 ): Pick<Hints, 'source'> & { display?: string } {
   if (parent && (parent(1) || parent(2) || parent(3))) {
-    const display =
-      parent(3, 2) || parent(3) || `${parent(1, 2) || parent(1) || 'Isolate'} ${parent(2)}`.trim()
+    const words = parent(3) === parent(3, 1) ? parent(3, 2) || parent(3) : parent(3)
+    const display = words || `${parent(1, 2) || parent(1) || 'Isolate'} ${parent(2)}`.trim()
     return { display, source: { identifier, code: parent(1), subId: parent(2) } }
   }
+  if (!parent || !isSusceptibility(obx)) return {}
   const subId = obx.get(4).split('.')[0]
-  const isSusceptibility =
-    [obx.get(8), obx.get(5)].some((each) => SUSCEPTIBILITY.test(each)) ||
-    /suscept|\bMIC\b/i.test(obx.get(3, 2))
-  if (!parent || !subId || !isSusceptibility) return {}
-  return { display: `Result group ${subId}`, source: { identifier, code: '', subId } }
+  if (subId) return { display: `Result group ${subId}`, source: { identifier, code: '', subId } }
+  if (!organism) return {}
+  const setId = Number.parseInt(organism.get(1)) || undefined
+  return { source: { identifier, code: organism.get(3), subId: organism.get(4), setId } }
 }
 
 function interpretation(flag: Value): Element | undefined {
-  const isStandard = FLAGS.has(flag(1)) && /^(?:HL70078)?$/.test(flag(3))
-  if (isStandard) return standardConcept('v3-ObservationInterpretation', flag(1))
-  return concept(flag, 'HL70078')
+  const sent = concept(flag, 'HL70078')
+  const isStandard = FLAGS.has(flag.whole(1)) && /^(?:HL70078)?$/.test(flag(3))
+  if (!isStandard) return sent
+  return { ...standardConcept('v3-ObservationInterpretation', flag(1)), text: sent?.['text'] }
 }

@@ -1,7 +1,7 @@
 /** Maps order and pharmacy messages: a request for each order, in the state that ORC gives it. */
 import { addAllergies } from './allergies.ts'
 import type { Chart } from './chart.ts'
-import { concept, conceptKey } from './codes.ts'
+import { concept, conceptKey, describedConcept } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
 import { clinician, entityIdentifier, identifierKey, type Identifier } from './datatypes.ts'
 import { orCleared, table, type Element } from './json.ts'
@@ -113,10 +113,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
     ),
     ...detail,
     reasonCode: orCleared(
-      [
-        detail['reasonCode'],
-        diagnoses.map((dg1) => concept(dg1.first(3), dg1.get(2)) ?? { text: dg1.get(4) }),
-      ].flat(),
+      [detail['reasonCode'], diagnoses.map(describedConcept)].flat(),
       diagnoses[0]?.cleared(3),
     ),
     note: orCleared(
@@ -148,7 +145,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
 function serviceOf(chart: Chart, order: readonly Segment[]): Element {
   const [obr] = named(order, 'OBR')
   const [step, next] = schedulesOf(chart, order)
-  if (next !== undefined) chart.warnings.add("only the first schedule of a test's order was mapped")
+  if (next !== undefined) chart.omit('TQ', "only the first schedule of a test's order was mapped")
   const start =
     step?.period['start'] ?? (obr && (chart.times.dateTime(obr, 6) ?? chart.times.dateTime(obr, 7)))
   const once = step?.period['end']

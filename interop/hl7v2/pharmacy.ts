@@ -1,7 +1,7 @@
 /** Maps the drug and dosage of a pharmacy order (RXO, RXE), and each dose that was given (RXA). */
 import type { Chart } from './chart.ts'
-import { concept, conceptKey, UNKNOWN } from './codes.ts'
-import { clinician, identifierKey, quantity, type Identifier } from './datatypes.ts'
+import { concept, conceptKey, UNKNOWN, wordsOf } from './codes.ts'
+import { clinician, identifierKey, quantity, unitOf, type Identifier } from './datatypes.ts'
 import { table, toJson, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
@@ -30,7 +30,7 @@ export function prescriptionOf(chart: Chart, order: readonly Segment[]): Element
   const [rxr] = [...named(own, 'RXR'), ...named(asked, 'RXR')]
   const ownSteps = schedulesOf(chart, own)
   const steps = ownSteps.length > 0 ? ownSteps : schedulesOf(chart, asked)
-  const instructions = at.instructions.flatMap((field) => wordsOf(rx, field)).filter(Boolean)
+  const instructions = at.instructions.flatMap((field) => wordsIn(rx, field)).filter(Boolean)
   const dose = doseOf(chart, rx, at.drug + 1)
   const route = routeOf(rxr)
   const rateQuantity = quantity(rx.get(at.rate), rx.first(at.rate + 1))
@@ -103,7 +103,7 @@ function doseOf(chart: Chart, rx: Segment, field: number): { value?: Element; te
   if (low && [0, Number(least)].includes(Number(most))) return { value: { doseQuantity: low } }
   if (high && Number(least) < Number(most)) return { value: { doseRange: { low, high } } }
   chart.warnings.add(`${rx.name}-${field} is not a number or a range and was kept as text`)
-  return { text: `${[least, most].filter(Boolean).join('-')} ${unit(1) || unit(2)}`.trim() }
+  return { text: `${[least, most].filter(Boolean).join('-')} ${unitOf(unit).name}`.trim() }
 }
 
 /** The drug stays a code, so that a search finds it. A mixture's components go beside it. */
@@ -116,7 +116,7 @@ function medicationOf(drug: Element | undefined, components: readonly Segment[])
       strength: numerator && { numerator, denominator: { value: 1 } },
     }
   })
-  const text = components.flatMap((rxc) => wordsOf(rxc, 2)).join(' + ')
+  const text = components.flatMap((rxc) => wordsOf(rxc.first(2)) || []).join(' + ')
   return {
     contained: [{ resourceType: 'Medication', id: 'mixture', code: drug, ingredient }],
     medicationCodeableConcept: drug ?? (text ? { text } : UNKNOWN),
@@ -134,8 +134,8 @@ function routeOf(rxr: Segment | undefined): Element | undefined {
   )
 }
 
-function wordsOf(segment: Segment, field: number): string[] {
-  return segment.all(field).map((value) => value(2) || value(1))
+function wordsIn(segment: Segment, field: number): string[] {
+  return segment.all(field).map(wordsOf)
 }
 
 /** One MedicationAdministration for each RXA. */
@@ -176,7 +176,7 @@ export function addAdministrations(
       performer: rxa.all(10).map((xcn) => ({ actor: clinician(xcn) })),
       reasonCode: rxa.all(19).map((reason) => concept(reason)),
       request: { identifier: number },
-      note: [...wordsOf(rxa, 9), ...named(group, 'NTE').map((nte) => textOf(nte, 3))].map(
+      note: [...wordsIn(rxa, 9), ...named(group, 'NTE').map((nte) => textOf(nte, 3))].map(
         (text) => ({ text }),
       ),
       dosage: status === 'not-done' ? undefined : givenDose(rxa, route),
@@ -191,12 +191,12 @@ function statusOf(chart: Chart, rxa: Segment): string {
   if (status !== undefined) return status
   if (rxa.all(18).length > 0) return 'not-done'
   if (written === '') return /^0+(?:\.0*)?$/.test(rxa.get(6)) ? 'not-done' : 'completed'
-  chart.warnings.add('an RXA-20 is not a known completion status')
+  chart.omit('RXA-20', 'an RXA-20 is not a known completion status')
   return 'unknown'
 }
 
 function givenDose(rxa: Segment, route: Element | undefined): Element | undefined {
-  const unit = rxa.get(7) || rxa.get(7, 2)
+  const unit = unitOf(rxa.first(7)).name
   const amount = rxa.get(6) === UNKNOWN_AMOUNT && unit === '' ? '' : rxa.get(6)
   if (amount === '' && route === undefined) return undefined
   const dose = quantity(amount, rxa.first(7))

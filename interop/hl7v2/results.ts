@@ -1,4 +1,5 @@
 /** Maps an ORU or OUL message: a DiagnosticReport for each OBR, with its Observations and Specimens. */
+import { serviceOf } from './categories.ts'
 import type { Chart, Reference } from './chart.ts'
 import { concept, conceptKey, UNKNOWN } from './codes.ts'
 import { entityIdentifier, identifierKey, type Identifier } from './datatypes.ts'
@@ -16,10 +17,6 @@ const reportStatus = table({
   cancelled: 'X',
 })
 const resultStatus = table({ preliminary: 'P', corrected: 'C', final: 'F', cancelled: 'X' })
-const category = table({
-  laboratory: 'BG BLB CH CP HM IMM LAB MB MCB MYC OSL SP SR TX VR',
-  imaging: 'CT CUS NMR NMS OUS RAD RUS RX VUS XRC',
-})
 
 const isCancellation = (orc: Segment | undefined): boolean =>
   /^(?:CA|OC|CR)$/i.test(orc?.get(1) ?? '')
@@ -82,20 +79,21 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   ]
   const key = JSON.stringify([order, conceptKey(obr.first(4)), obr.get(26, 1), obr.get(26, 2)])
   const [results, ...specimenGroups] = cutBefore(segments, ({ name }) => name === 'SPM')
-  const specimens = specimenGroups.map(([spm]) => addSpecimen(chart, spm!, key))
+  const specimens = specimenGroups.map((group) => addSpecimen(chart, group, key))
   const cancels = isCancellation(orc) || reportStatus(obr.get(25)) === 'cancelled'
   const recorded = times.instant(obr, 22)
+  const service = serviceOf(chart, segments)
   const heading = {
     key,
     recorded,
     effective: times.dateTime(obr, 7),
     status: resultStatus(obr.get(25)),
-    category: category(obr.get(24)) ?? (specimens.length > 0 ? 'laboratory' : undefined),
-    specimen: specimens.length === 1 ? specimens[0] : undefined,
+    service,
+    specimen: { ...(specimens.length === 1 && specimens[0]), display: specimenSource(obr) },
     parent: obr.first(26),
     parentOrder: parentNumber(obr, facility) ?? filler ?? placer,
   }
-  const result = addObservations(chart, results, heading)
+  const { results: result, files, isPartial } = addObservations(chart, results, heading)
   specimenGroups.forEach((group, at) => {
     addObservations(chart, group, {
       ...heading,
@@ -107,8 +105,8 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   const members = chart.added.slice(countBefore)
   const report = {
     identifier: [placer, filler],
-    status: cancels ? 'cancelled' : (reportStatus(obr.get(25)) ?? 'unknown'),
-    category: [concept(obr.first(24), 'HL70074')],
+    status: cancels ? 'cancelled' : (chart.lookUp(obr, 25, reportStatus) ?? 'unknown'),
+    category: service.reportCategories,
     code: concept(obr.first(4)) ?? UNKNOWN,
     subject: chart.subject,
     encounter: chart.encounter,
@@ -117,10 +115,20 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     specimen: specimens,
     result,
     conclusion: notesAfter(segments, 'OBR') || notesCleared(segments, 'OBR'),
+    presentedForm: files,
   }
   const subId = `${obr.get(26, 1)} ${obr.get(26, 2)}`.trim()
-  const hints = { recorded, cancels, subId, isPartial: result.length === 0 }
+  const hints = { recorded, cancels, subId, isPartial, defaults: obr.get(24) ? [] : ['category'] }
   chart.adopt(chart.add('DiagnosticReport', [key], report, [], hints), members)
+}
+
+/** OBR-15 has the specimen's type, additives, method and site, each with its code and text. */
+function specimenSource(obr: Segment): string {
+  const source = obr.first(15)
+  const words = source.parts.map(
+    (_, at) => (source(at + 1, 3) && source(at + 1, 2)) || source.whole(at + 1),
+  )
+  return words.filter(Boolean).join(', ')
 }
 
 /** OBR-29 has the placer's and the filler's number, each with its parts as subcomponents. */
@@ -131,7 +139,8 @@ function parentNumber(obr: Segment, facility: string): Identifier | undefined {
   return entityIdentifier(number, facility, at === 2 ? 'FILL' : 'PLAC')
 }
 
-function addSpecimen(chart: Chart, spm: Segment, orderKey: string): Reference {
+function addSpecimen(chart: Chart, group: readonly Segment[], orderKey: string): Reference {
+  const spm = group[0]!
   const { times } = chart
   const value = spm.get(2, 2) || spm.get(2, 1)
   const start = times.dateTime(spm, 17)
@@ -148,6 +157,7 @@ function addSpecimen(chart: Chart, spm: Segment, orderKey: string): Reference {
       method: concept(spm.first(7)),
       bodySite: concept(spm.first(8)),
     },
-    note: [{ text: spm.first(14).text() }],
+    condition: [...spm.all(21), ...spm.all(24)].map((state) => concept(state)),
+    note: [{ text: spm.first(14).text() }, { text: notesAfter(group, 'SPM') }],
   })
 }

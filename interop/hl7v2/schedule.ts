@@ -88,7 +88,8 @@ export function rateOf(amount: Element | undefined, per: string): Element | unde
 }
 
 function fromTq1(tq1: Segment): Parts {
-  const list = (field: number): string[] => tq1.all(field).map((value) => value(1) || value(1, 2))
+  const list = (field: number): string[] =>
+    tq1.all(field).map((value) => [value(1), value(1, 2)].find(Boolean) ?? '')
   const amount = tq1.first(2)
   const interval = tq1.get(5) && `Q${tq1.get(5)}${tq1.get(5, 2)}`
   return {
@@ -117,15 +118,15 @@ function fromTq(tq: Value): Parts {
     start: tq(4),
     end: tq(5),
     priorities: tq(6).split(' '),
-    condition: tq(7),
-    text: tq(8),
+    condition: tq.whole(7),
+    text: tq.whole(8),
     conjunction: tq(9),
     count: unit === 'X' ? length : tq(12),
   }
 }
 
 function scheduleOf({ times }: Chart, parts: Parts): Schedule {
-  const place = "a time of an order's schedule"
+  const place = 'TQ'
   const period = times.period(
     times.convert(parts.start, place),
     times.convert(parts.end, place),

@@ -12,9 +12,9 @@ export class Times {
   readonly sent: string | undefined
   readonly #zone: string | undefined
   readonly #timeZone: string | undefined
-  readonly #warn: (message: string) => void
+  readonly #warn: (message: string, omitted?: string) => void
 
-  constructor(msh: Segment, warn: (message: string) => void) {
+  constructor(msh: Segment, warn: (message: string, omitted?: string) => void) {
     this.#warn = warn
     this.#zone = parse(msh.get(7))?.zone
     this.#timeZone = msh.first(7).sender.timeZone
@@ -50,14 +50,14 @@ export class Times {
     if (start.startsWith(end)) return { start: end, end }
     if (end.startsWith(start)) return { start, end: start }
     if (Date.parse(start) <= Date.parse(end)) return { start, end }
-    this.#warn(`${place} is before the start of its period and was left out`)
+    this.#warn(`${place} is before the start of its period and was left out`, place)
     return { start }
   }
 
   #read(text: string, place: string): ReturnType<typeof parse> {
     const parts = parse(text)
     if (parts === undefined && text !== '') {
-      this.#warn(`${place} is not a valid date or time and was left out`)
+      this.#warn(`${place} is not a valid date or time and was left out`, place)
     }
     return parts
   }

@@ -1,5 +1,6 @@
 /** Walks one resource, and sends its codes, words, labels and attachments to what judges them. */
 import { asList, asObject, asText, type JsonObject } from '../fhir/json.ts'
+import { citesOwnDocument } from '../fhir/links.ts'
 import { decodeBase64, decodeDataUrl } from './attachment-text.ts'
 import type { DecodedText } from './decoded-text.ts'
 import { normaliseSystem, type CodeUse } from './code-systems.ts'
@@ -181,7 +182,8 @@ export class ResourceScan {
         path || 'data',
         owner,
       )
-    if (url === undefined) return
+    // A document of the chart is judged as a record, and passes its level to what cites it.
+    if (url === undefined || citesOwnDocument(attachment)) return
     if (/^data:/i.test(url)) {
       const decoded = decodeDataUrl(url)
       this.#judgeContent(decoded, decoded.contentType, path, owner)

@@ -21,11 +21,11 @@ export const obx = (type: string, value: string, more: Record<number, string> = 
 export const WITH_TRAINING = [{ processingIds: ['P', 'T'] }]
 
 export function convert(input: string | Uint8Array, senders = []) {
-  const [{ bundle, unmapped, warnings }] = convertMessage(Buffer.from(input), senders).conversions
+  const [{ bundle, ...rest }] = convertMessage(Buffer.from(input), senders).conversions
   const text = Buffer.from(bundle).toString()
   const resources = JSON.parse(text).entry.map(({ resource }) => resource)
   const all = (type: string) => resources.filter(({ resourceType }) => resourceType === type)
-  return { text, resources, all, one: (type: string) => all(type)[0], unmapped, warnings }
+  return { text, resources, all, one: (type: string) => all(type)[0], ...rest }
 }
 
 const rxa = (more: Record<number, string>) =>

@@ -9,10 +9,11 @@ const levels = async (text) =>
   [...(await planOf(text)).summaries()].map(({ confidentiality }) => confidentiality).join('')
 
 t.test('a number that is sent as text keeps its unit', async (t) => {
-  const valueOf = (type, value, unit = 'mg/L') =>
-    convert(message('ORU^R01', obr(), obx(type, value, { 6: unit }))).one('Observation')
-  t.same(valueOf('', '28').valueQuantity, { value: 28, unit: 'mg/L' })
-  t.same(valueOf('ST', '<0.5').valueQuantity, { value: 0.5, comparator: '<', unit: 'mg/L' })
+  const valueOf = (type, value, sent = 'mg/L') =>
+    convert(message('ORU^R01', obr(), obx(type, value, { 6: sent }))).one('Observation')
+  const unit = { unit: 'mg/L', system: 'http://unitsofmeasure.org', code: 'mg/L' }
+  t.same(valueOf('', '28').valueQuantity, { value: 28, ...unit })
+  t.same(valueOf('ST', '<0.5').valueQuantity, { value: 0.5, comparator: '<', ...unit })
   t.equal(valueOf('ST', '3-5', '/HPF').valueString, '3-5 /HPF')
   t.equal(valueOf('ST', 'Haemolysed').valueString, 'Haemolysed')
   t.equal(valueOf('ST', '007', '').valueString, '007')

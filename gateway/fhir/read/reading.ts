@@ -346,7 +346,7 @@ export class RequestReading {
       const subject = isInstitutionChart ? undefined : subjectIn(json)
       const stored = subject?.['reference']
       if (subject !== undefined) subject['reference'] = patient
-      const found = referencesIn(json, this.#joined.has(chart) ? attachmentsIn(json) : [])
+      const found = referencesIn(json, attachmentsIn(json, this.#joined.has(chart)))
       for (const holder of found) {
         if (holder.reference === stored) holder.reference = patient
         else if (!isOnLedger(holder.reference)) open.push({ holder, from: target.fullUrl, writer })

@@ -1,5 +1,6 @@
 /** Rewrites the references of imported resources to the ids that the gateway serves. */
 import { asObject, valuesAt } from '../../../interop/fhir/json.ts'
+import { citesOwnDocument } from '../../../interop/fhir/links.ts'
 import { areTwoServers, fullName, localName } from '../../../interop/fhir/references.ts'
 import { identifiersOf, parseSearch, searchName } from '../../../interop/fhir/search.ts'
 import type { FhirJson } from '../json.ts'
@@ -33,11 +34,12 @@ export function referencesIn(value: object, found: Reference[] = []): Reference[
   return found
 }
 
-/** The attachments that may name a Binary, each as a reference that writes through to its `url`. */
-export function attachmentsIn(json: FhirJson): Reference[] {
+/** The attachments that may name a record, each as a reference that writes through to its `url`. */
+export function attachmentsIn(json: FhirJson, withBinaries: boolean): Reference[] {
   return ['content', 'content.attachment', 'presentedForm', 'photo']
     .flatMap((path) => valuesAt(json, path).map((each) => (asObject(each) ?? {}) as FhirJson))
     .filter(({ url }) => typeof url === 'string' && /^(?:Binary\/|urn:uuid:)/.test(url))
+    .filter((attachment) => withBinaries || citesOwnDocument(attachment))
     .map((attachment) => ({
       get reference() {
         return attachment['url'] as string

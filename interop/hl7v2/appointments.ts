@@ -1,0 +1,140 @@
+/** Maps an SIU message to an Appointment. */
+import type { Chart } from './chart.ts'
+import { concept, describedConcept, standardConcept, wordsOf } from './codes.ts'
+import { RESTRICTED } from './confidentiality.ts'
+import { clinician, entityIdentifier, identifierKey, placeName } from './datatypes.ts'
+import { CLEARED, clearedPaths, table, type Element } from './json.ts'
+import { cutBefore, named, type Segment } from './message.ts'
+import { textOf } from './observation-value.ts'
+import { addObservations } from './observations.ts'
+
+const statusByEvent = table({ cancelled: 'S15 S16', 'entered-in-error': 'S17', noshow: 'S26' })
+/** HL7 table 0278, and the usual additions. */
+const statusByCode = table({
+  pending: 'PENDING',
+  waitlist: 'WAITLIST',
+  booked: 'BOOKED OVERBOOK SCHEDULED SCH RESCHEDULED CONFIRMED',
+  arrived: 'STARTED ARRIVED CHECKEDIN',
+  fulfilled: 'COMPLETE COMPLETED',
+  cancelled: 'CANCELLED CANCELED DC DISCONTINUED',
+  'entered-in-error': 'DELETED',
+  noshow: 'NOSHOW DNA',
+})
+const secondsPer = table({
+  1: 'S SEC SECONDS',
+  60: 'M MIN MINS MINUTE MINUTES',
+  3600: 'H HR HOUR HOURS',
+  86400: 'D DAY DAYS',
+})
+/** The field with the start of a service or resource. Its length is 3 fields later, and its status 6. */
+const START_FIELDS: Readonly<Record<string, number>> = { AIS: 4, AIG: 8, AIL: 6, AIP: 6 }
+const ROLES: Readonly<Record<string, string>> = { AIG: 'DEV', AIL: 'LOC', AIP: 'PPRF' }
+/** These add, change or remove a service or a resource, and may list only that one. */
+const CHANGES_PART = /^S(?:1[89]|2[012])$/
+
+export function mapAppointment(chart: Chart): void {
+  const { segments, facility, event } = chart
+  const [sch] = named(segments, 'SCH')
+  // These two block and open slots of a schedule.
+  if (sch === undefined || event === 'S23' || event === 'S24') return
+  const placer = entityIdentifier(sch.first(1), facility, 'PLAC')
+  const filler = entityIdentifier(sch.first(2), facility, 'FILL')
+  const isRemoved = (part: Segment): boolean =>
+    !statusByEvent(event) &&
+    (part.get(2) === 'D' || /^(?:cancel|delet|dc)/i.test(part.get(START_FIELDS[part.name]! + 6)))
+  const listed = segments.filter(({ name }) => name in START_FIELDS)
+  const parts = listed.filter((part) => !isRemoved(part))
+  const participants = parts.flatMap((part) =>
+    actorsOf(part).map(
+      (actor) =>
+        actor && { type: [standardConcept('v3-ParticipationType', ROLES[part.name])], actor },
+    ),
+  )
+  for (const ais of named(listed, 'AIS').filter(isRemoved)) ais.skip(3)
+  const stated =
+    statusByEvent(event) ??
+    chart.lookUp(sch, 25, (code) => statusByCode(code.replace(/[ _-]/g, '')))
+  const status = stated ?? 'booked'
+  const time = timeOf(chart, sch, CHANGES_PART.test(event) ? [] : parts)
+  const notes = cutBefore(segments, ({ name }) => name === 'OBX' || name === 'RGS')
+    .filter(([first]) => first?.name !== 'OBX')
+    .flatMap((group) => named(group, 'NTE'))
+  const appointment = {
+    identifier: [placer, filler],
+    status,
+    cancelationReason: /cancelled|noshow/.test(status) ? concept(sch.first(6)) : stated && CLEARED,
+    serviceType: named(parts, 'AIS').map((ais) => concept(ais.first(3))),
+    appointmentType: sch.cleared(8) ?? concept(sch.first(8)),
+    reasonCode: sch.cleared(7) ?? [
+      concept(sch.first(7)),
+      ...named(segments, 'DG1').map(describedConcept),
+    ],
+    ...time,
+    comment: notes.map((nte) => textOf(nte, 3)).join('\n'),
+    participant: [{ actor: chart.subject }, ...participants].map(
+      (each) => each && { ...each, status: 'accepted' },
+    ),
+  }
+  const isSecret = named(segments, 'DG1').some((dg1) => /^Y/i.test(dg1.get(18)))
+  const emptied = [...new Set(listed.map(({ name }) => name))]
+    .filter((name) => named(parts, name).length === 0)
+    .map((name) => (ROLES[name] ? `participant.${ROLES[name]}` : 'serviceType'))
+  const key = identifierKey(filler ?? placer) ?? chart.digest
+  chart.add('Appointment', [key], appointment, isSecret ? [RESTRICTED] : [], {
+    cleared: [...clearedPaths(appointment), ...emptied],
+    defaults: stated || event === 'S12' || event === 'S13' ? [] : ['status'],
+    isPartial: !/^S1[234]$/.test(event),
+  })
+  addObservations(chart, segments, {})
+}
+
+function actorsOf(part: Segment): (Element | undefined)[] {
+  if (part.name === 'AIS') return []
+  if (part.name === 'AIP') return part.all(3).map(clinician)
+  const names = part.all(3).map(part.name === 'AIL' ? placeName : wordsOf)
+  return names.filter(Boolean).map((display) => ({ display }))
+}
+
+/** From TQ1, or else SCH-11, or else the first service or resource that has a time. */
+function timeOf(chart: Chart, sch: Segment, parts: readonly Segment[]): Element {
+  const { times } = chart
+  const [tq1] = named(chart.segments, 'TQ1')
+  const part = parts.find((each) => each.get(START_FIELDS[each.name]!))
+  const at = START_FIELDS[part?.name ?? ''] ?? 0
+  const { start, end } = times.period(
+    (tq1 && times.dateTime(tq1, 7)) ??
+      times.dateTime(sch, 11, 4) ??
+      (part && times.dateTime(part, at)),
+    tq1?.get(7) ? times.dateTime(tq1, 8) : times.dateTime(sch, 11, 5),
+    'SCH-11',
+  ) as { start?: string; end?: string }
+  if (start === undefined) return {}
+  // An Appointment needs times of day, so one that has only a day lasts all of it.
+  if (!start.includes('T')) {
+    return {
+      start: times.convert(`${start}T00:00`, 'SCH-11'),
+      end: times.convert(`${start}T23:59`, 'SCH-11'),
+    }
+  }
+  const [, unit = '', length = ''] = /^([SMHD]?)(\d+)$/.exec(sch.get(11, 3)) ?? []
+  const seconds =
+    secondsOf(tq1?.get(6), tq1?.get(6, 2)) ||
+    secondsOf(sch.get(9), sch.get(10)) ||
+    secondsOf(part?.get(at + 3), part?.get(at + 4)) ||
+    secondsOf(length, unit)
+  // FHIR allows no start without an end.
+  return { start, end: end?.includes('T') ? end : after(start, seconds) }
+}
+
+/** Senders that name no unit mean minutes, although the standard says seconds. */
+function secondsOf(length = '', unit = ''): number {
+  return /^\d{1,5}(?:\.\d+)?$/.test(length)
+    ? Number(length) * Number(secondsPer(unit || 'M') ?? 0)
+    : 0
+}
+
+/** Keeps the offset of `start`. */
+function after(start: string, seconds: number): string {
+  const clock = new Date(Date.parse(`${start.slice(0, 19)}Z`) + seconds * 1000)
+  return clock.toISOString().slice(0, 19) + start.slice(19)
+}

@@ -1,0 +1,128 @@
+/**
+ * Gives reports and results a category where OBR-24 states none. It never infers `imaging` or
+ * `RAD`: those put a record into another class, and so out of a consent that had closed it.
+ */
+import { testOfLoinc, testOfTerm, type Test } from '../../clinical/terminology/tests.ts'
+import { ucumCode } from '../../clinical/units/spellings.ts'
+import type { Chart } from './chart.ts'
+import { clinicalSystem, concept, LOINC, mappedCodings, standardConcept, UNKNOWN } from './codes.ts'
+import { unitOf } from './datatypes.ts'
+import { table, type Element } from './json.ts'
+import { named, type Segment, type Value } from './message.ts'
+
+/** What kind of order an OBR reports on. */
+export interface Service {
+  /** Of its results, unless they have their own. */
+  readonly category: string | undefined
+  /** The sender said so, in OBR-24 or by an SPM. */
+  readonly isStated: boolean
+  readonly reportCategories: readonly (Element | undefined)[]
+  /** It is imaging, pathology or another study that is reported in prose. */
+  readonly isStudy: boolean
+  readonly isCulture: boolean
+}
+
+const statedCategory = table({
+  laboratory: 'BG BLB CH CP HM IMM LAB MB MCB MYC OSL SP SR TX VR',
+  imaging: 'CT CUS NMR NMS OUS RAD RUS RX VUS XRC',
+})
+/** The names of IEEE 11073, which monitors send, and others that can mean nothing else. */
+const vitalSign = table({
+  '8480-6': 'MDC_PRESS_BLD_NONINV_SYS SYSTOLIC_BLOOD_PRESSURE SYSTOLIC_BP BP_SYSTOLIC',
+  '8462-4': 'MDC_PRESS_BLD_NONINV_DIA DIASTOLIC_BLOOD_PRESSURE DIASTOLIC_BP BP_DIASTOLIC',
+  '8867-4': 'MDC_PULS_RATE_NON_INV MDC_PULS_OXIM_PULS_RATE MDC_ECG_HEART_RATE PULSE PULSE_RATE',
+  '9279-1': 'MDC_RESP_RATE RESPIRATORY_RATE',
+  '2708-6': 'MDC_PULS_OXIM_SAT_O2 SPO2',
+  '8310-5': 'MDC_TEMP MDC_TEMP_BODY BODY_TEMPERATURE',
+  '29463-7': 'MDC_MASS_BODY_ACTUAL BODY_WEIGHT',
+  '8302-2': 'MDC_LEN_BODY_ACTUAL BODY_HEIGHT',
+})
+/** FHIR requires the category vital-signs with these LOINC codes, whatever the order. */
+const ALWAYS_VITAL: ReadonlySet<string> = new Set(
+  '85353-1 9279-1 8867-4 2708-6 8310-5 8302-2 9843-4 29463-7 39156-5 85354-9 8480-6 8462-4'.split(
+    ' ',
+  ),
+)
+const RADIOLOGY =
+  /\b(?:CT(?![/-])|MRI?|C?XR|x-?ray|RIS|PACS|RAD)\b|ultraso|mammog|radiol|^7\d{4}\^/i
+const CARDIOLOGY = /\b(?:E[CK]G|EC|echo|holter)\b|cardiog|cardiol/i
+const PATHOLOGY = /\b(?:SP|CP)\b|pathology|histol|cytol|biops/i
+const CULTURE = /\b(?:MB|MCB|MYC)\b|cult|suscept|sensitivities/i
+const LABORATORY = /lab(?:s?\b|orat)|\bLIM?S\b|serum|plasma|urinal|blood count|\bPCR\b|^8\d{4}\^/i
+const VITAL_SIGNS = /\bvital(?:s\b| sign)|blood pressure/i
+/** An amount in a volume, in UCUM. */
+const CONCENTRATION = /\/[dmu]?L$/
+/** US Core's categories of reports that no laboratory makes. */
+const STUDIES = [
+  [RADIOLOGY, 'LP29684-5'],
+  [CARDIOLOGY, 'LP29708-2'],
+] as const
+
+function loincOf(name: Value): string {
+  const at = [1, 4].find((each) => clinicalSystem(name(each + 2)) === LOINC)
+  return mappedCodings(name).find(({ system }) => system === LOINC)?.code ?? (at ? name(at) : '')
+}
+
+const testOf = (name: Value): Test | undefined => testOfLoinc(loincOf(name)) ?? testOfTerm(name(2))
+
+function isLaboratory(obx: Segment): boolean {
+  const test = testOf(obx.first(3))
+  if (test) return test.category === 'laboratory'
+  return CONCENTRATION.test(ucumCode(unitOf(obx.first(6)).name) ?? '')
+}
+
+/** `order` begins with its OBR. */
+export function serviceOf({ segments }: Chart, order: readonly Segment[]): Service {
+  const obr = order[0]!
+  const section = obr.get(24)
+  const stated = statedCategory(section) ?? (named(order, 'SPM')[0] && 'laboratory')
+  const words = [obr.raw(4), section, segments[0]!.get(3)].join(' ')
+  const isVital = VITAL_SIGNS.test(obr.raw(4))
+  const isCulture = CULTURE.test(words)
+  const isPathology = PATHOLOGY.test(words) && !isCulture
+  const hasTests = !isVital && named(order, 'OBX').some(isLaboratory)
+  const study = STUDIES.find(([pattern]) => pattern.test(words))?.[1]
+  const inferred = (): string | undefined => {
+    if (isVital) return 'exam'
+    if (study) return 'procedure'
+    const isNamed = LABORATORY.test(words) || testOf(obr.first(4))?.category === 'laboratory'
+    return hasTests || isCulture || isPathology || isNamed || obr.get(15) ? 'laboratory' : undefined
+  }
+  const category = stated ?? inferred()
+  const own = concept(obr.first(24), 'HL70074')
+  const code = category === 'imaging' ? STUDIES[0][1] : study
+  const general =
+    category === 'laboratory'
+      ? standardConcept('v2-0074', 'LAB')
+      : code && { coding: [{ system: LOINC, code }] }
+  return {
+    category,
+    isStated: stated !== undefined,
+    reportCategories: section === 'LAB' || !general ? [own ?? UNKNOWN] : [own, general],
+    isStudy: isPathology || category === 'imaging' || category === 'procedure',
+    isCulture,
+  }
+}
+
+export interface Meaning {
+  readonly test: Test | undefined
+  readonly category: string | undefined
+  /** The LOINC code that FHIR requires, if it is a vital sign. */
+  readonly vitalCode?: string
+}
+
+/** Of a result, in an order or outside any. */
+export function meaningOf(obx: Segment, service: Service | undefined): Meaning {
+  const name = obx.first(3)
+  const loinc = loincOf(name)
+  const coded = testOfLoinc(loinc) ?? testOfLoinc(vitalSign(name(2).replaceAll(' ', '_')) ?? '')
+  const test = coded ?? testOfTerm(name(2))
+  if (ALWAYS_VITAL.has(loinc) && (loinc === name(1) || service?.category !== 'imaging'))
+    return { test, category: 'vital-signs', vitalCode: loinc }
+  if (service?.isStated) return { test, category: service.category }
+  // In another order, a "Weight" may be a specimen's.
+  if (test?.category === 'vital-signs' && (coded || !service || service.category === 'exam'))
+    return { test, category: test.category, vitalCode: test.codes[0]! }
+  const own = coded?.category ?? (isLaboratory(obx) ? 'laboratory' : undefined)
+  return { test, category: own ?? service?.category }
+}

@@ -1,0 +1,126 @@
+/** Turns encapsulated data (ED) and pointers (RP) into attachments, and joins a file's pieces. */
+import type { Chart } from './chart.ts'
+import { table, type Element } from './json.ts'
+import type { Segment } from './message.ts'
+import { repetitionsOf, valueType } from './observation-value.ts'
+
+/** One repetition of OBX-5. A later piece of a file may name neither type nor encoding. */
+interface Piece {
+  readonly obx: Segment
+  readonly contentType: string | undefined
+  readonly encoding: string
+  readonly data: string
+}
+
+const mediaType = table({
+  'application/pdf': 'PDF',
+  'application/rtf': 'RTF',
+  'application/dicom': 'DICOM',
+  'image/jpeg': 'JPEG JPG',
+  'image/png': 'PNG',
+  'image/gif': 'GIF',
+  'image/tiff': 'TIFF TIF',
+  'text/html': 'HTML',
+  'text/xml': 'XML X-HL7-CDA-LEVEL-ONE',
+  'text/plain': 'PLAIN TXT TEXT',
+})
+
+/** How PDF, RTF, PNG, JPEG, GIF, TIFF, HTML and XML files begin. */
+const SIGNATURE =
+  /^(?:\xef\xbb\xbf)?(?:%PDF|\{\\rtf|\x89PNG|\xff\xd8\xff|GIF8|II\*|MM.\*|<html|<!doctype|<\?xml)/i
+const SIGNATURE_LENGTH = 28
+/** A sender cuts a file into lines of MIME or PEM, or at a round number of characters. */
+const CUT_LENGTHS = [64, 76, 100]
+
+/** The attachments that begin in each of these segments. One that only continues a file has no entry. */
+export function attachmentsOf(chart: Chart, segments: readonly Segment[]): Map<Segment, Element[]> {
+  const found = new Map<Segment, Element[]>()
+  const add = (obx: Segment, attachment: Element | undefined): void => {
+    if (!found.has(obx)) found.set(obx, [])
+    if (attachment) found.get(obx)!.push({ ...attachment, title: obx.first(3).whole(2) })
+    else
+      chart.omit(
+        'OBX-5',
+        `an OBX-5 of type ${valueType(obx)} holds no readable data and was left out`,
+      )
+  }
+  for (const obx of segments.filter((each) => valueType(each) === 'RP')) {
+    obx.skip(5)
+    for (const url of repetitionsOf(obx).map((value) => value.whole(1)))
+      add(obx, /^https?:\/\/[!-~]+$/.test(url) ? { url } : undefined)
+  }
+  for (const file of filesOf(
+    segments.filter((each) => valueType(each) === 'ED').flatMap(piecesOf),
+  )) {
+    const { obx, encoding, contentType = 'application/octet-stream' } = file[0]!
+    const bytes = decode(encoding, file.map(({ data }) => data).join(''))
+    // Words such as "See report" would pass for base64.
+    const isFile =
+      obx.first(5).parts.length > 1 ||
+      SIGNATURE.test(bytes?.toString('latin1', 0, SIGNATURE_LENGTH) ?? '')
+    add(obx, isFile && bytes?.length ? { contentType, data: bytes.toString('base64') } : undefined)
+  }
+  return found
+}
+
+function piecesOf(obx: Segment): Piece[] {
+  return repetitionsOf(obx).map((value) => {
+    const text = value.text()
+    const encoding = value(4).toUpperCase()
+    const contentType = mediaType(value(3).replace(/^.*\//, '')) ?? mediaType(value(2))
+    const isBare = value.parts.length === 1
+    const data = isBare ? text : value.whole(5, encoding === 'A' ? Infinity : 5)
+    return { obx, contentType, encoding, data: encoding === 'A' ? data : data.replace(/\s+/g, '') }
+  })
+}
+
+function filesOf(pieces: readonly Piece[]): Piece[][] {
+  const files: Piece[][] = []
+  let signature: string | undefined
+  for (const [at, piece] of pieces.entries()) {
+    const file = files.at(-1)
+    const start = pieces
+      .slice(at, at + SIGNATURE_LENGTH)
+      .map(({ data }) => data.slice(0, SIGNATURE_LENGTH))
+    const text = start.join('').slice(0, SIGNATURE_LENGTH)
+    // The padding at the end of one file is not the start of the next.
+    const head = /^.?=/.test(text) ? undefined : decode(piece.encoding, text)
+    const own = SIGNATURE.exec(head?.toString('latin1') ?? '')?.[0]
+    // A PDF may hold a picture that happens to begin at a cut.
+    const starts =
+      own !== undefined &&
+      (own.endsWith('%PDF') || !signature?.endsWith('%PDF') || !piece.contentType)
+    if (file && !starts && continues(file, piece, signature !== undefined)) file.push(piece)
+    else {
+      files.push([piece])
+      signature = own
+    }
+  }
+  return files
+}
+
+function continues(file: readonly Piece[], piece: Piece, hasSignature: boolean): boolean {
+  const { obx, contentType, encoding, data } = file[0]!
+  if (piece.obx !== obx && piece.obx.raw(3) && piece.obx.get(3) !== obx.get(3)) return false
+  if ((piece.contentType ?? contentType) !== contentType) return false
+  if (piece.encoding !== encoding) return piece.encoding === ''
+  if (hasSignature) return true
+  // Of another format, only the lengths tell: every piece but the last is full.
+  const last = file.at(-1)!.data
+  if (last.endsWith('=')) return piece.data === '='
+  const isBroken = encoding === 'BASE64' && data.length % 4 !== 0
+  const isFull = last.length === data.length && piece.data.length <= data.length
+  return isBroken || (isFull && CUT_LENGTHS.some((length) => data.length % length === 0))
+}
+
+function decode(encoding: string, data: string): Buffer | undefined {
+  if (encoding === 'A') return Buffer.from(data)
+  if (encoding === 'HEX')
+    return data.length % 2 === 1 || /[^\da-f]/i.test(data) ? undefined : Buffer.from(data, 'hex')
+  if (/[^A-Za-z\d+/=]/.test(data)) return undefined
+  // Pieces that were encoded one by one each end in their own padding.
+  const bytes = Buffer.alloc(data.length)
+  let length = 0
+  for (const [run] of data.matchAll(/[^=]+/g)) length += bytes.write(run, length, 'base64')
+  return bytes.subarray(0, length)
+}

@@ -1,0 +1,105 @@
+/** Tells the lines of a text report, which are joined, from separate results that share a code. */
+import type { Hints } from '../conversion.ts'
+import type { Service } from './categories.ts'
+import { cutBefore, type Segment } from './message.ts'
+import { TEXT_TYPES, textOf, valueType } from './observation-value.ts'
+
+/** An OBX, and the segments after it up to the next OBX. */
+export type Line = readonly [obx: Segment, ...rest: Segment[]]
+
+/** The lines that make one record. */
+export interface Result {
+  readonly lines: readonly Line[]
+  readonly text?: Hints['text']
+}
+
+const PROSE_NAME =
+  /report|text|narrative|impression|finding|conclusion|interpret|descri|comment|note|&[A-Z]{3}\b/i
+const LIST_NAME = /\borg\b|organism|isolate|bacteri|fung|cult|identif|antibod|variant|allele/i
+const ORGANISM = /cocc|bacill|bacter|monas|\bcoli\b|klebsiella|proteus|candida|\bCFU\b/i
+/** A heading, the end of a sentence, or many words. */
+const PROSE_LINE = /^[A-Z][A-Z ]{3,40}:|:$| \w{3,40}\.(?: |$)|^(?:\S+ +){7}/m
+const ADDENDUM_NAME = /addend|supplement(?:al|ary) report|&ADT\b/i
+/** A heading after at most three lines of titles. A sentence before it would be the report. */
+const ADDENDUM_START =
+  /^(?:.*[^.\s]\s*\n){0,3}\W*(?!see )(?:\w+ ){0,2}(?:addendum|supplement(?:al|ary) (?:report|diagnosis))(?! will | to follow| pending)/i
+/** So much of a text shows what kind it is. */
+const OPENING_LENGTH = 300
+
+const statusOf = ([obx]: Line): string => obx.get(11).toUpperCase()
+const isProse = ([obx]: Line): boolean => /^(?:TX|FT)$/.test(valueType(obx))
+const openingOf = (text: string): string => text.trim().slice(0, OPENING_LENGTH)
+
+/** Groups the OBX segments of one order, or those outside any, by the record that they make. */
+export function resultsIn(segments: readonly Segment[], service: Service | undefined): Result[] {
+  const [, ...groups] = cutBefore(segments, ({ name }) => name === 'OBX')
+  const lines = groups.map(([obx, ...rest]): Line => [obx!, ...rest])
+  const isExcerpt = [1, 4].some((field) => Number(lines[0]?.[0].get(field)) > 1)
+  const [, ...runs] = cutBefore(lines, (line, last) => !last || !mayContinue(last[0], line[0]))
+  return runs.flatMap((run) =>
+    isText(run[0]![0]) ? joinTexts(run, service, isExcerpt ? 'excerpt' : 'whole') : { lines: run },
+  )
+}
+
+/** Many laboratories send their numbers as text, and only the unit shows it. */
+const isText = (obx: Segment): boolean =>
+  TEXT_TYPES.has(valueType(obx)) && !(obx.get(6) && /^[<>=\s]*-?[\d.]/.test(obx.raw(5)))
+
+function mayContinue(last: Segment, next: Segment): boolean {
+  const isSameTime = !next.raw(14) || !last.raw(14) || next.raw(14) === last.raw(14)
+  // Some senders name the report only in its first line.
+  const isSameCode =
+    `${last.raw(3)}^`.startsWith(`${next.raw(3)}^`) || (!next.raw(3) && isProse([next]))
+  return isText(last) && isText(next) && isSameCode && isSameTime
+}
+
+/** `run` has consecutive texts of one code and time. */
+function joinTexts(
+  run: readonly Line[],
+  service: Service | undefined,
+  kind: Hints['text'],
+): Result[] {
+  if (!isReport(run, service)) {
+    const [, ...results] = cutBefore(run, (line, last) => {
+      const isSame = [2, 4, 11].every((field) => line[0].raw(field) === last?.[0].raw(field))
+      return !(isSame && isProse(line))
+    })
+    return results.map((lines) => ({ lines }))
+  }
+  // A correction may repeat the lines that it deletes.
+  const kept = run.filter((line) => !/^[DW]$/.test(statusOf(line)))
+  for (const [obx] of run.slice(1)) obx.skip(3)
+  const [, ...parts] = cutBefore(
+    kept.length > 0 ? kept : run,
+    (line, last) => !last || (statusOf(line) === 'B') !== (statusOf(last) === 'B'),
+  )
+  return parts.map((lines) => ({ lines, text: isAddendum(lines) ? 'addendum' : kind }))
+}
+
+export function joinedText(lines: readonly Line[]): string {
+  return lines
+    .map(([obx]) => textOf(obx, 5))
+    .join('\n')
+    .trim()
+}
+
+function isReport(run: readonly Line[], service: Service | undefined): boolean {
+  const { isStudy, isCulture } = service ?? {}
+  const name = run[0]![0].raw(3)
+  const texts = run.map(([obx]) => openingOf(textOf(obx, 5)))
+  if (ADDENDUM_NAME.test(name) || ADDENDUM_START.test(texts[0]!)) return true
+  if (texts.every((text) => /^[\d\s./<>+-]+$/.test(text))) return false
+  // No list has a blank line in its middle, or a sentence that goes on in the next line.
+  const isWrapped = /^[A-Z]/.test(texts[0]!) && texts.some((text) => /^[a-z]+\b.*\.$/.test(text))
+  if (isWrapped || texts.slice(1, -1).includes('')) return true
+  const isList = isCulture || LIST_NAME.test(name) || texts.every((text) => ORGANISM.test(text))
+  if (isList && !isStudy) return /report|narrative/i.test(name)
+  if (isStudy || run.some(isProse) || PROSE_NAME.test(name)) return true
+  return texts.some((text) => PROSE_LINE.test(text))
+}
+
+function isAddendum(lines: readonly Line[]): boolean {
+  const first = lines[0]!
+  if (statusOf(first) === 'B' || ADDENDUM_NAME.test(first[0].raw(3))) return true
+  return ADDENDUM_START.test(openingOf(joinedText(lines)).replace(/\s*\n\s*/g, '\n'))
+}

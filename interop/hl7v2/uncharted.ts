@@ -1,0 +1,80 @@
+/** Finds the clinical values of a message that no mapping read, so that none is dropped silently. */
+import { Decimal } from './json.ts'
+import type { Segment } from './message.ts'
+
+/**
+ * The fields that say what was found, diagnosed, ordered or given. A status or a time that is not
+ * understood is reported where it is read, through `Chart.omit`. A dose's unit goes with its amount.
+ */
+const CLINICAL_FIELDS: Readonly<Record<string, readonly number[]>> = {
+  ADD: [1],
+  AIS: [3],
+  AL1: [3, 5],
+  DG1: [3, 4],
+  GOL: [3],
+  IAM: [3, 5, 8],
+  IAR: [1],
+  NTE: [3],
+  OBR: [4, 13, 15, 31, 39],
+  OBX: [3, 5, 6, 7, 8, 17, 20],
+  ODS: [3, 4],
+  PR1: [3, 4, 15],
+  PRB: [3, 17, 22, 26],
+  PV2: [3],
+  RXA: [5, 18, 19],
+  RXC: [2],
+  RXE: [2, 3, 4, 6, 7, 21, 25, 27],
+  RXO: [1, 2, 3, 5, 6, 7, 18, 20],
+  RXR: [1, 2, 4, 6],
+  SCH: [7, 8],
+  SPM: [4, 7, 8, 9, 14, 21, 24],
+  TQ1: [10, 11],
+}
+/** Amounts that are charted only as one number. A RAS message keeps any other RXA-6 as text. */
+const AMOUNT_FIELDS: Readonly<Record<string, number>> = { RXA: 6, RXC: 3, RXE: 23, RXO: 21, TQ1: 2 }
+/** The drug, and its form and strength, which its name usually repeats. */
+const DRUG_FIELDS: Readonly<Record<string, readonly number[]>> = {
+  RXE: [2, 6, 25],
+  RXO: [1, 5, 18],
+}
+/** The messages that repeat a segment only to name its order or visit, which has its own messages. */
+const REPEATED_IN: Readonly<Record<string, RegExp>> = {
+  OBR: /MDM|PPR/,
+  PV2: /^(?!ADT)/,
+  RXC: /RAS/,
+  RXE: /RAS/,
+  RXO: /RAS/,
+  TQ1: /ORU|OUL|MDM|RAS|VXU|SIU/,
+}
+/** What was asked for. An RXE after these has what the pharmacy made of it. */
+const ASKED_FOR = /RXO|RXR|RXC|TQ1/
+
+/** Call it after the mapping. Returns positions such as `OBX-5.2`, never values. */
+export function unchartedIn(segments: readonly Segment[], type: string): string[] {
+  let isEncoded = false
+  const lists = segments.toReversed().map((segment) => {
+    const { name } = segment
+    if (name === 'RXE' || name === 'ORC') isEncoded = name === 'RXE'
+    if (REPEATED_IN[name]?.test(type) || (isEncoded && ASKED_FOR.test(name))) return []
+    const fields = (CLINICAL_FIELDS[name] ?? []).filter((field) => !isInDrugName(segment, field))
+    const amount = type === 'RAS' ? undefined : AMOUNT_FIELDS[name]
+    const unusable = amount && !isAmount(segment, amount) ? [`${name}-${amount}`] : []
+    return [...segment.unreadComponents(fields), ...unusable]
+  })
+  return lists.reverse().flat()
+}
+
+function isAmount(segment: Segment, field: number): boolean {
+  const [value, second] = segment.all(field)
+  if (value === undefined) return true
+  const hasMore = value.parts.slice(segment.name === 'TQ1' ? 2 : 1).some(Boolean)
+  return !second && !hasMore && Decimal.parse(value.whole(1)) !== undefined
+}
+
+function isInDrugName(segment: Segment, field: number): boolean {
+  const [drug = 0, ...repeated] = DRUG_FIELDS[segment.name] ?? []
+  if (!repeated.includes(field)) return false
+  const [code = '', text, , ...rest] = segment.raw(field).toLowerCase().split('^')
+  const name = segment.raw(drug).toLowerCase()
+  return rest.length === 0 && !/[\s&~]/.test(code) && name.includes(` ${text || code}`)
+}
