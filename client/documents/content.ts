@@ -56,7 +56,9 @@ export function attachmentOf(
 ): AttachedFile {
   const title = textOf(attachment['title'])
   const url = textOf(attachment['url'])
-  const held = attachment['data'] || !url ? attachment : (find?.(url) ?? {})
+  const found = attachment['data'] || !url ? attachment : (find?.(url) ?? {})
+  // A report from a message cites the DocumentReference that has its file.
+  const held = attachmentsIn(found['content'])[0] ?? found
   const [start, declared] = /^data:([^,]*),/i.exec(held['data'] ? '' : url) ?? []
   const type = [declared, held['contentType'], attachment['contentType']]
     .map(textOf)

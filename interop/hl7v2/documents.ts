@@ -8,6 +8,7 @@ import { table, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { TEXT_TYPES, textOf, valueType } from './observation-value.ts'
 import { addObservations } from './observations.ts'
+import { isAddendum } from './texts.ts'
 
 const completion = table({ final: 'AU LA', preliminary: 'DI DO IP IN PA' })
 const relation = table({ appends: 'T05 T06', replaces: 'T09 T10' })
@@ -18,7 +19,8 @@ export function mapDocument(chart: Chart): void {
   const [txa] = named(segments, 'TXA')
   if (txa === undefined) return void chart.warnings.add('the MDM message has no TXA segment')
   const observations = named(segments, 'OBX')
-  const text = textWithHeadings(observations.filter((obx) => TEXT_TYPES.has(valueType(obx))))
+  const texts = observations.filter((obx) => TEXT_TYPES.has(valueType(obx)))
+  const text = textWithHeadings(texts)
   const title = txa.first(25).text().trim() || txa.first(2).whole(2) || txa.first(16).whole(1)
   const attachments = [...attachmentsOf(chart, observations).values()].flat()
   if (text.trim() !== '') {
@@ -49,8 +51,9 @@ export function mapDocument(chart: Chart): void {
     context: { encounter: [chart.encounter], period: { start: times.dateTime(txa, 4) } },
   }
   // An addendum under its parent's number must not replace the parent's text.
-  const isInParent =
-    relation(event) === 'appends' && identifierKey(parent ?? number) === identifierKey(number)
+  const appends =
+    relation(event) === 'appends' || (texts.length > 0 && isAddendum(texts.map((obx) => [obx])))
+  const isInParent = appends && identifierKey(parent ?? number) === identifierKey(number)
   chart.add('DocumentReference', key, document, [], {
     defaults: [
       ...(document.status === 'current' ? ['status'] : []),

@@ -98,7 +98,7 @@ function isReport(run: readonly Line[], service: Service | undefined): boolean {
   return texts.some((text) => PROSE_LINE.test(text))
 }
 
-function isAddendum(lines: readonly Line[]): boolean {
+export function isAddendum(lines: readonly Line[]): boolean {
   const first = lines[0]!
   if (statusOf(first) === 'B' || ADDENDUM_NAME.test(first[0].raw(3))) return true
   return ADDENDUM_START.test(openingOf(joinedText(lines)).replace(/\s*\n\s*/g, '\n'))

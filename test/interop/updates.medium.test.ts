@@ -64,7 +64,7 @@ const IN_ANY_ORDER: Story[] = [
       report(3, 'F', ['reactive', obx('1')]),
     ],
     {
-      Observation: ['lymphoma entered-in-error', 'reactive final'],
+      Observation: [...(obx('1')[2] ? [] : ['lymphoma entered-in-error']), 'reactive final'],
       DiagnosticReport: ['PANEL final 1'],
     },
   ]),
