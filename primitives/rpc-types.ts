@@ -352,6 +352,8 @@ export interface RpcChartRecords {
   }[]
   /** pass it as `after`; null on the last page */
   readonly next: string | null
+  /** in an emergency: whether some up to level N wait for its second step */
+  readonly atSecondStep?: boolean
 }
 
 export interface RpcChartChanges {

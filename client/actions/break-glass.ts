@@ -7,7 +7,12 @@ import type { ChartFilter } from '../charts/filter.ts'
 import type { ChartInput, ChartOptions } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { CARD_ACCOUNTS_MAX } from '../emergency/card.ts'
-import { EMERGENCY_CAUTION, MISSING_CAUTION, SUMMARY_CAUTION } from '../emergency/caution.ts'
+import {
+  EMERGENCY_CAUTION,
+  MISSING_CAUTION,
+  OLDER_CAUTION,
+  SUMMARY_CAUTION,
+} from '../emergency/caution.ts'
 import { catchUp, firstStep, secondStep } from '../emergency/declaration.ts'
 import type { Declaration } from '../emergency/declaration.ts'
 import { identityConflictOf } from '../emergency/identity-conflict.ts'
@@ -31,7 +36,7 @@ export interface EmergencyChart extends MergedChart {
   readonly identityConflict: IdentityConflict | null
 }
 
-export interface BreakGlassOptions extends ChartOptions {
+export interface BreakGlassOptions extends Omit<ChartOptions, 'onOlderAtSecondStep'> {
   /** Called before the reading, which may still be denied. */
   readonly onDeclared?: (emergency: Declaration) => void
 }
@@ -119,16 +124,19 @@ async function readAfter(
   for (const each of emergencies) onDeclared?.(each)
   const accounts = emergencies.map(({ subject }) => ({ subject }))
   const use = { action: 'read', purpose: 'BTG', capacity: 'emergency' } as const
+  let hasOlder = false
   const chart = await readMergedChart(
     client,
     { ...asked, ...use, accounts },
-    { partial: true, ...options },
+    { partial: true, ...options, onOlderAtSecondStep: () => (hasOlder = true) },
   )
   const isFull = emergencies.every(({ full }) => full)
-  const usual = isFull ? EMERGENCY_CAUTION : `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`
+  const later = isFull ? [] : [SUMMARY_CAUTION, hasOlder && OLDER_CAUTION]
   const identityConflict = identityConflictOf(chart.resources)
   const gap = chart.missing.length > 0 && MISSING_CAUTION
-  const caution = [identityConflict?.warning, gap, usual].filter(Boolean).join(' ')
+  const caution = [identityConflict?.warning, gap, EMERGENCY_CAUTION, ...later]
+    .filter(Boolean)
+    .join(' ')
   for (const each of chart.failed)
     if (!failed.some(({ subject }) => equalBytes(subject, each.subject))) failed.push(each)
   added.push(...(chart.added ?? []).filter(({ subject }) => !distinct.has(toHex(subject))))

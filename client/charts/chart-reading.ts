@@ -185,7 +185,7 @@ export class ChartReading {
   #fetchOlderAndSource(permit: Uint8Array): Promise<[OlderRecord[], ChartSource]> {
     const account = provenAccount(this.#client, this.#input.subject, this.#signed)
     return Promise.all([
-      listOlderRecords(this.#client, permit, this.#signed),
+      listOlderRecords(this.#client, permit, this.#signed, this.#options.onOlderAtSecondStep),
       account.then(({ member }) => this.#sourceOf(member)),
     ])
   }

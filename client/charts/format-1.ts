@@ -32,6 +32,7 @@ export async function listOlderRecords(
   client: Client,
   request: Uint8Array,
   signed: SignedOptions,
+  onSecondStep?: () => void,
 ): Promise<OlderRecord[]> {
   const records: OlderRecord[] = []
   for (let after: string | null = null; ;) {
@@ -39,7 +40,9 @@ export async function listOlderRecords(
       request: toHex(request),
       ...(after !== null && { after }),
     }
-    const { items, next } = await client.callSigned('chart_records', params, signed)
+    const { items, next, atSecondStep } = await client.callSigned('chart_records', params, signed)
+    // A node of an earlier release does not say, so there may be some.
+    if (atSecondStep !== false) onSecondStep?.()
     for (const item of items) records.push({ ...item, record: bytesOf('record', item.record, 32) })
     if (next === null) return records
     if (items.length === 0 || records.length > RECORDS_MAX) {

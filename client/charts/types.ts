@@ -40,6 +40,8 @@ export interface ChartOptions extends SendOptions, WaitOptions {
   readonly onProgress?: (done: number, total: number) => void
   /** With a filter that keeps a result, also reads the records that could withdraw it, and gets each. */
   readonly onReport?: (resource: ChartResource) => void
+  /** Only for break-glass: called if format 1 records may wait for the second step. */
+  readonly onOlderAtSecondStep?: () => void
   /** Gets the patient's accounts that the reader may open, the survivor of a merge first. */
   readonly onAccounts?: (accounts: readonly Uint8Array[]) => void
 }

@@ -7,6 +7,9 @@ export const EMERGENCY_CAUTION =
 
 /** Also shown with every summary. */
 export const SUMMARY_CAUTION =
-  'Allergies, medication and conditions in older (format 1) records open only at the second step.'
+  'Results other than cultures open with the full chart. So do documents and visits, so an order or diagnosis here may belong to a visit that has ended.'
+
+export const OLDER_CAUTION =
+  'Older (format 1) records open only with the full chart, even allergies, medication and code status.'
 
 export const MISSING_CAUTION = 'Some records could not be opened, and are missing here.'

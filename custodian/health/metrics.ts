@@ -50,7 +50,7 @@ export function createCustodianMetrics(register: MetricsRegister) {
   )
   const unlinked = register.gauge(
     'stele_custodian_unlinked_charts',
-    'Charts whose records may lack links: `waiting` for the scan, or `failed` and to be tried again',
+    'Charts whose records may lack links or the flag of the emergency summary: `waiting` for the scan, or `failed` and to be tried again',
     ['state'],
   )
   let shown: FollowerCounts = { released: 0, ended: 0, waiting: 0, faults: 0 }

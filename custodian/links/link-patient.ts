@@ -1,4 +1,4 @@
-/** Adds the missing links to one patient's charts. It is safe to repeat after any interruption. */
+/** Completes the labels of one patient's charts. It is safe to repeat after any interruption. */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { followChartLog } from '../../client/charts/log-cache.ts'
@@ -7,6 +7,7 @@ import { withRoom } from '../../client/packs/chart-index.ts'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import { entryContent } from '../../client/packs/open-entries.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
+import { mergedLogs } from '../../institution/charts/merged-charts.ts'
 import { BUNDLE_LIMITS } from '../../interop/fhir/source.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -15,7 +16,7 @@ import { BACKUP_TIMES } from '../backup/backups.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { findEntries, unlessDamaged } from '../keys/read-entries.ts'
 import type { LeftoverParts } from './leftovers.ts'
-import type { AccountToLink, LinkCall, OpenedRecord } from './link-plan.ts'
+import type { AccountToLink, LinkCall, LinkPlan, OpenedRecord } from './link-plan.ts'
 
 /** How often a call is sent while other writers get ahead of it. */
 const ATTEMPTS = 5
@@ -24,11 +25,34 @@ export interface LinkParts extends LeftoverParts {
   readonly keys: Pick<CustodianKeys, 'packs' | 'tagKey'>
 }
 
-/** False if it must be tried again, because a record did not open or the chart is being written. */
-export async function linkPatient(
+export function linkPatient(
   parts: LinkParts,
   logs: readonly ChartLog[],
   since: bigint,
+): Promise<boolean> {
+  return carryOut(parts, logs, async (accounts) => {
+    const { planLinks } = await import('./link-stored.ts')
+    return planLinks(accounts, since)
+  })
+}
+
+/** For the first of the logs only, since a reference never leaves its account. */
+export function completeSummary(
+  parts: LinkParts,
+  logs: readonly ChartLog[],
+  since: bigint,
+): Promise<boolean> {
+  return carryOut(parts, logs.slice(0, 1), async ([account]) => {
+    const { planSummary } = await import('./summary-stored.ts')
+    return planSummary(account!, since)
+  })
+}
+
+/** False if it must be tried again, because a record did not open or the chart is being written. */
+async function carryOut(
+  parts: LinkParts,
+  logs: readonly ChartLog[],
+  plan: (accounts: readonly AccountToLink[]) => Promise<LinkPlan>,
 ): Promise<boolean> {
   const accounts: AccountToLink[] = []
   for (const log of logs) {
@@ -41,11 +65,12 @@ export async function linkPatient(
     accounts.push({ log, tagKey, open: (wanted) => openRecords(parts, subject, wanted) })
   }
   if (accounts.length === 0) return true
-  const { planLinks } = await import('./link-stored.ts')
-  const { calls, isComplete } = await planLinks(accounts, since)
+  const { calls, isComplete } = await plan(accounts)
   const when = (error: unknown): boolean => resultOf(error) === 'CHART_CHANGED'
   for (const call of calls)
     if (!(await retry(() => relabel(parts, call), { when, attempts: ATTEMPTS }))) return false
+  // The logs advance in place, so the next plan starts from these labels.
+  if (calls.length > 0) await mergedLogs(parts, calls[0]!.subject)
   return isComplete
 }
 

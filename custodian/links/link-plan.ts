@@ -1,7 +1,7 @@
-/** What the planner of missing links takes, and what it returns. */
+/** What a planner of missing labels takes, and what it returns. */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Descriptor } from '../../client/packs/descriptor.ts'
-import type { EntryLabels } from '../../client/packs/plan-packs.ts'
+import { divideLabels, type EntryLabels } from '../../client/packs/plan-packs.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
 
@@ -29,6 +29,20 @@ export interface LinkCall {
 export interface LinkPlan {
   /** In the order in which they must be sent. */
   readonly calls: readonly LinkCall[]
-  /** False if a record did not open, so that links are still missing after the calls. */
+  /** False if a record did not open, so that labels are still missing after the calls. */
   readonly isComplete: boolean
+}
+
+/** As many calls as the records need, in their order. */
+export function callsOf(
+  subject: Uint8Array,
+  kinds: LinkCall['kinds'],
+  records: LinkCall['records'],
+): LinkCall[] {
+  const left = [...records]
+  return divideLabels(records).map(({ length }) => ({
+    subject,
+    kinds,
+    records: left.splice(0, length),
+  }))
 }

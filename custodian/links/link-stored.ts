@@ -6,8 +6,7 @@
  * first, and no file is marked while a record that may cite it does not open. A plan that was sent
  * only in part is completed by the next.
  */
-import { divideLabels } from '../../client/packs/plan-packs.ts'
-import type { AccountToLink, LinkCall, LinkPlan } from './link-plan.ts'
+import { callsOf, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
 import { CITED_TYPES, ORIGINAL_TYPES } from '../../interop/fhir/originals.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
@@ -189,12 +188,7 @@ class Planning {
     )
     return [...groups.values()].flatMap((alike) => {
       const { account, kinds } = alike[0]!
-      const { subject } = account.log.chart
-      return divideLabels(alike).map(({ length }) => ({
-        subject,
-        kinds,
-        records: alike.splice(0, length),
-      }))
+      return callsOf(account.log.chart.subject, kinds, alike)
     })
   }
 }

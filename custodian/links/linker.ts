@@ -1,10 +1,12 @@
 /**
- * Decides when the custodian links what was stored without links, and erases what is left over.
+ * Decides when the custodian completes the labels of stored records: their place in the emergency
+ * summary, and from protocol 4 on their links. It also erases what the links show to be left over.
  *
- * After the vote for protocol 4 it scans every chart once. From then on it follows the ledger's
- * changes, because released programs and repacks still store unlinked records. Progress is saved
- * after the work, so a crash repeats at most one page. A chart that fails holds up no other.
+ * It scans every chart once, and again after that vote. In between it follows the ledger's changes,
+ * because released programs and repacks still store incomplete labels. Progress is saved after the
+ * work, so a crash repeats at most one page. A chart that fails holds up no other.
  */
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { isRetryable } from '../../client/errors.ts'
 import { causeOf } from '../../client/failed-call.ts'
 import type { RequestOptions } from '../../client/transports/transport.ts'
@@ -12,12 +14,13 @@ import type { Changes } from '../../host/changes.ts'
 import type { Task } from '../../host/tasks.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
+import { CHARTS_PROTOCOL, LINKS_PROTOCOL } from '../../primitives/protocol.ts'
 import { sleep } from '../../primitives/retry.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { eraseLeftovers, hasErasure } from './leftovers.ts'
 import { mergedLogs } from '../../institution/charts/merged-charts.ts'
-import { linkPatient, type LinkParts } from './link-patient.ts'
+import { SUMMARY_RULE } from '../../institution/charts/summary-rule.ts'
+import { completeSummary, linkPatient, type LinkParts } from './link-patient.ts'
 import { noProgress, ProgressFile } from './progress.ts'
 
 const SCHEDULE = { firstMs: 2_000, intervalMs: 5_000, retryMs: 10_000 } as const
@@ -70,18 +73,23 @@ export class Linker {
 
   /** For an erasure, which does not wait for the scan to reach its chart. */
   async eraseLinked(subject: Uint8Array): Promise<void> {
-    if (!(await this.#hasLinks())) return
-    const { feed, scan, failed } = this.#progress
+    if ((await this.#readProtocol()) < LINKS_PROTOCOL) return
+    const { feed, scan, failed, hasLinks } = this.#progress
     const account = toHex(subject)
-    const since = scan === null && !failed.includes(account) ? (feed?.height ?? 0) : 0
+    const since = hasLinks && scan === null && !failed.includes(account) ? (feed?.height ?? 0) : 0
     // The erasure is also a change, so `pass` comes back to whatever does not open now.
-    await this.#settle(account, since)
+    await this.#withLogs(account, (logs) => this.#link(account, logs, since))
   }
 
   /** With nothing to do, this is one small request. */
   async pass(): Promise<void> {
-    if (!(await this.#hasLinks())) return
     for (let isDone = false; !isDone;) {
+      const protocol = await this.#readProtocol()
+      if (protocol < CHARTS_PROTOCOL) return
+      const hasLinks = protocol >= LINKS_PROTOCOL
+      const summaryRule = SUMMARY_RULE.value
+      if (hasLinks !== this.#progress.hasLinks || summaryRule !== this.#progress.summaryRule)
+        this.#progress = { ...noProgress(), hasLinks, summaryRule }
       await this.#retryFailed()
       if (this.#progress.failed.length >= FAILED.max) return
       const isAtEnd = await this.#followChanges()
@@ -92,10 +100,10 @@ export class Linker {
     }
   }
 
-  async #hasLinks(): Promise<boolean> {
+  async #readProtocol(): Promise<number> {
     if (this.#protocol < LINKS_PROTOCOL)
       this.#protocol = (await this.#parts.client.call('node_info', {}, this.#call)).protocol ?? 1
-    return this.#protocol >= LINKS_PROTOCOL
+    return this.#protocol
   }
 
   /** Returns whether it has reached the newest block. */
@@ -159,20 +167,28 @@ export class Linker {
     if (at < 0) logger.warn({ account, code }, 'a chart is not linked yet, and will be tried again')
   }
 
-  /** Links the entries that changed above a height. Returns whether none is left. */
-  async #settle(account: string, since: number): Promise<boolean> {
+  /** Completes the entries that changed above a height. Returns whether none is left. */
+  #settle(account: string, since: number): Promise<boolean> {
+    return this.#withLogs(account, async (logs) => {
+      const isLinked = !this.#progress.hasLinks || (await this.#link(account, logs, since))
+      return (await completeSummary(this.#parts, logs, BigInt(since))) && isLinked
+    })
+  }
+
+  async #link(account: string, logs: readonly ChartLog[], since: number): Promise<boolean> {
+    try {
+      return await linkPatient(this.#parts, logs, BigInt(since))
+    } finally {
+      // The links that are there already must take effect in any case.
+      if (logs.some(hasErasure)) await eraseLeftovers(this.#parts, fromHex(account))
+    }
+  }
+
+  async #withLogs(account: string, work: (logs: ChartLog[]) => Promise<boolean>): Promise<boolean> {
     const parts = this.#parts
     // The institution's own chart has no patient's records.
     if (account === toHex(parts.client.signer().id)) return true
     await parts.erasuresApplied()
-    return this.#locks.run(account, async () => {
-      const logs = await mergedLogs(parts, fromHex(account))
-      try {
-        return await linkPatient(parts, logs, BigInt(since))
-      } finally {
-        // The links that are there already must take effect in any case.
-        if (logs.some(hasErasure)) await eraseLeftovers(parts, fromHex(account))
-      }
-    })
+    return this.#locks.run(account, async () => work(await mergedLogs(parts, fromHex(account))))
   }
 }

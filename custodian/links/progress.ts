@@ -9,6 +9,9 @@ import { isMissing } from '../../storage/disk.ts'
 import { fileCipher } from '../../storage/file-cipher.ts'
 
 export interface LinkProgress {
+  /** The work that the other fields report on. When it changes, they start again. */
+  readonly hasLinks?: boolean
+  readonly summaryRule?: string
   /** Every change up to this height is linked, or is left to `scan` or `failed`. */
   feed: { readonly height: number; readonly inherited: number } | null
   /** The pass over all charts, while it runs. `from` is null for its first page. */

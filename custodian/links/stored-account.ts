@@ -64,14 +64,14 @@ export class StoredAccount {
   /** The versions that still have content and changed above a height. No types means all. */
   ofTypes(types: Iterable<string> | undefined, since: bigint): ChartEntry[] {
     return this.log.chart.entries.filter(
-      (each) => each.changedAt > since && this.#isKept(each) && (!types || this.isOf(types, each)),
+      (each) => each.changedAt > since && this.isKept(each) && (!types || this.isOf(types, each)),
     )
   }
 
   /** The versions of those records that may lack links. One relabelling links all of a record's. */
   unlinked(since: bigint, types?: Iterable<string>): ChartEntry[] {
     const mayLackLinks = (entry: ChartEntry): boolean =>
-      this.#isKept(entry) && !this.#cameLinked(entry.pack) && !hasLinkTag(tagsOf(entry))
+      this.isKept(entry) && !this.#cameLinked(entry.pack) && !hasLinkTag(tagsOf(entry))
     const records = new Set(this.ofTypes(types, since).filter(mayLackLinks).map(newestOf))
     return [...records]
       .filter((newest) => newest.labels === newest.pack.labels || !hasLinkTag(tagsOf(newest)))
@@ -146,7 +146,7 @@ export class StoredAccount {
   }
 
   /** A plain file has no label of the kind `instance`, and takes no links. */
-  #isKept(entry: ChartEntry): boolean {
+  isKept(entry: ChartEntry): boolean {
     const isGone = entry.state === 'erased' || this.log.lost?.has(placeNumberOf(entry)) === true
     return !isGone && !isInternal(flagsOf(entry)) && entry.labels.kinds.includes('instance')
   }
@@ -161,7 +161,7 @@ export class StoredAccount {
   }
 
   async #read(entries: readonly ChartEntry[], withFiles: boolean): Promise<StoredResource[]> {
-    const missing = new Set(entries.filter((each) => this.#isKept(each)))
+    const missing = new Set(entries.filter((each) => this.isKept(each)))
     const resources: StoredResource[] = []
     for await (const opened of this.#open([...missing])) {
       const isSkipped = opened.descriptor.resourceType === 'Binary' && !withFiles

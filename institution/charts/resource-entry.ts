@@ -2,16 +2,19 @@
 import { withCanonicalCodes } from '../../client/canonical-codes.ts'
 import { encodeDescriptor, type Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
+import { summaryRecords } from '../../clinical/emergency-summary.ts'
+import { resourceOf } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
 import { facetsOf, fullUrlOf, type Resolver } from '../../interop/fhir/facets.ts'
-import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
+import { REFERENCE_SYSTEM, type KnownResource } from '../../interop/fhir/record.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { ALLERGY_MARK } from '../../primitives/calls/allergy-mark.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { PACK_BYTES } from '../../privacy/packs/pack-format.ts'
 import type { TagDictionary, TagMeaning } from '../../privacy/tags.ts'
 import type { RecordScope } from './record-lookup.ts'
+import { JUDGED_TYPES, mayBringOthers, RELATED_TYPES, SUMMARY_RULE } from './summary-rule.ts'
 
 /** So many tags fit in a pack that holds nothing else. */
 const ENTRY_TAGS_MAX = 2000
@@ -97,7 +100,7 @@ export function resourceEntry(
     })
   const tooManyTags = (): SteleError => tooLarge(`at most ${ENTRY_TAGS_MAX} codes and other labels`)
   if (codes.length > ENTRY_TAGS_MAX) throw tooManyTags()
-  const { facets, title, summary, elements } = facetsOf(resource, resolve)
+  const { facets, title, summary, isSettled, elements } = facetsOf(resource, resolve)
   const meanings = [
     ...typeAndCodes(resourceType, codes),
     ...facets,
@@ -106,6 +109,7 @@ export function resourceEntry(
       const names = facet.system === REFERENCE_SYSTEM && resource.otherNames?.[facet.value]
       return Array.isArray(names) ? names.map((value: string) => ({ ...facet, value })) : []
     }),
+    ...(isSettled && JUDGED_TYPES.includes(resourceType) ? [SUMMARY_RULE] : []),
     ...(source === undefined ? [] : [{ kind: 'source', ...source } as const]),
     ...(by?.writerAccount === undefined ? [] : [writtenBy(by.writerAccount)]),
   ]
@@ -137,4 +141,27 @@ export function resourceEntry(
     descriptor,
     content: resource.bytes,
   }
+}
+
+/** Also flags the entries that others among them need in the emergency summary. */
+export function withSummaryFlags<T extends EntryContent & { readonly known: KnownResource }>(
+  entries: readonly T[],
+): readonly T[] {
+  const related = entries.filter(
+    (each) => RELATED_TYPES.includes(each.known.resource.resourceType) && mayBringOthers(each),
+  )
+  if (!related.some(({ summary }) => summary)) return entries
+  // Of two versions with one name, the first counts.
+  const records = related.toReversed().map((entry) => {
+    const { bytes, reference } = entry.known.resource
+    return {
+      json: resourceOf(bytes) ?? {},
+      source: '',
+      record: reference,
+      fullUrl: reference,
+      entry,
+    }
+  })
+  const needed = new Set([...summaryRecords(records)].map(({ entry }) => entry))
+  return entries.map((each) => (needed.has(each) ? { ...each, summary: true } : each))
 }

@@ -23,11 +23,12 @@ import type { Linkable } from '../links/input-links.ts'
 import { applyLinks } from '../links/left-out.ts'
 import { secretOf, type RecordScope } from '../charts/record-lookup.ts'
 import { recordIdIn } from '../charts/record-names.ts'
-import { instanceOf, resourceEntry, taggerOf } from '../charts/resource-entry.ts'
+import { instanceOf, resourceEntry, taggerOf, withSummaryFlags } from '../charts/resource-entry.ts'
 import type { EntryContent, Tagger } from '../charts/resource-entry.ts'
 import { IMPORT_DEFAULTS } from '../core/retry.ts'
 import { latestVersion, readStoredChart } from '../charts/stored-chart.ts'
 import type { ChartRecord, PackParts, StoredChart } from '../charts/stored-chart.ts'
+import { SUMMARY_RULE } from '../charts/summary-rule.ts'
 import { findBarred } from '../tombstones/consult.ts'
 import { fingerprintTags } from '../tombstones/fingerprints.ts'
 import { findBar, hasPlace, versionsByName, type ClosedVersion } from '../charts/version-rules.ts'
@@ -248,7 +249,7 @@ export async function importPacked(
       hasLinks && (await hasProtocol(parts.client, LINKS_PROTOCOL)) ? linked : unlinked
     await appendEntries(parts, chart, {
       kinds: LABEL_KINDS,
-      entries,
+      entries: withSummaryFlags(entries),
       importId: (list, revision) =>
         importIdOf(
           scope,
@@ -278,6 +279,8 @@ function withFirstTags(
   const before = new Set(tagsOf(first).map(toHex))
   const names = [own, ...(otherNames?.[own] ?? [])]
   if (names.some((each) => before.has(toHex(tagOf(instanceOf(each)))))) return tags
+  // It held for the first version only.
+  before.delete(toHex(tagOf(SUMMARY_RULE)))
   return [...new Set([...tags.map(toHex), ...before])].map(fromHex)
 }
 

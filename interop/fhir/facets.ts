@@ -1,4 +1,5 @@
 /** Reads from a resource what its entry in a pack is labelled and described by. */
+import { isInSummary, summaryReferences } from '../../clinical/emergency-summary.ts'
 import { SENSITIVITY_BY_TOPIC, topicsOf } from '../labels/verdict.ts'
 import type { FhirResource } from './fhir-resource.ts'
 import { readCoding, SYSTEM } from './codings.ts'
@@ -15,15 +16,6 @@ const ALLERGY_CATEGORY_SYSTEM = 'http://hl7.org/fhir/allergy-intolerance-categor
 const TITLE_CHARS_MAX = 200
 
 const ENCOUNTER_PATHS = ['encounter', 'context', 'context.encounter', 'item.encounter']
-const MEDICATION_TYPES: ReadonlySet<string> = new Set([
-  'Medication',
-  'MedicationRequest',
-  'MedicationStatement',
-  'MedicationDispense',
-  'MedicationAdministration',
-])
-const PAST_CONDITION: ReadonlySet<unknown> = new Set(['inactive', 'remission', 'resolved'])
-const UNTRUE: ReadonlySet<unknown> = new Set(['entered-in-error', 'refuted'])
 
 /** What a tag says, beyond type and code. */
 export interface Facet {
@@ -47,6 +39,8 @@ export interface Facets {
   readonly title: string | undefined
   /** Part of the emergency summary. */
   readonly summary: boolean
+  /** False if it may bring other records into that summary, or be brought in by them. */
+  readonly isSettled: boolean
   /** For the descriptor's field of this name. */
   readonly elements: readonly string[]
 }
@@ -111,10 +105,12 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
       ? []
       : [{ kind: 'source', system: URI_SYSTEM, value: origin } as const]),
   ]
+  const summary = isInSummary(json)
   return {
     facets,
     title: titleOf(resourceType, json),
-    summary: isInSummary(resourceType, json),
+    summary,
+    isSettled: summaryReferences(json, summary).length === 0,
     elements: statedElements(resource, json),
   }
 }
@@ -185,20 +181,4 @@ function titleOf(resourceType: string, json: JsonObject): string | undefined {
     if (text !== undefined) return text.slice(0, TITLE_CHARS_MAX).toWellFormed()
   }
   return undefined
-}
-
-/** A condition without a clinical status counts as active unless it has ended. */
-function isInSummary(resourceType: string, json: JsonObject): boolean {
-  // Before R4 a status was a plain code.
-  const codes = (name: string): unknown[] => [json[name], ...valuesAt(json, `${name}.coding.code`)]
-  if ([json['status'], ...codes('verificationStatus')].some((code) => UNTRUE.has(code)))
-    return false
-  if (resourceType !== 'Condition') {
-    return (
-      ['Patient', 'AllergyIntolerance'].includes(resourceType) || MEDICATION_TYPES.has(resourceType)
-    )
-  }
-  if (json['clinicalStatus'] === undefined)
-    return !Object.keys(json).some((name) => name.startsWith('abatement'))
-  return !codes('clinicalStatus').some((code) => PAST_CONDITION.has(code))
 }

@@ -58,10 +58,12 @@ export class ChartReader {
     // A request for a format 1 record cannot name a local purpose.
     if (opened.localPurpose !== null) return { items: [], next: null }
     const started = performance.now()
+    let atSecondStep = false
     const found = await permittedOlderRecords(
       () => presentSources(this.#parts),
       decision,
       () => this.#turns.next(),
+      () => (atSecondStep = true),
     )
     const rest = found
       .map((each) => ({ ...each, record: toHex(each.record) }))
@@ -72,6 +74,7 @@ export class ChartReader {
     let padded = TIME_CLASS_MS
     while (padded < spent) padded *= 4
     await sleep(padded - spent)
-    return { items, next: rest.length > items.length ? items.at(-1)!.record : null }
+    const next = rest.length > items.length ? items.at(-1)!.record : null
+    return { items, next, ...(opened.capacity === 'emergency' && { atSecondStep }) }
   }
 }

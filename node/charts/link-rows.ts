@@ -1,4 +1,4 @@
-/** Tells a record's own changes from the relabelling that only linked it, which is no news. */
+/** Tells a record's own changes from new links or a place in the emergency summary, which are no news. */
 import type { Reader } from '../../contracts/index.ts'
 import { bytesToText } from '../../primitives/bytes.ts'
 import { undoneBy } from '../../primitives/calls/announcements.ts'
@@ -6,6 +6,7 @@ import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import type { Labelled } from '../../primitives/calls/condition-bits.ts'
 import { isLinkTag, tagsIn } from '../../primitives/calls/link-tags.ts'
+import { SUMMARY_BIT } from '../../primitives/calls/pack-labels.ts'
 import { hasTag, storedLabels } from '../../primitives/calls/record-links.ts'
 import { isOneImport, keysOf, revisionOf, stepAt } from './chart-walk.ts'
 
@@ -18,11 +19,19 @@ interface LastChange {
 const addsLinks = (before: Labelled, after: Labelled): boolean =>
   tagsIn(after).some((tag) => isLinkTag(tag) && !hasTag(before, tag))
 
-const hasSameFlags = (a: Labelled, b: Labelled): boolean =>
-  a.labels.flags[a.at] === b.labels.flags[b.at]
+const changedFlags = (a: Labelled, b: Labelled): number =>
+  a.labels.flags[a.at]! ^ b.labels.flags[b.at]!
 
-export const wasLinkedLater = (entry: ChartEntry): boolean =>
-  entry.labels !== entry.pack.labels && addsLinks(storedLabels(entry), entry)
+function onlyCompletes(before: Labelled, after: Labelled): boolean {
+  const changed = changedFlags(before, after)
+  return changed === SUMMARY_BIT || (changed === 0 && addsLinks(before, after))
+}
+
+export function wasCompletedLater(entry: ChartEntry): boolean {
+  if (entry.labels === entry.pack.labels) return false
+  const stored = storedLabels(entry)
+  return addsLinks(stored, entry) || (changedFlags(stored, entry) & SUMMARY_BIT) !== 0
+}
 
 /**
  * The height at which each record last changed in another way. `positions` has the position of
@@ -62,8 +71,7 @@ export async function heightsBeforeLinks(
       if (!positions.has(name)) return
       const labelled = { labels, at }
       const last = changes.get(name) ?? { labelled, when }
-      const isLinking = hasSameFlags(last.labelled, labelled) && addsLinks(last.labelled, labelled)
-      if (change.kind === 'pack' || !isLinking) last.when = when
+      if (change.kind === 'pack' || !onlyCompletes(last.labelled, labelled)) last.when = when
       last.labelled = labelled
       changes.set(name, last)
     })

@@ -1,6 +1,7 @@
 /** Finds the format 1 records of a chart that a reader may open. */
 import type { ChartUse, Ground, UseSources } from '../../contracts/access/authority.ts'
 import { decideUse, isAuthority } from '../../contracts/access/authority.ts'
+import { isUpTo } from '../../contracts/access/consent-judge.ts'
 import { locateRecord } from '../../contracts/access/locate.ts'
 import { recordUse } from '../../contracts/access/record-decision.ts'
 import { marks } from '../../contracts/charts/tables.ts'
@@ -18,17 +19,22 @@ export interface OlderRecord {
   readonly member: number
 }
 
-/** `pause` lets the node do other work between two records, so `sources` is asked for each. */
+/**
+ * `pause` lets the node do other work between two records, so `sources` is asked for each.
+ * `onSecondStep` is called if one waits for the second step of break-glass. It is never called for
+ * a restricted or refused record, whose existence the reader must not learn.
+ */
 export async function permittedOlderRecords(
   sources: () => UseSources,
   use: OlderUse,
   pause: () => Promise<void>,
+  onSecondStep?: () => void,
 ): Promise<OlderRecord[]> {
   const found: OlderRecord[] = []
   const count = recordCount(sources().reader, use.subject)
   for (let position = 0; position < count; position++) {
     await pause()
-    const permitted = permittedAt(sources(), use, position)
+    const permitted = permittedAt(sources(), use, position, onSecondStep)
     if (permitted !== undefined) found.push(permitted)
   }
   return found
@@ -38,6 +44,7 @@ function permittedAt(
   sources: UseSources,
   use: OlderUse,
   position: number,
+  onSecondStep: (() => void) | undefined,
 ): OlderRecord | undefined {
   const { reader } = sources
   const { subject, requester, action, purpose } = use
@@ -51,7 +58,13 @@ function permittedAt(
   const groundsOn = (only?: readonly Uint8Array[]): (Ground | undefined)[] => {
     const authority = decideUse(sources, asUse, only)
     if (!isAuthority(authority)) return []
-    return numbers.map((n) => itemsOf(n) && authority.on(itemsOf(n)!).ground)
+    return numbers.map((n) => {
+      const items = itemsOf(n)
+      if (items === undefined) return undefined
+      const { cause, ground } = authority.on(items)
+      if (n > 0 && cause === 'not-in-summary' && items.every(isUpTo('N'))) onSecondStep?.()
+      return ground
+    })
   }
   // One ground must cover all sections of a request.
   const first = groundsOn()

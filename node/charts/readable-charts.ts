@@ -15,7 +15,7 @@ import type { ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { ChangedCharts, ReadableCharts } from '../../rpc/shapes/custody.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
 import { changedKeys, firstRowAbove, revisionOf } from './chart-walk.ts'
-import { heightsBeforeLinks, wasLinkedLater } from './link-rows.ts'
+import { heightsBeforeLinks, wasCompletedLater } from './link-rows.ts'
 import { permittedOlderRecords } from './older-records.ts'
 import { allMembers } from '../records/pack-inventory.ts'
 
@@ -104,7 +104,7 @@ async function readable(
       const { key, version, position, slot, changedAt } = entry
       const record = toHex(recordIdOf(chart, entry))
       found.set(bytesToText(key), { record, version, height: Number(changedAt), position, slot })
-      if (changedAfter > 0 && wasLinkedLater(entry)) linked.set(bytesToText(key), position)
+      if (changedAfter > 0 && wasCompletedLater(entry)) linked.set(bytesToText(key), position)
     }
   }
   for (const [name, height] of await heightsBeforeLinks(reader, subject, linked, setImmediate)) {

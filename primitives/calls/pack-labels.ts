@@ -62,7 +62,7 @@ export interface EntryFlags {
 
 const LEVEL_SHIFT = 3
 const FIELD_MASK = 0b111
-const SUMMARY_BIT = 1 << 6
+export const SUMMARY_BIT = 1 << 6
 const INTERNAL_BIT = 1 << 7
 const FLAGS_MAX = 0xff
 

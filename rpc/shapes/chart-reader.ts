@@ -19,5 +19,10 @@ export const chartRecords = record({
     }),
   ),
   next: nullable(hash('pass it as `after`; null on the last page')),
+  atSecondStep: Type.Optional(
+    Type.Boolean({
+      description: 'in an emergency: whether some up to level N wait for its second step',
+    }),
+  ),
 })
 export type ChartRecords = Static<typeof chartRecords>

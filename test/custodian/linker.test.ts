@@ -10,7 +10,7 @@ import { shortFolder } from '../helpers/custodian-door.ts'
 t.test('a scan resumes, a failed chart is tried again, and then only changes count', async (t) => {
   const directory = shortFolder(t)
   const accounts = ['a', 'b', 'c'].map((name) => toHex(bytes32(name)))
-  const node = { protocol: 3, changed: [], faults: new Map() }
+  const node = { protocol: 1, changed: [], faults: new Map() }
   const asked = []
   const answers = {
     node_info: () => node,
@@ -47,7 +47,10 @@ t.test('a scan resumes, a failed chart is tried again, and then only changes cou
     return { asked: [...new Set(asked.splice(0))], ...linker.unlinked, ...(code && { code }) }
   }
 
-  t.strictSame(await restart(), { asked: [], waiting: 0, failed: 0 }, 'before the vote')
+  t.strictSame(await restart(), { asked: [], waiting: 0, failed: 0 }, 'before there are packs')
+  node.protocol = 3
+  t.strictSame((await restart()).asked, [0, 1, 2], 'the emergency summary needs no vote')
+  t.strictSame((await restart()).asked, [])
   node.protocol = 4
   node.faults.set(0, { code: 'KEY_STORE_DAMAGED' })
   node.faults.set(2, { code: 'NO_LEADER', retryable: true })

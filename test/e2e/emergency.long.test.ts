@@ -72,6 +72,7 @@ t.test(
     const shown = await stele(...step('open', text))
     t.match(shown, /Record of Ana Silva, born 1984-06-02, at city-hospital/)
     t.match(shown, `${EMERGENCY_CAUTION} ${SUMMARY_CAUTION}`)
+    t.notMatch(shown, 'format 1')
     const again = await json(...step('open', 'ana'))
     t.match(again.emergencies, { length: 2, 0: { isNew: false }, 1: { isNew: false, full: false } })
     t.equal(again.identityConflict, null)
@@ -85,7 +86,12 @@ t.test(
     const types = again.resources.map(({ descriptor }) => descriptor.resourceType)
     t.ok(types.includes('AllergyIntolerance'), 'the sample patient has something to find')
     t.same(
-      types.filter((type) => !/^(?:Patient|Allergy|Medication|Condition)/.test(type)),
+      types.filter(
+        (type) =>
+          !/^(?:Patient|Allergy|Medication|Condition|Immunization|Procedure|Device|Flag|Consent)/.test(
+            type,
+          ),
+      ),
       [],
     )
     t.match(await stele('emergency', 'status', '--as', 'rao'), /summary +3 h 5\d min +due by/)
@@ -116,7 +122,11 @@ t.test('the officer sees the name and the reason, and can end the access', SLOW,
 })
 
 t.test('older records need the second step, and allergies can be refused', SLOW, async (t) => {
+  const caution = async () => (await json(...step('open', ben))).caution
+  await put(allergy('lithium', 'R'), '--format', '1')
+  t.notMatch(await caution(), 'format 1', 'a restricted one is not given away')
   await put(allergy('latex'), '--format', '1')
+  t.match(await caution(), 'format 1')
   await put(allergy('iodine', 'R'))
   let files = 0
   const opened = async (name) => {

@@ -14,7 +14,7 @@ export async function checkLinks(site: Site, admin: Listener): Promise<Finding[]
   return [...answer.value.body.matchAll(GAUGE)].map(([, state, count]) =>
     state === 'waiting'
       ? found.warn(
-          `charts left to link: ${count}; their originals may still show closed records`,
+          `charts left to link: ${count}; their emergency summaries may be incomplete, and their originals may still show closed records`,
           `Keep the custodian running. See ${GUIDE}.`,
         )
       : found.warn(

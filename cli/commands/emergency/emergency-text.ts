@@ -2,7 +2,7 @@
 import type { ChartResource } from '../../../client/charts/types.ts'
 import type { IdentityConflict } from '../../../client/emergency/identity-conflict.ts'
 import { peopleIn, summarizeChart } from '../../../client/summary/index.ts'
-import { resourceOf } from '../../../clinical/json.ts'
+import { resourceOf, textsAt } from '../../../clinical/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { chartTable } from '../../support/chart-text.ts'
@@ -10,6 +10,7 @@ import { bad, plain } from '../../support/output.ts'
 import { summaryPage } from '../../support/summary-page.ts'
 
 const SUMMARIZED = /^(?:Patient$|AllergyIntolerance$|Condition$|Medication)/
+const RESULTS_LATER = 'Results open with the full chart (stele emergency extend).'
 
 export const short = (id: Uint8Array): string => toHex(id).slice(0, 12)
 
@@ -32,19 +33,25 @@ function patientLine(resource: ChartResource): string {
 export function emergencyChartText(
   resources: readonly ChartResource[],
   conflict: IdentityConflict | null = null,
+  isFirstStep = false,
 ): string {
-  if (conflict === null) return summaryText(resources)
+  if (conflict === null) return summaryText(resources, isFirstStep)
   const accounts = [...groupBy(resources, (each) => toHex(each.mergedInto ?? each.subject))].map(
     ([id, own]) =>
-      `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${summaryText(own)}`,
+      `===== Account ${id} at ${plain(own[0]!.source.name)} =====\n${summaryText(own, isFirstStep)}`,
   )
   return [bad(conflict.warning), ...accounts].join('\n\n')
 }
 
-function summaryText(resources: readonly ChartResource[]): string {
+function summaryText(resources: readonly ChartResource[], isFirstStep: boolean): string {
   const typeOf = ({ descriptor }: ChartResource): string => descriptor.resourceType ?? ''
   const patients = resources.filter((each) => typeOf(each) === 'Patient')
-  const others = resources.filter((one) => !SUMMARIZED.test(typeOf(one)) || !resourceOf(one.bytes))
+  const summary = summarizeChart(resources, { nowMs: Date.now() })
+  // With the full chart, the table also has the earlier values of a test.
+  const shown = new Set(textsAt(isFirstStep ? Object.values(summary).flat() : [], 'records.record'))
+  const others = resources
+    .filter((one) => !SUMMARIZED.test(typeOf(one)) || !resourceOf(one.bytes))
+    .filter(({ record }) => !shown.has(toHex(record)))
   const unnamed = new Map(resources.map((each) => [toHex(each.subject), each]))
   for (const { subject } of patients) unnamed.delete(toHex(subject))
   const people = [
@@ -60,7 +67,7 @@ function summaryText(resources: readonly ChartResource[]): string {
   ]
   return [
     people.join('\n') || 'No personal details were opened to compare.',
-    summaryPage(summarizeChart(resources, { nowMs: Date.now() })),
-    ...(others.length === 0 ? [] : [`Other records\n${chartTable(others)}`]),
+    summaryPage(summary, isFirstStep ? RESULTS_LATER : undefined),
+    ...(others.length === 0 ? [] : [`Other records\n${chartTable(others, resources)}`]),
   ].join('\n\n')
 }

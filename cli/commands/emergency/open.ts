@@ -39,7 +39,11 @@ Examples:
   stele emergency extend ana --as rao --reason "needs surgery" --out chart.json`
 
 const STEPS = [
-  ['open', 'declare an emergency and read allergies, medication and active conditions', breakGlass],
+  [
+    'open',
+    'declare an emergency and read the summary: code status, allergies, medication and more',
+    breakGlass,
+  ],
   ['extend', 'take the second step, and read the rest of the chart too', extendBreakGlass],
 ] as const
 
@@ -99,6 +103,7 @@ function explainDenial(cause: unknown): never {
 
 function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
   const { resources, missing, faults, requests, emergencies, caution, identityConflict } = chart
+  const isFirstStep = emergencies.some(({ full }) => !full)
   const failed = chart.failed.map(({ subject, error }) => ({
     subject,
     code: causeOf(error),
@@ -128,11 +133,11 @@ function report(chart: EmergencyChart, { out, json }: OpenOptions): void {
   } else if (json === true) {
     const summary = identityConflict ? null : summarizeChart(resources, { nowMs: Date.now() })
     printJson({ ...outcome, summary, resources: chartRows(resources) })
-  } else print(`${emergencyChartText(resources, identityConflict)}\n`)
+  } else print(`${emergencyChartText(resources, identityConflict, isFirstStep)}\n`)
   // They go with the table, so that a printed or piped copy has them too.
   const warn = out === undefined && json !== true ? print : say
   for (const line of [...problems, caution]) warn(bad(line))
   if (missing.length + failed.length > 0) process.exitCode = EXIT.incomplete
-  if (emergencies.some(({ full }) => !full))
+  if (isFirstStep)
     suggest('if you need the rest of the chart, repeat this with `stele emergency extend`')
 }

@@ -1,0 +1,92 @@
+/**
+ * Which records the first step of break-glass opens (ADR 0117). The ledger applies their levels.
+ * After a release, a rule that takes in more records needs a new `SUMMARY_RULE`.
+ */
+import { groupBy } from '../primitives/group-by.ts'
+import { statusOf } from './course.ts'
+import { emergencyKindOf } from './emergency-kind.ts'
+import { textAt, valuesAt, type Json } from './json.ts'
+import { Links, type Entry } from './links.ts'
+
+const ALWAYS =
+  /^(?:Patient|AllergyIntolerance|Medication(?:Request|Statement|Dispense|Administration)?)$/
+const PAST_CONDITION: ReadonlySet<unknown> = new Set(['inactive', 'remission', 'resolved'])
+const UNTRUE: ReadonlySet<unknown> = new Set(['entered-in-error', 'refuted'])
+/** "Urinalysis with reflex to culture" lists ordinary results. */
+const MIXED_PANEL = /urinalysis|reflex|if indicated/i
+
+const MEMBER_PATHS = ['hasMember', 'result']
+const CULTURE_PATHS = ['derivedFrom', 'specimen']
+const IMPLANT_PATHS = ['device', 'focalDevice.manipulated']
+
+type Resource = Entry & { readonly json: Json }
+
+const at = (json: Json, paths: readonly string[]): unknown[] =>
+  paths.flatMap((path) => valuesAt(json, path))
+const isVoid = (json: Json): boolean =>
+  ['cancelled', 'entered-in-error'].includes(statusOf(json['status']))
+
+/** By the resource alone. A condition without a clinical status counts as active unless it has ended. */
+export function isInSummary(json: Json): boolean {
+  // Before R4 a status was a plain code.
+  const codes = (name: string): unknown[] => [json[name], ...valuesAt(json, `${name}.coding.code`)]
+  if ([json['status'], ...codes('verificationStatus')].some((code) => UNTRUE.has(code)))
+    return false
+  if (ALWAYS.test(textAt(json, 'resourceType'))) return true
+  if (json['resourceType'] === 'Condition') {
+    const hasEnded =
+      json['clinicalStatus'] === undefined
+        ? Object.keys(json).some((name) => name.startsWith('abatement'))
+        : codes('clinicalStatus').some((code) => PAST_CONDITION.has(code))
+    if (!hasEnded) return true
+  }
+  return emergencyKindOf(json) !== undefined
+}
+
+/** The references by which a record may bring others into the summary, or be brought in itself. */
+export function summaryReferences(json: Json, isIncluded: boolean): unknown[] {
+  if (isIncluded) return at(json, [...MEMBER_PATHS, ...CULTURE_PATHS, ...IMPLANT_PATHS])
+  return at(json, isVoid(json) ? MEMBER_PATHS : ['hasMember'])
+}
+
+/**
+ * The records that are in the summary by themselves, and those without which they would mislead:
+ * a culture's organisms and specimen, an implant's Device, and a report that withdraws a result.
+ */
+export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T> {
+  const links = new Links(records)
+  const cited = (from: T, paths: readonly string[]): T[] =>
+    at(from.json, paths).flatMap((reference) => links.find(from, reference) ?? [])
+  const listings = groupBy(
+    records.flatMap((parent) => cited(parent, MEMBER_PATHS).map((member) => ({ parent, member }))),
+    ({ member }) => member,
+  )
+  const parentsOf = (member: T): T[] => listings.get(member)?.map(({ parent }) => parent) ?? []
+
+  function partsOfCulture(record: T): T[] {
+    const isMixed = MIXED_PANEL.test(textAt(record.json, 'code.text', 'code.coding.display'))
+    const members = isMixed ? [] : cited(record, MEMBER_PATHS)
+    const above = parentsOf(record).filter(({ json }) => json['resourceType'] === 'Observation')
+    return [
+      ...members.filter(({ json }) => !('valueQuantity' in json) && !isVoid(json)),
+      ...above,
+      ...[record, ...above].flatMap((each) => cited(each, CULTURE_PATHS)),
+    ]
+  }
+
+  function withdrawing(record: T): T[] {
+    const above = new Set(parentsOf(record))
+    for (const each of above) for (const parent of parentsOf(each)) above.add(parent)
+    // A valid report that lists the result too keeps it in force, so all of them must be seen.
+    return [...above].some(({ json }) => isVoid(json)) ? [...above] : []
+  }
+
+  const included = records
+    .filter(({ json }) => isInSummary(json))
+    .flatMap((record) => {
+      const kind = emergencyKindOf(record.json)
+      if (kind === 'culture') return [record, ...partsOfCulture(record)]
+      return kind === 'implant' ? [record, ...cited(record, IMPLANT_PATHS)] : [record]
+    })
+  return new Set([...included, ...included.flatMap(withdrawing)])
+}

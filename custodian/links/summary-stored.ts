@@ -1,0 +1,122 @@
+/**
+ * Plans the relabellings that put stored records into the emergency summary (ADR 0117). They set
+ * that flag on the newest versions of open records, and change nothing else.
+ */
+import { isInSummary, summaryRecords, summaryReferences } from '../../clinical/emergency-summary.ts'
+import { resourceOf, textsAt, type Json } from '../../clinical/json.ts'
+import type { Entry } from '../../clinical/links.ts'
+import { everTagged } from '../../institution/charts/log-index.ts'
+import { instanceOf } from '../../institution/charts/resource-entry.ts'
+import { JUDGED_TYPES, mayBringOthers } from '../../institution/charts/summary-rule.ts'
+import { RELATED_TYPES, SUMMARY_RULE } from '../../institution/charts/summary-rule.ts'
+import { localName } from '../../interop/fhir/references.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { hasTag } from '../../primitives/calls/record-links.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { callsOf, type AccountToLink, type LinkCall, type LinkPlan } from './link-plan.ts'
+import { StoredAccount } from './stored-account.ts'
+
+const OBSERVATION = ['Observation']
+
+interface Stored extends Entry {
+  readonly json: Json
+  readonly entry: ChartEntry
+  readonly references: readonly string[]
+}
+
+const isCurrent = (entry: ChartEntry): boolean =>
+  entry.state === 'live' && newestOf(entry) === entry
+const hasFlag = (entry: ChartEntry): boolean => decodeFlags(flagsOf(entry)).summary
+
+/** Takes the height up to which the account is done. It opens nothing that an importer has settled. */
+export async function planSummary(source: AccountToLink, since: bigint): Promise<LinkPlan> {
+  const account = new StoredAccount(source)
+  const kept = new Map<ChartEntry, Stored>()
+  const unread = new Set<ChartEntry>()
+
+  /** A chart may be larger than memory, so ordinary results are dropped unless something cites them. */
+  async function read(entries: readonly ChartEntry[], areCited: boolean): Promise<Stored[]> {
+    const wanted = [...new Set(entries)].filter((each) => !kept.has(each) && !unread.has(each))
+    for (const each of wanted) unread.add(each)
+    for await (const { entry, descriptor, content } of source.open(wanted)) {
+      const bytes = await content()
+      if (bytes !== undefined) unread.delete(entry)
+      const json = resourceOf(bytes)
+      if (json === undefined) continue
+      const isIncluded = isInSummary(json)
+      const references = textsAt(summaryReferences(json, isIncluded || areCited), 'reference')
+      const place = { source: '', record: toHex(entry.key), fullUrl: descriptor.fullUrl }
+      if (areCited || isIncluded || references.length > 0 || 'result' in json)
+        kept.set(entry, { ...place, json, entry, references })
+    }
+    return wanted.flatMap((each) => kept.get(each) ?? [])
+  }
+
+  let found = await read(unsettled(account, since), false)
+  while (found.length > 0) found = await read(citedBy(account, found), true)
+  const all = [...kept.values()]
+  const needed = summaryRecords(
+    all.filter(({ entry }) => mayBringOthers(decodeFlags(flagsOf(entry)))),
+  )
+  // What explains a record comes first, in case only some of the calls are sent.
+  const due = [
+    ...[...needed].filter(({ json }) => !isInSummary(json)),
+    ...all.filter(({ json }) => isInSummary(json)),
+  ].flatMap(({ entry }) => (hasFlag(entry) || !isCurrent(entry) ? [] : [entry]))
+  return { calls: callsFor(account, due), isComplete: unread.size === 0 }
+}
+
+function unsettled(account: StoredAccount, since: bigint): ChartEntry[] {
+  const isReading = (entry: ChartEntry): boolean =>
+    decodeFlags(flagsOf(entry)).class === 'device' && account.isOf(OBSERVATION, entry)
+  const changed = account.ofTypes(JUDGED_TYPES, since).filter(isCurrent)
+  const settled = account.tagOf(SUMMARY_RULE)
+  const open = changed.filter((each) => !hasTag(each, settled) && !isReading(each))
+  // A new version that came alone does not show that another record needs it.
+  const dropped = changed.filter(
+    (each) => !hasFlag(each) && each.history.some(hasFlag) && account.isOf(RELATED_TYPES, each),
+  )
+  if (dropped.length === 0) return open
+  return [
+    ...open,
+    ...dropped,
+    ...account.ofTypes(RELATED_TYPES, 0n).filter(isCurrent).filter(hasFlag),
+  ]
+}
+
+/** A `urn:uuid:` is the target's id, or else a `fullUrl` within the same import. */
+function citedBy(account: StoredAccount, citers: readonly Stored[]): ChartEntry[] {
+  const lists = new Set<readonly ChartEntry[]>()
+  for (const { entry, references } of citers) {
+    for (const reference of references) {
+      const names = RELATED_TYPES.map((type) => reference.replace(/^urn:uuid:/, `${type}/`))
+      const named = [...new Set([reference, ...names])].flatMap((name) =>
+        everTagged(account.log, account.tagOf(instanceOf(localName(name)))),
+      )
+      lists.add(
+        named.length === 0 && reference.startsWith('urn:') ? account.storedWith(entry) : named,
+      )
+    }
+  }
+  const cited = new Set([...lists].flat().map(newestOf))
+  return [...cited].filter(
+    (each) => isCurrent(each) && account.isKept(each) && account.isOf(RELATED_TYPES, each),
+  )
+}
+
+function callsFor({ log: { chart } }: StoredAccount, due: readonly ChartEntry[]): LinkCall[] {
+  return [...groupBy(due, ({ labels }) => labels.kinds.join()).values()].flatMap((alike) => {
+    const records = alike.map((entry) => ({
+      ...decodeFlags(flagsOf(entry)),
+      summary: true,
+      tags: tagsOf(entry),
+      record: recordIdOf(chart, entry),
+      version: entry.version,
+      changedAt: entry.changedAt,
+    }))
+    return callsOf(chart.subject, alike[0]!.labels.kinds, records)
+  })
+}

@@ -1,0 +1,23 @@
+/** What importers and the custodian must agree on when they set the flag of the emergency summary. */
+import type { Confidentiality } from '../../primitives/calls/labels.ts'
+import type { TagMeaning } from '../../privacy/tags.ts'
+
+/**
+ * Tags an entry whose flag today's rule has settled, so that the custodian need not open it. With a
+ * new value, every custodian goes through its stored records again.
+ */
+export const SUMMARY_RULE: TagMeaning = { kind: 'source', system: 'urn:stele:summary', value: '2' }
+
+/** The types whose records may need others in the summary, or be needed. */
+export const RELATED_TYPES: readonly string[] =
+  'Observation DiagnosticReport Specimen Procedure Device DeviceUseStatement'.split(' ')
+
+/** The types to which an earlier release may have given another flag. */
+export const JUDGED_TYPES: readonly string[] = [
+  ...RELATED_TYPES,
+  ...'Condition Consent Flag Immunization ServiceRequest'.split(' '),
+]
+
+/** A specimen that opened without its restricted culture would give that culture away. */
+export const mayBringOthers = (labels: { readonly confidentiality: Confidentiality }): boolean =>
+  labels.confidentiality !== 'R' && labels.confidentiality !== 'V'
