@@ -51,14 +51,19 @@ export async function openEmergency(
     },
   )
   const { emergencies, caution } = found
+  const isFull = emergencies.every(({ full }) => full)
   closeEmergency()
   emergency.set({
     target,
     reason,
     ids: emergencies.map(({ id }) => toHex(id)),
     untilMs: Math.min(...emergencies.map(({ untilMs }) => untilMs)),
-    isFull: emergencies.every(({ full }) => full),
-    chart: { ...shownOf({ accounts: target.accounts }, found), caution },
+    isFull,
+    chart: {
+      ...shownOf({ accounts: target.accounts }, found),
+      caution,
+      isEmergencySummary: !isFull,
+    },
   })
   // One long timer would run late after the device has slept.
   timers = [

@@ -290,6 +290,8 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       await shown(doctor),
       /0[34]:\d\d:\d\d left[^]*may be incomplete[^]*Allergy to penicillin/,
     )
+    await see(doctor, 'Results open with the full chart')
+    t.notMatch(await shown(doctor), 'format 1')
     await checkScreen(t, doctor, 'emergency-summary')
     await tab(doctor, 'All records')
     t.equal(await heading(doctor, 'Test results').count(), 0)
