@@ -5,8 +5,9 @@
 import { groupBy } from '../primitives/group-by.ts'
 import { statusOf } from './course.ts'
 import { emergencyKindOf } from './emergency-kind.ts'
-import { textAt, valuesAt, type Json } from './json.ts'
+import { objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { Links, type Entry } from './links.ts'
+import { ANTIMICROBIAL, isCulture, isSusceptibility } from './microbiology.ts'
 
 const ALWAYS =
   /^(?:Patient|AllergyIntolerance|Medication(?:Request|Statement|Dispense|Administration)?)$/
@@ -26,6 +27,17 @@ const at = (json: Json, paths: readonly string[]): unknown[] =>
 const isVoid = (json: Json): boolean =>
   ['cancelled', 'entered-in-error'].includes(statusOf(json['status']))
 
+const nameOf = (json: Json): string => textAt(json, 'code.text', 'code.coding.display')
+const isOrdinaryQuantity = (json: Json): boolean =>
+  'valueQuantity' in json &&
+  !ANTIMICROBIAL.test(nameOf(json)) &&
+  !/colon(?:y|ies)/i.test(nameOf(json))
+const isOfCulture = (json: Json): boolean =>
+  /^(?:Observation|DiagnosticReport)$/.test(textAt(json, 'resourceType')) &&
+  [json, ...valuesAt(json, 'contained').map(objectOf)].some(
+    (each) => isCulture(each) || isSusceptibility(each),
+  )
+
 /** By the resource alone. A condition without a clinical status counts as active unless it has ended. */
 export function isInSummary(json: Json): boolean {
   // Before R4 a status was a plain code.
@@ -40,13 +52,14 @@ export function isInSummary(json: Json): boolean {
         : codes('clinicalStatus').some((code) => PAST_CONDITION.has(code))
     if (!hasEnded) return true
   }
-  return emergencyKindOf(json) !== undefined
+  const kind = emergencyKindOf(json)
+  return isOfCulture(json) || (kind !== undefined && kind !== 'culture')
 }
 
 /** The references by which a record may bring others into the summary, or be brought in itself. */
 export function summaryReferences(json: Json, isIncluded: boolean): unknown[] {
   if (isIncluded) return at(json, [...MEMBER_PATHS, ...CULTURE_PATHS, ...IMPLANT_PATHS])
-  return at(json, isVoid(json) ? MEMBER_PATHS : ['hasMember'])
+  return at(json, isVoid(json) ? MEMBER_PATHS : ['hasMember', 'derivedFrom'])
 }
 
 /**
@@ -57,18 +70,24 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
   const links = new Links(records)
   const cited = (from: T, paths: readonly string[]): T[] =>
     at(from.json, paths).flatMap((reference) => links.find(from, reference) ?? [])
-  const listings = groupBy(
-    records.flatMap((parent) => cited(parent, MEMBER_PATHS).map((member) => ({ parent, member }))),
-    ({ member }) => member,
-  )
-  const parentsOf = (member: T): T[] => listings.get(member)?.map(({ parent }) => parent) ?? []
+  const parentsOf = citersBy(MEMBER_PATHS)
+  const derivedFrom = citersBy(['derivedFrom'])
+
+  function citersBy(paths: readonly string[]): (target: T) => T[] {
+    const pairs = records.flatMap((from) => cited(from, paths).map((to) => ({ from, to })))
+    const byTarget = groupBy(pairs, ({ to }) => to)
+    return (target) => byTarget.get(target)?.map(({ from }) => from) ?? []
+  }
 
   function partsOfCulture(record: T): T[] {
-    const isMixed = MIXED_PANEL.test(textAt(record.json, 'code.text', 'code.coding.display'))
-    const members = isMixed ? [] : cited(record, MEMBER_PATHS)
-    const above = parentsOf(record).filter(({ json }) => json['resourceType'] === 'Observation')
+    const isMixed = MIXED_PANEL.test(nameOf(record.json))
+    const below = isMixed ? [] : [...cited(record, MEMBER_PATHS), ...derivedFrom(record)]
+    // Their report may be all that ties a susceptibility to its organism.
+    const above = parentsOf(record).filter(
+      ({ json }) => json['resourceType'] === 'Observation' || isSusceptibility(record.json),
+    )
     return [
-      ...members.filter(({ json }) => !('valueQuantity' in json) && !isVoid(json)),
+      ...below.filter(({ json }) => !isOrdinaryQuantity(json) && !isVoid(json)),
       ...above,
       ...[record, ...above].flatMap((each) => cited(each, CULTURE_PATHS)),
     ]
@@ -84,9 +103,10 @@ export function summaryRecords<T extends Resource>(records: readonly T[]): Set<T
   const included = records
     .filter(({ json }) => isInSummary(json))
     .flatMap((record) => {
-      const kind = emergencyKindOf(record.json)
-      if (kind === 'culture') return [record, ...partsOfCulture(record)]
-      return kind === 'implant' ? [record, ...cited(record, IMPLANT_PATHS)] : [record]
+      if (isOfCulture(record.json)) return [record, ...partsOfCulture(record)]
+      return emergencyKindOf(record.json) === 'implant'
+        ? [record, ...cited(record, IMPLANT_PATHS)]
+        : [record]
     })
   return new Set([...included, ...included.flatMap(withdrawing)])
 }

@@ -1,6 +1,6 @@
 /** The summary of a chart as text, with what a clinician needs soonest at the top. */
 import { compare, distinct, joined } from '../../clinical/json.ts'
-import type { Fact, Line, Result, Summary } from '../../clinical/summary/types.ts'
+import type { Culture, Fact, Line, Result, Summary } from '../../clinical/summary/types.ts'
 import { dateWords } from '../../clinical/values.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { cell, counted } from './chart-text.ts'
@@ -52,6 +52,16 @@ function byPanel(results: readonly Result[]): string[] {
   return [...panels, facts('Other tests', others)].filter(Boolean)
 }
 
+/** The drugs that the organism resists get a line below it, and the others the next. */
+function cultureText(culture: Culture): string {
+  let text = factText(culture)
+  for (const [first] of groupBy(culture.susceptibilities, (each) => each.isResistant).values()) {
+    const start = plain(`${first!.drug}: ${first!.value}`)
+    text = text.replace(`; ${start}`, () => `\n    ${start}`)
+  }
+  return text
+}
+
 function pastLines(past: readonly Fact[]): string[] {
   const medicines = past.filter(({ kind }) => kind === 'medicines')
   const older = new Set(
@@ -65,7 +75,7 @@ function pastLines(past: readonly Fact[]): string[] {
 /** At the first step of break-glass, `resultsNote` says why results are missing. */
 export function summaryPage(summary: Summary, resultsNote?: string): string {
   const results = (wanted: Result['group']): Result[] =>
-    summary.results.filter(({ group = 'laboratory' }) => group === wanted)
+    summary.results.filter(({ group = 'laboratory', isCulture }) => group === wanted && !isCulture)
   const laboratory = [...(resultsNote ? [resultsNote] : []), ...byPanel(results('laboratory'))]
   const parts = [
     heading(summary),
@@ -77,12 +87,12 @@ export function summaryPage(summary: Summary, resultsNote?: string): string {
     facts('Important past illnesses', summary.pastIllnesses),
     facts('Operations', summary.operations),
     facts('Vaccinations', summary.vaccinations),
+    facts('Diagnoses of past visits', summary.visitDiagnoses),
     facts('Vital signs', results('vitals')),
     list('Latest results', laboratory) || unknown('Latest results'),
-    facts('Cultures', summary.cultures),
+    list('Cultures', summary.cultures.map(cultureText)),
     facts('Questionnaires and scores', results('survey')),
     facts('Other observations', results('other')),
-    facts('Diagnoses of past visits', summary.visitDiagnoses),
     list('Not current', pastLines(summary.past)),
   ]
   return joined(parts, '\n\n')

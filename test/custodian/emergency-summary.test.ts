@@ -135,6 +135,8 @@ const RELATED = [
     derivedFrom: to('urn:uuid:germ'),
     specimen: to('Specimen/blood')[0],
   }),
+  of('Observation', 'urine', 'Urine culture', { valueString: 'Escherichia coli' }),
+  of('Observation', 'esbl', 'ESBL', { derivedFrom: to('Observation/urine') }),
   of('Observation', 'drug-2', 'Ampicillin', resistant),
   of('Observation', 'germ-2', 'ECOL', { hasMember: to('Observation/drug-2') }),
   of('DiagnosticReport', 'void', 'Laboratory', {
@@ -145,6 +147,10 @@ const RELATED = [
 const LATER = [
   of('Observation', 'inr', 'INR', { valueQuantity: { value: 5.9 } }),
   of('DiagnosticReport', 'clotting', 'Clotting', { result: to('Observation/inr') }),
+  of('Observation', 'serology', 'Lyme IgG', {
+    category: [coded('MB')],
+    interpretation: [coded('R')],
+  }),
   of('Encounter', 'stay', '', { status: 'finished' }),
   of('Condition', 'throat', 'Sore throat', resolved),
   of('Procedure', 'talk', 'Medication reconciliation'),
@@ -270,7 +276,7 @@ t.test('the first step prints what an emergency needs, and nothing over as curre
     alert: /^Alert: Difficult airway[^]*^Allergies/m,
     implant: /^Implant: .*defibrillator[^]*^Allergies/im,
     'allergy-as-problem': /^Allergies\n.*penicillin/m,
-    culture: /^Cultures\n[^]*Klebsiella.*(?:Meropenem:? Resistant|resistant to Meropenem)/im,
+    culture: /^Cultures\n[^]*Klebsiella.*\n +Meropenem: Resistant/m,
     'ended-stay': /Heparin.*stay/i,
     'old-visit-diagnosis': /^Diagnoses of past visits\n.*(?:throat|pharyngitis)/im,
     'stale-abnormal': /^Latest results\n +Results open with the full chart.*(?![^])/m,
