@@ -42,11 +42,18 @@ export function authorsOf(item: Pick<Item, 'json' | 'resolve'>): string[] {
   return distinct(names)
 }
 
+/** All records of an account share one array, and spelling it out for each takes long. */
+const accountKeys = new WeakMap<Uint8Array, string>()
+function accountKey(subject: Uint8Array): string {
+  if (!accountKeys.has(subject)) accountKeys.set(subject, keyOf(subject))
+  return accountKeys.get(subject)!
+}
+
 export const entryOf = (resource: ChartResource): Entry => ({
   json: resourceOf(resource.bytes),
   source: resource.source.name,
   record: toHex(resource.record),
-  account: keyOf(resource.subject),
+  account: accountKey(resource.subject),
   fullUrl: resource.descriptor.fullUrl,
   isReplaced: resource.mergedInto !== undefined,
 })

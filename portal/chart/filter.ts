@@ -1,5 +1,13 @@
 /** Narrows the records that are loaded. Nothing here asks the network. */
-import { foldedWords, textsAt, type Item, type Kind } from 'stele/summary'
+import {
+  drugNamed,
+  drugNames,
+  foldedWords,
+  testOfTerm,
+  textsAt,
+  type Item,
+  type Kind,
+} from 'stele/summary'
 import { wordsInside } from '../documents/search.ts'
 import { text } from '../text/chart.ts'
 
@@ -22,6 +30,14 @@ export const NO_FILTER: Filter = {
 
 const searchable = new WeakMap<Item, string>()
 
+/** "Warfarin" finds Coumadin, and a test is found by the name that a patient reads. */
+function otherNames({ kind, title, resource }: Item): string[] {
+  if (kind === 'medicines' || kind === 'allergies')
+    return drugNamed(title)?.ingredients.flatMap((each) => [each, ...drugNames(each)]) ?? []
+  const tests = resource.descriptor.codes.map(({ system, code }) => testOfTerm(`${system}|${code}`))
+  return tests.flatMap((test) => (test ? Object.values(test.name) : []))
+}
+
 function searchableText(item: Item): string {
   if (!searchable.has(item)) {
     const { title, value, type, kind, flags, resource, json } = item
@@ -29,6 +45,7 @@ function searchableText(item: Item): string {
       [title, value, type, text.kinds[kind], resource.source.name],
       flags.map(({ words }) => words),
       resource.descriptor.codes.map(({ code, display = '' }) => `${code} ${display}`),
+      otherNames(item),
       textsAt(json, 'note.text'),
     ]
     searchable.set(item, foldedWords(parts.flat().join(' ')).join(' '))

@@ -13,10 +13,8 @@ const ARROWS = { rising: '↗', falling: '↘', unchanged: '→' }
 
 const isShort = ({ value }: Result): boolean => value.length <= VALUE_CHARACTERS
 
-export const nameOf = (
-  { name, plainName }: Pick<Fact, 'name' | 'plainName'>,
-  everyday: boolean,
-): string => (everyday && plainName) || name
+const nameOf = ({ name, plainName }: Fact, everyday: boolean): string =>
+  (everyday && plainName) || name
 
 export const whenOf = (date: string): string =>
   dateWords(date, { withTime: true }) || chartWords.summary.undated
@@ -36,14 +34,12 @@ export function closedWords({ records }: Line, closed: ReadonlySet<string>): str
 export function factParts(fact: Fact, everyday: boolean, value = ''): JSX.Element {
   const { kind, records, remarks } = fact
   const name = nameOf(fact, everyday)
-  // The recorded name may hold the strength, without which "1 tablet" is no dose.
-  const recorded = name.toLowerCase() === fact.name.toLowerCase() ? '' : text.recordedAs(fact.name)
   const history = kind === 'medicines' && records.length > 1 ? text.history(records.length) : ''
   return (
     <>
       <bdi class="line-name">{name}</bdi> <Flags item={fact} />{' '}
       {value && <bdi class="line-detail">{value}</bdi>}
-      <small>{joined([...remarks, history, recorded], '; ')}</small>
+      <small>{joined([...remarks, history], '; ')}</small>
     </>
   )
 }

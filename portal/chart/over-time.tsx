@@ -10,7 +10,11 @@ import { Card } from '../ui/page.tsx'
 
 const nameOf = ({ name, unit }: Trend): string => joined([name, unit && `(${unit})`])
 
-export function OverTime({ trends }: { readonly trends: readonly Trend[] }): JSX.Element | null {
+export function OverTime(props: {
+  readonly trends: readonly Trend[]
+  readonly title?: string
+}): JSX.Element | null {
+  const { trends, title } = props
   const [chosen, choose] = useState<string>()
   const trend = trends.find(({ key }) => key === chosen) ?? trends[0]
   if (trend === undefined) return null
@@ -19,7 +23,10 @@ export function OverTime({ trends }: { readonly trends: readonly Trend[] }): JSX
   const band =
     range && joined([chartWords.between(numberWords(range[0]), numberWords(range[1])), unit])
   return (
-    <Card title={text.overTime} lead={trends.length === 1 && nameOf(trend)}>
+    <Card
+      title={title ?? text.overTime}
+      lead={trends.length === 1 && (title ? unit : nameOf(trend))}
+    >
       {trends.length > 1 && (
         <Select
           label={text.whichResult}

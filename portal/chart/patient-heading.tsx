@@ -8,7 +8,7 @@ import './language.ts'
 import './summary.css'
 
 /** What fits two lines of a phone. The first entry is always shown in full. */
-const CHARACTERS = { allergies: 60, warnings: 120, numbers: 36 }
+const CHARACTERS = { allergies: 60, warnings: 160, numbers: 36 }
 
 function Shortened({
   all,
@@ -31,11 +31,10 @@ function Shortened({
   )
 }
 
-/** A doubt or a dispute must not be lost on the way to the heading. */
+/** A date, a doubt or a dispute must not be lost on the way to the heading. */
 function markedName({ name, flags, remarks }: Fact): string {
   const doubts = flags.filter(({ tone }) => tone !== 'info').map(({ words }) => words)
-  const disputes = remarks.filter((each) => each === chartWords.summary.disputed)
-  const marks = joined([...doubts, ...disputes], ', ')
+  const marks = joined([...doubts, ...remarks], '; ')
   return marks ? `${name} (${marks})` : name
 }
 
@@ -71,7 +70,8 @@ export function PatientHeading(props: {
             <Shortened
               all={props.summary[list].map(markedName)}
               room={list === 'codeStatus' ? Infinity : CHARACTERS.warnings}
-            />
+            />{' '}
+            {props.isLoading && <i>{text.unfinished}</i>}
           </p>
         ))}
       </div>

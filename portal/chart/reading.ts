@@ -4,11 +4,12 @@ import {
   isDeviceData,
   itemsOf,
   loadUnits,
+  panelsOf,
   setLocalTime,
   summarizeChart,
   trendsOf,
 } from 'stele/summary'
-import type { Convert, Flag, Item, Summary, Trend } from 'stele/summary'
+import type { Convert, Flag, Item, Panel, Summary, Trend } from 'stele/summary'
 import type { Network } from '../app/network.ts'
 import { text } from '../text/summary.ts'
 import type { ShownChart } from './gaps.tsx'
@@ -19,6 +20,7 @@ export interface ScreenReading {
   /** Units differ, and the library that converts them could not be loaded. */
   readonly lacksUnits: boolean
   items(): readonly Item[]
+  panels(): readonly Panel[]
   trends(): readonly Trend[]
 }
 
@@ -61,6 +63,7 @@ export function useReading(network: Network, chart: ShownChart, everyday = false
       summary: summarizeChart(resources, { nowMs, convert }),
       lacksUnits: units !== undefined && units.convert === undefined,
       items,
+      panels: once(() => panelsOf(items(), convert)),
       trends: once(() => (chart.isSelection ? [] : trendsOf(items(), convert))),
     }
   }, [chart.resources, units])

@@ -1,60 +1,124 @@
-/** Each test's latest result, and the few before it. */
+/** One panel of tests, with its dates as columns, and a graph of any row. */
 import type { JSX } from 'preact'
-import { chartWords, dateWords } from 'stele/summary'
-import type { Flag, Item, Line, Result, Source } from 'stele/summary'
+import { useState } from 'preact/hooks'
+import { chartWords, joined } from 'stele/summary'
+import type { Item, Panel, PanelCell, PanelRow, Trend } from 'stele/summary'
+import { text as chartText } from '../text/chart.ts'
 import { text } from '../text/summary.ts'
 import { Flags } from './flags.tsx'
+import { whenOf } from './lines.tsx'
+import { OverTime } from './over-time.tsx'
+
+const COLUMNS = 5
+const MORE_COLUMNS = 24
+
+/** A row may join several laboratories' names, so clinicians get the common name too. */
+const nameOf = ({ name, plainName }: PanelRow): string => plainName ?? name
 
 export function ResultsTable(props: {
-  readonly results: readonly Result[]
-  readonly items: readonly Item[]
-  readonly onOpen: (line: Pick<Line, 'records'>) => void
+  readonly panel: Panel
+  readonly trends: readonly Trend[]
+  readonly everyday: boolean
+  readonly onOpen: (items: readonly Item[]) => void
 }): JSX.Element {
-  const { results, items, onOpen } = props
-  const flagsOf = new Map(items.map(({ record, flags }) => [record, flags]))
-  const columns = results.reduce((most, { earlier }) => Math.max(most, earlier.length), 0)
-  const cell = (
-    one: Pick<Source, 'text' | 'date'>,
-    records: readonly Source[],
-    flags: readonly Flag[] = [],
-  ): JSX.Element => (
-    <button class="line" type="button" onClick={() => onOpen({ records })}>
-      <bdi class="line-name record-value">{one.text}</bdi> <Flags item={{ flags }} />
-      <small>{dateWords(one.date, { withTime: true }) || chartWords.summary.undated}</small>
+  const { panel, trends, everyday, onOpen } = props
+  const [columns, setColumns] = useState(COLUMNS)
+  const [chosen, choose] = useState<string>()
+  const dates = panel.dates.slice(0, columns)
+  const older = panel.dates.slice(columns)
+  const graphsOf = ({ key }: PanelRow): Trend[] => trends.filter(({ row }) => row === key)
+  const drawable = panel.rows.filter((row) => graphsOf(row).length > 0)
+  const drawn =
+    drawable.find(({ key }) => key === chosen) ??
+    drawable.find(({ cells }) => cells.get(dates[0]!)?.some(({ isAbnormal }) => isAbnormal)) ??
+    drawable[0]
+
+  const value = ({ item, text: words, isAbnormal }: PanelCell): JSX.Element => (
+    <button
+      key={item.key}
+      class={isAbnormal ? 'line warning' : 'line'}
+      type="button"
+      onClick={() => onOpen([item])}
+    >
+      <bdi class="record-value">{words}</bdi> <Flags item={item} />
     </button>
   )
+  function heading(row: PanelRow): JSX.Element {
+    const name = nameOf(row)
+    const content = (
+      <>
+        <bdi class="line-name">{name}</bdi>
+        <small>{joined([row.unit, row.range && chartWords.range(row.range)], '; ')}</small>
+        {everyday && <small>{row.about}</small>}
+      </>
+    )
+    if (!drawable.includes(row)) return <div class="line">{content}</div>
+    return (
+      <button
+        class="line"
+        type="button"
+        title={chartText.chartOf(name)}
+        aria-pressed={row === drawn}
+        onClick={() => choose(row.key)}
+      >
+        {content}
+      </button>
+    )
+  }
+  function values({ cells }: PanelRow): JSX.Element | JSX.Element[] {
+    if (dates.some((date) => cells.has(date)))
+      return dates.map((date) => <td key={date}>{cells.get(date)?.map(value)}</td>)
+    // An empty row would read as a test that was never done.
+    const last = older.find((date) => cells.has(date)) ?? ''
+    const dated = (cell: PanelCell): JSX.Element =>
+      value({ ...cell, text: text.lastOn(whenOf(last), cell.text) })
+    return <td colSpan={dates.length}>{cells.get(last)?.map(dated)}</td>
+  }
   return (
-    <div class="panel results-table">
-      <table aria-label={text.resultsTable}>
-        <thead>
-          <tr>
-            <th scope="col">{text.test}</th>
-            <th scope="col">{text.latest}</th>
-            {columns > 0 && (
-              <th scope="col" colSpan={columns}>
-                {text.earlier}
-              </th>
-            )}
-          </tr>
-        </thead>
-        <tbody>
-          {results.map(({ name, range, remarks, value, date, flags, records, earlier }, row) => (
-            <tr key={row}>
-              <th scope="row">
-                <button class="line" type="button" onClick={() => onOpen({ records })}>
-                  <bdi>{name}</bdi>
-                  <small>{range && chartWords.range(range)}</small>
-                  <small>{remarks.join('; ')}</small>
-                </button>
-              </th>
-              <td>{cell({ text: value, date }, records, flags)}</td>
-              {Array.from({ length: columns }, (_, at) => earlier[at]).map((one, at) => (
-                <td key={at}>{one && cell(one, [one], flagsOf.get(one.record))}</td>
+    <div class="results-panel">
+      <section class="panel">
+        <header>
+          <h2>{panel.name}</h2>
+        </header>
+        <div class="results-table">
+          <table aria-label={panel.name}>
+            <thead>
+              <tr>
+                <th scope="col">{text.test}</th>
+                {dates.map((date) => (
+                  <th key={date} scope="col">
+                    {whenOf(date)}
+                  </th>
+                ))}
+              </tr>
+            </thead>
+            <tbody>
+              {panel.rows.map((row) => (
+                <tr key={row.key}>
+                  <th scope="row">{heading(row)}</th>
+                  {values(row)}
+                </tr>
               ))}
-            </tr>
-          ))}
-        </tbody>
-      </table>
+            </tbody>
+          </table>
+        </div>
+        {older.length > 0 && (
+          <button
+            class="line line-more"
+            type="button"
+            onClick={() => setColumns(columns + MORE_COLUMNS)}
+          >
+            {text.earlier(older.length)}
+          </button>
+        )}
+      </section>
+      {drawn && (
+        <OverTime
+          key={drawn.key}
+          title={chartText.chartOf(nameOf(drawn))}
+          trends={graphsOf(drawn)}
+        />
+      )}
     </div>
   )
 }

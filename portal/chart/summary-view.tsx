@@ -105,7 +105,6 @@ function Treatment(props: Props): JSX.Element {
   const noteRows = notes.filter((one) => !isBan(one)).map((one) => row(props, one))
   return (
     <div>
-      {WARNINGS.map((list) => section(props, list, factRows(props, summary[list], 'warning')))}
       {section(props, 'allergies', allergyRows, {
         count,
         notice: noticeOf(props, 'allergies', count),
@@ -127,6 +126,9 @@ function History(props: Props): JSX.Element {
   const first = problems.length === 0 ? FIRST.diagnoses : FIRST.history
   return (
     <div>
+      {WARNINGS.map((list) =>
+        section(props, list, factRows(props, props.summary[list], 'warning')),
+      )}
       {section(props, 'problems', factRows(props, problems), { notice })}
       {section(props, 'pastIllnesses', factRows(props, pastIllnesses))}
       {section(props, 'visitDiagnoses', factRows(props, visitDiagnoses), { first })}
@@ -139,14 +141,20 @@ function History(props: Props): JSX.Element {
 export function Cultures(props: Props): JSX.Element {
   const { cultures } = props.summary
   const rows = cultures.map((one) => row(props, one, cultureParts(one)))
-  return section(props, 'cultures', rows, { first: FIRST.cultures })
+  // A resistant organism is never folded away.
+  const last = cultures.findLastIndex((one) =>
+    one.susceptibilities.some(({ isResistant }) => isResistant),
+  )
+  return section(props, 'cultures', rows, { first: Math.max(FIRST.cultures, last + 1) })
 }
 
 function Results(props: Props): JSX.Element {
   const { summary, everyday = false } = props
   const notice = noticeOf(props, 'results', summary.results.length + summary.cultures.length)
   function group(name: NonNullable<Result['group']>): JSX.Element {
-    const own = summary.results.filter((each) => (each.group ?? 'other') === name)
+    const own = summary.results.filter(
+      (each) => !each.isCulture && (each.group ?? 'other') === name,
+    )
     // The order is the summary's, in which an old abnormal value does not lead. None is folded away.
     const isFirst = ({ isAbnormal }: Result, at: number): boolean =>
       isAbnormal || at < FIRST.results

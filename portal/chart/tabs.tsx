@@ -15,10 +15,9 @@ import { applyFilter, type Filter } from './filter.ts'
 import { Filters, KINDS } from './filters.tsx'
 import type { ShownChart } from './gaps.tsx'
 import { KindCard, PAGE_ROWS, type Paging } from './groups.tsx'
-import { OverTime } from './over-time.tsx'
 import type { ScreenReading } from './reading.ts'
 import { ResultsTable } from './results-table.tsx'
-import { SummaryView } from './summary-view.tsx'
+import { Cultures, SummaryView } from './summary-view.tsx'
 import { Visits } from './visits.tsx'
 
 /** What stays while a record is open. */
@@ -104,11 +103,23 @@ function Tab(props: Props): JSX.Element {
   if (chart.isEmergencySummary) return nothing(text.withFullChart[tab])
   const all = reading.items()
   if (tab === 'results') {
-    if (summary.results.length === 0) return nothing(text.none.results)
+    if (summary.results.length + summary.cultures.length === 0) return nothing(text.none.results)
+    const tables = (group: string): JSX.Element[] =>
+      reading
+        .panels()
+        .filter((panel) => panel.group === group)
+        .map((panel) => (
+          <ResultsTable
+            key={panel.name}
+            trends={reading.trends()}
+            {...{ panel, everyday, onOpen }}
+          />
+        ))
     return (
       <>
-        <OverTime trends={reading.trends()} />
-        <ResultsTable results={summary.results} items={all} onOpen={onLine} />
+        {['vitals', 'laboratory'].map(tables)}
+        <Cultures {...{ summary, chart, everyday }} onOpen={onLine} />
+        {['survey', 'other'].map(tables)}
       </>
     )
   }

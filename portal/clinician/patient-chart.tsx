@@ -25,7 +25,8 @@ export function PatientChart(props: {
   const { target, chart, back, actions, notices, children } = props
   const { resources } = chart
   const { people, isApart, accounts } = useMemo(() => {
-    const present = new Map(resources.map((each) => [keyOf(each.subject), each]))
+    const bySubject = new Map(resources.map((each) => [each.subject, each]))
+    const present = new Map([...bySubject.values()].map((each) => [keyOf(each.subject), each]))
     const asked = target.accounts.flatMap(({ subject, source }) => {
       const found = present.get(keyOf(subject))
       return found ? [{ ...found, source }] : []

@@ -4,6 +4,7 @@ import { useState } from 'preact/hooks'
 import { listPatients, search } from 'stele'
 import type { SearchInput } from 'stele'
 import { useSession, type Session } from '../app/session.ts'
+import { TestPicker } from '../chart/test-picker.tsx'
 import { text } from '../text/clinician.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
@@ -69,6 +70,7 @@ export default function Search(): JSX.Element {
             value={Object.hasOwn(text.codes, terms.code) ? terms.code : ''}
             onChange={(code) => set({ code })}
           />
+          <TestPicker codes={terms.code} onPick={(code) => set({ code })} />
           <Field
             label={text.code}
             hint={text.codeHint}

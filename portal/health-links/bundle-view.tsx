@@ -15,7 +15,7 @@ const ALERTS = '104605-1'
 /** The sections whose entries the summary shows. */
 const SUMMARIZED = /^(?:48765-2|10160-0|11450-4|30954-2|8716-3)$/
 const SHOWN =
-  /^(?:Composition|Patient|Practitioner\w*|Organization|Device|AllergyIntolerance|Condition|Medication\w*|Observation|DiagnosticReport)$/
+  /^(?:Composition|Patient|Practitioner\w*|Organization|Encounter|Specimen|Device\w*|AllergyIntolerance|Condition|Medication\w*|Observation|DiagnosticReport)$/
 const DEPTH_MAX = 8
 
 const sectionsOf = (parent: Json, depth = 0): Json[] =>
@@ -26,21 +26,29 @@ const sectionsOf = (parent: Json, depth = 0): Json[] =>
 function read(bundle: Json, options: ReadOptions) {
   const entries = bundleEntries(bundle, text.source)
   const summary = summarize(entries, options)
+  const { patient: _patient, past: _past, ...lists } = summary
+  const lines = Object.values(lists).flat()
+  const texts = new Set(lines.map((line) => line.text))
+  const records = new Set(textsAt(lines, 'records.record'))
   const composition =
     entries.find(({ json }) => json?.['resourceType'] === 'Composition')?.json ?? {}
   const sections = sectionsOf(composition).map((each) => {
     const [code = ''] = codesOf(each['code'])
+    const words = narrativeText(textsAt(each, 'text.div').join(''))
+    const isSummarized =
+      SUMMARIZED.test(code) && Boolean(listOf(each['entry'])[0] ?? each['emptyReason'])
     return {
       code,
       title: textOf(each['title']) || conceptWords(each['code']) || text.section,
-      words: narrativeText(textsAt(each, 'text.div').join('')),
-      isRepeated: SUMMARIZED.test(code) && Boolean(listOf(each['entry'])[0] ?? each['emptyReason']),
+      words,
+      isRepeated: isSummarized || words.split('\n').every((line) => texts.has(line)),
     }
   })
   const alerts = sections
     .flatMap(({ code, words }) => (code === ALERTS ? words.split('\n') : []))
-    .filter((line) => line && !summary.conflicts.some((each) => each.text === line))
-  const types = new Set(textsAt(entries, 'json.resourceType').filter((type) => !SHOWN.test(type)))
+    .filter((line) => line && !texts.has(line))
+  const unlisted = entries.filter(({ record }) => !records.has(record))
+  const types = new Set(textsAt(unlisted, 'json.resourceType').filter((type) => !SHOWN.test(type)))
   return {
     summary,
     alerts,

@@ -1,6 +1,7 @@
 /** The fields of one criterion, and lists of criteria. */
 import type { ComponentChildren, JSX } from 'preact'
 import { codeFaults } from 'stele/portal'
+import { TestPicker } from '../chart/test-picker.tsx'
 import { text } from '../text/studies.ts'
 import { Button } from '../ui/button.tsx'
 import { Field, Group, Select, type Option } from '../ui/form.tsx'
@@ -100,6 +101,9 @@ type Props = Edited<CriterionDraft> & { readonly offered: Offered }
 export function CodeFields(props: Props): JSX.Element {
   const { input, select } = fieldsOf(props)
   const { event, codes, codeSet } = props.value
+  // A column of values also takes the test's usual unit.
+  const pick = (picked: string, unit: string): void =>
+    props.onChange({ ...props.value, codes: picked, ...('unit' in props.value && { unit }) })
   // A set that was removed stays in the list while it is chosen, and the gateway refuses it.
   const names = [...props.offered.codeSets, codeSet].filter(Boolean)
   const sets = { '': words.noSet, ...Object.fromEntries(names.map((name) => [name, name])) }
@@ -108,6 +112,7 @@ export function CodeFields(props: Props): JSX.Element {
       {event !== 'death' && (
         <>
           {names.length > 0 && select('codeSet', sets)}
+          {event === 'result' && <TestPicker codes={codes} onPick={pick} />}
           {input('codes', {
             hint: words.codesHint,
             ...(names.length === 0 && { label: words.onlyCodes }),

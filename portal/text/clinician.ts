@@ -92,20 +92,17 @@ export const text = {
   common: 'Common codes',
   choose: 'Choose one, or type below',
   codes: {
-    'loinc|4548-4': 'HbA1c',
-    'loinc|2339-0, loinc|2345-7': 'Glucose',
-    'loinc|718-7': 'Haemoglobin',
-    'loinc|2093-3': 'Total cholesterol',
-    'loinc|2160-0, loinc|38483-4': 'Creatinine',
-    'loinc|85354-9, loinc|55284-4': 'Blood pressure',
-    'loinc|39156-5': 'Body mass index',
     'snomed|44054006, E11': 'Type 2 diabetes',
     'snomed|38341003, snomed|59621000, I10': 'Hypertension',
     'snomed|195967001, J45': 'Asthma',
     'snomed|91936005': 'Penicillin allergy',
   },
+  testByName: 'Test by name',
+  onlyLoinc:
+    'This finds results with one of these LOINC codes. It misses those that a hospital sent with only its own code.',
   code: 'Code',
-  codeHint: 'Such as loinc|718-7 or E11. Put commas between codes to find any of them.',
+  codeHint:
+    'Such as loinc|718-7 or E11. Put commas between codes to find any of them. A medicine needs the code of each of its products.',
   kind: 'Kind',
   anyKind: 'Any kind',
   kinds: {

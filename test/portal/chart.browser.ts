@@ -1,6 +1,8 @@
 // The chart's heading, summary and tabs in Chromium, with no network.
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { checkScreen, PHONE, see } from '../helpers/browser.ts'
+import { file, letter } from './chart/documents-page.ts'
 import { entriesOf, order, SAMPLE } from './chart/sample.ts'
 import { openViewer } from './chart/viewer-page.ts'
 
@@ -19,7 +21,7 @@ t.test('two hospitals give one summary, whose lines lead to their sources', LONG
     /Edith May Marsh \d+ years · female.*C-20417, L-883 Allergies: Penicillin, Latex$/,
   )
   t.match(await panel('Conflicts'), /No known allergy.*Lakeside.*Penicillin/)
-  t.match(await textOf('.summary'), /Glucose < 30 mg\/dL.*Below the range range 70 to 140/)
+  t.match(await panel('Laboratory results'), /Glucose < 30 mg\/dL.*Below the range range 70 to 140/)
   await checkScreen(t, page, 'chart-summary')
   await press('Ramipril')
   t.match(await panel('Medicines'), /12 Aug 2026 · Lakeside Clinic.*3 Feb 2026 · City Hospital/)
@@ -33,8 +35,8 @@ t.test(
   LONG,
   async (t) => {
     await press(/^Results$/)
-    await see(page, '13.1 g/dL')
-    await page.getByLabel('Which result').selectOption({ label: 'Glucose (mg/dL)' })
+    t.match(await panel('Blood count'), /14 Sep 2026 12 Aug 2026 Haemoglobin g\/dL.* 12.4 13.1/)
+    await page.getByTitle('Glucose over time').click()
     t.equal(await textOf('.chart-bound'), '▼')
     await checkScreen(t, page, 'chart-results')
     await press(/^Visits$/)
@@ -55,9 +57,84 @@ t.test('a part of a chart never passes for the whole', LONG, async (t) => {
   t.match(await panel('Current medicines'), 'Still loading')
   await press(/^All records$/)
   t.equal(await textOf('.chart-tab'), 'This part is shown when all records have loaded.')
+  await show(few, { isEmergencySummary: true })
+  t.equal(await panel('Latest results'), 'Latest results Results open with the full chart.')
   await show(SAMPLE, { isSelection: true })
   t.match(await panel('Test results'), 'Not checked against its report')
   t.notMatch(await textOf('main'), 'Latest')
+})
+
+const [{ resource: EDITH }] = SAMPLE[0]
+const caseOf = (name) =>
+  JSON.parse(
+    readFileSync(new URL(`../cases/real-charts/${name}.json`, import.meta.url), 'utf8'),
+  ).entry.filter(({ resource }) => resource.resourceType !== 'Patient')
+
+t.test('the heading has what an emergency needs, and the history stands apart', LONG, async (t) => {
+  const cases = ['code-status', 'implant', 'alert', 'culture', 'old-visit-diagnosis']
+  await show([[{ resource: EDITH }, ...cases.flatMap(caseOf)]])
+  t.match(
+    await textOf('.patient'),
+    /Code status: .*not resuscitate.*Alerts: Difficult airway.*Implants: .*defibrillator/i,
+  )
+  t.match(await textOf('li:has-text("Klebsiella")'), /blood.*Meropenem: Resistant/i)
+  t.match(await panel('Diagnoses of past visits'), '2016')
+  t.notMatch(await panel('Active problems'), '2016')
+  await checkScreen(t, page, 'chart-warnings')
+})
+
+t.test('a patient reads plain names, her own time, and what is closed', LONG, async (t) => {
+  const result = (code, display, effectiveDateTime) => ({
+    resourceType: 'Observation',
+    status: 'final',
+    code: { coding: [{ system: 'http://loinc.org', code, display }] },
+    effectiveDateTime,
+    valueQuantity: { value: 40, unit: '%' },
+  })
+  const entries = entriesOf([
+    order('Sertraline', '50 mg'),
+    order('Lithium', '400 mg'),
+    order('Lithium', '400 mg'),
+    order('Coumadin', '5 mg'),
+    result('4544-3', 'Hematocrit [Volume Fraction] of Blood', '2026-09-14T02:10:00Z'),
+    result('4548-4', 'Hemoglobin A1c/Hemoglobin.total in Blood', '2026-08-03T00:00:00Z'),
+  ])
+  await show([entries], { everyday: true, closed: ['000000', '000001'] })
+  const results = await panel('Laboratory results')
+  t.match(results, /Haematocrit 40 % The red cells.* 13 Sep 2026, 21:10/)
+  t.match(results, '3 Aug 2026', 'midnight stands for a day')
+  t.notMatch(results, /UTC|Hemoglobin.total/)
+  t.match(await textOf('li:has-text("Sertraline")'), 'Closed unless you share it')
+  t.match(await textOf('li:has-text("Lithium")'), 'Only partly closed')
+  t.notMatch(await textOf('li:has-text("Coumadin")'), /closed/i)
+  await checkScreen(t, page, 'chart-everyday')
+  await show([entries])
+  t.match(await panel('Laboratory results'), '14 Sep 2026, 02:10 UTC')
+  await page.getByRole('searchbox').fill('warfarin')
+  t.match(await panel('Medicines'), '1 record Coumadin')
+})
+
+t.test('a document names its author, and warns if it is of another person', LONG, async (t) => {
+  for (const [given, born, warns] of [
+    ['EDITH', '195103090830', false],
+    ['Edith', '19510903', true],
+    ['Harold', '19510309', true],
+  ]) {
+    const cda = `<ClinicalDocument><recordTarget><patientRole><patient><birthTime value="${born}"/>
+      <name><prefix>Dr</prefix><given>${given}</given><family>Marsh</family></name>
+      </patient></patientRole></recordTarget></ClinicalDocument>`
+    const document = {
+      ...letter('Referral', file(cda, 'text/xml')),
+      author: [{ display: 'Dr Voss' }],
+    }
+    await show([entriesOf([EDITH, document])])
+    await press(/^Documents$/)
+    await press('Referral')
+    await see(page, 'Date of birth')
+    const shown = await textOf('main')
+    t.equal(shown.includes('may be about someone else'), warns, `${given} ${born}`)
+    t.match(shown, 'Written by Dr Voss Added by Ida Importer')
+  }
 })
 
 t.test('a phone shows all medicines, under a heading that stays', LONG, async (t) => {

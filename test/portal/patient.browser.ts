@@ -89,6 +89,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await see('Nobody else has asked for your records')
     // The summary's script is asked for only after both are shown.
     await see('Health problems')
+    t.equal(await page.locator('main h2').first().innerText(), 'Your health')
     const first = page.sent.slice(
       0,
       page.sent.findIndex((line) => line.includes('assets/own-summary-')),
@@ -210,6 +211,16 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await withImportPlan([file], { labeller: createLabeller() }, (plan) =>
       importFhir(net.institution(1), plan, { subject: ana.id, source }),
     )
+
+    const own = await open('Ana Silva')
+    const closed = own.locator('.line', { hasText: 'Closed unless you share it' })
+    await closed.first().waitFor()
+    t.notMatch(
+      (await closed.allInnerTexts()).join(),
+      /penicillin/i,
+      'Home marks only the sensitive',
+    )
+    await own.context().close()
 
     const at = { member: 1, portal: net.gateway(1).portal }
     const terms = { identifier: { value: 'MRN-1001' }, purpose: 'TREAT', days: 7, message: '' }

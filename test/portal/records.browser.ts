@@ -130,11 +130,12 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
         /Acute bronchitis\n[^]*?St Brigid Hospital/,
       )
       await tab(patient, 'Results')
-      await patient
-        .getByLabel('Which result')
-        .selectOption({ label: 'Hemoglobin [Mass/volume] in Blood (g/dL)' })
+      await patient.getByTitle('Haemoglobin over time').click()
       await checkScreen(t, patient, 'records')
-      await patient.getByText('Show as a table').click()
+      await patient
+        .locator('.card', { hasText: 'Haemoglobin over time' })
+        .getByText('Show as a table')
+        .click()
       await patient.locator('figure tbody tr').first().waitFor()
       t.equal(
         await patient.locator('figure tbody tr').count(),
@@ -199,7 +200,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       await doctor.getByLabel('Code', { exact: true }).fill('718*')
       await button(doctor, 'Search').click()
       await see(doctor, 'takes no wildcard')
-      await doctor.getByLabel('Common codes').selectOption({ label: 'Haemoglobin' })
+      await doctor.getByLabel('Test by name').selectOption({ label: 'Haemoglobin' })
       await button(doctor, 'Search').click()
       await heading(doctor, '4 records of 1 patient').waitFor()
       await checkScreen(t, doctor, 'search')

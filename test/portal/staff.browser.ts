@@ -126,7 +126,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
       await desk
         .getByLabel('File to import')
         .setInputFiles(fileOf('p.json', JSON.stringify(patient)))
-      await desk.getByLabel(`${fullName}, born 1990-04-05`).check()
+      await desk.getByLabel(`${fullName}, born 5 Apr 1990`).check()
       await button(desk, 'Import 1 record').click()
       await see(desk, '1 record stored.')
       t.equal((await institution().door.searchPatients(family)).length, 1, 'no second account')

@@ -1,0 +1,30 @@
+/** Lets staff choose a test by name. Drugs are not offered: records hold codes of products, which the terminology lacks. */
+import type { JSX } from 'preact'
+import { useMemo } from 'preact/hooks'
+import { parseTests, type Test } from 'stele/summary'
+import { text } from '../text/clinician.ts'
+import { Select } from '../ui/form.tsx'
+
+const codesOf = ({ codes }: Test): string =>
+  codes.map((code) => `http://loinc.org|${code}`).join(', ')
+
+export function TestPicker(props: {
+  /** The content of the field that a choice fills. */
+  readonly codes: string
+  readonly onPick: (codes: string, unit: string) => void
+}): JSX.Element {
+  const tests = useMemo(() => parseTests().sort((a, b) => a.name.en.localeCompare(b.name.en)), [])
+  const options = tests.map((test) => ({ value: test, label: test.name.en }))
+  const chosen = tests.find((test) => codesOf(test) === props.codes)
+  return (
+    <>
+      <Select<Test | undefined>
+        label={text.testByName}
+        options={[{ value: undefined, label: text.choose }, ...options]}
+        value={chosen}
+        onChange={(test) => props.onPick(test ? codesOf(test) : '', test?.unit ?? '')}
+      />
+      {chosen && <p class="muted">{text.onlyLoinc}</p>}
+    </>
+  )
+}
