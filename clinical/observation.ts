@@ -7,6 +7,7 @@ import { text } from './words/words.ts'
 const SYSTOLIC = '8480-6'
 const DIASTOLIC = '8462-4'
 
+const nameOf = ({ code }: Json): string => conceptWords(code) || codeWords(code)
 const isStated = (words: string): boolean => words !== '' && !words.startsWith(text.noResult(''))
 
 /** '' if no component has a value. */
@@ -23,7 +24,7 @@ export function componentWords(json: Json): string {
   const lines = parts
     .filter((part) => !(isPressure && halves.includes(part)))
     .map((part) =>
-      joined([conceptWords(part['code']) || codeWords(part['code']), resultWords(part)], ': '),
+      joined([nameOf(part) === nameOf(json) ? '' : nameOf(part), resultWords(part)], ': '),
     )
   return joined([pressure, ...lines], '; ')
 }

@@ -66,6 +66,9 @@ function isRival(one: RecordFacts, lead: RecordFacts, family: Family): boolean {
   if (one.ms !== lead.ms || one.date.length <= 10 || rankOf(one) !== rankOf(lead)) return false
   const terms = termsOf(one.concept)
   if (terms[0] && !termsOf(lead.concept).some((term) => terms.includes(term))) return false
+  // A number without its unit may be the same height in inches.
+  const [own, its] = [one, lead].map(({ json }) => json!['valueQuantity'])
+  if (own && its && !unitKey(own) !== !unitKey(its)) return false
   if (one.source !== lead.source) return true
   const [a, b] = [one, lead].map((each) => family.specimen(each)?.json)
   if (a && b && a !== b) return false
@@ -113,7 +116,11 @@ export function rangeOf({ json }: RecordFacts): string {
   const ranges = usualRanges(json!).map((each) =>
     joined([conceptWords(each['appliesTo']), rangeWords(each) || textAt(each, 'text')]),
   )
-  return distinct(ranges).join(', ')
+  // Some senders write only the unit where they have no range.
+  const unit = textAt(json, 'valueQuantity.unit')
+  return distinct(ranges)
+    .filter((each) => each !== unit)
+    .join(', ')
 }
 
 /** Whether a result in another unit differs from `lead` only by rounding. */

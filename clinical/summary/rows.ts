@@ -74,6 +74,13 @@ function fluidOf(result: RecordFacts, family: Family): string {
 export const focusOf = ({ flags }: RecordFacts): string =>
   flagWords(flags.filter(({ code }) => code === 'other-subject'))
 
+const HEADING =
+  /^(?:problem|condition|complaint|symptom|diagnosis|functional limitation)$|(?:finding|assertion)$/i
+
+/** Under a mere heading, each coded value is a finding of its own, and replaces no other. */
+const findingOf = ({ json, title, value }: RecordFacts): string =>
+  json!['valueCodeableConcept'] && HEADING.test(title) ? value : ''
+
 function groupOf({ kind, json }: RecordFacts, test?: Test): Group {
   const categories = [...textsAt(json, 'category.coding.code'), test?.category]
   if (kind === 'vitals' || test?.category === 'vital-signs') return 'vitals'
@@ -92,7 +99,9 @@ function spellingOf(all: readonly RecordFacts[], family: Family): Spelling {
   const [loinc = [], snomed = []] = [LOINC_PREFIX, SNOMED_PREFIX].map((prefix) =>
     terms.filter((term) => term.startsWith(prefix) && isExact(term)),
   )
-  const standard = loinc.length > 0 ? loinc : snomed
+  // "Sodium" under the code of potassium proves nothing.
+  const masses = [title, ...loinc].flatMap((each) => testOfTerm(each)?.gramsPerMole || [])
+  const standard = new Set(masses).size > 1 ? [] : loinc.length > 0 ? loinc : snomed
   // A second code may be narrower, as birth weight is beside weight.
   const [known, ...rest] = standard.map(testOfTerm)
   // FHIR gives pulse oximetry the code of the laboratory's arterial saturation.
@@ -114,7 +123,7 @@ function spellingOf(all: readonly RecordFacts[], family: Family): Spelling {
     all,
     qualifiers,
     // A report may have the code of its only result.
-    scope: [type, focusOf(one), beyond.map(folded), section].join('\n'),
+    scope: [type, focusOf(one), findingOf(one), beyond.map(folded), section].join('\n'),
     test: beyond.length > 0 ? undefined : test,
     exact: test?.codes[0] ?? standard.join(),
     local: `${title === type ? source + one.record : nameKey(title)}\n${codes}`,
@@ -136,12 +145,15 @@ function isOverused(spellings: readonly Spelling[]): boolean {
   )
 }
 
+function titleOf({ title, type }: RecordFacts): string {
+  if (title === type) return text.unnamed(type)
+  if (/\bassertion$/i.test(title)) return text.results.finding
+  return title.replace(' panel with all children optional', '')
+}
+
 function labelsOf(newest: RecordFacts, qualifiers: readonly string[], test?: Test): Row['labels'] {
   const { language } = text.results
-  const title =
-    newest.title === newest.type
-      ? text.unnamed(newest.type)
-      : newest.title.replace(' panel with all children optional', '')
+  const title = titleOf(newest)
   const name = qualifiers.length > 0 ? `${title} (${qualifiers.join(', ')})` : title
   const group = groupOf(newest, test)
   if (test === undefined) return { name, group }
@@ -155,7 +167,15 @@ export function rowsOf<T extends RecordFacts>(results: readonly T[], family: Fam
   const alike = groupBy(results, (each) => {
     const { source, type, title, record, concept, json } = each
     const site = json!['bodySite'] && conceptOrCode(json!['bodySite'])
-    const context = [source, type, each.kind, focusOf(each), fluidOf(each, family), site]
+    const context = [
+      source,
+      type,
+      each.kind,
+      focusOf(each),
+      findingOf(each),
+      fluidOf(each, family),
+      site,
+    ]
     return [...context, title === type ? record : title, termsOf(concept)].join('\n')
   })
   const spellings = [...alike.values()].map((all) => spellingOf(all, family))

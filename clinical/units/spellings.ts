@@ -27,6 +27,8 @@ const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/^(?:k|th|thou|thous|thousands?|x1000)(?=\/ul$)/i, '10*3'],
   [/^(?:m|mill?|mio|millions?)(?=\/ul$)/i, '10*6'],
   [/^(?:cells|#|beats|breaths|br|insp|1)(?=\/)/i, ''],
+  [/^giga(?:\/l|\.l-1)$/i, '10*9/L'],
+  [/^tera(?:\/l|\.l-1)$/i, '10*12/L'],
   [/^(m?g)m?%$/i, '$1/dL'],
   [/^%oftotal.*/i, '%'],
 ]

@@ -10,6 +10,7 @@ export const results = {
     survey: 'Questionnaires',
     other: 'Other results',
   },
+  finding: 'Finding',
   culture: 'Culture',
   noOrganism: 'Organism not stated',
   beside: (names: string[]): string => `found at the same time: ${names.join(', ')}`,

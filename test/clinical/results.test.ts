@@ -68,6 +68,7 @@ t.test('results share a row only on proof', async (t) => {
     [2, glucose, glucose, from('Pleural fluid')],
     [2, local('Amylase'), local('Amylase'), from('Drain')],
     [2, coded('pH', '2744-1'), coded('pH', '2746-6')],
+    [2, coded('Potassium', '2823-3'), coded('Sodium', '2823-3')],
     [2, local('Zinc'), local('Copper')],
     [2, coded('Zinc', '19146-0'), coded('Copper', '19146-0')],
     [2, coded('Na', '24326-1'), coded('K', '24326-1'), { effectiveDateTime: on(1) }],
@@ -78,6 +79,17 @@ t.test('results share a row only on proof', async (t) => {
       rows,
       `${a.text}, ${b.text}`,
     )
+})
+
+t.test('findings under one heading neither replace nor contradict each other', async (t) => {
+  const finding = (day, name) =>
+    result(coded('', 'ASSERTION', 'urn:act'), day, '', { valueCodeableConcept: coded(name) })
+  const { results, conflicts } = of(finding(2, 'Amnesia'), finding(2, 'Deaf'), finding(1, 'Smoker'))
+  t.same(
+    results.map(({ name, value }) => `${name}: ${value}`),
+    ['Finding: Amnesia', 'Finding: Deaf', 'Finding: Smoker'],
+  )
+  t.same(conflicts, [])
 })
 
 t.test('an abnormal result leads only while it is recent', async (t) => {

@@ -9,6 +9,7 @@ export const results: typeof en.text.results = {
     survey: 'Cuestionarios',
     other: 'Otros resultados',
   },
+  finding: 'Hallazgo',
   culture: 'Cultivo',
   noOrganism: 'Microorganismo no indicado',
   beside: (names) => `hallado al mismo tiempo: ${names.join(', ')}`,
