@@ -9,7 +9,8 @@ import { text } from './words/words.ts'
 const words = text.dosage
 const ENDS = ['boundsDuration', 'boundsPeriod.end', 'count']
 
-const lowered = (name: string): string => name.replace(/^\p{Lu}(?=\p{Ll})/u, (a) => a.toLowerCase())
+const lowered = (name: string): string =>
+  name.replaceAll(/^\p{Lu}(?=\p{Ll})|\bORAL\b|\p{Lu}{6,}/gu, (a) => a.toLowerCase())
 const timeUnit = (code: string): string => lookUp(words.units, code) ?? code.replace(/s$/, '')
 const unless = (part: string, say: (part: string) => string): string => part && say(part)
 

@@ -13,6 +13,7 @@ export interface CitedDrug {
   readonly strength: string
 }
 
+const UNITS = { mg: 'mg', mcg: 'mcg', ml: 'mL', meq: 'mEq', hr: 'h' }
 const NO_DRUG: CitedDrug = { drug: undefined, concept: undefined, name: '', strength: '' }
 
 /** Some hospitals give the name as a code or an identifier, of a system such as `medication-name`. */
@@ -35,7 +36,12 @@ export function ingredientWords(
     const cited = itemReference ? find?.(itemReference) : undefined
     const concept = item ?? cited?.['code']
     const name = writtenName(concept, cited) || conceptWords(itemReference) || codeWords(concept)
-    return name && joined([name, valueWords(strength).replace(/:1$/, '')])
+    // Epic writes a tablet's strength as "850 MG per 850 MG".
+    const [amount, per] = ['numerator', 'denominator'].map((key) =>
+      valueWords(objectOf(strength)[key]),
+    )
+    const size = amount && amount === per ? amount : valueWords(strength).replace(/:1$/, '')
+    return name && joined([name, size])
   })
   // A mixture must not pass for the part of it that has a name.
   return words.some(Boolean) ? words.map((each) => each || text.dosage.unnamedPart).join(' + ') : ''
@@ -63,7 +69,7 @@ export function citedDrug(entry: Entry, links: Links<Entry>): CitedDrug {
 
 /** A name without RxNorm's shorthand and a pharmacy's capitals. Every strength stays. */
 export function plainDrugName(name: string): string {
-  const { productWords } = text.dosage
+  const productWords = { ...UNITS, ...text.dosage.productWords }
   const terms = new RegExp(String.raw`\b(?:${Object.keys(productWords).join('|')})\b`, 'gi')
   const plain = name
     .replace(/^(?:A?NDA\d+ )?(?:\d+ ACTUAT )?/, '')

@@ -39,11 +39,13 @@ const RECURS =
 /** Words after which a length is not that of the whole treatment, or does not count from the order. */
 const UNCERTAIN = new RegExp(
   String.raw`\b(?:prn|needed|required|if|when|case|onset|flares?|outbreaks?|repeat\w*|cycles?|off|hold|` +
+    String.raw`patch|wear|leave|remove|replace|renew\w*|ongoing|indefinite\w*|maintenance|` +
     String.raw`stop|until|continu\w+|thereafter|follow\w+|increas\w+|decreas\w+|reduc\w+|prior|start\w*|` +
     String.raw`(?:before|after)(?! meals| food)|month\w*|(?:every|each|per|a) (?:\d+ days|(?:\d+ )?weeks?)|si|ciclos?|mes)\b`,
 )
 /** One dose of these is kept at hand for an emergency. */
-const RESCUE = /epi(?:nephrine|pen)|adrenalin|auvi|nalox|narcan|glucag|nitrogly|baqsimi|diastat/i
+const RESCUE =
+  /epi(?:nephrine|pen)|adrenalin|auvi|nalox|narcan|glucag|nitrogly|baqsimi|diastat|inhal|albuterol|salbutamol|triptan/i
 /** One dose of these acts for weeks or months. */
 const LONG_ACTING =
   /platin|rubicin|taxel|decanoate|prolia|reclast|mirena|nexplanon|implant|intrauterine|depo|mab\b|zoledron|leupro|gestrel|medroxy/i
@@ -97,6 +99,9 @@ export function isSpentDose({ json = {}, title, visit, ms }: Dose, nowMs: number
 /** The days that an instruction gives, if each of its steps states one length. Otherwise NaN. */
 function writtenDays(instruction: string): number {
   const steps = instruction
+    // A row of a document's table goes on with the supply, the prescriber and dates.
+    .replace(/ quantity: \d+ refills: 0\b(?!.*comments).*/, '')
+
     .replace(/,? (?:and )?then stop\.?$/, '')
     .split(/\b(?:then|luego|despu[eé]s)\b/)
   return steps.reduce((sum, step) => {

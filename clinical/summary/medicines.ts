@@ -8,7 +8,7 @@ import { Links } from '../links.ts'
 import { plainDrugName } from '../medication.ts'
 import { wardUse } from '../medicine-end.ts'
 import { standingOf } from '../standing.ts'
-import { drugNamed, drugOf, ingredientsIn } from '../terminology/drugs.ts'
+import { drugNamed, drugOf, ingredientsIn, rxNormCodings } from '../terminology/drugs.ts'
 import { conflictOf, firstOfEach } from './lines.ts'
 import { placeOf, recordWords } from './lines.ts'
 import { type Medicine, type Summary } from './types.ts'
@@ -70,7 +70,7 @@ function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
     return { ...one, title: displays.find((each) => drugNamed(each)) ?? title }
   if (displays.length > 0 || title !== codeWords(concept)) return one
   const order = orders.find(one, json['request'] ?? valuesAt(json, 'authorizingPrescription')[0])
-  if (order && order.title !== order.type)
+  if (order && order.title !== order.type && rxNormCodings(concept).length === 0)
     return { ...one, title: order.title, concept: order.concept, drug: order.drug }
   const isBare = title.startsWith(text.code('RxNorm', ''))
   return { ...one, title: (isBare && drugOf(concept, title)?.ingredients.join(' / ')) || title }

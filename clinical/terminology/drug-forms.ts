@@ -46,7 +46,8 @@ export const PLAIN_WORDS = `tablet tablets tab tabs tabletten tabletas filmtable
   release gastro resistant chewable disintegrating odt dispersible effervescent sublingual sl buccal
   metered dose dry actuat actuation prefilled auto system medicated pf usp human porcine micronized
   macrocrystals low strength adult starter pack product containing only precisely conventional
-  in for as de per each once twice daily weekly bid tid qid prn mg ml hr`
+  in for as de per each once twice daily weekly bid tid qid prn mg mcg ml hr
+  act base buffered tbl tabl`
 
 /** They promise a further ingredient. */
 export const JOINING_WORDS = 'and with plus y con'

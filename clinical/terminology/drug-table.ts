@@ -183,7 +183,7 @@ sulfamethoxazole 10180; trimethoprim 10829; chloramphenicol 2348; fidaxomicin 11
 sulfamethoxazole + trimethoprim: co-trimoxazole, cotrimoxazole, tmp-smx, smx-tmp, Bactrim, Septra, Septrin
 rifampin 9384: rifampicin, Rifadin; isoniazid 6038; ethambutol 4110; pyrazinamide 8987; dapsone 3108
 fluconazole 4450: Diflucan; itraconazole 28031: Sporanox; voriconazole 121243: Vfend
-posaconazole 282446: Noxafil; micafungin 325887: Mycamine; caspofungin 140108; amphotericin b 732
+posaconazole 282446: Noxafil; micafungin 325887: Mycamine; caspofungin 140108; amphotericin b
 nystatin 7597; terbinafine 37801; ketoconazole 6135: Nizoral; clotrimazole 2623; miconazole 6932
 acyclovir 281: Zovirax; valacyclovir 73645: Valtrex; famciclovir 68099: Famvir; ganciclovir 4678
 valganciclovir 275891: Valcyte; oseltamivir 260101: Tamiflu; remdesivir: Veklury
@@ -224,7 +224,7 @@ scopolamine 9601: hyoscine; hyoscyamine 153970: Levsin; dicyclomine 3361: dicycl
 docusate 82003: Colace; sennosides 36387: senna, Senokot; bisacodyl 1596; lactulose 6218
 polyethylene glycol 3350 221147: macrogol 3350, peg 3350, Miralax; psyllium 8928: ispaghula
 linaclotide 1307404: Linzess; loperamide 6468: Imodium; simethicone 9796; misoprostol 42331: Cytotec
-diphenoxylate 3500; atropine + diphenoxylate: Lomotil; ursodiol 11065: ursodeoxycholic acid, Actigall
+diphenoxylate 3500; atropine + diphenoxylate: Lomotil; ursodiol: ursodeoxycholic acid, Actigall
 mesalamine 52582: mesalazine, Asacol, Pentasa, Lialda
 
 # Airways and allergy

@@ -37,7 +37,7 @@ const RXNORM = 'http://www.nlm.nih.gov/research/umls/rxnorm'
 const PHRASE_WORDS_MAX = 3
 const NAME_LENGTH_MAX = 400
 const STRENGTH =
-  /\d[\d.,]*[ -]?(?:%|(?:m?c?g|[uµμ]g|(?:micro|milli)?grams?|gm|ml|l|meq|mmol|units?|unt|iu|ui|h|hrs?|hours?)\b)|\bu-?[1-5]00\b|\bNDA\d+|\bextra strength/gi
+  /\d[\d.,]*[ -]?(?:%|(?:m?c?g|[uµμ]g|(?:micro|milli)?grams?|gm|ml|l|meq|mmol|units?|unt|iu|ui|h|hrs?|hours?)\b)|\bu-?[1-5]00\b|\bNDA\d+|\bextra strength|\b(?:cfc|sugar|preservative).free/gi
 /** Such as "20/12.5 mg" or "70-30", but not "5 mg/5 mL". */
 const TWO_STRENGTHS = /\d ?(?:mc?g)? ?[/-] ?\d[\d.,]*(?![\d.,]| ?(?:ml|l|g|h|hrs?|hours?)\b)/i
 const SYSTEMIC = /\b(?:tab(?:let)?s?|comprimidos?|syrup|inject\w+|infusion|iv|intravenous)\b/i

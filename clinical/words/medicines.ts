@@ -44,7 +44,9 @@ export const dosage = {
   earlierList: (day: string): string => `From an earlier visit’s list (the latest is of ${day})`,
   /** RxNorm's terms, as a patient reads them. */
   productWords: {
-    ...codes('mg mg, mcg mcg, ml mL, meq mEq, unt units, hr h, actuat puff, injection injection'),
+    unt: 'units',
+    actuat: 'puff',
+    injection: 'injection',
     'extended release oral tablet': 'slow-release tablet',
     'extended release oral capsule': 'slow-release capsule',
     'oral tablet': 'tablet',

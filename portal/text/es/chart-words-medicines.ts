@@ -56,8 +56,9 @@ export const dosage: typeof en.text.dosage = {
   dueToEnd: (day) => `Debía terminar el ${day}`,
   earlierList: (day) => `De la lista de una visita anterior (la última es del ${day})`,
   productWords: {
-    ...codes(`mg mg, mcg mcg, ml mL, meq mEq, unt unidades, hr h, actuat pulsación,
-      injection inyección`),
+    unt: 'unidades',
+    actuat: 'pulsación',
+    injection: 'inyección',
     'extended release oral tablet': 'tableta de liberación lenta',
     'extended release oral capsule': 'cápsula de liberación lenta',
     'oral tablet': 'tableta',
