@@ -153,7 +153,10 @@ function courseEnd(
     textAt(json, 'dispenseRequest.validityPeriod.start', 'authoredOn', 'dateAsserted')
   const endMs = instantOf(start.slice(0, 10)) + (Math.ceil(days) - 1) * DAY_MS
   if (start.length < 10 || !Number.isFinite(endMs) || endMs + 2 * DAY_MS > nowMs) return undefined
-  const isOver = fills === 1 && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
+  // What a document's own table calls active is only marked.
+  const isCalledActive = textsAt(dosagesOf(json), 'text').some((each) => /\bActive\b/.test(each))
+  const isOver =
+    !isCalledActive && fills === 1 && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
   return { day: new Date(endMs).toISOString().slice(0, 10), isOver }
 }
 

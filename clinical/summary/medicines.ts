@@ -42,7 +42,9 @@ export function disputesMedicine(other: RecordFacts, lead: RecordFacts, nowMs: n
     return other.source !== lead.source || !lastDayOf(other.json!) || disputes(other, lead, nowMs)
   // A ward stops all its orders in the end, which says nothing about what is taken at home.
   const [use, leadUse] = [other, lead].map(({ json, title, visit }) => wardUse(json!, title, visit))
-  if (leadUse === 'no' && (use === 'yes' || (use === 'maybe' && isStatement(lead)))) return false
+  const mayBeWard = use === 'maybe' || (!other.visit && 'encounter' in other.json!)
+  const isHomeList = isStatement(lead) && hasFlag(lead, 'unknown') && 'context' in lead.json!
+  if (leadUse === 'no' && (use === 'yes' || (mayBeWard && isHomeList))) return false
   return disputes(other, lead, nowMs)
 }
 
@@ -71,7 +73,7 @@ function withName(one: RecordFacts, orders: Links<RecordFacts>): RecordFacts {
   if (displays.length > 0 || title !== codeWords(concept)) return one
   const order = orders.find(one, json['request'] ?? valuesAt(json, 'authorizingPrescription')[0])
   if (order && order.title !== order.type && rxNormCodings(concept).length === 0)
-    return { ...one, title: order.title, concept: order.concept, drug: order.drug }
+    return { ...one, title: order.title }
   const isBare = title.startsWith(text.code('RxNorm', ''))
   return { ...one, title: (isBare && drugOf(concept, title)?.ingredients.join(' / ')) || title }
 }

@@ -30,7 +30,8 @@ const STANDARD = /rxnorm\||snomed|\/ndc\||dmd\.nhs|\/atc\|/
 const FILLER = /\|[09-]+$|rxnorm\|.*[^\d,]/
 const PLACEHOLDER =
   /^(?:(?:unknown|other|unspecified|misc\w*|non ?formulary|medications?|medicines?|drugs?|or|medicament) ?)+$/
-const CLASS_NAME = /^(?:insulin|vitamin|antibiotic|inhaler|eye drop|supplement)s?$/
+const CLASS_NAME =
+  /^(?:insulin|vitamin|antibiotic|inhaler|eye drop|supplement|iv therapy|iv fluid|tpn)s?$/
 const WRITTEN_ROUTE =
   /\b(?:(?:each|both|left|right|affected|the) (?:eye|ear|nostril)s?|topically|by mouth|orally|tablets?|mg)\b/gi
 

@@ -228,6 +228,9 @@ t.test('the home medicines of an earlier visit are marked, and come last', async
     listed('Coumadin', '2020-01-01'),
     listed('warfarin', '2026-01-01'),
   )
+  const onWard = order('warfarin', { status: 'stopped', ...inStay() })
+  for (const visits of [[stay], []])
+    t.strictSame(summaryOf(...visits, listed('warfarin', '2026-01-01'), onWard).conflicts, [])
   t.strictSame(names(medicines), ['warfarin', 'aspirin'])
   t.strictSame(
     medicines.map(({ text }) => text.includes('earlier visit')),

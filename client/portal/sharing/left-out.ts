@@ -9,10 +9,12 @@ import type { TagDictionary } from '../../../privacy/tags.ts'
 import type { ChartResource } from '../../charts/types.ts'
 import { readingUnder, tagsIn, type RecordLabels } from '../../directives/record-labels.ts'
 import { TAG_SYSTEMS } from '../../fhir-consent/vocabulary.ts'
+import { emergencyKindOf } from '../../../clinical/emergency-kind.ts'
 import { hasFlag } from '../../../clinical/facts.ts'
-import { textAt, textsAt } from '../../../clinical/json.ts'
-import { nameOf, sameThings } from '../../../clinical/summary/lines.ts'
+import { textAt, textsAt, valuesAt } from '../../../clinical/json.ts'
+import { nameOf } from '../../../clinical/summary/lines.ts'
 import { disputesMedicine } from '../../../clinical/summary/medicines.ts'
+import { sameByProof } from '../../../clinical/summary/same.ts'
 import { sameMedicines } from '../../../clinical/summary/same-medicines.ts'
 import { standingOf } from '../../../clinical/standing.ts'
 import { itemsOf, type Item } from '../../summary/items.ts'
@@ -55,17 +57,20 @@ const FILE_PATHS = ['content.attachment.url', 'content.url', 'presentedForm.url'
 const neededBy = (item: Item): Item[] =>
   [
     item.json?.['medicationReference'],
+    ...valuesAt(item.drug, 'ingredient.itemReference'),
     ...FILE_PATHS.flatMap((path) => textsAt(item.json, path)).map((reference) => ({ reference })),
   ]
     .flatMap((reference) => (reference === undefined ? [] : (item.resolve(reference) ?? [])))
     .filter(({ json }) => /^(?:Medication|Binary)$/.test(textAt(json, 'resourceType')))
 
 function currentThings(items: readonly Item[], kind: Thing['kind'], nowMs: number): Thing[] {
-  const own = items.filter((each) => each.kind === kind)
+  const isAllergy = (one: Item): boolean =>
+    one.kind === 'conditions' && emergencyKindOf(one.json!) === 'allergy'
+  const own = items.filter((each) => (isAllergy(each) ? 'allergies' : each.kind) === kind)
   const lines =
     kind === 'medicines'
       ? sameMedicines(own)
-      : sameThings(own).map((records) => ({ records, related: records }))
+      : sameByProof(own).map((records) => ({ records, related: records }))
   return lines.flatMap(({ records, related }) => {
     const current = records.filter((each) => /current|note/.test(standingOf(each, nowMs)))
     if (current.length === 0) return []
