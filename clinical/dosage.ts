@@ -21,7 +21,7 @@ function says(whole: string, phrase: string): boolean {
 }
 
 const withoutRepeats = (parts: readonly string[]): string[] =>
-  parts.filter((part, at) => part && !parts.slice(0, at).some((each) => says(each, part)))
+  distinct(parts).filter((part, at, all) => !all.slice(0, at).some((each) => says(each, part)))
 
 function timingWords(timing: Json): string {
   const repeat = objectOf(timing['repeat'])
@@ -64,14 +64,14 @@ export const dosageKey = (dosage: string): string =>
 
 function stepWords(dosage: Json): string {
   const amounts = [...valuesAt(dosage, 'doseAndRate'), dosage]
-  const amount = (name: string): string => {
-    const all = ['Quantity', 'Range', 'Ratio', ''].flatMap((type) => valuesAt(amounts, name + type))
+  const amount = (...keys: string[]): string => {
+    const all = keys.flatMap((key) => valuesAt(amounts, key))
     return distinct(all.map((each) => quantityWords(each) || valueWords(each))).join(' = ')
   }
   const { route, site, asNeededBoolean, asNeededCodeableConcept: reason } = dosage
-  const dose = amount('dose')
-  const rate = amount('rate')
-  const timing = timingWords(objectOf(dosage['timing']))
+  const dose = amount('doseQuantity', 'doseRange', 'doseRatio', 'dose')
+  const rate = amount('rateQuantity', 'rateRange', 'rateRatio', 'rate')
+  const timing = dosage['timing'] ? timingWords(objectOf(dosage['timing'])) : ''
   const way = lookUp(words.routes, codesOf(route)[0] ?? '') ?? lowered(conceptOrCode(route))
   const limits = ['Period', 'Administration'].map((per) => valueWords(dosage[`maxDosePer${per}`]))
   const size = /^[\d.,]+$/.test(dose) ? words.bare(dose) : dose
