@@ -20,7 +20,9 @@ export function translated(language) {
     },
     // The exports that a translation leaves out are those for staff.
     transform: (code, id) =>
-      dirname(id) === folder ? `${code}\nexport * from '../${basename(id)}'` : null,
+      dirname(id) === folder && existsSync(join(CATALOGUE, basename(id)))
+        ? `${code}\nexport * from '../${basename(id)}'`
+        : null,
     transformIndexHtml: (html) => html.replace('<html lang="en"', `<html lang="${language}"`),
   }
 }

@@ -1,5 +1,6 @@
 /** Finds codes that cannot exist, from their form and check digit. No terminology is needed. */
 import type { StudyEvent } from './study-types.ts'
+import { INGREDIENT_SYSTEM } from '../../clinical/terminology/ingredient-codes.ts'
 import { codeSystemUri, SYSTEM_SPELLINGS } from '../../primitives/code-systems.ts'
 import { editDistance } from '../../primitives/nearest-word.ts'
 
@@ -80,12 +81,14 @@ const ACT_CODE = 'http://terminology.hl7.org/CodeSystem/v3-ActCode'
 function split(written: string): { system: string; uri: string | undefined; code: string } {
   const bar = written.indexOf('|')
   const system = written.slice(0, bar)
-  return { system, uri: codeSystemUri(system), code: written.slice(bar + 1) }
+  const uri = system === INGREDIENT_SYSTEM ? system : codeSystemUri(system)
+  return { system, uri, code: written.slice(bar + 1) }
 }
 
 /** False if no record of this kind has a code of that system. */
 export function canStandIn(event: StudyEvent, written: string): boolean {
   const { uri = '' } = split(written)
+  if (uri === INGREDIENT_SYSTEM) return event === 'medicine'
   return uri === ACT_CODE ? event === 'visit' : (SYSTEMS.get(uri)?.events?.includes(event) ?? true)
 }
 

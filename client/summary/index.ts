@@ -40,7 +40,8 @@ export {
 export { resourceOf, type Json } from '../../clinical/json.ts'
 export { differsFrom, patientKey, peopleIn, type Person } from './people.ts'
 export { panelsOf, type Panel, type PanelCell, type PanelRow } from './panels.ts'
-export { drugNamed, drugNames } from '../../clinical/terminology/drugs.ts'
+export { INGREDIENT_SYSTEM, ingredientCode } from '../../clinical/terminology/ingredient-codes.ts'
+export { drugIndex, drugNamed, drugNames } from '../../clinical/terminology/drugs.ts'
 export { parseTests, testOfTerm, type Test } from '../../clinical/terminology/tests.ts'
 export { trendsOf, type Trend } from './trends.ts'
 export {

@@ -3,6 +3,7 @@ import type { StudyEvent } from '../../client/studies/study-types.ts'
 import { hasFlag, read, type RecordFacts } from '../../clinical/facts.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
 import { isCited, Links, type Entry } from '../../clinical/links.ts'
+import { citedDrug } from '../../clinical/medication.ts'
 import { patientOf } from '../../clinical/patient.ts'
 import { deathOf } from '../../clinical/death.ts'
 import { holds, rankOf } from '../../clinical/summary/results.ts'
@@ -10,6 +11,8 @@ import { quantityOf } from '../../clinical/units/quantities.ts'
 import { withContained } from '../../clinical/summary/summarize.ts'
 import { conceptWords } from '../../clinical/values.ts'
 import { readCoding, SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
+import { drugOf } from '../../clinical/terminology/drugs.ts'
+import { INGREDIENT_SYSTEM, ingredientCode } from '../../clinical/terminology/ingredient-codes.ts'
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { codingTerms } from '../../privacy/search/terms.ts'
 import { dayNumber, spanOf } from './days.ts'
@@ -108,7 +111,11 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
     const drug = links.target(entry, entry.json!['medicationReference'])
     const cited = valuesAt(drug, 'ingredient.itemReference').map((to) => links.target(entry, to))
     const paths = ['code.coding', 'ingredient.itemCodeableConcept.coding']
-    return [...entry.codes, ...codingsAt([drug, ...cited], ...paths)]
+    return [
+      ...entry.codes,
+      ...codingsAt([drug, ...cited], ...paths),
+      ...ingredientCodings(entry, links),
+    ]
   }
   // Many visits may cite one diagnosis, and many wards one stay.
   const known = new Map<Stored, Fact[]>()
@@ -216,6 +223,16 @@ const withProcedureGroups = ({ system, code }: Coding): Coding[] =>
   codeSystemUri(system) === ICD_10_PCS
     ? [3, 4, 5, 6, code.length].map((length) => ({ system, code: code.slice(0, length) }))
     : [{ system, code }]
+
+/** The ingredients that the terminology recognises in a medicine, or in the parts of a mixture. */
+function ingredientCodings(entry: Stored, links: Links<Stored>): Coding[] {
+  const { name, concept = entry.json!['medicationCodeableConcept'] } = citedDrug(entry, links)
+  if (name === '' && concept === undefined) return []
+  return name
+    .split(' + ')
+    .flatMap((part) => drugOf(concept, part)?.ingredients ?? [])
+    .map((each) => ({ system: INGREDIENT_SYSTEM, code: ingredientCode(each) }))
+}
 
 /** A criterion always has a system, so the terms without one are left out. */
 const termsOf = (codings: readonly Coding[]): string[] =>

@@ -1,4 +1,4 @@
-/** Lets staff choose a test by name. Drugs are not offered: records hold codes of products, which the terminology lacks. */
+/** Lets staff choose a test by name. */
 import type { JSX } from 'preact'
 import { useMemo } from 'preact/hooks'
 import { parseTests, type Test } from 'stele/summary'

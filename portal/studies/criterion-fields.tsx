@@ -6,6 +6,7 @@ import { text } from '../text/studies.ts'
 import { Button } from '../ui/button.tsx'
 import { Field, Group, Select, type Option } from '../ui/form.tsx'
 import { emptyCriterion, isGroup, typedCodes, type CriterionDraft } from './criterion-draft.ts'
+import { DrugPicker } from './drug-picker.tsx'
 import { Warnings } from './warnings.tsx'
 
 const words = text.builder
@@ -102,7 +103,7 @@ export function CodeFields(props: Props): JSX.Element {
   const { input, select } = fieldsOf(props)
   const { event, codes, codeSet } = props.value
   // A column of values also takes the test's usual unit.
-  const pick = (picked: string, unit: string): void =>
+  const pick = (picked: string, unit = ''): void =>
     props.onChange({ ...props.value, codes: picked, ...('unit' in props.value && { unit }) })
   // A set that was removed stays in the list while it is chosen, and the gateway refuses it.
   const names = [...props.offered.codeSets, codeSet].filter(Boolean)
@@ -113,6 +114,7 @@ export function CodeFields(props: Props): JSX.Element {
         <>
           {names.length > 0 && select('codeSet', sets)}
           {event === 'result' && <TestPicker codes={codes} onPick={pick} />}
+          {event === 'medicine' && <DrugPicker codes={codes} onPick={pick} />}
           {input('codes', {
             hint: words.codesHint,
             ...(names.length === 0 && { label: words.onlyCodes }),

@@ -17,7 +17,8 @@ const within = (say: (what: string) => string, line: Line): Line => ({
   text: say(line.text),
 })
 
-const plainCode = (code: string): string => code.replace('|', ' ')
+const plainCode = (code: string): string =>
+  code.replace('urn:stele:ingredient|', '').replace('|', ' ')
 
 /** A code of a code set, with the catalogue's word for it. */
 export const memberText = (code: string): string => listed([plainCode(code), wordFor(code)], ': ')

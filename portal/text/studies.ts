@@ -81,6 +81,9 @@ export const text = {
     groups: { any: 'Any of (or)', all: 'All of (and)', none: 'None of (not)' },
     codeSet: 'Code set',
     noSet: 'None',
+    drug: 'Medicine by name',
+    drugHint:
+      'This finds the ingredient in any brand, form or combination that Stele recognises. The report says if it passed over other medicines.',
     codes: 'Other codes',
     onlyCodes: 'Codes',
     codesHint: 'Each as system|code, such as http://loinc.org|4548-4. Separate them with blanks.',

@@ -27,6 +27,18 @@ t.test('records that no code of a criterion could match are reported', async (t)
   )
 })
 
+t.test('an ingredient finds its products by name, and reports the unknown ones', async (t) => {
+  const column = { kind: 'presence', event: 'medicine', codes: ['urn:stele:ingredient|metformin'] }
+  const [cell, warning] = await Promise.all([cells(column), warnings(column)])
+  const named = (text) => order('2024-01-01', { medicationCodeableConcept: { text } })
+  for (const name of ['Glucophage', 'metFORMIN HCl 500 mg tablet', 'sitagliptin / metformin'])
+    t.equal(cell(named(name)), 'yes', name)
+  t.equal(cell(named('Metoprolol')), 'no')
+  t.equal(warning(named('Metoprolol')), '')
+  t.match(warning(named('Ward mixture 7')), 'passed over')
+  t.strictSame(codeFaults(column.codes), [])
+})
+
 t.test('a record that a later one contradicts is reported', async (t) => {
   const refuted = (recordedDate, code) =>
     diagnosis(undefined, code, { recordedDate, verificationStatus: concept('x|refuted') })

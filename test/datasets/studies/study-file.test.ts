@@ -161,6 +161,13 @@ t.test('a sensitive code needs its confidentiality level', async (t) => {
   t.throws(() => demandLevelFits(changed(TABLE, { cohort }), labeller), {
     message: /privacy.confidentiality must be [RV], because .*86406008/,
   })
+  const taking = (name) => () => {
+    const has = [{ event: 'medicine', codes: [`urn:stele:ingredient|${name}`] }]
+    demandLevelFits(changed(TABLE, { cohort: { has } }), labeller)
+  }
+  t.doesNotThrow(taking('insulin-glargine'))
+  t.throws(taking('dolutegravir'), { message: /must be [RV]/ })
+  t.throws(taking('warfrin'), { message: /not an ingredient/ })
   const [hiv] = cohort.has
   const index = { event: 'visit' }
   const columns = (column) => ({ cohort: { index }, columns: [AGE, { name: 'c', ...column }] })

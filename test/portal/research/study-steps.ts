@@ -43,6 +43,9 @@ async function buildSurvival(t, page) {
 
   await tick(page, /Count days from an index event/)
   const index = group(page, 'Index event')
+  await index.getByLabel('Kind of event').selectOption('Medicine taken')
+  await index.getByLabel('Medicine by name').selectOption({ index: 1 })
+  await see(page, 'finds the ingredient')
   await index.getByLabel('Kind of event').selectOption('Result')
   await index.getByLabel('Which one').selectOption('The last')
   await index.getByLabel('Test by name').selectOption(testOfLoinc('4548-4').name.en)
