@@ -117,7 +117,9 @@ export function emergencyKindOf(json: Json): EmergencyKind | undefined {
     case 'ServiceRequest': {
       const terms = termsOf(json['code'], json['category'])
       const isRefusal = json['doNotPerform'] === true && isAbout(RESUSCITATION, terms)
-      return isRefusal || isCodeStatus(terms) ? 'code-status' : undefined
+      return isRefusal || (isCodeStatus(terms) && !isAbout(MENTION, terms))
+        ? 'code-status'
+        : undefined
     }
     case 'Device':
     case 'DeviceUseStatement': {

@@ -1,10 +1,10 @@
 /** Orders and directives about resuscitation. None replaces another: all are shown, newest first. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
-import { joined, textAt, valuesAt } from '../json.ts'
+import { distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
 import { DIRECTIVE, FULL_CODE, LIMITED_CODE, RESUSCITATION } from '../terminology/conditions.ts'
 import { isAbout, termsOf } from '../terminology/topics.ts'
-import { conceptOrCode, conceptWords, folded } from '../values.ts'
+import { codeWords, conceptWords, folded } from '../values.ts'
 import { text } from '../words/words.ts'
 import { conflictOf, factOf, firstOfEach } from './lines.ts'
 import { statedMs } from './reconcile.ts'
@@ -17,53 +17,57 @@ interface Directive extends RecordFacts {
 }
 
 const words = text.lists
-const CONCEPTS = ['code', 'orderDetail', 'provision.code', 'category', 'policyRule']
+const CONTENTS = ['code', 'orderDetail', 'provision.code', 'provision.provision.code']
 const RESCINDED = /\b(?:revoked|rescinded|reversed|cancell?ed|discontinued)\b/i
 
-function decisionIn(...concepts: unknown[]): Directive['decision'] {
-  const terms = termsOf(...concepts)
-  if (isAbout(LIMITED_CODE, terms)) return 'limited'
+const isResuscitation = (concept: unknown): boolean => isAbout(RESUSCITATION, termsOf(concept))
+
+function decisionIn(concept: unknown): Directive['decision'] {
+  const terms = termsOf(concept, textsAt(concept, 'coding.code'))
+  if (isAbout(LIMITED_CODE, terms))
+    return RESCINDED.test(conceptWords(concept)) ? 'full' : 'limited'
   return isAbout(FULL_CODE, terms) ? 'full' : undefined
+}
+
+function wordsOf(concept: unknown): string {
+  const decision = decisionIn(concept)
+  return conceptWords(concept) || (decision ? words.decisions[decision] : '')
+}
+
+/** The treatments that it forbids. Senders also put "deny" or "do not perform" on a DNR itself. */
+function refusedBy(reading: RecordFacts): unknown[] {
+  const { json } = reading
+  const rules = [...valuesAt(json, 'provision'), ...valuesAt(json, 'provision.provision')]
+  const denied = rules.filter((rule) => textAt(rule, 'type') === 'deny')
+  const named = valuesAt(hasFlag(reading, 'do-not-perform') ? json : denied, 'code')
+  const implied = denied[0] && !named[0] ? valuesAt(json, 'category').filter(isResuscitation) : []
+  return [...named, ...implied].filter((each) => decisionIn(each) !== 'limited')
 }
 
 /** Its title becomes the whole statement, because a heading may show nothing else. */
 function directiveOf(reading: RecordFacts): Directive {
-  const { json = {}, value, type } = reading
-  const concepts = CONCEPTS.flatMap((path) => valuesAt(json, path))
+  const { json = {}, value } = reading
+  const refused = refusedBy(reading)
+  const at = (paths: string[]): unknown[] =>
+    paths.flatMap((path) => valuesAt(json, path)).filter((each) => !refused.includes(each))
+  const kinds = at(['category', 'policyRule'])
+  const kind = kinds.find(decisionIn) ?? kinds.find((each) => isAbout(DIRECTIVE, termsOf(each)))
+  const concepts = [kind, ...at(CONTENTS)]
   const answer = json['valueCodeableConcept'] ?? json['valueString']
-  const decisive = [answer, ...concepts].find((each) =>
-    decisionIn(each, textAt(each, 'coding.code')),
-  )
-  const said = decisionIn(decisive, textAt(decisive, 'coding.code'))
-  const rules = [...valuesAt(json, 'provision'), ...valuesAt(json, 'provision.provision')]
-  const denied = rules.filter((rule) => textAt(rule, 'type') === 'deny')
-  const refused = valuesAt(hasFlag(reading, 'do-not-perform') ? json : denied, 'code').filter(
-    (each) => decisionIn(each) !== 'limited',
-  )
-  const general = concepts.find((each) => isAbout(DIRECTIVE, termsOf(each)))
-  const name = said
-    ? conceptWords(decisive) || words.decisions[said]
-    : conceptWords(general) || (reading.title === type ? words.directive : reading.title)
-  const details = valuesAt(json, 'orderDetail').filter((each) => each !== decisive)
-  const title = joined(
-    [
-      refused.includes(json['code']) ? '' : name,
-      said && decisive === answer ? '' : value,
-      ...details.map(conceptOrCode),
-      refused[0] ? words.refused(refused.map(conceptOrCode).join(', ')) : '',
-    ],
-    ': ',
-  )
+  const refusals = refused.map((each) => words.refused(conceptWords(each) || codeWords(each)))
+  const parts = distinct([...concepts.map(wordsOf), wordsOf(answer) || value, ...refusals])
+  const [name = words.directive, ...details] = firstOfEach(parts, folded)
+  const title = joined([name, details.join(', ')], ': ')
+  const said = [answer, ...concepts.toReversed()].map(decisionIn).find(Boolean)
   const opposite = said && (said === 'full' ? 'limited' : 'full')
   const meant = isDenied(json) ? opposite : said
-  const decision = isAbout(RESUSCITATION, termsOf(refused)) ? 'limited' : meant
+  const decision = refused.some(isResuscitation) ? 'limited' : meant
   // Beside "Do not resuscitate", "Do not do this" would read as its opposite.
   const flags = reading.flags.filter(({ code }) => code !== 'do-not-perform')
   return { ...reading, kind: 'other', title, value: '', flags, decision }
 }
 
-const isOver = (each: RecordFacts): boolean =>
-  isLapsed(each) || isVoid(each) || RESCINDED.test(each.title)
+const isOver = (each: RecordFacts): boolean => isLapsed(each) || isVoid(each)
 
 function disagrees(other: Directive, one: Directive): boolean {
   if (!one.decision || !other.decision) return false

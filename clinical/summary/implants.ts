@@ -4,7 +4,7 @@ import { deviceTerms, isEquipment, isImplant } from '../emergency-kind.ts'
 import { ownTitle, typeWords, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt, valuesAt, type Json } from '../json.ts'
 import type { Entry, Links } from '../links.ts'
-import { REMOVAL, SINGLE_IMPLANTS } from '../terminology/procedures.ts'
+import { REMOVAL, SINGLE_IMPLANTS, UPKEEP } from '../terminology/procedures.ts'
 import { isAbout, termsOf, type Terms } from '../terminology/topics.ts'
 import { codeWords, conceptOrCode, foldedWords } from '../values.ts'
 import { text } from '../words/words.ts'
@@ -22,6 +22,8 @@ function isRemoval({ json }: RecordFacts): boolean {
   if (actions.includes('implanted')) return false
   return actions.includes('explanted') || isAbout(REMOVAL, termsOf(json!['code']))
 }
+
+export const isUpkeep = ({ concept }: RecordFacts): boolean => isAbout(UPKEEP, termsOf(concept))
 
 function deviceOf(reading: RecordFacts, links: Links<Entry>): Json | undefined {
   if (isType(reading, 'Device')) return reading.json
@@ -91,7 +93,9 @@ export function addImplants(
     disputes,
   }
   for (const thing of reconcile(all.map(withRemoval), nowMs, summary, rules)) {
-    const { lead, current } = thing
+    const named = thing.current.filter((each) => !isUpkeep(each))
+    const current = named[0] ? named : thing.current
+    const lead = current.find(device) ?? current[0]!
     const models = distinct(current.map(device).flatMap(modelWords))
     const isSure = current.some((each) => isType(each, 'Procedure') || isImplant(terms(each)))
     const remarks = [
@@ -99,6 +103,6 @@ export function addImplants(
       isSure ? '' : text.lists.maybeImplanted,
       whenStated(lead),
     ]
-    summary.implants.push(lineOf(thing, '', remarks))
+    summary.implants.push(lineOf({ ...thing, lead, current }, '', remarks))
   }
 }

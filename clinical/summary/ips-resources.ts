@@ -178,7 +178,10 @@ function linksOf(reading: RecordFacts, { links, cite }: Target): Json {
       manipulated: to(manipulated) ?? UNKNOWN,
     }))
   const key = 'context' in json ? 'context' : 'encounter'
-  if ((visit || key in json) && (isOfVisit(reading) || kind === 'medicines' || !date))
+  if (
+    (visit || key in json) &&
+    (isOfVisit(reading) || kind === 'medicines' || kind === 'procedures' || !date)
+  )
     found[key] = cite(visit) ?? UNKNOWN
   return found
 }

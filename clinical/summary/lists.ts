@@ -7,7 +7,7 @@ import type { Entry, Links } from '../links.ts'
 import { addAllergies } from './allergies.ts'
 import { addCodeStatus } from './code-status.ts'
 import { eventLines } from './events.ts'
-import { addImplants } from './implants.ts'
+import { addImplants, isUpkeep } from './implants.ts'
 import { addPregnancy, isPregnancyOnly } from './pregnancy.ts'
 import { addProblems, isGrave } from './problems.ts'
 import { disputes, lineOf, reconcile } from './reconcile.ts'
@@ -38,7 +38,8 @@ function isProblem(each: Sorted): boolean {
 
 const isOperated = (each: Sorted): boolean =>
   each.list === 'operation' ||
-  (isType(each, 'Procedure') && (each.list === 'implant' || isOperation(each.json!)))
+  (isType(each, 'Procedure') &&
+    (each.list === 'implant' ? !isUpkeep(each) : isOperation(each.json!)))
 
 /** Returns the records that are left for the medicines and the results. */
 export function addLists(

@@ -11,7 +11,7 @@ import { isOfVisit, plainLine, whenStated } from './stated.ts'
 import type { Summary } from './types.ts'
 
 const WEEK_MS = 7 * DAY_MS
-const PREGNANCY_MS = 43 * WEEK_MS
+const TERM_WEEKS = 40
 const OVERDUE_MS = 4 * WEEK_MS
 /** By the length of a date: one that gives only a year or a month may mean its last day. */
 const VAGUE_DAYS: Readonly<Record<number, number>> = { 4: 365, 7: 30 }
@@ -34,15 +34,18 @@ function saysPregnant(reading: RecordFacts): boolean | undefined {
 function hasRunOut(reading: RecordFacts, nowMs: number): boolean {
   if (dueMs(reading) > -Infinity) return dueMs(reading) + OVERDUE_MS < nowMs
   const latestMs = reading.ms + (VAGUE_DAYS[reading.date.length] ?? 0) * DAY_MS
-  return latestMs > -Infinity && latestMs + PREGNANCY_MS < nowMs
+  const weeks = Math.min(TERM_WEEKS, Number(/^(\d\d?) weeks/.exec(reading.title)?.[1] ?? 0))
+  return latestMs > -Infinity && latestMs + (TERM_WEEKS - weeks) * WEEK_MS + OVERDUE_MS < nowMs
 }
 
 /** A diagnosis that says no more than that she is pregnant is not on the problem list too. */
 export const isPregnancyOnly = (each: RecordFacts): boolean =>
   isType(each, 'Condition') && isAbout(PREGNANT, termsOf(each.concept)) && !!saysPregnant(each)
 
-const endMs = ({ json, ms }: RecordFacts): number =>
-  Math.max(ms, instantOf(textAt(json, 'abatementDateTime')))
+function endMs(each: RecordFacts): number {
+  const left = isOfVisit(each) ? textAt(each.visit, 'period.end') : ''
+  return Math.max(each.ms, instantOf(textAt(each.json, 'abatementDateTime') || left))
+}
 
 /** The day on which an earlier birth was written into her history says nothing of this pregnancy. */
 const isDatedEvent = (each: RecordFacts): boolean =>
@@ -64,8 +67,13 @@ export function addPregnancy(
   )
   // A test may be falsely negative, so it contradicts a pregnancy and does not end it.
   const ends = against.filter((each) => !isDenied(each.json!) && isDatedEvent(each))
-  const endOf = ({ ms }: RecordFacts): RecordFacts | undefined =>
-    ends.find((each) => ms > -Infinity && endMs(each) >= ms && endMs(each) <= nowMs)
+  const endOf = (one: RecordFacts): RecordFacts | undefined =>
+    ends.find((each) => {
+      // An answer replaces an earlier answer, and only contradicts a diagnosis.
+      if (isType(each, 'Observation') && !isType(one, 'Observation')) return false
+      const isOneVisit = isOfVisit(one) && one.visit !== undefined && one.visit === each.visit
+      return isOneVisit || (one.ms > -Infinity && endMs(each) >= one.ms && each.ms <= nowMs)
+    })
   const current = running.filter((each) => !endOf(each))
   for (const each of readings.filter((one) => isPregnancyOnly(one) && !current.includes(one)))
     summary.past.push(factOf(isLapsed(each) || isVoid(each) ? each : ended(each, ''), [each]))
@@ -81,7 +89,7 @@ export function addPregnancy(
   const said = ({ title, value }: RecordFacts): string => joined([title, value], ': ')
   const due = current.find((each) => dueMs(each) > -Infinity)
   const line = plainLine(
-    [{ ...lead, title: said(lead) }],
+    [{ ...lead, title: said(lead) }, ...current.filter(isPregnancyOnly)],
     whenStated(lead) || text.summary.undated,
     due && due !== lead ? said(due) : '',
     denial ? text.summary.disputed : '',

@@ -15,6 +15,8 @@ import { isOfVisit, isVoid, plainLine, whenStated } from './stated.ts'
 import type { Fact, Summary } from './types.ts'
 
 const words = text.summary
+const RANKS = [ORGAN_FAILURE, GRAVE_ILLNESS, CHRONIC_ILLNESS]
+const OFTEN_REWORDED = /heart failure|diabetes|kidney disease|hepatitis [bc]|leuka?emia|coronary/
 /** Many senders never say that a visit has ended. */
 const VISIT_MS = 30 * DAY_MS
 const STAY_MS = 366 * DAY_MS
@@ -41,12 +43,18 @@ const standing: typeof standingOf = (each, nowMs) => {
   return own === 'current' && isOfVisit(each) && isVisitOver(each, nowMs) ? 'note' : own
 }
 
-/** Some charts have no other diagnoses, so what changes a treatment comes first. */
-function rankOf(reading: RecordFacts): number {
-  const ranks = [ORGAN_FAILURE, GRAVE_ILLNESS, CHRONIC_ILLNESS]
-  const rank = ranks.findIndex((topic) => has(topic, reading))
-  if (rank >= 0) return rank
-  return ranks.length + Number(isAbout(CIRCUMSTANCE, termsOf(reading.concept)))
+/**
+ * Some charts have no other diagnoses, so what changes a treatment comes first. An illness that is
+ * in `seen` under another name waits until each of the others has had a line.
+ */
+function rankOf(reading: RecordFacts, seen: Set<string>): number {
+  const { title, concept } = reading
+  const rank = RANKS.findIndex((topic) => has(topic, reading))
+  if (rank < 0) return RANKS.length + (isAbout(CIRCUMSTANCE, termsOf(concept)) ? 2 : 1)
+  const illness = `${rank} ${OFTEN_REWORDED.exec(title.toLowerCase())?.[0] ?? title}`
+  if (seen.has(illness)) return RANKS.length
+  seen.add(illness)
+  return rank
 }
 
 /** `against` says that it has since ended, or was ruled out. */
@@ -81,6 +89,7 @@ export function addProblems(
   summary: Summary,
 ): void {
   const listed: RecordFacts[][] = []
+  const seen = new Set<string>()
   const ofVisits: { rank: number; fact: Fact }[] = []
   for (const all of sameByProof(readings)) {
     const by = Object.fromEntries(groupBy(all, (each) => standing(each, nowMs)))
@@ -97,7 +106,7 @@ export function addProblems(
     const fact = visitDiagnosisOf(coded, against)
     const isOver = has(HISTORY, lead) || (against && !hasFlag(against, 'refuted'))
     if (isOver && isGrave(lead)) summary.pastIllnesses.push(fact)
-    else ofVisits.push({ rank: rankOf(lead), fact })
+    else ofVisits.push({ rank: rankOf(lead, seen), fact })
     const rest = all.filter((each) => !coded.includes(each))
     if (rest.length > 0) listed.push(rest)
   }

@@ -44,6 +44,10 @@ export const EQUIPMENT: Topic = {
     software, analy[sz]er, machine, [a-z]*scope, nebuli[sz]er, inhaler, humidifier, ventilator, oxygen,
     [a-z]{1,2}pap, airway pressure, mask, hearing aids?, [a-z]*glasses, dentures?, dental, strips?, home`,
 }
+/** Shows that there is an implant, and is neither its name nor an operation. */
+export const UPKEEP: Topic = {
+  names: 'check, interrogation, adjustment, (re)?programming, follow up',
+}
 export const REMOVAL: Topic = {
   names: 'remov(al|ed|e), explant(ed|ation)?, retrieval, retirada',
   unless: `(and|with) (replacement|(re)?insertion|(re)?implantation), exchange, leads?, electrodes?,
