@@ -1,6 +1,7 @@
 /** Says of one resource which of the summary's lists for an emergency it bears on. */
 import { isDeviceData } from './facts.ts'
 import { textAt, textsAt, valuesAt, type Json } from './json.ts'
+import { isCulture, isSusceptibility, TESTED } from './microbiology.ts'
 import { ALERT, ALLERGY, DIRECTIVE, DUE_DATE, FULL_CODE } from './terminology/conditions.ts'
 import { GRAVE_ILLNESS, HISTORY, IN_PREGNANCY, LIMITED_CODE } from './terminology/conditions.ts'
 import { MENTION, PREGNANCY_END, PREGNANCY_STATUS } from './terminology/conditions.ts'
@@ -8,6 +9,7 @@ import { PREGNANT, RESUSCITATION } from './terminology/conditions.ts'
 import { EQUIPMENT, IMPLANT, NOT_IMPLANTED, OPERATED } from './terminology/procedures.ts'
 import { OPERATION, SINGLE_IMPLANTS } from './terminology/procedures.ts'
 import { isAbout, termsOf, type Terms, type Topic } from './terminology/topics.ts'
+import { conceptWords } from './values.ts'
 
 export type EmergencyKind =
   | 'code-status'
@@ -20,11 +22,6 @@ export type EmergencyKind =
   | 'past-illness'
   | 'culture'
 
-const CULTURE: Topic = {
-  loinc: '600-7, 630-4, 634-6, 6463-4, 11475-1, 29576-6',
-  names: `cultures?, [a-z]*cultivo, (bacteria|fungus|microorganism) identified, organism, isolate,
-    susceptib(le|ility|ilities), ^resistant$, ^sensitive$`,
-}
 /** HL7's codes for the scope and the categories of a Consent that is an advance directive. */
 const DIRECTIVE_CODE = /^(?:adr|acd|dnr|polst|hcd)$/i
 
@@ -76,12 +73,13 @@ function resultKind(json: Json): EmergencyKind | undefined {
     if (isAny(asked, PREGNANCY_STATUS, DUE_DATE)) return 'pregnancy'
     if (isAbout(PREGNANT, [...asked, ...coded])) return 'pregnancy'
   }
-  const marks = ['interpretation', 'valueCodeableConcept', 'category'].map((key) => json[key])
-  const isCulture =
-    isAbout(CULTURE, [...asked, ...answer]) ||
-    textsAt(marks.flat(), 'coding.code').some((code) => /^(?:[SIR]|SDD|MB)$/.test(code)) ||
-    /microbiology/i.test(textAt(json, 'code.coding.system'))
-  return isCulture ? 'culture' : undefined
+  // A panel or a report may be all that ties a susceptibility to its organism.
+  const isPanel =
+    ('hasMember' in json || 'result' in json) && TESTED.test(conceptWords(json['code']))
+  const isMicrobiology = textsAt(json, 'category.coding.code').includes('MB')
+  return isCulture(json) || isSusceptibility(json) || isPanel || isMicrobiology
+    ? 'culture'
+    : undefined
 }
 
 function isDirective(consent: Json): boolean {

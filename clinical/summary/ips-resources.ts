@@ -1,9 +1,11 @@
-/** Copies from a record what the summary shows of it. The rest may tell of records that are left out. */
+/** Writes each record as a resource of an International Patient Summary. */
 import { emergencyKindOf } from '../emergency-kind.ts'
 import { hasFlag, ownTitle, type RecordFacts } from '../facts.ts'
 import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
+import { cleaned, shownOf, UNKNOWN } from './ips-copy.ts'
 import { firstOfEach } from './lines.ts'
 import { containedIn, type Entry, type Links } from '../links.ts'
+import { isSusceptibility } from '../microbiology.ts'
 import type { PatientLine } from './types.ts'
 import { isLapsed, isOfVisit, isType } from './stated.ts'
 import { codeWords, conceptWords, folded, nameWords } from '../values.ts'
@@ -11,25 +13,6 @@ import { text } from '../words/words.ts'
 
 export const SOURCE = 'urn:stele:source:'
 
-const SHOWN = `resourceType modifierExtension extension (?:clinical|verification)Status status intent
-  type category code criticality severity bodySite reaction (?:onset|abatement|effective|value)[A-Z].*
-  recordedDate authoredOn dateAsserted issued whenHandedOver doNotPerform medicationCodeableConcept
-  dosage dosageInstruction dispenseRequest dataAbsentReason interpretation referenceRange component
-  conclusion conclusionCode specimen statusReason form ingredient taken notGiven wasNotGiven notDone
-  method scope dateTime policyRule period orderDetail (?:occurrence|performed|timing)[A-Z].*
-  vaccineCode recordedOn deviceName manufacturer modelNumber safety courseOfTherapyType
-  reportedBoolean daysSupply quantity`
-const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
-const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
-/** Those that the summary reads. */
-const EXTENSIONS =
-  /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details)$/i
-const DEPTH_MAX = 16
-const UNKNOWN = {
-  extension: [
-    { url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' },
-  ],
-}
 const ALLERGY_STATUS = 'http://terminology.hl7.org/CodeSystem/allergyintolerance-'
 /** The references by which results belong together, and a dose to its order. */
 const LINKS = [
@@ -40,26 +23,6 @@ const LINKS = [
   'request',
   'authorizingPrescription',
 ]
-
-/** Without references, and without the empty values that FHIR forbids. */
-function cleaned(value: unknown, depth = 0): unknown {
-  if (value === null || value === '' || depth > DEPTH_MAX) return undefined
-  if (Array.isArray(value)) {
-    const kept = value.map((each) => cleaned(each, depth + 1)).filter((each) => each !== undefined)
-    return kept.length > 0 ? kept : undefined
-  }
-  if (!isObject(value)) return value
-  const extension = listOf(value['extension']).filter((one) => EXTENSIONS.test(textAt(one, 'url')))
-  const kept = Object.entries({ ...value, extension }).flatMap(([key, each]) => {
-    if (DROPPED.test(key)) return []
-    const inner = cleaned(each, depth + 1) ?? (key.endsWith('Reference') ? UNKNOWN : undefined)
-    return inner === undefined ? [] : [[key, inner]]
-  })
-  return kept.length > 0 ? Object.fromEntries(kept) : undefined
-}
-
-const shownOf = (json: Json): Json =>
-  objectOf(cleaned(Object.fromEntries(Object.entries(json).filter(([key]) => KEPT.test(key)))))
 
 export function ipsPatient(line: PatientLine, people: readonly unknown[]): Json {
   const { name, sex, birthDate, numbers, deathDate } = line
@@ -80,6 +43,8 @@ export function ipsPatient(line: PatientLine, people: readonly unknown[]): Json 
 interface Target {
   readonly links: Links<Entry>
   readonly patient: Json
+  /** The Observation of the organism that each record of a culture stands with. */
+  readonly organisms: ReadonlyMap<Json, Json>
   /** Puts a resource into the bundle, and returns the reference to it. */
   add(resource: Json): Json
   /** The reference to a record, if it is in the bundle or `ipsCited` takes it. */
@@ -136,7 +101,8 @@ export function ipsCited(json: Json, subject: Json): Json | undefined {
   const { resourceType, status = 'unknown', period, type } = shownOf(json)
   const common = { resourceType, meta: cleaned({ security: valuesAt(json, 'meta.security') }) }
   if (resourceType === 'Device') return { ...shownOf(json), ...common, patient: subject }
-  if (resourceType === 'Specimen') return { ...common, subject, type: type ?? UNKNOWN }
+  const collection = cleaned({ bodySite: valuesAt(json, 'collection.bodySite')[0] })
+  if (resourceType === 'Specimen') return { ...common, subject, type: type ?? UNKNOWN, collection }
   if (resourceType !== 'Encounter') return undefined
   const visit = { ...common, subject, status, period, class: cleaned(json['class']) ?? UNKNOWN }
   // Only whether it has these decides when its orders end.
@@ -155,9 +121,13 @@ export const ipsUse = (reading: RecordFacts, device: Json, subject: Json): Json 
 })
 
 /** The references that the summary follows, as far as their targets are in the bundle. */
-function linksOf(reading: RecordFacts, { links, cite }: Target): Json {
+function linksOf(reading: RecordFacts, { links, cite, organisms }: Target): Json {
   const { json = {}, kind, visit, date } = reading
-  const to = (reference: unknown): Json | undefined => cite(links.target(reading, reference))
+  const to = (reference: unknown): Json | undefined => {
+    // The results that a report contains are records of their own here.
+    const inner = { reference: reading.record + textAt(reference, 'reference') }
+    return cite(links.find(reading, inner)?.json ?? links.target(reading, reference))
+  }
   const named = (reference: unknown): Json | undefined => {
     const both = {
       ...objectOf(cleaned({ display: textAt(reference, 'display') })),
@@ -169,6 +139,12 @@ function linksOf(reading: RecordFacts, { links, cite }: Target): Json {
   for (const key of LINKS) {
     const kept = listOf(json[key]).flatMap((each) => (key === 'specimen' ? named : to)(each) ?? [])
     if (kept[0]) found[key] = Array.isArray(json[key]) ? kept : kept[0]
+  }
+  // Order numbers are dropped, so a susceptibility cites its organism, or says that it cannot.
+  if (!found['derivedFrom'] && isType(reading, 'Observation') && isSusceptibility(json)) {
+    const display = textAt(json, 'derivedFrom.display') || text.results.noOrganism
+    const organism = cite(organisms.get(json)) ?? ('derivedFrom' in json && { display })
+    if (organism) found['derivedFrom'] = [organism]
   }
   if (isType(reading, 'DeviceUseStatement')) found['device'] = named(json['device']) ?? UNKNOWN
   const focal = valuesAt(json, 'focalDevice').map(objectOf)

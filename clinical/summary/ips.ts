@@ -9,6 +9,7 @@ import { loinc, narrative, sectionOf, sectionsOf } from './ips-sections.ts'
 import { Links, type Entry } from '../links.ts'
 import { sameMedicines } from './same-medicines.ts'
 import { sameByProof } from './same.ts'
+import { isSusceptibility } from '../microbiology.ts'
 import { holds } from './results.ts'
 import { standingOf } from '../standing.ts'
 import { isType } from './stated.ts'
@@ -80,6 +81,15 @@ function evidenceOf(summary: Summary, behind: Behind, nowMs: number): Set<Record
   return new Set([...listed, ...latest, ...whole, ...disputed])
 }
 
+function organismsOf({ cultures }: Summary, behind: Behind): Map<Json, Json> {
+  const organisms = new Map<Json, Json>()
+  for (const { records } of cultures)
+    for (const [lead, ...rest] of groupBy(behind(records), ({ source }) => source).values())
+      if (isType(lead!, 'Observation') && !isSusceptibility(lead!.json!))
+        for (const each of rest) organisms.set(each.json!, lead!.json!)
+  return organisms
+}
+
 /** A document Bundle with new ids, in which every reference resolves. It takes what `summarize` takes. */
 export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
   const chart = readAll(records, options)
@@ -116,7 +126,13 @@ export function ipsOf(records: readonly Entry[], options: IpsOptions): Json {
     if (cited) placed.set(json, add(cited))
     return placed.get(json)
   }
-  const target = { links: new Links(readings), patient, add, cite }
+  const target = {
+    links: new Links(readings),
+    patient,
+    organisms: organismsOf(summary, behind),
+    add,
+    cite,
+  }
   const names = new Map(
     [...summary.medicines, ...summary.notes].flatMap((line) =>
       behind(line.records).map((each) => [each, line.name] as const),

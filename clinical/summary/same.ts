@@ -44,10 +44,11 @@ function isProof(key: string, named: readonly RecordFacts[]): boolean {
   // A source that gives one code to two names uses it for a class, or as a filler.
   const bySource = [...groupBy(named, ({ source }) => source).values()]
   if (bySource.some((own) => distinct(own.map(meaningOf)).length > 1)) return false
+  // An illness has many names, such as "HTN". Any other name must resemble that of its code.
   const stem = folded(known.replace(ALLERGY_TO, '')).slice(0, STEM_LENGTH)
   return named.every(
     ({ kind, title }) =>
-      kind !== 'allergies' || foldedWords(title).some((word) => word.startsWith(stem)),
+      kind === 'conditions' || foldedWords(title).some((word) => word.startsWith(stem)),
   )
 }
 

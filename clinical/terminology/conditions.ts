@@ -81,7 +81,7 @@ export const PREGNANCY_END: Topic = {
   icd9: '63[45], 650, V24, V27',
   pcs: '10[AE]0, 10D0',
   names: `not pregnant, ^childbirth, (vaginal|normal|spontaneous|forceps|vacuum|preterm) delivery,
-    ^delivery$, ca?esar[ei]an, c section, live ?birth, stillbirth, birth of newborn, miscarriage,
+    ^delivery( normal)?$, ca?esar[ei]an, c section, live ?birth, stillbirth, birth of newborn, miscarriage,
     abortion, termination of pregnancy, postpartum (care|state|visit), ^parto, cesarea`,
   unless: `history, hx, h o, previous, prior, past, threatened, recurrent, habitual, risk, scar,
     planned, class(es)?, failed`,

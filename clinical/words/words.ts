@@ -177,9 +177,21 @@ export const text = {
   },
 }
 
-export type ChartWords = typeof text
+type Words = typeof text
+/** `T`, of which only the keys `K` are required. */
+type Requiring<T, K extends keyof T> = Pick<T, K> & Partial<T>
+type DosageTables = 'units' | 'events' | 'schedules' | 'routes' | 'next' | 'noDose' | 'none'
+type DosageTimes = 'times' | 'some' | 'every' | 'on' | 'at' | 'over' | 'lasting'
+type DosageAmounts = 'written' | 'bare' | 'count' | 'asNeeded' | 'limit'
 
-const copy = (): ChartWords => ({
+/** A translation. Released programs have their own, so every word that is added must be optional. */
+export interface ChartWords extends Omit<Words, 'dosage' | 'results' | 'lists'> {
+  dosage: Requiring<Words['dosage'], DosageTables | DosageTimes | DosageAmounts>
+  results?: Partial<Words['results']>
+  lists?: Partial<Words['lists']>
+}
+
+const copy = (): Words => ({
   ...text,
   dosage: { ...text.dosage },
   results: { ...text.results },
@@ -199,13 +211,16 @@ export function inEnglish<T>(read: () => T): T {
   }
 }
 
-/** Sets the language of all later readings in this page or process. Records keep their own words. */
+/**
+ * Sets the language of all later readings in this page or process. Records keep their own words,
+ * and a word that the table lacks is English.
+ */
 export function setChartWords(words: ChartWords): void {
   const groups = {
-    dosage: Object.assign(text.dosage, words.dosage),
-    results: Object.assign(text.results, words.results),
-    lists: Object.assign(text.lists, words.lists),
-    summary: Object.assign(text.summary, words.summary),
+    dosage: Object.assign(text.dosage, ENGLISH.dosage, words.dosage),
+    results: Object.assign(text.results, ENGLISH.results, words.results),
+    lists: Object.assign(text.lists, ENGLISH.lists, words.lists),
+    summary: Object.assign(text.summary, ENGLISH.summary, words.summary),
   }
-  Object.assign(text, words, groups)
+  Object.assign(text, ENGLISH, words, groups)
 }

@@ -25,6 +25,57 @@ const result = (text, more) => ({
   ...more,
 })
 
+const named = (resourceType, text, more?) => ({ resourceType, code: { text }, subject, ...more })
+const visit = { encounter: { reference: 'Encounter/1' } }
+const grown = { status: 'final', effectiveDateTime: '2025-01-02', basedOn: [hidden] }
+
+/** One record or more for each list beyond allergies, medicines, problems and results. */
+export const EMERGENCY_CHART = [
+  patient('A-1'),
+  {
+    resourceType: 'Encounter',
+    status: 'finished',
+    class: { system: 'http://terminology.hl7.org/CodeSystem/v3-ActCode', code: 'IMP' },
+    period: { start: '2022-03-01', end: '2022-03-09' },
+    type: [{ text: 'SECRET' }],
+    hospitalization: { admitSource: { text: 'SECRET' } },
+  },
+  drug('Enoxaparin'),
+  { ...order, ...visit },
+  named('Condition', 'Heart failure', visit),
+  named('Condition', 'Lymphoma', {
+    clinicalStatus: {
+      coding: [
+        { system: 'http://terminology.hl7.org/CodeSystem/condition-clinical', code: 'remission' },
+      ],
+    },
+  }),
+  named('Condition', 'Allergy to penicillin', { severity: { text: 'Severe' } }),
+  {
+    resourceType: 'Consent',
+    status: 'active',
+    category: [{ text: 'Do not resuscitate' }],
+    provision: { type: 'deny', actor: [{ reference: hidden }] },
+  },
+  named('ServiceRequest', 'Full code', { status: 'active', authoredOn: '2025-02-01' }),
+  named('Flag', 'Difficult airway', { status: 'active', author: hidden }),
+  { resourceType: 'Device', type: { text: 'Pacemaker' }, patient: subject, serialNumber: 'SECRET' },
+  named('Observation', 'Pregnancy status', {
+    ...grown,
+    valueCodeableConcept: { text: 'Pregnant' },
+  }),
+  { resourceType: 'Immunization', status: 'completed', vaccineCode: { text: 'Tetanus' } },
+  named('Procedure', 'Splenectomy', { status: 'completed', reasonReference: [hidden] }),
+  named('Procedure', 'SECRET', { status: 'completed' }),
+  { resourceType: 'Specimen', type: { text: 'Blood' }, note: [{ text: 'SECRET' }] },
+  named('Observation', 'Culture', {
+    ...grown,
+    valueString: 'Escherichia coli',
+    specimen: { reference: 'Specimen/1' },
+  }),
+  named('Observation', 'Meropenem', { ...grown, valueString: 'Resistant' }),
+].map((json, at) => ({ json: { id: '1', ...json }, source: 'North', record: `r${at}` }))
+
 export const CHART = Object.entries({
   'St. Märta & Co': [
     patient('A-1'),

@@ -10,8 +10,9 @@ import {
   partOfChart,
   summarize,
 } from '../../client/summary/index.ts'
+import { loadValidator } from '../../interop/validation/validate.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
-import { CHART } from './ips-chart.ts'
+import { CHART, EMERGENCY_CHART } from './ips-chart.ts'
 
 const options = { nowMs: Date.UTC(2025, 5, 15) }
 const CURRENT = ['allergies', 'medicines', 'problems']
@@ -52,14 +53,63 @@ t.test('an empty section says that nothing is available, and denies nothing', as
   t.strictSame(reasons, Array(3).fill('unavailable'))
 })
 
-t.test('a part of a chart', async (t) => {
-  const all = CHART.map(({ json, source }, at) => ({
+const resourcesOf = (entries) =>
+  entries.map(({ json, source }, at) => ({
     bytes: new TextEncoder().encode(JSON.stringify(json)),
     source: { name: source },
     subject: Uint8Array.of(source.length),
     record: Uint8Array.of(at),
     descriptor: json,
   }))
+
+t.test('it holds what an emergency needs, as valid resources in their sections', async (t) => {
+  const summary = summarize(EMERGENCY_CHART, options)
+  const lists = Object.keys(summary).filter((list) => !/^(?:problems|notes|past)$/.test(list))
+  const [ours, theirs] = linesOf(EMERGENCY_CHART, lists)
+  t.ok(ours.every(({ length }) => length > 0))
+  t.strictSame(theirs, ours)
+  const bundle = JSON.parse(JSON.stringify(ipsOf(EMERGENCY_CHART, options)))
+  t.notMatch(JSON.stringify(bundle), 'SECRET')
+  const issues = (await loadValidator()).validate(bundle)
+  t.strictSame(
+    issues.filter(({ severity }) => severity === 'error'),
+    [],
+  )
+  const typeOf = ({ reference }) =>
+    bundle.entry.find(({ fullUrl }) => fullUrl === reference).resource.resourceType
+  const cited = bundle.entry[0].resource.section.map(({ code, entry = [] }) => [
+    code.coding[0].code,
+    entry.map(typeOf).join(),
+  ])
+  t.has(Object.fromEntries(cited), {
+    '104605-1': 'Flag',
+    '48765-2': 'AllergyIntolerance',
+    '42348-3': 'Consent',
+    '46264-8': 'DeviceUseStatement',
+    '10162-6': 'Observation',
+    '11369-6': 'Immunization',
+    '47519-4': 'Procedure',
+    '11348-0': 'Condition,Condition',
+  })
+})
+
+t.test('a part of a chart states nothing that a withheld record has ended', async (t) => {
+  const json = {
+    resourceType: 'Condition',
+    code: { text: 'Miscarriage' },
+    onsetDateTime: '2025-03-01',
+  }
+  const all = resourcesOf([...EMERGENCY_CHART, { json, source: 'North' }])
+  const chosen = all.filter(
+    ({ descriptor }) => !/Miscarriage|Full code/.test(descriptor.code?.text),
+  )
+  const given = JSON.stringify(ipsOfChart(partOfChart(all, chosen, options.nowMs), options))
+  t.notMatch(given, /pregnan|miscarriage|resuscitate/i)
+  t.match(given, /Pacemaker/)
+})
+
+t.test('a part of a chart', async (t) => {
+  const all = resourcesOf(CHART)
   const given = (isChosen) =>
     JSON.stringify(ipsOfChart(partOfChart(all, all.filter(isChosen)), options))
   const withoutReport = given(({ descriptor }) => descriptor.status !== 'entered-in-error')

@@ -2,7 +2,7 @@
 import t from 'tap'
 import { ipsOf } from '../../client/summary/index.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
-import { CHART } from '../client/ips-chart.ts'
+import { CHART, EMERGENCY_CHART } from '../client/ips-chart.ts'
 import { INVALID, VALID } from '../interop/validation-cases.ts'
 import { validateWithHapi } from './hapi.ts'
 
@@ -31,11 +31,11 @@ t.test('our validator and HAPI agree', { timeout: 280_000 }, async (t) => {
 })
 
 t.test('our summaries meet the IPS profiles', { timeout: 280_000 }, async (t) => {
-  const [full, empty] = [CHART, []].map((each) =>
+  const [full, emergency, empty] = [CHART, EMERGENCY_CHART, []].map((each) =>
     JSON.stringify(ipsOf(each, { nowMs: Date.UTC(2025, 5) })),
   )
   const broken = empty.replace('48765-2', '29762-2')
-  const errors = await validateWithHapi(t, { full, empty, broken })
-  t.strictSame([errors.full, errors.empty], [[], []])
+  const errors = await validateWithHapi(t, { full, emergency, empty, broken })
+  t.strictSame([errors.full, errors.emergency, errors.empty], [[], [], []])
   t.match(errors.broken.join(), /uv-ips/, 'one without a section for allergies does not')
 })

@@ -1,0 +1,42 @@
+/** Copies from a record what the summary shows of it. The rest may tell of records that are left out. */
+import { isObject, listOf, objectOf, textAt, type Json } from '../json.ts'
+
+const SHOWN = `resourceType modifierExtension extension (?:clinical|verification)Status status intent
+  type category code criticality severity bodySite reaction (?:onset|abatement|effective|value)[A-Z].*
+  recordedDate authoredOn dateAsserted issued whenHandedOver doNotPerform medicationCodeableConcept
+  dosage dosageInstruction dispenseRequest dataAbsentReason interpretation referenceRange component
+  conclusion conclusionCode specimen statusReason form ingredient taken notGiven wasNotGiven notDone
+  method scope dateTime policyRule period orderDetail (?:occurrence|performed|timing)[A-Z].*
+  vaccineCode recordedOn deviceName manufacturer modelNumber safety courseOfTherapyType
+  reportedBoolean daysSupply quantity`
+const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
+const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
+/** Those that the summary reads. */
+const EXTENSIONS =
+  /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details)$/i
+const DEPTH_MAX = 16
+export const UNKNOWN = {
+  extension: [
+    { url: 'http://hl7.org/fhir/StructureDefinition/data-absent-reason', valueCode: 'unknown' },
+  ],
+}
+
+/** Without references, and without the empty values that FHIR forbids. */
+export function cleaned(value: unknown, depth = 0): unknown {
+  if (value === null || value === '' || depth > DEPTH_MAX) return undefined
+  if (Array.isArray(value)) {
+    const kept = value.map((each) => cleaned(each, depth + 1)).filter((each) => each !== undefined)
+    return kept.length > 0 ? kept : undefined
+  }
+  if (!isObject(value)) return value
+  const extension = listOf(value['extension']).filter((one) => EXTENSIONS.test(textAt(one, 'url')))
+  const kept = Object.entries({ ...value, extension }).flatMap(([key, each]) => {
+    if (DROPPED.test(key)) return []
+    const inner = cleaned(each, depth + 1) ?? (key.endsWith('Reference') ? UNKNOWN : undefined)
+    return inner === undefined ? [] : [[key, inner]]
+  })
+  return kept.length > 0 ? Object.fromEntries(kept) : undefined
+}
+
+export const shownOf = (json: Json): Json =>
+  objectOf(cleaned(Object.fromEntries(Object.entries(json).filter(([key]) => KEPT.test(key)))))

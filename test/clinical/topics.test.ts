@@ -1,0 +1,60 @@
+// Checks our codes and names against SNOMED's Global Patient Set and the value sets of the IPS.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import t from 'tap'
+import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
+import * as conditions from '../../clinical/terminology/conditions.ts'
+import * as procedures from '../../clinical/terminology/procedures.ts'
+import { isAbout, termsOf } from '../../clinical/terminology/topics.ts'
+import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+
+const folder = corpusPath('terminology')
+const skip = !folder && CORPUS_ABSENT
+const load = (name) => JSON.parse(String(gunzipSync(readFileSync(join(folder, `${name}.json.gz`)))))
+
+t.test('the published name of each code is of its topic', { skip }, async (t) => {
+  const concepts = [
+    ...load('snomed-gps').compose.include[0].concept,
+    ...['problems', 'procedures', 'medical-devices'].flatMap(
+      (name) => load(`ips-${name}`).expansion.contains,
+    ),
+  ]
+  const names = new Map(concepts.map(({ code, display }) => [code, display]))
+  const ours = Object.values({ ...conditions, ...procedures })
+    .flat()
+    .flatMap((topic) => (topic.snomed?.split(/,\s+/) ?? []).map((code) => ({ topic, code })))
+  const published = ours.filter(({ code }) => names.has(code))
+  t.ok(published.length > ours.length / 2, `${published.length} of ${ours.length} are published`)
+  const wrong = published.filter(({ topic, code }) => !isAbout(topic, termsOf(names.get(code))))
+  t.strictSame(
+    wrong.map(({ code }) => `${code} ${names.get(code)}`),
+    [],
+  )
+})
+
+t.test('published allergies are allergies, and allergic diseases are not', { skip }, async (t) => {
+  const all = load('ips-problems').expansion.contains
+  const kinds = (pattern) =>
+    new Set(
+      all
+        .filter(({ display }) => pattern.test(display))
+        .map((coding) =>
+          emergencyKindOf({ resourceType: 'Condition', code: { coding: [coding] } }),
+        ),
+    )
+  t.strictSame(kinds(/^Allergy to/), new Set(['allergy']))
+  t.strictSame(kinds(/allergic (?:rhinitis|asthma|conjunctivitis)/i), new Set([undefined]))
+})
+
+t.test('no published implant is taken for equipment', { skip }, async (t) => {
+  const implants = load('ips-medical-devices').expansion.contains.filter(({ display }) =>
+    /implant|stent|valve|pacemaker|shunt/i.test(display),
+  )
+  const missed = implants.filter(
+    (coding) =>
+      !emergencyKindOf({ resourceType: 'Device', patient: {}, type: { coding: [coding] } }),
+  )
+  t.ok(implants.length > 0)
+  t.strictSame(missed, [])
+})
