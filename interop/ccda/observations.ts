@@ -142,6 +142,13 @@ function timeOf(scope: Scope, observation: Element): Element | undefined {
   return first(observation, 'effectiveTime') ?? scope.parent?.effectiveTime
 }
 
+/** A fluid, or the organism whose susceptibilities were tested. */
+function specimenOf(scope: Scope, statement: Element): Fields {
+  const entity = first(statement, 'specimen/specimenRole/specimenPlayingEntity')
+  const named = conceptOrText(scope, first(entity, 'code'), first(entity, 'name'))
+  return { display: named && nameOf(named) }
+}
+
 export function observation(scope: Scope, element: Element): Fields | undefined {
   let code = conceptOrText(scope, first(element, 'code'), first(element, 'text'))
   let result = resultOf(scope, element)
@@ -170,6 +177,7 @@ export function observation(scope: Scope, element: Element): Fields | undefined 
     note: notesOf(scope, element),
     bodySite: concept(scope, first(element, 'targetSiteCode')),
     method: concept(scope, first(element, 'methodCode')),
+    specimen: specimenOf(scope, element),
     referenceRange: all(element, 'referenceRange/observationRange').map((each) =>
       rangeOf(scope, each),
     ),
@@ -225,6 +233,7 @@ export function report(scope: Scope, organizer: Element, result: Reference[]): F
     subject: scope.patient,
     ...timeChoice(scope, 'effective', time),
     performer: addPerformers(scope, organizer),
+    specimen: [specimenOf(scope, organizer)],
     result,
   })
 }

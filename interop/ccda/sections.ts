@@ -135,6 +135,10 @@ export function markingsIn(element: Element): Element[] {
     .flatMap((each) => all(each, 'value'))
 }
 
+const resultsIn = (reports: readonly Fields[]): Reference[] => [
+  ...new Set(reports.flatMap((each) => (each['result'] ?? []) as Reference[])),
+]
+
 class Walker {
   readonly added: Reference[] = []
 
@@ -172,6 +176,8 @@ class Walker {
       const isResult = (each: Fields): boolean => each['resourceType'] === 'Observation'
       const results = this.#add(scope, members.filter(isResult))
       const others = members.filter((each) => !isResult(each))
+      // A culture's organizer holds the organism, and another organizer with its susceptibilities.
+      for (const each of resultsIn(others)) results.push(each)
       if (results.length > 0 || !hasNoInformation) others.push(report(scope, statement, results))
       return others
     }
@@ -197,7 +203,7 @@ class Walker {
     const linked = mapping === encounter ? 'Condition' : mapping === observation && 'Observation'
     if (linked === 'Condition')
       mapped['diagnosis'] = link(linked).map((each) => ({ condition: each }))
-    if (linked === 'Observation') mapped['hasMember'] = link(linked)
+    if (linked === 'Observation') mapped['hasMember'] = [...link(linked), ...resultsIn(nested)]
     this.#add(
       scope,
       nested.filter((each) => each['resourceType'] !== linked),

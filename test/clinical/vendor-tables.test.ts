@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
 import { bundleEntries, summarize } from '../../client/summary/index.ts'
-import { ccda, convert, section, SNOMED, template } from '../helpers/ccda.ts'
+import { ccda, convert, LOINC, section, SNOMED, template } from '../helpers/ccda.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 
 const VENDORS = corpusPath('ccda-vendors')
@@ -145,4 +145,61 @@ t.test('an implant that is written as its procedure becomes a Device', async (t)
   t.strictSame(statusesFor('46264-8', 'Insertion of pacemaker'), ['active'])
   t.strictSame(statusesFor('46264-8', 'Removal of pacemaker'), ['inactive'])
   t.strictSame(statusesFor('47519-4', 'Check'), [], 'an instrument of any procedure is none')
+})
+
+t.test('a susceptibility stands with its organism in each layout', async (t) => {
+  const organizer = (
+    name,
+    parts,
+    more = '',
+  ) => `<organizer>${template(1)}<code displayName="${name}"/>
+    <statusCode code="completed"/><effectiveTime value="20200301"/>${more}
+    ${parts.map((part) => `<component>${part}</component>`).join('')}</organizer>`
+  const observed = (code, name, rest) => `<observation>${template(2)}
+    <code code="${code}" displayName="${name}" ${LOINC}/><statusCode code="completed"/>${rest}</observation>`
+  const organism = (name, more = '') =>
+    observed(
+      '630-4',
+      'Bacteria identified in Urine by Culture',
+      `<value xsi:type="CD" displayName="${name}"/>${more}`,
+    )
+  const panel = (verdict, more) =>
+    organizer(
+      'Susceptibility panel',
+      [
+        observed(
+          '18864-9',
+          'Ampicillin [Susceptibility]',
+          `<value xsi:type="ST">${verdict}</value>`,
+        ),
+      ],
+      more,
+    )
+  const layouts = {
+    cluster: (name, verdict) => organizer('Isolate', [organism(name), panel(verdict)]),
+    nested: (name, verdict) =>
+      organism(name, `<entryRelationship>${panel(verdict)}</entryRelationship>`),
+    specimen: (name, verdict) =>
+      panel(
+        verdict,
+        `<specimen><specimenRole><specimenPlayingEntity><name>${name}</name>
+      </specimenPlayingEntity></specimenRole></specimen>`,
+      ),
+  }
+  const truth = [
+    ['Escherichia coli', 'Resistant'],
+    ['Proteus mirabilis', 'Susceptible'],
+  ]
+  for (const [layout, write] of Object.entries(layouts)) {
+    const entry = organizer(
+      'Urine culture',
+      truth.map((each) => write(...each)),
+    )
+    const { cultures } = summaryOf(ccda(section('30954-2', [entry])))
+    const found = cultures.map((each) => [
+      each.name,
+      ...each.susceptibilities.map(({ value }) => value),
+    ])
+    t.strictSame(found, truth, layout)
+  }
 })
