@@ -1,0 +1,177 @@
+// Goal: the summary is true for every patient of the MIMIC-IV demo.
+// Only `summarize` comes from the product. Ingredients are looked up in the Drug Ontology.
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gunzipSync } from 'node:zlib'
+import t from 'tap'
+import { summarize } from '../../client/summary/index.ts'
+import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { bySize } from '../helpers/size.ts'
+
+const MIMIC = corpusPath('mimic')
+const TERMINOLOGY = corpusPath('terminology')
+const DAY_MS = 86_400_000
+
+const linesOf = (path) => gunzipSync(readFileSync(path)).toString().trim().split('\n')
+const tableOf = (name) =>
+  linesOf(join(TERMINOLOGY, `dron-${name}.tsv.gz`)).map((line) => line.split('\t'))
+const wordsOf = (name) => name.toLowerCase().match(/[a-z]+\d*/g) ?? []
+const idOf = (reference) => reference?.reference.split('/')[1]
+const displayOf = (concept) => concept.coding[0].display.trim().toLowerCase()
+
+/** The ingredients that each ingredient's name and each brand's name stands for. */
+function readOntology() {
+  const labels = new Map(tableOf('ingredient').map(([id, label]) => [id, wordsOf(label).join(' ')]))
+  const inForm = Map.groupBy(tableOf('clinical_drug_form_ingredient'), ([form]) => form)
+  const formOf = new Map(tableOf('clinical_drug').map(([id, , form]) => [id, form]))
+  const known = new Map()
+  for (const [, label, drug] of tableOf('branded_drug')) {
+    const brand = wordsOf(/\[(.*)\]$/.exec(label)?.[1] ?? '').join(' ')
+    const parts = inForm.get(formOf.get(drug))?.map(([, id]) => labels.get(id))
+    if (parts && !(known.get(brand)?.length < parts.length)) known.set(brand, parts)
+  }
+  for (const rows of inForm.values())
+    for (const [, id] of rows) known.set(labels.get(id), [labels.get(id)])
+  return known
+}
+
+/** Salts and the fluids that carry a drug. They count only if a name has nothing else. */
+const CARRIERS =
+  /^(?:sodium|potassium|calcium|citrate|acetate|sulfate|phosphate|succinate|fumarate|sodium chloride|dextrose|glucose|water)$/
+
+/** The longest known phrases of a name, or else its first word. */
+function ingredientsOf(name, known) {
+  const words = wordsOf(
+    name.replace(/vitamin d-?3/i, 'cholecalciferol').replace(/insulin - regular/i, '$& human'),
+  )
+  const found = new Set()
+  for (let at = 0; at < words.length; at++) {
+    const phrase = [3, 2, 1]
+      .map((n) => words.slice(at, at + n))
+      .find((each) => known.has(each.join(' ')))
+    if (!phrase) continue
+    for (const each of known.get(phrase.join(' '))) found.add(each)
+    at += phrase.length - 1
+  }
+  const active = [...found].filter((each) => !CARRIERS.test(each))
+  return (active.length > 0 ? active : [...found]).sort().join(' + ') || words[0]
+}
+
+/** Undefined for an administration that has only the pharmacy's code. */
+function drugName(json, byId) {
+  const drug = json.resourceType === 'Medication' ? json : byId.get(idOf(json.medicationReference))
+  if (drug?.ingredient)
+    return drug.ingredient
+      .map((each) => drugName(byId.get(idOf(each.itemReference)), byId))
+      .join(' and ')
+  const isName = ({ system }) => system.endsWith('medication-name')
+  if (drug) return drug.identifier.find(isName)?.value
+  const { text, coding = [] } = json.medicationCodeableConcept ?? {}
+  return text ?? coding.find(isName)?.code ?? coding[0]?.display
+}
+
+/** Names of one drug that the ontology does not connect. Model-labelled. */
+const SYNONYMS = {
+  'acetylsalicylic acid': 'aspirin',
+  'bis ethylhexyl sulfosuccinate': 'docusate',
+  'cyclopentyl hydroxy phenylacetic acid dimethyl pyrrolidin iumyl ester': 'glycopyrrolate',
+  divalproex: 'valproate',
+  'estrogens + estrogens conjugated usp': 'estrogens',
+  'heparin porcine': 'heparin',
+  nacl: 'sodium chloride',
+  paracetamol: 'acetaminophen',
+  pethidine: 'meperidine',
+  'r adrenaline': 'epinephrine',
+  sennosides: 'senna',
+  thyroxine: 'levothyroxine',
+  torasemide: 'torsemide',
+  valproic: 'valproate',
+}
+
+/** The patient's records, and the shared ones that they cite. */
+function withCited(own, byId) {
+  const all = new Set(own)
+  for (const { medicationReference, ingredient = [] } of all)
+    for (const reference of [medicationReference, ...ingredient.map((each) => each.itemReference)])
+      if (reference) all.add(byId.get(idOf(reference)))
+  return [...all]
+}
+
+const cites = (line, { id }) => line.records.some(({ record }) => record === id)
+
+t.test('all patients', { skip: !(MIMIC && TERMINOLOGY) && CORPUS_ABSENT }, async (t) => {
+  const known = readOntology()
+  const all = readdirSync(MIMIC)
+    .filter((name) => name.endsWith('.gz'))
+    .flatMap((name) => linesOf(join(MIMIC, name)).map((line) => JSON.parse(line)))
+  const byId = new Map(all.map((each) => [each.id, each]))
+  const charts = Map.groupBy(all, (each) =>
+    each.resourceType === 'Patient' ? each.id : idOf(each.subject),
+  )
+  charts.delete(undefined)
+  const faults = { joined: new Set(), missing: [], astray: [] }
+  const counts = { lines: 0, medicines: 0, susceptibilities: 0 }
+
+  const checkLines = ({ medicines, notes, past }) => {
+    for (const line of [...medicines, ...notes, ...past].filter(
+      ({ kind }) => kind === 'medicines',
+    )) {
+      counts.lines += 1
+      const names = new Set(
+        line.records.flatMap(({ record }) => drugName(byId.get(record), byId) ?? []),
+      )
+      const drugs = new Set(
+        [...names].map((name) => ingredientsOf(name, known)).map((each) => SYNONYMS[each] ?? each),
+      )
+      if (drugs.size > 1)
+        faults.joined.add(`${[...drugs].sort().join(' / ')}: ${[...names].sort().join(' / ')}`)
+    }
+  }
+  const checkHomeMedicines = (own, { medicines }) => {
+    const taken = own.filter(({ resourceType }) => resourceType === 'MedicationStatement')
+    const last = taken.toSorted(
+      (a, b) => Date.parse(b.dateAsserted) - Date.parse(a.dateAsserted),
+    )[0]
+    for (const each of taken.filter(({ context }) => idOf(context) === idOf(last.context))) {
+      counts.medicines += 1
+      const [word] = wordsOf(drugName(each, byId))
+      if (!medicines.some((line) => cites(line, each) && wordsOf(line.text).includes(word)))
+        faults.missing.push(`${each.id} ${word}`)
+    }
+  }
+  const checkSusceptibilities = (own, { cultures }) => {
+    for (const each of own.filter(({ meta }) => meta.profile[0].endsWith('micro-susc'))) {
+      counts.susceptibilities += 1
+      const organism = byId.get(idOf(each.derivedFrom[0]))
+      const culture = cultures.find((line) => cites(line, organism))
+      const isThere = culture?.susceptibilities.some(
+        ({ drug, value }) =>
+          drug.toLowerCase() === displayOf(each.code) &&
+          value.toLowerCase().includes(displayOf(each.valueCodeableConcept)),
+      )
+      if (!isThere || culture.name.toLowerCase() !== displayOf(organism.code))
+        faults.astray.push(each.id)
+    }
+  }
+
+  for (const [at, own] of [...charts.values()].entries()) {
+    const records = withCited(own, byId).map((json) => ({ json, source: 'BIDMC', record: json.id }))
+    const endMs = Math.max(...own.flatMap(({ period }) => (period ? Date.parse(period.end) : [])))
+    // The years are shifted into the future. Usually each patient is read at one of the two times.
+    const times = [Date.parse('2026-12-31'), endMs + DAY_MS]
+    for (const nowMs of bySize({ usual: [times[at % 2]], full: times })) {
+      const summary = summarize(records, { nowMs })
+      checkLines(summary)
+      checkHomeMedicines(own, summary)
+      checkSusceptibilities(own, summary)
+    }
+  }
+  t.equal(charts.size, 51)
+  t.ok(
+    Object.values(counts).every((count) => count > 100),
+    JSON.stringify(counts),
+  )
+  t.strictSame([...faults.joined].sort(), [], 'no line joins different ingredients')
+  t.strictSame(faults.missing, [], 'every home medicine of the last visit is shown')
+  t.strictSame(faults.astray, [], 'every susceptibility stands with its organism')
+})
