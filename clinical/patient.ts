@@ -1,6 +1,6 @@
 /** Whether Patient resources agree on who it is, and the heading that they give together. */
 import { deathOf } from './death.ts'
-import { distinct, joined, lookUp, textAt, textsAt, valuesAt } from './json.ts'
+import { distinct, joined, lookUp, objectOf, textAt, textsAt, valuesAt } from './json.ts'
 import { wordsOf } from './names.ts'
 import type { PatientLine } from './summary/types.ts'
 import { dateWords, DAY_MS, personName, writtenMs } from './values.ts'
@@ -38,10 +38,27 @@ export const DIFFERS = {
     return ours.length * theirs.length > 0 && !ours.some((x) => theirs.some((y) => agree(x, y)))
   },
   birthDate(a: unknown, b: unknown): boolean {
-    const x = textAt(a, 'birthDate')
-    const y = textAt(b, 'birthDate')
-    return !x.startsWith(y) && !y.startsWith(x)
+    return disagree(textAt(a, 'birthDate'), textAt(b, 'birthDate'))
   },
+}
+
+/** What each of the other details is, or '' if the resource does not say. */
+export const DETAILS = {
+  gender: (json: unknown): string => textAt(json, 'gender').replace(/^unknown$/, ''),
+  deceased(json: unknown): string {
+    const died = deathOf(json)
+    if (died !== undefined) return joined(['deceased', died.slice(0, 10)])
+    return objectOf(json)['deceasedBoolean'] === false ? 'alive' : ''
+  },
+}
+
+/** A value agrees with a more exact one, as a year does with its days. */
+export const disagree = (a: string, b: string): boolean => !a.startsWith(b) && !b.startsWith(a)
+
+/** Whether the records contradict each other on the sex or a death. */
+export function detailsDiffer(people: readonly unknown[]): boolean {
+  const details = Object.values(DETAILS).map((valueOf) => distinct(people.map(valueOf)))
+  return details.some((all) => all.some((a) => all.some((b) => disagree(a, b))))
 }
 
 function ageWords(birthDate: string, atMs: number): string {

@@ -7,8 +7,9 @@ import { hasFlag, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt } from '../json.ts'
 import { isCulture } from '../microbiology.ts'
 import { componentWords } from '../observation.ts'
-import { addCultures, isVoid } from './cultures.ts'
+import { addCultures, isVoid, recordsOf } from './cultures.ts'
 import { Family } from './family.ts'
+import { isolatesOf } from './isolates.ts'
 import { conflictOf, factOf, firstOfEach, flagWords, nameKey, placeOf } from './lines.ts'
 import { sourceOf, whenOf } from './lines.ts'
 import { focusOf, rowsOf, type Row } from './rows.ts'
@@ -179,7 +180,8 @@ function resultOf(row: Row, { summary, family, convert, grown, disputed }: Conte
   return [{ ...fact, ...row.labels, remarks, value, quantity, range, isAbnormal, trend, earlier }]
 }
 
-const isBloodGroup = ({ json }: RecordFacts): boolean => Object.keys(bloodGroup(json!)).length > 0
+export const isBloodGroup = ({ json }: RecordFacts): boolean =>
+  Object.keys(bloodGroup(json!)).length > 0
 
 /** A blood group does not change, so a later one never just replaces an earlier one. */
 function disputedGroups(results: readonly RecordFacts[]): RecordFacts[] {
@@ -205,6 +207,34 @@ function sortResults(results: Result[]): void {
     ),
   )
   results.sort((a, b) => Number(leading.has(b)) - Number(leading.has(a)))
+}
+
+/** The sets of records that give one measurement different values, however long ago it was. */
+export function rivalResults(
+  readings: readonly RecordFacts[],
+  links: Links<Entry>,
+  { convert }: ReadOptions,
+): RecordFacts[][] {
+  const results = readings.filter(({ kind }) => kind === 'results' || kind === 'vitals')
+  const family = new Family(results, (from, reference) => links.target(from, reference))
+  const grown = new Set(isolatesOf(results, family).flatMap((each) => recordsOf(each, family)))
+  // Not by `issued`: a laboratory issues the results of several samples at once.
+  const isCompared = (each: RecordFacts): boolean =>
+    holds(each) &&
+    !grown.has(each) &&
+    !isBloodGroup(each) &&
+    textAt(each.json, 'effectiveDateTime', 'effectiveInstant', 'effectivePeriod.start') !== ''
+  const differs = (each: RecordFacts, lead: RecordFacts): boolean =>
+    !measureOf(each, lead, convert) === !measureOf(lead, lead, convert) &&
+    !isRounded(each, lead, convert) &&
+    valueAs(each, lead, convert).toLowerCase() !== valueAs(lead, lead, convert).toLowerCase() &&
+    (each.date.length <= 10 || isRival(each, lead, family))
+  return rowsOf(results, family)
+    .flatMap(({ all }) => [...groupBy(all.filter(isCompared), ({ ms }) => ms).values()])
+    .filter((same) => {
+      const leads = firstOfEach(same, (each) => rankOf(each) + unitKey(quantityOf(each.json!)))
+      return leads.some((lead) => same.some((each) => each !== lead && differs(each, lead)))
+    })
 }
 
 /** Adds results and cultures. `readings` are newest first. */

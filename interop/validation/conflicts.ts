@@ -1,30 +1,36 @@
-// Finds where the sources of one person's records contradict or repeat each other. It reports and
-// never chooses: a clinician decides which source is right. A source is not compared with itself.
+/**
+ * Finds where the sources of one person's records contradict or repeat each other. The rules for
+ * contradictions are the summary's. A source is not compared with itself.
+ */
+import { hasFlag, read, type RecordFacts } from '../../clinical/facts.ts'
+import type { ReadOptions } from '../../clinical/flags.ts'
+import { distinct, isObject, textAt, valuesAt } from '../../clinical/json.ts'
+import { DETAILS, DIFFERS, disagree } from '../../clinical/patient.ts'
+import { firstOfEach, nameOf } from '../../clinical/summary/lines.ts'
+import { isBloodGroup, rivalResults } from '../../clinical/summary/results.ts'
+import { readAll, summaryOf } from '../../clinical/summary/summarize.ts'
+import type { Summary } from '../../clinical/summary/types.ts'
+import { personName } from '../../clinical/values.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { mainCodings, recordDate } from '../fhir/fields.ts'
-import { asObject, asText, type JsonObject } from '../fhir/json.ts'
-import {
-  allergyStance,
-  bloodGroup,
-  codesAt,
-  CODINGS_MAX,
-  isVoid,
-  momentOf,
-  resultsOf,
-} from './statements.ts'
-import { objectsOf } from './values.ts'
 
 export interface SourcedResource {
   readonly reference: string
   readonly source: string
+  /** References are followed within an account. By default, all resources are in one. */
+  readonly account?: string
   readonly json: unknown
 }
 
 export type ConflictKind =
+  | 'name'
   | 'birth-date'
   | 'gender'
   | 'deceased'
   | 'blood-group'
   | 'allergy'
+  | 'medication'
+  | 'status'
   | 'observation-value'
   | 'duplicate'
 
@@ -36,160 +42,135 @@ export interface Conflict {
   readonly message: string
 }
 
-/** One thing that a resource says. Claims of the same kind and topic are compared. */
-interface Claim {
-  readonly kind: ConflictKind
-  readonly topic: string
-  /** The start of the sentence. */
-  readonly lead: string
-  readonly value: string
-  /** How the sentence shows the value, if not as it is. */
-  readonly shown?: string
+interface Finding extends Omit<Conflict, 'references'> {
+  readonly records: readonly Recorded[]
 }
-
-type Group = { readonly claim: Claim; readonly from: SourcedResource }[]
+type Recorded = Pick<RecordFacts, 'source' | 'record'>
 
 const STATEMENTS_SHOWN_MAX = 6
 const TEXT_SHOWN_MAX = 80
-/** The lengths of YYYY-MM-DD, YYYY-MM and YYYY. */
-const PRECISIONS = [10, 7, 4]
+/** Only so many codings of a concept are compared, which keeps the work linear. */
+const CODINGS_MAX = 8
 
-export function findConflicts(resources: readonly SourcedResource[]): Conflict[] {
-  const groups = new Map<string, Group>()
-  for (const from of resources) {
-    const json = asObject(from.json)
-    if (json === undefined || isVoid(json)) continue
-    for (const claim of claimsOf(json)) {
-      const key = `${claim.kind} ${claim.topic}`
-      if (!groups.has(key)) groups.set(key, [])
-      groups.get(key)!.push({ claim, from })
-    }
-  }
-  // Several topics can set the same resources against each other, such as year and month.
-  const conflicts = new Map<string, Conflict>()
-  for (const group of groups.values()) {
-    if (!isConflict(group)) continue
-    const { kind } = group[0]!.claim
-    const resourcesInvolved = [...new Set(group.map(({ from }) => from))]
-    const references = resourcesInvolved.map(({ reference }) => reference)
-    const isPersonal = kind === 'birth-date' || kind === 'deceased'
-    const key = JSON.stringify([kind, isPersonal || resourcesInvolved.map(identityOf)])
-    if (references.length <= (conflicts.get(key)?.references.length ?? 0)) continue
-    conflicts.set(key, { kind, references, message: sentenceOf(group) })
-  }
-  return [...conflicts.values()]
-}
+const keyOf = ({ source, record }: Recorded): string => `${source}\n${record}`
 
-const identityOf = ({ source, reference }: SourcedResource): string[] => [source, reference]
-
-/** With two sources and two values in a group, some pair of claims differs in both. */
-function isConflict(group: Group): boolean {
-  const { claim: first, from: firstFrom } = group[0]!
-  if (group.every(({ from }) => from.source === firstFrom.source)) return false
-  return first.kind === 'duplicate' || group.some(({ claim }) => claim.value !== first.value)
-}
-
-function sentenceOf(group: Group): string {
-  const statements = new Set(
-    group.map(({ claim, from }) => {
-      const shown = claim.kind === 'duplicate' ? from.reference : (claim.shown ?? claim.value)
-      return `${shown.slice(0, TEXT_SHOWN_MAX)} at ${from.source}`
-    }),
+export function findConflicts(
+  resources: readonly SourcedResource[],
+  options: ReadOptions = { nowMs: Date.now() },
+): Conflict[] {
+  const entries = resources.flatMap(({ reference: record, source, account = '', json }) =>
+    isObject(json) ? [{ json, source, record, account }] : [],
   )
-  const listed = [...statements].slice(0, STATEMENTS_SHOWN_MAX).join('; ')
-  const more = statements.size - STATEMENTS_SHOWN_MAX
-  return `${group[0]!.claim.lead}: ${listed}${more > 0 ? `; and ${more} more` : ''}.`
+  const chart = readAll(entries, options)
+  const all = entries.map((each) => read(each, chart.links, options))
+  const findings = [
+    ...personal(all.filter(({ json }) => json!['resourceType'] === 'Patient')),
+    ...ofSummary(summaryOf(chart, options), all),
+    ...rivalResults(chart.readings, chart.links, options).map((same) => {
+      const lead = `The observation ${nameOf(same[0]!)} of ${same[0]!.date} has different values`
+      return findingOf('observation-value', lead, same, ({ value }) => value)
+    }),
+    ...duplicates(all),
+  ].filter(({ records }) => records.some(({ source }) => source !== records[0]!.source))
+  const places = new Map(entries.map((each, at) => [keyOf(each), at]))
+  return firstOfEach(findings, ({ kind, records }) => kind + records.map(keyOf).join()).map(
+    ({ kind, records, message }) => {
+      const own = [...new Set(records.map((each) => places.get(keyOf(each))!))]
+      return {
+        kind,
+        references: own.sort((a, b) => a - b).map((at) => entries[at]!.record),
+        message,
+      }
+    },
+  )
 }
 
-function claimsOf(json: JsonObject): Claim[] {
-  const type = asText(json['resourceType'])
-  if (type === undefined) return []
-  // Each source has its own Patient for the person, which is no duplicate.
-  if (type === 'Patient') return patientClaims(json)
+function findingOf(
+  kind: ConflictKind,
+  lead: string,
+  records: readonly RecordFacts[],
+  shown: (each: RecordFacts) => string,
+): Finding {
+  const statements = distinct(
+    records.map((each) => `${shown(each).slice(0, TEXT_SHOWN_MAX)} at ${each.source}`),
+  )
+  const listed = statements.slice(0, STATEMENTS_SHOWN_MAX).join('; ')
+  const more = statements.length - STATEMENTS_SHOWN_MAX
+  return { kind, records, message: `${lead}: ${listed}${more > 0 ? `; and ${more} more` : ''}.` }
+}
+
+function personal(patients: readonly RecordFacts[]): Finding[] {
+  const compare = (
+    kind: ConflictKind,
+    lead: string,
+    valueOf: (json: unknown) => string,
+    differ = (a: unknown, b: unknown): boolean => disagree(valueOf(a), valueOf(b)),
+  ): Finding[] => {
+    const stating = patients.filter(({ json }) => valueOf(json))
+    const isFound = stating.some((a) =>
+      stating.some((b) => a.source !== b.source && differ(a.json, b.json)),
+    )
+    return isFound ? [findingOf(kind, lead, stating, ({ json }) => valueOf(json))] : []
+  }
   return [
-    ...(type === 'Observation' ? [...bloodClaims(json), ...observationClaims(json)] : []),
-    ...(type === 'AllergyIntolerance' ? allergyClaims(json) : []),
-    ...duplicateClaims(type, json),
+    ...compare('birth-date', 'The birth date differs', (json) => textAt(json, 'birthDate')),
+    ...compare('gender', 'The gender differs', DETAILS.gender),
+    ...compare(
+      'deceased',
+      'The sources differ on whether or when the person has died',
+      DETAILS.deceased,
+    ),
+    ...compare('name', 'The name differs', personName, DIFFERS.name),
   ]
 }
 
-function patientClaims(patient: JsonObject): Claim[] {
-  const gender = asText(patient['gender'])
-  const died = asText(patient['deceasedDateTime'])
-  const isDead = died !== undefined || patient['deceasedBoolean']
-  const claims = [
-    ...dateClaims('birth-date', 'The birth date differs', asText(patient['birthDate'])),
-    ...dateClaims('deceased', 'The date of death differs', died),
-  ]
-  if (gender !== undefined && gender !== 'unknown') {
-    claims.push({ kind: 'gender', topic: '', lead: 'The gender differs', value: gender })
-  }
-  if (typeof isDead === 'boolean') {
-    const lead = 'The sources differ on whether the person has died'
-    claims.push({ kind: 'deceased', topic: '', lead, value: isDead ? 'deceased' : 'alive' })
-  }
-  return claims
-}
-
-/** A claim for each precision that the date has, so that `1980` agrees with `1980-05-17`. */
-function dateClaims(kind: ConflictKind, lead: string, date = ''): Claim[] {
-  return PRECISIONS.filter((length) => date.length >= length).map((length) => {
-    return { kind, topic: String(length), lead, value: date.slice(0, length), shown: date }
+/** Without personal details and values, of which the summary has only a part. */
+function ofSummary({ conflicts }: Summary, all: readonly RecordFacts[]): Finding[] {
+  const byKey = new Map(all.map((each) => [keyOf(each), each]))
+  return conflicts.flatMap(({ kind, text, records: cited }): Finding[] => {
+    const records = cited.map((each) => byKey.get(keyOf(each))!)
+    if (records.some(isBloodGroup))
+      return [findingOf('blood-group', 'The blood group differs', records, ({ value }) => value)]
+    if (kind === 'identity' || kind === 'details' || kind === 'value') return []
+    if (records.some((each) => each.kind === 'allergies')) {
+      const lead = 'An allergy is recorded at one source and denied at another'
+      return [{ kind: 'allergy', records, message: `${lead}${text.slice(text.indexOf(':'))}.` }]
+    }
+    const isDrug = records.some((each) => each.kind === 'medicines')
+    return [{ kind: isDrug ? 'medication' : 'status', records, message: `${text}.` }]
   })
 }
 
-function bloodClaims(observation: JsonObject): Claim[] {
-  const { abo, rh } = bloodGroup(observation)
-  const shown = [abo, rh && `Rh ${rh}`].filter(Boolean).join(' ')
-  return Object.entries({ abo, rh }).flatMap(([topic, value]): Claim[] =>
-    value ? [{ kind: 'blood-group', topic, lead: 'The blood group differs', value, shown }] : [],
-  )
-}
-
-function observationClaims(observation: JsonObject): Claim[] {
-  const { abo, rh } = bloodGroup(observation)
-  // Not `issued`: a laboratory issues the results of several samples at once.
-  const time = recordDate('Observation', { ...observation, issued: undefined })
-  if (time === undefined || abo || rh) return []
-  const results = resultsOf(observation)
-  return codesAt(observation, 'code').flatMap((code) =>
-    results.map(({ slot, value, shown }): Claim => ({
-      kind: 'observation-value',
-      topic: JSON.stringify([code, momentOf(time), slot]),
-      lead: `The observation ${code} of ${time} has different values`,
-      value,
-      shown,
-    })),
-  )
-}
-
-function allergyClaims(allergy: JsonObject): Claim[] {
-  const stance = allergyStance(allergy)
-  if (stance === undefined) return []
-  const { topics, isPresent, shown } = stance
-  const lead = 'An allergy is recorded at one source and denied at another'
-  return topics.map((topic) => ({ kind: 'allergy', topic, lead, value: String(isPresent), shown }))
-}
-
-function duplicateClaims(type: string, json: JsonObject): Claim[] {
-  const claim = (same: string, key: unknown[]): Claim => ({
-    kind: 'duplicate',
-    topic: JSON.stringify([type, same, ...key]),
+/** What would make another record a copy of this one. */
+function likenessesOf(reading: RecordFacts): { lead: string; key: string }[] {
+  const { json = {}, value } = reading
+  const type = textAt(json, 'resourceType')
+  // Each source has its own Patient for the person, which is no duplicate.
+  if (type === '' || type === 'Patient' || hasFlag(reading, 'entered-in-error', 'cancelled'))
+    return []
+  const likeness = (same: string, parts: unknown[]): { lead: string; key: string } => ({
     lead: `These ${type} resources have the same ${same}`,
-    value: '',
+    key: JSON.stringify([type, ...parts]),
   })
   // An identifier without a system is unique only within its source.
-  const claims = objectsOf([json['identifier'], json['masterIdentifier']].flat()).flatMap(
-    ({ system, value }) =>
-      asText(system) && asText(value) ? [claim('identifier', [system, value])] : [],
-  )
+  const byIdentifier = [...valuesAt(json, 'identifier'), ...valuesAt(json, 'masterIdentifier')]
+    .map((each) => [textAt(each, 'system'), textAt(each, 'value')])
+    .filter((parts) => parts.every(Boolean))
+    .map((parts) => likeness('identifier', parts))
   const date = recordDate(type, json)
-  if (date === undefined) return claims
-  const results = resultsOf(json).map(({ slot, value }) => `${slot}=${value}`)
-  const isDenial = codesAt(json, 'verificationStatus').some((code) => code.endsWith('|refuted'))
-  const content = JSON.stringify([momentOf(date), results.sort(), isDenial])
-  for (const { system, code } of mainCodings(type, json).slice(0, CODINGS_MAX)) {
-    claims.push(claim('code, date and value', [system, code, content]))
-  }
-  return claims
+  if (date === undefined) return byIdentifier
+  const moment = (date.includes('T') && Date.parse(date)) || date
+  const content = [moment, type === 'Observation' && value, hasFlag(reading, 'refuted')]
+  const byContent = mainCodings(type, json)
+    .slice(0, CODINGS_MAX)
+    .map(({ system, code }) => likeness('code, date and value', [system, code, content]))
+  return [...byIdentifier, ...byContent]
+}
+
+function duplicates(all: readonly RecordFacts[]): Finding[] {
+  const uses = all.flatMap((reading) => likenessesOf(reading).map((each) => ({ ...each, reading })))
+  return [...groupBy(uses, ({ key }) => key).values()].map((same) => {
+    const records = [...new Set(same.map(({ reading }) => reading))]
+    return findingOf('duplicate', same[0]!.lead, records, ({ record }) => record)
+  })
 }

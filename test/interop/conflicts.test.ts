@@ -38,6 +38,12 @@ const NONE = '716186003'
 const NO_DRUG = '409137002'
 const refuted = { verificationStatus: status('refuted') }
 const visit = (identifier: object) => ({ resourceType: 'Encounter', identifier: [identifier] })
+const drug = (text: string, state: string) => ({
+  resourceType: 'MedicationStatement',
+  status: state,
+  medicationCodeableConcept: { text },
+})
+const named = (family: string) => patient({ name: [{ given: ['Eva'], family }] })
 const born = (birthDate: string) => patient({ birthDate })
 const died = (deceasedDateTime: string) => patient({ deceasedDateTime })
 
@@ -77,6 +83,17 @@ const PAIRS: Record<string, [unknown, unknown, kind?: string]> = {
   'an allergy and its refutation': [allergy(PEANUT), allergy(PEANUT, refuted), 'allergy'],
   'an allergy and another refuted': [allergy(PEANUT), allergy(EGG, refuted)],
   'a refuted allergy and none': [allergy(PEANUT, refuted), allergy(NONE)],
+  'a drug that is stopped under another name': [
+    drug('Eliquis 5 mg', 'active'),
+    drug('apixaban', 'stopped'),
+    'medication',
+  ],
+  'two spellings of a name': [named('Müller'), named('Mueller')],
+  'two names': [named('Müller'), named('Meier'), 'name'],
+  'alive, and a filler for the date of death': [
+    patient({ deceasedBoolean: false }),
+    died('1899-12-30'),
+  ],
   'two values': [weight(70), weight(71), 'observation-value'],
   'two zones': [weight(70), weight(71, 'kg', '2024-03-01T14:00:00+02:00'), 'observation-value'],
   'two times': [weight(70), weight(71, 'kg', '2024-03-01T12:01:00Z')],

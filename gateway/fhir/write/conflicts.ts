@@ -1,5 +1,6 @@
 /** `Patient/ID/$conflicts`: where the sources of one person's records contradict or repeat. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import { loadUnits } from '../../../clinical/units/load.ts'
 import { identifiersOf } from '../../../interop/fhir/search.ts'
 import { findConflicts, type SourcedResource } from '../../../interop/validation/conflicts.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -61,7 +62,8 @@ export async function reportConflicts(
   const others = await namesakes(context, caller, own, issues)
   await forEachBounded(others.slice(0, ACCOUNTS_MAX), 4, async (each) => void (await read(each)))
 
-  const conflicts = findConflicts([...charts.values()].flatMap(sourced)).map(
+  const options = { nowMs: Date.now(), convert: await loadUnits() }
+  const conflicts = findConflicts([...charts.values()].flatMap(sourced), options).map(
     ({ kind, references, message }): OutcomeIssue => ({
       severity: 'warning',
       code: kind === 'duplicate' ? 'duplicate' : 'conflict',
@@ -103,6 +105,7 @@ function sourced(chart: readonly Served[]): SourcedResource[] {
   return chart.map(({ type, subject, json }) => ({
     reference: `${type}/${json['id'] as string}`,
     source: `Patient/${account ?? toHex(subject)} ${sourceOf(json)}`.trim(),
+    account: toHex(subject),
     json: JSON.parse(JSON.stringify(json)) as unknown,
   }))
 }
