@@ -24,7 +24,10 @@ const NO_DRUG =
   /^(?:allergy to )?(?:food|(?:pea)?nut|egg|milk|(?:shell)?fish|seafood|pollen|latex|environmental)s?(?: allergy)?$/i
 
 /** What a statement such as "no known drug allergy" denies. Undefined for any other record. */
-export function deniedBy({ concept, title }: RecordFacts): string | undefined {
+export function deniedBy({
+  concept,
+  title,
+}: Pick<RecordFacts, 'concept' | 'title'>): string | undefined {
   if (/\b(?:except|but|other than|apart)\b/i.test(title)) return undefined
   const texts = [...codesOf(concept).filter((code) => /^(?:\d|no-|nk)/i.test(code)), title]
   const plain = texts.map((each) => folded(each.replaceAll(/\(nk\w?a\)|\./gi, '')))
@@ -32,7 +35,10 @@ export function deniedBy({ concept, title }: RecordFacts): string | undefined {
 }
 
 /** An allergy without a category may be of any. */
-export function contradicts(denied: string, { json, title }: RecordFacts): boolean {
+export function contradicts(
+  denied: string,
+  { json, title }: Pick<RecordFacts, 'json' | 'title'>,
+): boolean {
   if (denied === 'any' || denied === 'nothing') return denied === 'any'
   if (denied === 'latex') return /latex/i.test(title)
   const categories = textsAt(json, 'category').map((each) => each.replace('biologic', 'medication'))

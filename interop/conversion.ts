@@ -3,6 +3,7 @@ import { SteleError } from '../primitives/error.ts'
 import type { NumberRoles } from './fhir/patient-numbers.ts'
 import type { Identifier } from './fhir/search.ts'
 import type { Sender } from './senders.ts'
+import type { Stated } from './updates/claims.ts'
 import type { PatientSource } from './updates/patient.ts'
 
 export interface PatientNumbers {
@@ -42,8 +43,20 @@ export interface Conversion {
   readonly hints?: ReadonlyMap<string, Hints>
 }
 
+/**
+ * In what capacity a message speaks about a record. It follows from the message, not from its sender.
+ * - `action`: it does what only an owner does, such as stopping a drug or moving a patient.
+ * - `statement`: it describes the record, as both its owner and another sender may.
+ * - `notice`: the filler of an order reports a step of its own.
+ * - `copy`: it repeats or answers what another department said.
+ */
+export type Role = 'action' | 'statement' | 'notice' | 'copy'
+
 /** What the update rules need to know of a converted resource, and FHIR has no place for. */
 export interface Hints {
+  readonly role?: Role
+  /** What it says about disputed facts that its resource does not show, such as a refusal. */
+  readonly claims?: Stated
   /** Names it in every message of its sender, whatever the patient's number. */
   readonly name?: string
   /** With a patient number between them, these give the id that it gets under that number. */
@@ -74,7 +87,7 @@ export interface Hints {
   readonly isChange?: boolean
   /** It is no snapshot, whatever its sender's setting. */
   readonly isPartial?: boolean
-  /** The order is cancelled with its results, and not merely discontinued. */
+  /** The report or immunization is withdrawn with its results. */
   readonly cancels?: boolean
   /** What the event says has happened to a visit. The status follows from all events. */
   readonly facts?: Readonly<Record<string, boolean>>

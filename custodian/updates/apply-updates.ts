@@ -17,7 +17,12 @@
 import { setImmediate } from 'node:timers/promises'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
-import { registeredMs } from '../../interop/updates/patient.ts'
+import {
+  diedIn,
+  registeredMs,
+  wasRevived,
+  type PatientSource,
+} from '../../interop/updates/patient.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../../institution/core/answers.ts'
 import { collectable, collectionRule } from '../../institution/writes/collection.ts'
@@ -50,13 +55,22 @@ export async function applyConversions(update: Update, conversions: readonly Sen
   }
 }
 
-/** Whether registration has stated this field of the Patient since then. */
+/** Whether registration has stated this field of the Patient since then, or the chart keeps a death as it is. */
 export async function isOutdated(
   { run, subject }: Update,
-  { field, atMs }: { readonly field: string; readonly atMs: number },
+  {
+    field,
+    atMs,
+    leads,
+    readmits,
+  }: PatientSource & { readonly field: string; readonly atMs: number },
 ): Promise<boolean> {
   const { chart } = await openChart(run, subject)
   const [patient] = await chart.read(chart.ofType('Patient'))
+  if (field === 'deceased') {
+    if (readmits !== undefined && !diedIn(patient?.resource, readmits)) return true
+    if (!leads && wasRevived(patient?.resource)) return true
+  }
   return atMs < registeredMs(patient?.resource, field)
 }
 

@@ -1,13 +1,13 @@
 /** Opens the current resources of one account. It finds them by its log, which is never late. */
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
-import { isFixed, originOf } from '../../interop/updates/keys.ts'
+import { codingIn, isFixed, originOf } from '../../interop/updates/keys.ts'
 import { citeAsBefore, resume } from '../../interop/updates/resume.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { RecordScope } from '../../institution/charts/record-lookup.ts'
-import { instanceOf } from '../../institution/charts/resource-entry.ts'
+import { instanceOf, typeAndCodes } from '../../institution/charts/resource-entry.ts'
 import { type StoredChart } from '../../institution/charts/stored-chart.ts'
 import {
   keyed,
@@ -50,6 +50,11 @@ export class CurrentChart extends TaggedChart {
   }
 
   async withKey(type: string, key: string, limit: number): Promise<ChartEntry[]> {
+    const coding = codingIn(key)
+    if (coding) {
+      const coded = this.tagged(typeAndCodes(type, [coding])[1]!)
+      return newest([coded.filter((entry) => this.has(entry, typed(type)))], limit)
+    }
     const meaning = keyed(`${type} ${key}`)
     if (!this.#scans.has(type)) this.#scans.set(type, this.#untagged(type))
     const older = (await this.#scans.get(type)!).byTag.get(bytesToText(this.tagOf(meaning)))

@@ -150,12 +150,19 @@ function withoutForeignName(
   return { ...resource, derivedFrom: [link] }
 }
 
+/** The patient of a converted Appointment is its first participant. */
+const actorOf = (resource: Resource): unknown =>
+  resource['resourceType'] === 'Appointment' && valuesAt(resource, 'participant.actor')[0]
 const subjectOf = (resource: Resource): unknown =>
-  asObject(resource['subject'] ?? resource['patient'])?.['reference']
+  asObject(resource['subject'] ?? resource['patient'] ?? actorOf(resource))?.['reference']
 
 /** Each sender has its own id for the patient, and the chart has one Patient. */
 function withSubject(resource: Resource, reference: unknown): Resource {
   if (subjectOf(resource) === undefined) return resource
+  if (actorOf(resource)) {
+    const [patient, ...others] = valuesAt(resource, 'participant')
+    return { ...resource, participant: [{ ...asObject(patient), actor: { reference } }, ...others] }
+  }
   const field = 'subject' in resource ? 'subject' : 'patient'
   return { ...resource, [field]: { ...asObject(resource[field]), reference } }
 }

@@ -1,6 +1,7 @@
 /** Tells the drafts of one message or document which records they repeat. */
+import { textAt } from '../../clinical/json.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
-import { citedIds, textAt } from '../../interop/updates/elements.ts'
+import { citedIds } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { InputLinks } from '../../institution/links/input-links.ts'

@@ -6,7 +6,7 @@ import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
 import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
-import { keysOf } from '../../interop/updates/keys.ts'
+import { codingIn, keysOf } from '../../interop/updates/keys.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
 import { newestOf, tagsOf } from '../../primitives/calls/chart-log.ts'
@@ -19,7 +19,7 @@ import { levelOf, type StoredChart } from './stored-chart.ts'
 
 const AUTHOR_TYPES = ['Practitioner', 'PractitionerRole', 'Organization', 'Device', 'RelatedPerson']
 
-/** Part of the format. If `keysOf` changes, so must the version: older entries are then opened. */
+/** Part of the format. If a key of `keysOf` changes, so must the version: older entries are then opened. */
 export const keyed = (value: string): TagMeaning => ({
   kind: 'source',
   system: 'urn:stele:key:1',
@@ -31,7 +31,9 @@ export const typed = (type: string): TagMeaning => typeAndCodes(type, [])[0]!
 /** What lets a later message find the resource without opening any other. */
 export const keyTagsOf = (resource: Resource): TagMeaning[] => [
   HAS_KEYS,
-  ...keysOf(resource).map((key) => keyed(`${resource['resourceType']} ${key}`)),
+  ...keysOf(resource)
+    .filter((key) => !codingIn(key))
+    .map((key) => keyed(`${resource['resourceType']} ${key}`)),
 ]
 
 export class TaggedChart {

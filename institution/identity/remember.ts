@@ -23,7 +23,7 @@ export async function remember(
   parts: Parts,
   { account, identity: known }: Candidate,
   statement: Statement,
-  { isAlive = false }: PatientFacts = {},
+  { readmits, isAlive = false }: PatientFacts = {},
   flush?: () => Promise<void>,
 ): Promise<void> {
   const { claim, leads, event, atMs } = statement
@@ -33,7 +33,12 @@ export async function remember(
     if (atMs === 0 || !(await canPack(parts.client, { subject: account }))) return true
     await flush?.()
     const run = new ImportRun(parts, { source: IMPORTER, indexSoon: false })
-    return !(await inCustodian({ run, subject: account }, 'isOutdated', { field, atMs }))
+    return !(await inCustodian({ run, subject: account }, 'isOutdated', {
+      field,
+      atMs,
+      leads,
+      readmits,
+    }))
   }
   const isOtherDate = hasOtherBirthDate(known, claim)
   const isOtherName = claim.names.length > 0 && fold(claim.names[0]!) !== fold(known.names[0] ?? '')
@@ -42,7 +47,11 @@ export async function remember(
   const renames = mayChange && isOtherName && (await isNewest('name'))
   const redates = mayChange && isOtherDate && (await isNewest('birthDate'))
   const corrects = renames || redates
-  const revives = isCurrent && isAlive && known.deceased && (await isNewest('deceased'))
+  const revives =
+    isCurrent &&
+    (isAlive || readmits !== undefined) &&
+    known.deceased &&
+    (await isNewest('deceased'))
   const dies =
     claim.deceased &&
     !known.deceased &&

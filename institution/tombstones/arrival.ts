@@ -1,9 +1,10 @@
 /** A resource that is about to be stored, and what it says about its own age. */
+import { textAt } from '../../clinical/json.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
-import { msOf, textAt, typeOf } from '../../interop/updates/elements.ts'
+import { msOf, typeOf } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { stateOf } from '../../interop/updates/state.ts'
 import { DAY_MS } from '../../primitives/time.ts'

@@ -6,6 +6,7 @@
  * change, earlier erasures would no longer be recognized.
  */
 import { createHash } from 'node:crypto'
+import { textAt } from '../../clinical/json.ts'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { Coding } from '../../interop/fhir/codings.ts'
@@ -13,7 +14,7 @@ import { recordDate } from '../../interop/fhir/fields.ts'
 import { asObject, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { identifiersOf } from '../../interop/fhir/search.ts'
 import { PROVIDER_TYPES, SHARED_TYPES } from '../../interop/labels/elements.ts'
-import { codeOf, isValue, msOf, textAt, typeOf } from '../../interop/updates/elements.ts'
+import { codeOf, isValue, msOf, typeOf } from '../../interop/updates/elements.ts'
 import { isFixed, originOf } from '../../interop/updates/keys.ts'
 import { TAG_BYTES } from '../../primitives/calls/labels.ts'
 import { hmacSha256 } from '../../primitives/hmac.ts'

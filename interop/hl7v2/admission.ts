@@ -1,4 +1,5 @@
 /** Maps an ADT message: the visit, with its allergies, diagnoses, procedures and observations. */
+import type { Hints } from '../conversion.ts'
 import { settleVisit } from '../updates/visits.ts'
 import { addAllergies } from './allergies.ts'
 import { patientIdentifiers, type Chart, type Reference } from './chart.ts'
@@ -19,7 +20,8 @@ import { addObservations } from './observations.ts'
 const visitClass = table({ IMP: 'I B', AMB: 'O R', EMER: 'E', PRENC: 'P' })
 const FACTS = Object.entries<Record<string, boolean>>({
   'A01 A04': { begun: true, cancelled: false, deleted: false },
-  'A02 A06 A07 A12': { begun: true },
+  'A02 A12': { begun: true },
+  'A06 A07': { begun: true, succeeded: false },
   A03: { ended: true },
   'A05 A14': { planned: true, calledOff: false },
   A11: { cancelled: true },
@@ -33,6 +35,7 @@ const FACTS = Object.entries<Record<string, boolean>>({
 const MOVEMENTS = /^A(?:0[1-467]|2[12])$/
 /** Their PV1-45 holds a discharge that is undone or only planned. */
 const NOT_DISCHARGED = /^A(?:05|13|14|16|25)$/
+const CLASS_CHANGES = /^A0[67]$/
 const verification = table({ provisional: 'A W', confirmed: 'F' })
 const PARTICIPANTS = [
   [7, 'ATND'],
@@ -56,17 +59,9 @@ export function mapAdmission(chart: Chart): void {
   const { segments } = chart
   const [pv1] = named(segments, 'PV1')
   const visitKey = identifierKey(visitNumber(chart)) ?? (pv1?.get(44) || chart.digest)
-  // Class N stands for "no visit" in messages about the person.
-  if (
-    pv1 !== undefined &&
-    pv1.get(2) !== 'N' &&
-    Array.from(pv1.values(), (one) => one.text())
-      .slice(1)
-      .some(Boolean)
-  ) {
-    chart.encounter = addVisit(chart, pv1, visitKey)
-  }
-  addAllergies(chart)
+  if (pv1 && describesVisit(chart, pv1)) chart.encounter = addVisit(chart, pv1, visitKey)
+  if (pv1 && CLASS_CHANGES.test(chart.event)) endFormerVisit(chart, pv1)
+  addAllergies(chart, 'statement')
   for (const dg1 of named(segments, 'DG1')) addDiagnosis(chart, dg1, visitKey)
   for (const pr1 of named(segments, 'PR1')) addProcedure(chart, pr1, visitKey)
   addObservations(chart, segments, {})
@@ -80,11 +75,47 @@ export function visitNumber({ segments, pid, facility }: Chart): Identifier | un
   )
 }
 
+const factsOfEvent = (event: string): Record<string, boolean> | undefined =>
+  FACTS.find(([events]) => events.split(' ').includes(event))?.[1]
+
+/** A message about the person must have a PV1, and fills it with class N or with a class alone. */
+function describesVisit(chart: Chart, pv1: Segment): boolean {
+  const [, kind, ...details] = Array.from(pv1.values(), (one) => one.text())
+  if (pv1.get(2) === 'N') return false
+  return details.some(Boolean) || Boolean(kind && (factsOfEvent(chart.event) ?? visitNumber(chart)))
+}
+
+/** MRG-5, or MRG-3 where the account number stands for the visit. MRG often omits the authority. */
+function formerNumber(chart: Chart, pv1: Segment): Identifier | undefined {
+  const cx = named(chart.segments, 'MRG')[0]?.first(pv1.get(19) ? 5 : 3)
+  const own = visitNumber(chart)
+  if (!own || !cx?.(1) || cx(1) === own.value) return undefined
+  return cx(4, 1) || cx(4, 2) ? identifier(cx, chart.facility, 'VN') : { ...own, value: cx(1) }
+}
+
+/** It stays a visit of its own, so that a discharge under the old number cannot end the new one. */
+function endFormerVisit(chart: Chart, pv1: Segment): void {
+  const former = formerNumber(chart, pv1)
+  if (former === undefined) return
+  const visit = {
+    identifier: [former],
+    status: 'finished',
+    class: { system: `${TERMINOLOGY}/v3-NullFlavor`, code: 'UNK' },
+    subject: chart.subject,
+    period: { end: chart.recorded ?? chart.times.sent },
+  }
+  chart.add('Encounter', [identifierKey(former)], visit, [], {
+    facts: { succeeded: true },
+    defaults: ['period.end'],
+    role: 'action',
+    isPartial: true,
+  })
+}
+
 function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const { times, segments, event, facility } = chart
   const [pv2] = named(segments, 'PV2')
   const [evn] = named(segments, 'EVN')
-  const [mrg] = named(segments, 'MRG')
   const start = times.dateTime(pv1, 44)
   const end = NOT_DISCHARGED.test(event) ? undefined : times.dateTime(pv1, 45)
   const code = visitClass(pv1.get(2))
@@ -92,9 +123,9 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   const facts = {
     ...(start && { [code === 'PRENC' ? 'planned' : 'described']: true }),
     ...((end || pv1.cleared(45) || pv1.first(2).sender.snapshots) && { ended: end !== undefined }),
-    ...FACTS.find(([events]) => events.split(' ').includes(event))?.[1],
+    ...factsOfEvent(event),
   }
-  const former = mrg && event === 'A50' ? identifier(mrg.first(5), facility, 'VN') : undefined
+  const former = event === 'A50' ? formerNumber(chart, pv1) : undefined
   const period = times.period(start, end, 'PV1-45')
   const visit = {
     identifier: [visitNumber(chart), former && { use: 'old', ...former }],
@@ -128,6 +159,9 @@ function addVisit(chart: Chart, pv1: Segment, key: string): Reference {
   )
   return chart.add('Encounter', [key], visit, [], {
     facts,
+    role:
+      factsOfEvent(event) || former || pv1.first(2).sender.registration ? 'action' : 'statement',
+    ...(key === chart.digest && { name: `visit without a number at ${facility}` }),
     cleared: [...clearedPaths(visit), ...gone],
     occurred: evn && MOVEMENTS.test(event) ? times.instant(evn, 6) : undefined,
   })
@@ -151,7 +185,7 @@ function addDiagnosis(chart: Chart, dg1: Segment, visitKey: string): void {
   }
   const key = [visitKey, dg1.get(20) || conceptKey(dg1.first(3)) || dg1.get(4)]
   const labels = /^Y/i.test(dg1.get(18)) ? [RESTRICTED] : []
-  chart.add('Condition', key, condition, labels, { isPartial: dg1.get(21) !== '' })
+  chart.add('Condition', key, condition, labels, actionHints(dg1.get(21)))
 }
 
 function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
@@ -173,5 +207,10 @@ function addProcedure(chart: Chart, pr1: Segment, visitKey: string): void {
       .map((xcn) => ({ actor: clinician(xcn) })),
     reasonCode: pr1.cleared(15) ?? [concept(pr1.first(15))],
   }
-  chart.add('Procedure', [visitKey, key], procedure, [], { isPartial: pr1.get(20) !== '' })
+  chart.add('Procedure', [visitKey, key], procedure, [], actionHints(pr1.get(20)))
+}
+
+/** Many senders mark all that they list as added, so `A` proves no owner. */
+function actionHints(code: string): Hints {
+  return { isPartial: code !== '', role: /^[DU]$/.test(code) ? 'action' : 'statement' }
 }

@@ -1,4 +1,5 @@
 /** Maps AL1 and IAM segments, which agree in their first five fields, to AllergyIntolerances. */
+import type { Role } from '../conversion.ts'
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, standardConcept, UNKNOWN, wordsOf } from './codes.ts'
 import { entityIdentifier } from './datatypes.ts'
@@ -19,13 +20,13 @@ const severity = table({
 const kind = table({ allergy: 'AL', intolerance: 'IN' })
 const verification = table({ confirmed: 'C I', unconfirmed: 'U P S D', 'entered-in-error': 'E' })
 
-export function addAllergies(chart: Chart): void {
+export function addAllergies(chart: Chart, role: Role): void {
   for (const segment of chart.segments) {
-    if (segment.name === 'AL1' || segment.name === 'IAM') addAllergy(chart, segment)
+    if (segment.name === 'AL1' || segment.name === 'IAM') addAllergy(chart, segment, role)
   }
 }
 
-function addAllergy(chart: Chart, segment: Segment): void {
+function addAllergy(chart: Chart, segment: Segment, role: Role): void {
   const iam = segment.name === 'IAM' ? segment : undefined
   const code = concept(segment.first(3))
   if (code === undefined && !iam?.get(7))
@@ -57,11 +58,22 @@ function addAllergy(chart: Chart, segment: Segment): void {
     ...(iam && detailsOf(chart, iam)),
   }
   const reaction = { severity: segment.cleared(4), manifestation: segment.cleared(5) }
+  const isGone = (field: number): boolean =>
+    Boolean(segment.cleared(field)) ||
+    (!iam && segment.first(3).sender.snapshots && segment.all(field).length === 0)
+  const acts = iam && (/^[ADIU]$/i.test(iam.get(6)) || /^[EI]$/i.test(iam.get(17)))
+  const keepsStatus = iam && /^X$/i.test(iam.get(6)) && !iam.get(17)
   chart.add('AllergyIntolerance', [conceptKey(segment.first(3)) || iam?.get(7)], allergy, [], {
     cleared: clearedPaths({ ...allergy, reaction }),
     isChange: /^U$/i.test(iam?.get(6) ?? ''),
-    isPartial: iam !== undefined,
-    defaults: iam && /^X$/i.test(iam.get(6)) && !iam.get(17) ? ['clinicalStatus'] : [],
+    isPartial: iam !== undefined || role === 'copy',
+    defaults: keepsStatus ? ['clinicalStatus'] : [],
+    role: acts && role !== 'copy' ? 'action' : role,
+    claims: {
+      ...(keepsStatus && { status: undefined }),
+      ...(isGone(4) && { severity: [] }),
+      ...(isGone(5) && { reaction: [] }),
+    },
   })
 }
 

@@ -1,4 +1,5 @@
 /** Maps order and pharmacy messages: a request for each order, in the state that ORC gives it. */
+import type { Hints, Role } from '../conversion.ts'
 import { addAllergies } from './allergies.ts'
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, describedConcept } from './codes.ts'
@@ -18,6 +19,12 @@ const statusByControl = table({
   'on-hold': 'HD OH HR',
   active: 'RL OE OR',
 })
+/** The status that each refusal denies. */
+const refusedBy = table({ cancelled: 'UC', stopped: 'UD UM', 'on-hold': 'UH', active: 'UR' })
+const REQUESTS = /^(?:CA|DC|HD|RL|RP|XO)$/
+const NOTICES = /^(?:OC|OD|OH|OE|RU|UA|XX)$/
+/** How far a result may have got that the filler gives up with the order. */
+const abandonedBy = table({ registered: 'CR UA', preliminary: 'OC' })
 /** HL7 table 0038. */
 const statusByState = table({
   active: 'A IP SC',
@@ -28,13 +35,13 @@ const statusByState = table({
 })
 const NEW = /^(?:NW|SN|RO|CH|PA|OK)$/
 /** A prior result, a refused change, or a query or refill request, none of which orders anything. */
-const NO_ORDER = /^(?:PR|UX|UM|DE|SS|RF|DF)$/
+const NO_ORDER = /^(?:PR|UX|DE|SS|RF|DF)$/
 const DETAILS = ['OBR', 'RXO', 'RXE', 'ODS', 'ODT', 'RQD']
 
 export function mapOrders(chart: Chart): void {
   const [head, ...orders] = cutOrders(chart.segments, 'OBR')
-  const isPharmacy = /^(?:RDE|OMP)$/i.test(head[0]!.get(9))
-  addAllergies(chart)
+  const isPharmacy = /^(?:RDE|RRE|OMP|ORP)$/i.test(head[0]!.get(9))
+  addAllergies(chart, 'copy')
   addObservations(chart, head, {})
   let orc: Segment | undefined
   for (const order of orders) {
@@ -80,8 +87,8 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
   const identifier = numbersOf(chart, order)
   const control = orc?.get(1).toUpperCase() ?? 'NW'
   const isNew = NEW.test(control)
-  const status =
-    statusByControl(control) ?? statusByState(orc?.get(5) ?? '') ?? (isNew ? 'active' : 'unknown')
+  const stated = statusByControl(control) ?? statusByState(orc?.get(5) ?? '')
+  const status = stated ?? (isNew ? 'active' : 'unknown')
   const group = orc && (orc.cleared(4) ?? entityIdentifier(orc.first(4), chart.facility, 'group'))
   const reason = orc && concept(orc.first(16))
   const detail = isDrug ? prescriptionOf(chart, order) : serviceOf(chart, order)
@@ -126,7 +133,7 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
   const labels = diagnoses.some((dg1) => /^Y/i.test(dg1.get(18))) ? [RESTRICTED] : []
   chart.add(isDrug ? 'MedicationRequest' : 'ServiceRequest', key, request, labels, {
     recorded: orc && chart.times.instant(orc, 9),
-    cancels: status === 'cancelled',
+    ...voiceOf(chart, order, control, stated),
     // A change of state often repeats only a part of the order.
     ...(!isNew &&
       !/^(?:XO|XX|XR|RE|SC|)$/.test(control) && {
@@ -140,6 +147,34 @@ export function addOrder(chart: Chart, order: readonly Segment[], isDrug: boolea
       }),
   })
   addObservations(chart, order, { key: JSON.stringify(['order', key]) })
+}
+
+/** Some prescribing systems send the pharmacy's encoded order too, so that proves no owner. */
+function roleOf(control: string, isEncoded: boolean): Role {
+  if (REQUESTS.test(control)) return isEncoded ? 'statement' : 'action'
+  if (control === '' || (!isEncoded && /^(?:NW|RO|PA|XX)$/.test(control))) return 'statement'
+  return NOTICES.test(control) ? 'notice' : 'copy'
+}
+
+/** Who speaks in an ORC, and what it asks for, refuses or reports. */
+function voiceOf(chart: Chart, order: readonly Segment[], control: string, stated?: string): Hints {
+  const type = chart.segments[0]!.get(9)
+  const isEncoded = /^RDE$/i.test(type) || named(order, 'RXE').length > 0
+  const role = roleOf(control, isEncoded)
+  const status = stated ?? (NEW.test(control) && role === 'statement' ? 'active' : undefined)
+  const [obr] = named(order, 'OBR')
+  const isWithdrawn = control === 'OC' && obr?.get(25) === 'X' && obr.get(3) !== ''
+  // A report says itself which results it withdraws.
+  const isReport = obr !== undefined && /^(?:ORU|OUL)$/i.test(type)
+  const abandoned = !isReport && (isWithdrawn ? 'final' : abandonedBy(control))
+  const refused = refusedBy(control)
+  const claims = {
+    ...(NEW.test(control) && { placed: [] }),
+    ...(status && { status: [status] }),
+    ...(refused && { refused: [refused] }),
+    ...(abandoned && { abandoned: [abandoned] }),
+  }
+  return { role, claims }
 }
 
 function serviceOf(chart: Chart, order: readonly Segment[]): Element {

@@ -1,4 +1,5 @@
 /** Maps PID, NK1 and MRG to a Patient. */
+import { isFillerDate } from '../../clinical/death.ts'
 import type { PatientFacts, PatientNumbers } from '../conversion.ts'
 import { isListedIn, roleOfType, rolesOf } from '../fhir/patient-numbers.ts'
 import { patientIdentifiers, type Chart } from './chart.ts'
@@ -30,7 +31,8 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
   const former = merged
     .flatMap((mrg) => patientIdentifiers(mrg, [1, 4, 2], chart))
     .filter((each) => !currentKeys.has(identifierKey(each)))
-  const diedAt = times.dateTime(pid, 29)
+  const death = times.dateTime(pid, 29)
+  const diedAt = death && !isFillerDate(death) ? death : undefined
   const hasDied = yesOrNo(pid.get(30))
   const isMultiple = yesOrNo(pid.get(24))
   const birthOrder = pid.get(25)
@@ -62,7 +64,13 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
   const others = chart.event === 'A37' ? unlinked.filter((each) => each !== pid) : merged
   checkLimit('patientCountMax', others.length)
   const [evn] = named(segments, 'EVN')
+  const { sendingApplication, sendingFacility } = message.header
+  const stay = written(named(segments, 'PV1')[0] ?? pid, 19).split('^')[0]
+  const isSilent = !diedAt && hasDied === undefined && !cleared.includes('deceased')
   return {
+    sender: [sendingApplication, sendingFacility].join(),
+    discharges: chart.event === 'A03' ? stay : undefined,
+    readmits: chart.event === 'A13' && isSilent ? stay : undefined,
     leads: message.header.type === 'ADT' || message.sender.registration === true,
     time: (evn && times.instant(evn, 2)) ?? times.sent,
     announcesChange: chart.event === 'A08' || chart.event === 'A31',

@@ -18,8 +18,9 @@ const reportStatus = table({
 })
 const resultStatus = table({ preliminary: 'P', corrected: 'C', final: 'F', cancelled: 'X' })
 
-const isCancellation = (orc: Segment | undefined): boolean =>
-  /^(?:CA|OC|CR)$/i.test(orc?.get(1) ?? '')
+/** An ORC in a report that cancels the order, or refuses to end it. */
+const isAboutOrder = (orc: Segment | undefined): boolean =>
+  /^(?:CA|OC|CR|UC|UD)$/i.test(orc?.get(1) ?? '')
 
 export function mapResults(chart: Chart): void {
   const [beforeOrders, ...orders] = cutOrders(chart.segments, 'OBR')
@@ -29,7 +30,7 @@ export function mapResults(chart: Chart): void {
     const [orc] = named(order, 'ORC')
     addObservations(chart, at < 0 ? order : order.slice(0, at), {})
     if (at >= 0) addReport(chart, order.slice(at), orc)
-    else if (isCancellation(orc)) addOrder(chart, [orc!], false)
+    else if (isAboutOrder(orc)) addOrder(chart, [orc!], false)
   }
 }
 
@@ -80,7 +81,9 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   const key = JSON.stringify([order, conceptKey(obr.first(4)), obr.get(26, 1), obr.get(26, 2)])
   const [results, ...specimenGroups] = cutBefore(segments, ({ name }) => name === 'SPM')
   const specimens = specimenGroups.map((group) => addSpecimen(chart, group, key))
-  const cancels = isCancellation(orc) || reportStatus(obr.get(25)) === 'cancelled'
+  // ORC-1 is about the order, unless the laboratory names its specimen and gives no other status.
+  const isCalledOff = /^(?:CA|OC)$/i.test(orc?.get(1) ?? '') && filler !== undefined
+  const cancels = obr.get(25) ? reportStatus(obr.get(25)) === 'cancelled' : isCalledOff
   const recorded = times.instant(obr, 22)
   const service = serviceOf(chart, segments)
   const heading = {
@@ -120,6 +123,8 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
   const subId = `${obr.get(26, 1)} ${obr.get(26, 2)}`.trim()
   const hints = { recorded, cancels, subId, isPartial, defaults: obr.get(24) ? [] : ['category'] }
   chart.adopt(chart.add('DiagnosticReport', [key], report, [], hints), members)
+  // To give up one specimen does not end a standing order.
+  if (isAboutOrder(orc) && !(cancels && filler)) addOrder(chart, [orc!, obr], false)
 }
 
 /** OBR-15 has the specimen's type, additives, method and site, each with its code and text. */

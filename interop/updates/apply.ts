@@ -1,26 +1,30 @@
 /** Applies a converted message or document to a chart. docs/integrators/updates.md has the rules. */
+import { textAt, valuesAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { parseWithDecimals } from '../fhir/decimals.ts'
-import { valuesAt } from '../fhir/json.ts'
 import { linksOf } from '../fhir/links.ts'
 import { ChartDraft, isMarked, type Item } from './draft.ts'
-import { idOf, msOf, textAt, typeOf, valueOf } from './elements.ts'
+import { findQuoted, replaceQuotes } from './echoes.ts'
+import { idOf, msOf, typeOf, valueOf } from './elements.ts'
 import { identify } from './identity.ts'
 import { identityKeys, isFixed, numberKeys } from './keys.ts'
 import { settleList } from './lists.ts'
 import { mergeVersion, stampOf } from './merge.ts'
 import { amendRequest, settleMembers, settleRequest, targetsOf } from './orders.ts'
-import { linkParents } from './parents.ts'
+import { linkParents, withdrawChildren } from './parents.ts'
 import { mergePatient } from './patient.ts'
 import { identifyResults } from './results.ts'
 import { seriesKeys } from './series.ts'
 import { digestOf, withState } from './state.ts'
-import { compareStamps, rankOf } from './versions.ts'
+import { compareStamps, isFinal, rankOf } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
 /** From a converter's id to the id of the record. */
 type Ids = Map<string, string>
+
+/** All but these messages only quote the results that they carry. */
+const REPORTING_TYPES = /^(?:ORU|OUL|RAS|VXU)$/
 
 /** The Patient continues the last one that the view lists. */
 export async function applyUpdate(conversion: Conversion, view: ChartView): Promise<Update> {
@@ -37,18 +41,18 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   draft.put({ ...mergePatient(known, patient, source), id }, known)
 
   const isMessage = conversion.type !== 'CDA'
-  const items: Item[] = []
+  const sent: Item[] = []
   for (const resource of incoming.filter((each) => !isFixed(each))) {
     const item = itemOf(resource, conversion)
     const targets = isMessage ? await targetsOf(draft, item) : []
-    if (targets.length === 0) items.push(item)
+    if (targets.length === 0) sent.push(item)
     for (const target of targets) {
       ids.set(idOf(resource), idOf(target))
       amendRequest(draft, target, item)
       await settleRequest(draft, target)
     }
   }
-  await identifyAll(draft, items, ids)
+  const items = await identifyAll(draft, sent, ids)
   for (const item of items) merge(draft, item, ids)
   const members = groupBy(items, ({ state }) => state.group)
   for (const item of isMessage ? items : []) {
@@ -58,6 +62,7 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
       await settleMembers(draft, item, members.get(digestOf(idOf(item.resource))) ?? [])
   }
   await linkParents(draft, items)
+  await withdrawChildren(draft, items)
   for (const item of items) markDoubts(draft, item)
   for (const list of groupBy(items, ({ resource }) => typeOf(resource)).values())
     await settleList(draft, list)
@@ -71,8 +76,11 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
 
 function itemOf(converted: Resource, conversion: Conversion): Item {
   const hints = conversion.hints?.get(idOf(converted)) ?? {}
-  const { name, subId, setId, keepsSetIds, isProse } = hints
+  const { name, subId, setId, keepsSetIds, isProse, text } = hints
+  const isReported = hints.parent !== undefined || typeOf(converted) === 'DiagnosticReport'
+  const role = hints.role ?? (isReported ? 'statement' : undefined)
   const stamp = {
+    ...(role && hints.idParts && { role, by: digestOf(JSON.stringify(hints.idParts[0])) }),
     rank: rankOf(converted),
     occurred: msOf(hints.occurred),
     recorded: msOf(hints.recorded ?? conversion.recorded),
@@ -82,17 +90,23 @@ function itemOf(converted: Resource, conversion: Conversion): Item {
   const state = {
     // Outside a report, results are compared with those that differ only in their ordinal.
     ...(isMember
-      ? { group: digestOf(name.replace(/\d+$/, '')), setId, keepsSetIds, isProse }
+      ? { group: digestOf(name.replace(/\d+$/, '')), setId, keepsSetIds, isProse, text }
       : { name: name && digestOf(name), sender: digestOf(conversion.sender.name) }),
     subId: subId ? digestOf(subId) : undefined,
+    ...(isMember && !REPORTING_TYPES.test(conversion.type) && { isQuote: true }),
+    ...(typeOf(converted) === 'DiagnosticReport' && isFinal(stamp.rank) && { wasFinal: true }),
   }
   const isSnapshot =
     conversion.sender.snapshots && name !== undefined && !hints.isPartial && !hints.cancels
   return { resource: withState(converted, {}), hints, stamp, state, isSnapshot }
 }
 
-/** A converter lists what is cited before what cites it, but a result's identity needs its report's. */
-async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids): Promise<void> {
+/**
+ * Returns the items that are more than a quote of a stored result. A converter lists what is cited
+ * before what cites it, but a result's identity needs its report's.
+ */
+async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids): Promise<Item[]> {
+  const echoes = new Set<Item>()
   const place = async (item: Item): Promise<void> => {
     const { resource, stored } = item
     ids.set(idOf(resource), stored ? idOf(stored) : await draft.freeId(resource, seriesKeys(item)))
@@ -113,6 +127,7 @@ async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids):
         JSON.stringify({ ...item.resource, id: 0, meta: 0, subject: 0, patient: 0 }),
       )
     await identify(draft, item, (key) => (uses.get(key)?.length ?? 0) > 1)
+    if (item.stored) item.isCreator = draft.idsOf(item).includes(idOf(item.stored))
     await place(item)
   }
   const members = items.filter(({ state }) => state.group)
@@ -120,8 +135,20 @@ async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids):
     const parent = independent.get(key)
     if (parent) for (const { state } of group) state.group = digestOf(ids.get(key)!)
     await identifyResults(draft, group, parent)
-    for (const item of group) await place(item)
+    for (const item of group) {
+      if (parent && item.hints.source) item.state.report = ids.get(key)
+      const quoted = await findQuoted(draft, item)
+      if (quoted) {
+        ids.set(idOf(item.resource), idOf(quoted))
+        draft.put(draft.current(quoted), quoted)
+        echoes.add(item)
+      } else {
+        await replaceQuotes(draft, item)
+        await place(item)
+      }
+    }
   }
+  return items.filter((item) => !echoes.has(item))
 }
 
 function merge(draft: ChartDraft, item: Item, ids: Ids): void {
@@ -151,10 +178,12 @@ function markDoubts(draft: ChartDraft, { resource, doubts = [] }: Item): void {
 
 /** Points references at the records, in place. */
 function relink(resource: Resource, ids: Ids): void {
-  for (const { target } of linksOf(resource)) {
-    const id = ids.get(textAt(target, 'reference').slice('urn:uuid:'.length))
+  const point = (target: object, key: string): void => {
+    const id = ids.get(textAt(target, key).slice('urn:uuid:'.length))
     // A record may have the id that the converter gave to another resource, so each changes once.
     if (id && !Object.isFrozen(target))
-      Object.freeze(Object.assign(target, { reference: `urn:uuid:${id}` }))
+      Object.freeze(Object.assign(target, { [key]: `urn:uuid:${id}` }))
   }
+  for (const { target } of linksOf(resource)) point(target, 'reference')
+  for (const form of valuesAt(resource, 'presentedForm')) point(form as object, 'url')
 }

@@ -2,6 +2,7 @@
 import { asList } from '../fhir/json.ts'
 import { codeOf } from './elements.ts'
 import type { Fields } from './fields.ts'
+import { namesAnother } from './names.ts'
 import type { Resource } from './view.ts'
 
 /** Each group is taken over whole. The text may state a dose or a timing, so it is in both. */
@@ -28,8 +29,10 @@ export function clearDosage(fields: Fields, isCleared: (part: string) => boolean
 export function shareDosage(...versions: [Fields, Fields]): void {
   const lists = versions.map((each) => asList(each.get('dosageInstruction')?.['dosageInstruction']))
   if (lists.some(({ length }) => length !== 1)) return
-  const [drug, otherDrug] = versions.map((each) => codeOf(each.get('medication') ?? {}))
-  if (drug && otherDrug && drug !== otherDrug) return
+  const drug = versions[0].get('medication') ?? {}
+  const otherDrug = versions[1].get('medication') ?? {}
+  const isRecoded = codeOf(drug) && codeOf(otherDrug) && codeOf(drug) !== codeOf(otherDrug)
+  if (isRecoded || namesAnother(drug, otherDrug)) return
   versions.forEach((fields, at) => {
     const own = lists[at]![0] as Resource
     const other = lists[1 - at]![0] as Resource

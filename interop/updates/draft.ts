@@ -1,9 +1,10 @@
 /** A chart while one message or document is applied to it. */
+import { textAt } from '../../clinical/json.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
 import { uuidOf } from '../uuid.ts'
-import { canonical, idOf, isEqual, numbersOf, textAt, timeOf, typeOf } from './elements.ts'
+import { canonical, idOf, isEqual, numbersOf, timeOf, typeOf } from './elements.ts'
 import { mergeVersion, type Version } from './merge.ts'
 import { UPDATE_URI, type Stamp, type State } from './state.ts'
 import type { ChartView, Resource, Update } from './view.ts'
@@ -23,7 +24,7 @@ export interface Item extends Version {
 export const CANDIDATES_MAX = 200
 const DOUBT_TAG = { system: UPDATE_URI, code: 'possible-duplicate', display: 'Possible duplicate' }
 const DOUBT_NOTE = { text: 'Another record may be a version of this one. Check with the sender.' }
-const HAS_NO_NOTE = /^(?:DiagnosticReport|DocumentReference|Encounter)$/
+const HAS_NO_NOTE = /^(?:DiagnosticReport|DocumentReference|Encounter|Appointment)$/
 
 const nameOf = (resource: Resource): string => `${typeOf(resource)}/${idOf(resource)}`
 
@@ -35,6 +36,8 @@ export class ChartDraft {
   readonly taken = new Set<string>()
   /** The cancellations that are done, since a message may repeat one many times. */
   readonly cancelled = new Set<string>()
+  /** The ids of the results that others have replaced. */
+  readonly retired = new Set<string>()
   readonly #numbers: readonly string[]
   readonly #changes = new Map<string, { before: Resource | undefined; after: Resource }>()
   readonly #lookups = new Map<string, Promise<readonly Resource[]>>()
@@ -57,6 +60,14 @@ export class ChartDraft {
   async get(type: string, ids: readonly string[]): Promise<Resource[]> {
     const found = await Promise.all([...new Set(ids)].map((id) => this.view.get(`${type}/${id}`)))
     return found.filter((each) => each !== undefined)
+  }
+
+  /** As `get`, with the changes so far. */
+  async now(type: string, ids: readonly string[]): Promise<Resource[]> {
+    const changed = ids
+      .map((id) => this.#changes.get(`${type}/${id}`)?.after)
+      .filter((each) => each !== undefined)
+    return distinct([...(await this.get(type, ids.filter(Boolean))), ...changed])
   }
 
   /** The ids that the converter gives it under each number that the patient has had. */
@@ -100,6 +111,12 @@ export class ChartDraft {
     this.put(mergeVersion(this.current(record), { resource: fields, stamp, hints }), record)
   }
 
+  /** Withdraws a result that another record has replaced. A newer version of it still wins. */
+  retire(record: Resource): void {
+    this.retired.add(idOf(record))
+    this.put({ ...this.current(record), status: 'entered-in-error' }, record)
+  }
+
   mark(record: Resource, isDoubtful = true): void {
     const resource = this.current(record)
     const list = (path: string, own: unknown): unknown[] | undefined => {
@@ -109,6 +126,13 @@ export class ChartDraft {
     const meta = { ...asObject(resource['meta']), tag: list('meta.tag', DOUBT_TAG) }
     const note = HAS_NO_NOTE.test(typeOf(resource)) ? undefined : list('note', DOUBT_NOTE)
     this.put({ ...resource, meta, note }, record)
+  }
+
+  /** The records whose status this input has changed, and the new ones. */
+  withNewStatus(): Resource[] {
+    return [...this.#changes.values()].flatMap(({ before, after }) =>
+      before?.['status'] === after['status'] ? [] : [after],
+    )
   }
 
   finish(): Update {

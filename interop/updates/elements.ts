@@ -1,5 +1,5 @@
 /** Reads the elements that identify a resource, whatever its type. */
-import { asText, valuesAt } from '../fhir/json.ts'
+import { textAt, valuesAt } from '../../clinical/json.ts'
 import type { Resource } from './view.ts'
 
 const CONCEPTS = ['code', 'vaccineCode', 'medicationCodeableConcept', 'relationship', 'type']
@@ -8,24 +8,20 @@ const TIMES = ['effective', 'performed', 'occurrence'].flatMap((name) => [
   `${name}Period.start`,
 ])
 
+const UNIT_CODE = /,"system":"http:\/\/unitsofmeasure\.org","code":"[^"]*"/g
+
 export const typeOf = (resource: Resource): string => resource['resourceType'] as string
 export const idOf = (resource: Resource): string => resource['id'] as string
 export const isEqual = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b)
 
-/** The first text on any of the paths, or an empty one. */
-export function textAt(value: unknown, ...paths: string[]): string {
-  for (const path of paths) {
-    const text = asText(valuesAt(value, path)[0])
-    if (text !== undefined) return text
-  }
-  return ''
-}
+export const conceptOf = (resource: Resource): unknown =>
+  resource[CONCEPTS.find((each) => each in resource) ?? 'description']
 
 /** The sender's own code, or else its words. A specimen has its number instead. */
 export function codeOf(resource: Resource): string {
   if (typeOf(resource) === 'Specimen') return textAt(resource, 'identifier.value')
-  const name = CONCEPTS.find((each) => each in resource) ?? 'description'
-  return textAt(resource, `${name}.coding.code`) || textAt(resource, `${name}.text`).toLowerCase()
+  const concept = conceptOf(resource)
+  return textAt(concept, 'coding.code') || textAt(concept, 'text').toLowerCase()
 }
 
 export const timeOf = (resource: Resource): string => textAt(resource, ...TIMES, 'period.start')
@@ -50,6 +46,9 @@ export function numberOf(identifier: unknown): string {
 export const numbersOf = (resource: Resource): string[] =>
   ['identifier', 'masterIdentifier'].flatMap((name) => valuesAt(resource, name)).map(numberOf)
 
+export const hasFillerNumber = (resource: Resource): boolean =>
+  numbersOf(resource).some((number) => number.startsWith('FILL'))
+
 /** Whether both have numbers that begin with `kind`, and share none. */
 export function haveOtherNumbers(a: Resource, b: Resource, kind = ''): boolean {
   const of = (each: Resource): string[] => numbersOf(each).filter((one) => one.startsWith(kind))
@@ -60,10 +59,10 @@ export function haveOtherNumbers(a: Resource, b: Resource, kind = ''): boolean {
 
 export const isValue = (name: string): boolean => /^(?:value[A-Z]|component$)/.test(name)
 
-/** An Observation's value, as text to compare. */
+/** An Observation's value, as text to compare. Earlier releases stored fewer units with their codes. */
 export function valueOf(resource: Resource): string {
   const parts = Object.entries(resource).filter(([name]) => isValue(name))
-  return parts.length === 0 ? '' : JSON.stringify(parts)
+  return parts.length === 0 ? '' : JSON.stringify(parts).replaceAll(UNIT_CODE, '')
 }
 
 /** An Observation's value, if it is text or a code. */

@@ -1,22 +1,24 @@
 /** Finds the record that a report, an order, a visit or another independent resource continues. */
+import { textAt } from '../../clinical/json.ts'
 import { CANDIDATES_MAX, distinct, type ChartDraft, type Item } from './draft.ts'
 import {
   citedIds,
   codeOf,
+  hasFillerNumber,
   haveOtherNumbers,
   idOf,
   isEqual,
   isSameTime,
   numbersOf,
-  textAt,
   timeOf,
   typeOf,
   valueOf,
 } from './elements.ts'
 import { DOCUMENTS_KEY, EVENTS, identityKeys, numberKeys, originOf, visitKey } from './keys.ts'
 import { inferState } from './merge.ts'
+import { mayNameAnother, nameKey, namesAnother } from './names.ts'
 import { stateOf, withState } from './state.ts'
-import { RANK, rankOf } from './versions.ts'
+import { isFinal, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
 /** Enough to tell the reports of one order from a series. */
@@ -28,7 +30,7 @@ const sharesNumber = (a: Resource, b: Resource): boolean =>
 
 /** For two that share a number. One placer number may cover several tests, or several fillers'. */
 export const isSameOrder = (a: Resource, b: Resource): boolean =>
-  !haveOtherNumbers(a, b, 'FILL') && agree(codeOf(a), codeOf(b))
+  !haveOtherNumbers(a, b, 'FILL') && agree(codeOf(a), codeOf(b)) && !namesAnother(a, b)
 
 /** Sets `stored` or `doubts`. `isReused` tells the keys that the input gives several resources. */
 export async function identify(
@@ -47,12 +49,27 @@ export async function identify(
   if (type === 'DiagnosticReport' && originOf(resource) === 'message')
     return identifyReport(draft, item, candidates)
   if (originOf(resource) === 'message') {
-    const fitting = candidates.filter((each) => fits(item, each))
+    // Without a number, an admission begins a visit, and any other event continues the last one.
+    const begins =
+      item.hints.facts?.['cancelled'] === false && !resource['identifier'] && !timeOf(resource)
+    const fitting = candidates.filter(
+      (each) => fits(item, each) && (!begins || byId.some((one) => idOf(one) === idOf(each))),
+    )
     item.stored =
       fitting.find((each) => textAt(each, 'content.attachment.data')) ??
-      fitting.find((each) => sharesNumber(resource, each) && codeOf(each) === codeOf(resource)) ??
+      fitting.find(
+        (each) =>
+          sharesNumber(resource, each) &&
+          codeOf(each) === codeOf(resource) &&
+          !namesAnother(resource, each),
+      ) ??
       fitting.find((each) => sharesNumber(resource, each)) ??
-      fitting[0]
+      (type === 'Encounter' ? fitting.at(-1) : fitting[0]) ??
+      (await allergyNamed(draft, resource))
+    if (!item.stored && /^(?:Condition|Procedure)$/.test(type))
+      item.doubts = candidates.filter(
+        (each) => mayNameAnother(resource, each) && !namesAnother(resource, each),
+      )
     // One came with the placer's number alone, and one with the filler's.
     if (type.endsWith('Request'))
       item.doubts = fitting.filter((each) => codeOf(each) && haveOtherNumbers(each, item.stored!))
@@ -70,6 +87,18 @@ export async function identify(
   if (item.stored || !mayBeRecoded || numberKeys(resource).some(isReused)) return
   const others = await draft.find(type, numberKeys(resource), 2)
   if (others.length === 1 && visitKey(others[0]!) === visitKey(resource)) item.doubts = others
+}
+
+/** Each department has its own codes for allergens, or none. */
+async function allergyNamed(draft: ChartDraft, allergy: Resource): Promise<Resource | undefined> {
+  if (typeOf(allergy) !== 'AllergyIntolerance' || nameKey(allergy) === '') return undefined
+  return (await draft.view.all('AllergyIntolerance')).find(
+    (each) =>
+      originOf(each) === 'message' &&
+      draft.isFree(each) &&
+      nameKey(each) === nameKey(allergy) &&
+      !haveOtherNumbers(allergy, each),
+  )
 }
 
 /** Not if a result has no time to go by, or if one episode ended before the other began. */
@@ -100,7 +129,7 @@ async function withDocumentTime(draft: ChartDraft, entry: Resource): Promise<Res
 }
 
 function fits({ resource, hints, state }: Item, other: Resource): boolean {
-  const isSameCode = agree(codeOf(resource), codeOf(other))
+  const isSameCode = agree(codeOf(resource), codeOf(other)) && !namesAnother(resource, other)
   const isNamed = sharesNumber(resource, other)
   const isChange = isNamed && hints.isChange === true
   const both = (path: string): [string, string] => [
@@ -123,9 +152,12 @@ function fits({ resource, hints, state }: Item, other: Resource): boolean {
     case 'Condition':
     case 'Procedure': {
       if (visitKey(resource) !== visitKey(other) || haveOtherNumbers(resource, other)) return false
+      if (!agree(...both('category.coding.code'))) return false
       const hasTimes = timeOf(resource) !== '' && timeOf(other) !== ''
-      const isByNumber = isNamed || (!isSameCode && numbersOf(resource).length > 0)
-      return isByNumber || (isSameCode && (!hasTimes || isSameTime(resource, other)))
+      const isByNumber =
+        isNamed || (!agree(codeOf(resource), codeOf(other)) && numbersOf(resource).length > 0)
+      const isAlike = isSameCode && !mayNameAnother(resource, other)
+      return isByNumber || (isAlike && (!hasTimes || isSameTime(resource, other)))
     }
     case 'Immunization': {
       if (isNamed) return isSameCode && (isChange || isSameDay)
@@ -135,12 +167,26 @@ function fits({ resource, hints, state }: Item, other: Resource): boolean {
         other['status'] === 'entered-in-error' ||
         agree(...both('status'))
       const hasSameDay = timeOf(resource).slice(0, 10) === timeOf(other).slice(0, 10)
-      return isSameSender && isSameKind && hasSameDay && !haveOtherNumbers(resource, other)
+      return (
+        isSameCode && isSameSender && isSameKind && hasSameDay && !haveOtherNumbers(resource, other)
+      )
     }
     case 'DocumentReference':
       return (state.subId ?? '') === (stateOf(other)?.subId ?? '')
     case 'ServiceRequest':
       return isSameOrder(resource, other)
+    case 'MedicationAdministration':
+      return isSameCode
+    case 'MedicationRequest': {
+      // A change or an answer may spell the drug of its order in another way.
+      const isFurther =
+        hints.claims?.['placed'] &&
+        namesAnother(resource, other) &&
+        stateOf(other)?.sender === state.sender
+      return !isFurther && !haveOtherNumbers(resource, other, 'FILL')
+    }
+    case 'Encounter':
+      return !stateOf(other)?.facts?.['joined']
     default:
       return !haveOtherNumbers(resource, other, 'FILL')
   }
@@ -174,6 +220,9 @@ async function identifyReport(
   }
   // Until the specimen is taken, OBR-7 is absent or only a plan.
   const isPlan = (each: Resource): boolean => rankOf(each) === RANK.registered && !each['result']
+  // The placer's number alone calls off the rest of an order, and not a specimen that is finished.
+  const isOfOrder = item.hints.cancels && !hasFillerNumber(resource) && hasFillerNumber(only)
+  if (isOfOrder && isFinal(rankOf(only))) return
   const time = timeOf(resource)
   const otherTime = timeOf(only)
   if (time.startsWith(otherTime) || otherTime.startsWith(time) || isPlan(only) || isPlan(resource))

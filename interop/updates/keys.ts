@@ -1,16 +1,7 @@
 /** The keys under which the rules look resources up. A view indexes each resource by `keysOf`. */
-import {
-  citedIds,
-  codeOf,
-  idOf,
-  msOf,
-  numberOf,
-  numbersOf,
-  textAt,
-  timeOf,
-  typeOf,
-} from './elements.ts'
-import { valuesAt } from '../fhir/json.ts'
+import { textAt, valuesAt } from '../../clinical/json.ts'
+import { citedIds, codeOf, idOf, msOf, numberOf, numbersOf, timeOf, typeOf } from './elements.ts'
+import type { Coding } from '../fhir/codings.ts'
 import { digestOf, stateOf } from './state.ts'
 import type { Resource } from './view.ts'
 
@@ -30,6 +21,7 @@ export function originOf(resource: Resource): 'message' | 'document' | undefined
 
 /** An original, or a party of a document. It is named by its content, and has no versions. */
 export function isFixed(resource: Resource): boolean {
+  if (typeOf(resource) === 'Appointment') return false
   if (!('subject' in resource || 'patient' in resource)) return true
   if (typeOf(resource) !== 'DocumentReference') return false
   const system = textAt(resource, 'type.coding.system')
@@ -47,6 +39,16 @@ export const instanceKeys = (group: string, result: Resource): string[] =>
   typeOf(result) === 'Observation'
     ? numberKeys(result).map((number) => codeKey(group + number, result))
     : []
+export const quoteKey = (result: Resource): string => timeKey('quote', result)
+export const codingKey = (result: Resource): string =>
+  `coding ${textAt(valuesAt(result, 'code.coding')[0], 'system')} ${codeOf(result)}`
+
+/** Every release has tagged a record with its codings, so such a key needs no tag of its own. */
+export function codingIn(key: string): Coding | undefined {
+  const [, system, code] = /^coding (\S+) (.+)$/.exec(key) ?? []
+  return system && code ? { system, code } : undefined
+}
+
 export const childrenKey = (id: string): string => `from ${id}`
 export const visitKey = (resource: Resource): string => `visit ${citedIds(resource, 'encounter')}`
 
@@ -78,14 +80,18 @@ export function keysOf(resource: Resource): string[] {
   const origin = originOf(resource)
   if (origin === 'document' && type === 'DocumentReference') return [DOCUMENTS_KEY]
   if (origin === undefined || isFixed(resource)) return []
-  const { group, name, rival } = stateOf(resource) ?? {}
+  const { group, name, rival, isQuote } = stateOf(resource) ?? {}
+  const isResult = type === 'Observation' && origin === 'message'
+  const quotable = isResult ? [(isQuote ? quoteKey : codingKey)(resource)] : []
   if (group !== undefined) {
     const instances = instanceKeys(group, resource)
     const own = rival ? [rival] : [codeKey(group, resource), timeKey(group, resource), ...instances]
-    return [group, ...own, ...citedIds(resource, 'derivedFrom').filter(Boolean).map(childrenKey)]
+    const parents = citedIds(resource, 'derivedFrom').filter(Boolean)
+    return [group, ...own, ...quotable, ...parents.map(childrenKey)]
   }
   const keys = [
     ...(name === undefined ? [] : [name]),
+    ...quotable,
     ...numberKeys(resource),
     ...identityKeys(resource),
     ...replacedKeys(resource).map((key) => `replaces ${key}`),

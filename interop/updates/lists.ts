@@ -1,9 +1,12 @@
 /** Rules between records of one type: snapshots of lists, "no known allergy", replaced documents. */
-import { valuesAt } from '../fhir/json.ts'
+import { contradicts, deniedBy } from '../../clinical/denials.ts'
+import { textAt, valuesAt } from '../../clinical/json.ts'
+import type { Hints } from '../conversion.ts'
 import { distinct, type ChartDraft, type Item } from './draft.ts'
-import { idOf, statusConcept, textAt, typeOf } from './elements.ts'
+import { idOf, statusConcept, typeOf } from './elements.ts'
+import { join, split } from './fields.ts'
 import { numberKeys, replacedKeys, visitKey } from './keys.ts'
-import { ALL_FIELDS, stampOf } from './merge.ts'
+import { ALL_FIELDS, inferState, stampOf } from './merge.ts'
 import { stateOf } from './state.ts'
 import { compareStamps, newest } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -14,29 +17,15 @@ const UNLISTED = new Map<string, Resource>([
   ['Condition', { verificationStatus: statusConcept('condition-ver-status', 'entered-in-error') }],
   ['Procedure', { status: 'entered-in-error' }],
 ])
-/** By the category that they deny. They match whole texts: "NKDA except latex" is an allergy. */
-const DENIALS = Object.entries({
-  medication: /^(?:409137002|nk[dm]a|no (?:known )?(?:drug|medication|medicine) allerg(?:y|ies))$/,
-  food: /^(?:429625007|nkfa|no (?:known )?food allerg(?:y|ies))$/,
-  environment: /^(?:428607008|nkea|no (?:known )?environmental allerg(?:y|ies))$/,
-  any: /^(?:716186003|160244002|nka|n(?:one|il)(?: known)?|no (?:known )?(?:active )?allerg(?:y|ies))$/,
-})
 
-function deniedBy(allergy: Resource): string | undefined {
-  const read = (text: string): string | undefined => {
-    const words = text
-      .toLowerCase()
-      .replace(/\((?:situation|nk\w?a)\)|\./g, '')
-      .replace(/[\s_-]+/g, ' ')
-      .trim()
-    return DENIALS.find(([, pattern]) => pattern.test(words))?.[0]
-  }
-  const code = textAt(allergy, 'code.coding.code')
-  return (
-    (/^\d+$/.test(code) && read(code)) ||
-    read(textAt(allergy, 'code.text', 'code.coding.display') || code)
-  )
-}
+const factsOf = (json: Resource) => ({
+  json,
+  // A sender may leave the code NKA beside the name of a real allergen.
+  concept: {
+    coding: valuesAt(json, 'code.coding').filter((each) => /^\d/.test(textAt(each, 'code'))),
+  },
+  title: textAt(json, 'code.text', 'code.coding.display', 'code.coding.code'),
+})
 
 export const isActive = (allergy: Resource): boolean =>
   /^(?:active)?$/.test(textAt(allergy, 'clinicalStatus.coding.code')) &&
@@ -48,6 +37,7 @@ export async function settleList(draft: ChartDraft, items: readonly Item[]): Pro
   if (UNLISTED.has(type) && items.every(({ isSnapshot }) => isSnapshot))
     await dropUnlisted(draft, type, items)
   if (type === 'AllergyIntolerance') await endDenials(draft, items)
+  if (type === 'Encounter') for (const item of items) await joinVisits(draft, item)
   if (type === 'DocumentReference')
     for (const { resource } of items) await supersede(draft, resource)
 }
@@ -59,7 +49,7 @@ async function dropUnlisted(
 ): Promise<void> {
   const { resource, state, stamp } = items[0]!
   const isAllergy = type === 'AllergyIntolerance'
-  const isListing = (each: Resource): boolean => !isAllergy || !deniedBy(each)
+  const isListing = (each: Resource): boolean => !isAllergy || !deniedBy(factsOf(each))
   if (!items.some((item) => isListing(item.resource))) return
   const all = await (isAllergy ? draft.view.all(type) : draft.find(type, [visitKey(resource)]))
   const own = all.filter(
@@ -85,18 +75,29 @@ export async function endDenials(draft: ChartDraft, items: readonly Item[]): Pro
   const active = distinct(all)
     .map((each) => draft.current(each))
     .filter(isActive)
-  const categories = new Set(
-    active.flatMap((each) =>
-      deniedBy(each)
-        ? []
-        : ['any', ...(each['category'] ? valuesAt(each, 'category') : ['unknown'])],
-    ),
-  )
+  const allergies = active.map(factsOf).filter((each) => !deniedBy(each))
   for (const each of active) {
-    const denied = deniedBy(each)
-    if (!denied || !(categories.has(denied) || categories.has('unknown'))) continue
+    const denied = deniedBy(factsOf(each))
+    if (!denied || !allergies.some((allergy) => contradicts(denied, allergy))) continue
     draft.put({ ...each, ...INACTIVE }, each)
     draft.warnings.add('"no known allergy" is inactive, because the chart has an active allergy')
+  }
+}
+
+/** Both numbers of a renumbered visit may have a record already. One takes over what the other says. */
+async function joinVisits(draft: ChartDraft, { resource, stamp }: Item): Promise<void> {
+  if (!valuesAt(resource, 'identifier.use').includes('old')) return
+  for (const other of await draft.find('Encounter', numberKeys(resource))) {
+    const { facts, written = [] } = inferState(other)
+    if (!draft.isFree(other) || facts?.['joined']) continue
+    const fields = [...split({ ...other, facts })]
+    for (const [at, names] of written) {
+      const part = join(new Map(fields.filter(([name]) => names.includes(name))))
+      draft.amend(resource, { ...part, id: idOf(other), meta: other['meta'] }, at, {
+        facts: { ...(part['facts'] as Hints['facts']) },
+      })
+    }
+    draft.amend(other, { id: idOf(other) }, stamp, { facts: { joined: true } })
   }
 }
 

@@ -1,11 +1,15 @@
-/** Merges a version into a record, field by field. Each field keeps its newest writer's stamp. */
+/** Merges a version into a record, field by field. Each field keeps the stamp of its writer. */
+import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
 import { clearDosage, shareDosage } from './dosage.ts'
-import { isValue, msOf, numberOf, textAt, typeOf, valueOf } from './elements.ts'
+import { isValue, msOf, numberOf, typeOf, valueOf } from './elements.ts'
+import { verdictOf } from './entries.ts'
 import { fieldOf, isPlaceholder, join, split, type Fields } from './fields.ts'
 import { originOf } from './keys.ts'
+import { rulingOn } from './owners.ts'
+import { shareHalves } from './pressures.ts'
 import { stateOf, withState, type Stamp, type State } from './state.ts'
 import { compareStamps, newest, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -18,6 +22,8 @@ export interface Version {
   /** Its keys. */
   readonly state?: State
   readonly isSnapshot?: boolean
+  /** The record's id shows that this sender made it. */
+  isCreator?: boolean
 }
 
 /** A snapshot writes this, which stands for every field that it does not name. */
@@ -49,10 +55,13 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
   const given = split({ ...resource, facts: hints.facts })
   const last = stamps.get('status')
   const floor = stamps.get(ALL_FIELDS)
-  const isLatest = last === undefined || compareStamps(stamp, last) >= 0
+  const { claims, standing, settle } = rulingOn(stored, before, version)
+  const outranks = (other: Stamp): boolean =>
+    (standing(stamp) - standing(other) || compareStamps(stamp, other)) >= 0
+  const isLatest = last === undefined || outranks(last)
   const wins = (name: string): boolean => {
     const other = stamps.get(name) ?? (name.startsWith('facts.') ? undefined : floor)
-    return !other || compareStamps(stamp, other) >= 0 || (isLatest && last?.rank === RANK.void)
+    return !other || outranks(other) || (isLatest && last?.rank === RANK.void)
   }
   const cleared = new Set([...(hints.cleared ?? []).map(fieldOf), ...impliedClearings(version)])
   if (isSnapshot) {
@@ -61,6 +70,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
       if (!given.has(name) && !name.startsWith('facts.')) cleared.add(name)
   }
   if (!isSnapshot && !cleared.has('unit')) shareUnit(fields, given)
+  shareHalves(fields, given)
   clearDosage(fields, (part) => cleared.has(part) && wins('dosageInstruction'))
   clearDosage(given, (part) => stamps.has(part) && !wins(part))
   if (!isSnapshot && originOf(resource) === 'message') shareDosage(fields, given)
@@ -81,10 +91,10 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     } else if (field && isAffirmed(field) && !fields.has(name)) fields.set(name, field)
   }
   const { facts, ...body } = join(fields)
-  const merged = { ...headOf(stored, resource), ...body }
+  const merged = settle({ ...headOf(stored, resource), ...body })
   const byStamp = groupBy([...stamps.keys()].sort(), (name) => {
-    const { rank, occurred, recorded, sent } = stamps.get(name)!
-    return [rank, occurred, recorded, sent].join()
+    const { rank, occurred, recorded, sent, by, role } = stamps.get(name)!
+    return [rank, occurred, recorded, sent, by, role].join()
   })
   return withState(facts ? settleVisit(merged, facts as Resource) : merged, {
     ...version.state,
@@ -92,6 +102,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     ...(isLatest && version.state),
     written: [...byStamp.values()].map((names) => [stamps.get(names[0]!)!, names]),
     facts: facts as State['facts'],
+    claims,
     cancelled: newest([
       before.cancelled,
       hints.cancels ? { ...stamp, rank: RANK.void } : undefined,
@@ -105,15 +116,14 @@ function impliedClearings({ resource, stamp, hints }: Version): string[] {
   if ((stamp.rank === RANK.corrected && valueOf(resource)) || hints?.cleared?.includes('value'))
     return ['interpretation', 'note']
   // FHIR allows no clinical status beside this one.
-  if (verdict(resource) === 'entered-in-error') return ['status']
+  if (verdictOf(resource) === 'entered-in-error') return ['status']
   if (!/^(?:Condition|AllergyIntolerance)$/.test(typeOf(resource))) return []
   if (hints?.defaults?.includes('clinicalStatus')) return []
   // To list it says that it is neither deleted nor refuted. Another verdict stays.
   return ['verificationStatus']
 }
 
-const verdict = (from: unknown): string => textAt(from, 'verificationStatus.coding.code')
-const isAffirmed = (from: unknown): boolean => /confirmed|provisional/.test(verdict(from))
+const isAffirmed = (from: unknown): boolean => /confirmed|provisional/.test(verdictOf(from))
 
 /** The fields that describe one value, and must not be shown beside another. */
 function tiedToValue(stored: Fields, given: Fields): string[] {
@@ -141,7 +151,9 @@ function headOf(stored: Resource | undefined, incoming: Resource): Resource {
   const all = (path: string): unknown[] =>
     [stored, incoming].flatMap((each) => valuesAt(each, path))
   const union = (path: string, keyOf: (item: unknown) => string): unknown[] =>
-    [...groupBy(all(path), keyOf).values()].map(([first]) => first)
+    [...groupBy(all(path), keyOf).values()].map(
+      (same) => same.find((each) => textAt(each, 'use') === 'old') ?? same[0],
+    )
   const security = union('meta.security', (each) => JSON.stringify(each))
   const identifier = union('identifier', numberOf)
   const [lastUpdated] = all('meta.lastUpdated')

@@ -1,14 +1,28 @@
 /** Carries a change from an order to its reports, and from a report to its results. */
-import { valuesAt } from '../fhir/json.ts'
+import { textAt, valuesAt } from '../../clinical/json.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { about, stampIn } from './claims.ts'
 import { CANDIDATES_MAX, distinct, type ChartDraft, type Item } from './draft.ts'
-import { citedIds, codeOf, idOf, isEqual, isVitalSign, timeOf, typeOf } from './elements.ts'
+import {
+  citedIds,
+  codeOf,
+  hasFillerNumber,
+  idOf,
+  isEqual,
+  isVitalSign,
+  timeOf,
+  typeOf,
+} from './elements.ts'
 import { isSameOrder } from './identity.ts'
 import { numberKeys } from './keys.ts'
 import { ALL_FIELDS, inferState, stampOf } from './merge.ts'
+import { isStanding } from './order-status.ts'
+import { claimsOf } from './owners.ts'
 import { dropPreliminaries } from './preliminaries.ts'
 import { inheritedResults } from './results.ts'
 import { digestOf, stateOf, withState, type Stamp } from './state.ts'
-import { compareStamps, isFinal, newest, RANK, rankOf } from './versions.ts'
+import { dropOlderTexts } from './texts.ts'
+import { compareStamps, isFinal, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
 const RESULTS_MAX = 200
@@ -44,49 +58,66 @@ export function amendRequest(
   request: Resource,
   { resource, stamp, hints }: Omit<Item, 'state'>,
 ): void {
-  const { status, identifier, meta } = resource
-  const isEndOfDrug = typeOf(request) === 'MedicationRequest' && status === 'revoked'
-  const own = isEndOfDrug ? (hints.cancels ? 'cancelled' : 'stopped') : status
-  draft.amend(request, { meta, identifier, status: own }, stamp, hints)
+  const { identifier, meta } = resource
+  draft.amend(request, { meta, identifier }, stamp, hints)
 }
 
 export async function settleRequest(draft: ChartDraft, request: Resource): Promise<void> {
-  for (const resource of (
-    await findOfOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)
-  ).filter(isBare)) {
-    const stamp = stampOf(resource, 'status')
-    const cancels = !!stateOf(resource)?.cancelled
-    if (stamp && idOf(resource) !== idOf(request))
-      amendRequest(draft, request, { resource, stamp, hints: { cancels } })
+  for (const resource of await findOfOrder(draft, 'ServiceRequest', request, CANDIDATES_MAX)) {
+    if (!isBare(resource) || idOf(resource) === idOf(request)) continue
+    for (const claim of claimsOf(resource, inferState(resource))) {
+      const hints = { claims: { [claim.fact]: [claim.value] } }
+      amendRequest(draft, request, { resource, stamp: claim, hints })
+    }
   }
   const order = draft.current(request)
-  const cancelled = stateOf(order)?.cancelled
-  if (cancelled) await cancelReports(draft, order, cancelled)
-  if (typeOf(order) !== 'ServiceRequest' || isBare(order)) return
+  if (typeOf(order) !== 'ServiceRequest') return
+  for (const claim of about(stateOf(order)?.claims ?? [], 'abandoned'))
+    await cancelReports(draft, order, stampIn(claim), claim.value)
+  if (isBare(order)) return
   for (const report of await findOfOrder(draft, 'DiagnosticReport', order, EARLY_REPORTS_MAX))
     fulfil(draft, draft.current(order), draft.current(report))
 }
 
-/** A report cites its order, and a final one completes an order for a single test. */
+/** A report cites its order, which learns that it has been carried out. */
 function fulfil(draft: ChartDraft, order: Resource, report: Resource): void {
-  const placed = stampOf(order, 'status')
+  if (rankOf(report) === RANK.void && !hasFillerNumber(report) && !timeOf(report)) return
   const issued = stampOf(report, 'status') ?? {}
   if (!report['basedOn'] && stateOf(report))
     draft.amend(report, { basedOn: [{ reference: `urn:uuid:${idOf(order)}` }] }, issued)
-  const isStanding =
-    order['occurrenceTiming'] ?? order['occurrencePeriod'] ?? order['asNeededBoolean']
-  if (!placed || isStanding || order['status'] !== 'active' || !isFinal(rankOf(report))) return
-  // It keeps its stamp, so that the ordering system's next word wins, however late.
-  if (compareStamps(issued, placed) >= 0) draft.amend(order, { status: 'completed' }, placed)
+  if (!isStanding(order) && (stateOf(report)?.wasFinal || isFinal(rankOf(report))))
+    draft.amend(order, {}, { ...issued, role: 'notice' }, { claims: { reported: [] } })
 }
 
-async function cancelReports(draft: ChartDraft, order: Resource, stamp: Stamp): Promise<void> {
-  const key = JSON.stringify([numberKeys(order), codeOf(order), stamp])
+async function cancelReports(
+  draft: ChartDraft,
+  order: Resource,
+  stamp: Stamp,
+  upTo: string,
+): Promise<void> {
+  const key = JSON.stringify([numberKeys(order), codeOf(order), stamp, upTo])
   if (draft.cancelled.has(key)) return
   draft.cancelled.add(key)
-  for (const report of await findOfOrder(draft, 'DiagnosticReport', order)) {
-    withdraw(draft, await membersOf(draft, report), 'cancelled', stamp)
-    draft.amend(report, { status: 'cancelled' }, stamp, { cancels: true })
+  for (const report of await findOfOrder(draft, 'DiagnosticReport', order))
+    cancel(draft, [report, ...(await membersOf(draft, report))], stamp, upTo)
+}
+
+/** Cancels a report and its members, as far as they have got no further than the status `upTo`. */
+function cancel(draft: ChartDraft, records: readonly Resource[], at: Stamp, upTo: string): void {
+  if (upTo === 'final') {
+    withdraw(draft, records, 'cancelled', at)
+    return draft.amend(records[0]!, {}, at, { cancels: true })
+  }
+  const rankMax = upTo === 'preliminary' ? RANK.preliminary : RANK.registered
+  for (const record of records.filter((each) => typeOf(each) !== 'DocumentReference')) {
+    const own = stampOf(draft.current(record), 'status')
+    // It keeps its stamp, so that a final version still wins, however late.
+    if (
+      own?.rank !== undefined &&
+      own.rank <= rankMax &&
+      compareStamps({ ...own, rank: undefined }, at) <= 0
+    )
+      draft.amend(record, { status: 'cancelled' }, own)
   }
 }
 
@@ -98,13 +129,13 @@ export async function membersOf(draft: ChartDraft, parent: Resource): Promise<Re
   return (await Promise.all([...lists, inheritedResults(draft, parent)])).flat()
 }
 
-function withdraw(
+export function withdraw(
   draft: ChartDraft,
   members: readonly Resource[],
   status: string,
   at: Stamp,
 ): void {
-  const stamp = { ...at, rank: RANK.void }
+  const stamp: Stamp = { ...at, rank: RANK.void, role: at.role && 'statement' }
   for (const member of members.filter((each) => typeOf(each) !== 'Specimen')) {
     const isError =
       typeOf(member) === 'DocumentReference' ||
@@ -129,9 +160,11 @@ export async function settleMembers(
       draft.current(resource),
       CANDIDATES_MAX,
     )
-    const ofOrder = newest(orders.map((each) => stateOf(each)?.cancelled))
-    if (ofOrder) draft.amend(resource, { status: 'cancelled' }, ofOrder, { cancels: true })
-    if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp)
+    for (const claim of orders.flatMap((each) => about(stateOf(each)?.claims ?? [], 'abandoned')))
+      cancel(draft, [resource, ...incoming], stampIn(claim), claim.value)
+    // The placer's number alone names the order, and none of the specimens that were measured.
+    const upTo = hasFillerNumber(resource) ? 'final' : 'preliminary'
+    if (hints.cancels && !timeOf(resource)) await cancelReports(draft, resource, stamp, upTo)
     const [order, other] = orders.filter((each) => !isBare(each))
     if (order && !other) fulfil(draft, draft.current(order), draft.current(resource))
   }
@@ -141,8 +174,21 @@ export async function settleMembers(
     const all = distinct([...(isNews ? await membersOf(draft, stored) : []), ...incoming])
     withdraw(draft, all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
   }
-  if (isReport && stored) await listResults(draft, item, stored, members)
-  if (isReport) await dropPreliminaries(draft, item, members)
+  if (!isReport || !stored) return
+  await listResults(draft, item, stored, members)
+  await dropOlderTexts(draft, members, await inheritedResults(draft, stored))
+  await dropPreliminaries(draft, item, members)
+  unlistRetired(draft, draft.current(stored), members)
+}
+
+function unlistRetired(draft: ChartDraft, report: Resource, members: readonly Item[]): void {
+  const ids = citedIds(report, 'result')
+  const result = valuesAt(report, 'result').filter((_, at) => !draft.retired.has(ids[at]!))
+  if (result.length === ids.length) return
+  draft.put({ ...report, result })
+  const stays = (each: Resource): boolean => !draft.retired.has(idOf(each))
+  for (const item of members)
+    item.doubts = stays(item.resource) ? (item.doubts ?? []).filter(stays) : []
 }
 
 async function listResults(
@@ -202,5 +248,9 @@ async function listResults(
     )
     ids = ids.filter((id) => fresh.has(id))
   }
-  draft.put({ ...report, specimen, result: cite(ids) })
+  const forms = groupBy(valuesAt([stored, item.resource], 'presentedForm'), (each) =>
+    textAt(each, 'url'),
+  )
+  const presentedForm = forms.size > 0 ? [...forms.values()].map(([first]) => first) : undefined
+  draft.put({ ...report, specimen, presentedForm, result: cite(ids) })
 }

@@ -1,9 +1,13 @@
-/** Points a susceptibility at its organism, and any other child result at its parent. */
+/** Points a susceptibility at its organism, and any other child result at its parent, whose fate it shares. */
+import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { CANDIDATES_MAX, distinct, type ChartDraft, type Item } from './draft.ts'
-import { citedIds, codeOf, idOf, isEqual, textAt, typeOf, wordsOf } from './elements.ts'
+import { citedIds, codeOf, idOf, isEqual, typeOf, wordsOf } from './elements.ts'
 import { childrenKey, numberKeys } from './keys.ts'
+import { stampOf } from './merge.ts'
+import { withdraw } from './orders.ts'
 import { digestOf, stateOf } from './state.ts'
+import { RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
 const REPORTS_MAX = 16
@@ -22,7 +26,7 @@ export async function linkParents(draft: ChartDraft, items: readonly Item[]): Pr
   const incoming = (type: string): Resource[] =>
     items.flatMap(({ resource }) => (typeOf(resource) === type ? [draft.current(resource)] : []))
   for (const family of families.slice(0, PARENTS_MAX)) {
-    const { identifier, code, subId } = family[0]!.hints.source!
+    const { identifier, code, subId, setId } = family[0]!.hints.source!
     const keys = numberKeys({ ...family[0]!.resource, identifier })
     const stored = await draft.find('DiagnosticReport', keys, REPORTS_MAX)
     const sent = incoming('DiagnosticReport').filter((each) =>
@@ -40,6 +44,7 @@ export async function linkParents(draft: ChartDraft, items: readonly Item[]): Pr
       const state = stateOf(each)
       return (
         groups.has(state?.group) &&
+        (setId === undefined || setId === state?.setId) &&
         subIds.includes(state?.subId ?? '') &&
         each['status'] !== 'entered-in-error'
       )
@@ -54,6 +59,33 @@ export async function linkParents(draft: ChartDraft, items: readonly Item[]): Pr
       CANDIDATES_MAX,
     ))
       link(draft, child, draft.current(stored))
+  }
+}
+
+const isVoid = (result: Resource): boolean => rankOf(result) === RANK.void
+
+/** Withdraws what follows from a withdrawn result, and the child reports that have nothing else. */
+export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]): Promise<void> {
+  const changed = draft.withNewStatus()
+  const keys = changed.filter(isVoid).map((each) => childrenKey(idOf(each)))
+  const sent = items.flatMap(({ resource, hints }) => (hints.source ? [resource] : []))
+  const children = distinct([...(await draft.find('Observation', keys, CANDIDATES_MAX)), ...sent])
+  const families = groupBy(children, (each) => citedIds(draft.current(each), 'derivedFrom').join())
+  for (const parent of await draft.now('Observation', [...families.keys()])) {
+    const stamp = stampOf(parent, 'status')
+    if (stamp?.rank !== RANK.void) continue
+    const family = families.get(idOf(parent)) ?? []
+    withdraw(draft, family, textAt(parent, 'status'), stamp)
+    const ids = family.flatMap((each) => stateOf(draft.current(each))?.report ?? [])
+    const reports = [
+      ...(await draft.now('DiagnosticReport', ids)),
+      // The results of an earlier release do not name their report.
+      ...(await draft.find('DiagnosticReport', changed.flatMap(numberKeys), REPORTS_MAX)),
+    ]
+    for (const report of distinct(reports).filter((each) => stateOf(each)?.subId)) {
+      const results = await draft.now('Observation', citedIds(draft.current(report), 'result'))
+      if (results.length > 0 && results.every(isVoid)) withdraw(draft, [report], 'cancelled', stamp)
+    }
   }
 }
 

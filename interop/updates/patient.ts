@@ -4,6 +4,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import { asList, asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
 import { identifierKey, personOf } from '../fhir/person.ts'
 import { identifiersOf } from '../fhir/search.ts'
+import { digestOf } from './state.ts'
 
 export interface PatientSource {
   /** It is the registration system. */
@@ -12,6 +13,11 @@ export interface PatientSource {
   readonly time?: string | undefined
   /** It is sent to update the person. If it changes nothing, it may have overtaken what it undoes. */
   readonly announcesChange?: boolean
+  /** Tells the senders of ADT apart. */
+  readonly sender?: string
+  /** The number of the visit that it ends, and of the one whose discharge it cancels. */
+  readonly discharges?: string | undefined
+  readonly readmits?: string | undefined
   /** The fields that were sent as `""`. */
   readonly cleared?: readonly string[]
   /** An update leads, and drops the fields that it omits unless a message or document set them. */
@@ -22,9 +28,16 @@ export interface PatientSource {
 interface Stamp {
   readonly leads: boolean
   readonly atMs: number
+  /** Digests of the sender, and of the last values that it has itself replaced. */
+  readonly by?: string | undefined
+  readonly replaced?: readonly string[] | undefined
+  /** Of a death: a digest of the visit whose discharge stated it, or `APART`. */
+  readonly visit?: string | undefined
 }
 
 const STAMP = 'urn:stele:field-source'
+const APART = '0'
+const REPLACED_MAX = 4
 
 /** Returns `stored` itself if nothing changes. */
 export function mergePatient(
@@ -32,7 +45,10 @@ export function mergePatient(
   incoming: JsonObject,
   source: PatientSource = {},
 ): JsonObject {
-  const { fhir, cleared = [], leads = fhir === 'update' } = source
+  const { fhir, readmits, leads = fhir === 'update' } = source
+  const revives = readmits !== undefined && diedIn(stored, readmits)
+  const cleared = [...(source.cleared ?? []), ...(revives ? ['deceased'] : [])]
+  const by = source.sender && digestOf(source.sender)
   const before = fieldsOf(stored)
   const sent = fieldsOf(incoming)
   const stamps = stampsOf(stored)
@@ -52,6 +68,16 @@ export function mergePatient(
     const value = name === 'name' ? withFormerNames(sent.get(name), old) : sent.get(name)
     // A FHIR write leaves no stamp, and may have come from the registration system.
     const last = stamp ?? (old && { leads: !fhir, atMs: 0 })
+    if (stamp?.leads && leads && stamp.by && by && by !== stamp.by && name !== 'deceased') {
+      // A detail is the first sender's that stated it. Another's copy neither renews nor restores it.
+      const isRepeat = isEqual(value, old)
+      if (isRepeat && atMs < stamp.atMs) {
+        stamps.set(name, { leads, atMs, by })
+        isChanged = true
+      }
+      if (isRepeat || stamp.replaced?.includes(valueKey(value))) continue
+    }
+    if (!leads && isDead(value) && wasRevived(stored)) continue
     if (last && fhir !== 'update') {
       const isNewer = atMs === 0 || atMs >= last.atMs
       const isDeath =
@@ -64,7 +90,11 @@ export function mergePatient(
     isChanged ||= leads && source.announcesChange === true && atMs > (last?.atMs ?? 0)
     if (value === undefined) fields.delete(name)
     else fields.set(name, value)
-    if (!fhir) stamps.set(name, { leads, atMs: atMs || (last?.atMs ?? 0) })
+    const history = historyOf(stamp, by, old, value)
+    const visit = isDead(value)
+      ? visitOfDeath(source, isDead(old) ? stamp?.visit : APART)
+      : undefined
+    if (!fhir) stamps.set(name, { leads, atMs: atMs || (last?.atMs ?? 0), ...history, visit })
     else if (stamp) stamps.set(name, { ...stamp, leads })
   }
 
@@ -102,7 +132,16 @@ export function mergePatient(
       ),
       ...[...stamps].map(([name, stamp]) => ({
         url: STAMP,
-        valueString: `${name} ${stamp.leads ? 'registration' : 'other'} ${stamp.atMs}`,
+        valueString: [
+          name,
+          stamp.leads ? 'registration' : 'other',
+          stamp.atMs,
+          stamp.by,
+          stamp.replaced,
+          stamp.visit,
+        ]
+          .join(' ')
+          .trim(),
       })),
     ],
   })
@@ -144,11 +183,49 @@ function stampsOf(patient: JsonObject | undefined): Map<string, Stamp> {
   const stamps = new Map<string, Stamp>()
   for (const each of valuesAt(patient, 'meta.extension').map(asObject)) {
     if (each?.['url'] !== STAMP) continue
-    const [name, source, atMs] = String(each['valueString']).split(' ')
-    stamps.set(name!, { leads: source === 'registration', atMs: Number(atMs) || 0 })
+    const [name, source, atMs, by, replaced, visit] = String(each['valueString']).split(' ')
+    stamps.set(name!, {
+      leads: source === 'registration',
+      atMs: Number(atMs) || 0,
+      by,
+      replaced: replaced ? replaced.split(',') : [],
+      visit,
+    })
   }
   return stamps
 }
+
+/** Equal for every death, and for a name whatever its former names. */
+const valueKey = (field: JsonObject = {}): string =>
+  digestOf(JSON.stringify(isDead(field) || (valuesAt(field, 'name')[0] ?? field)).toLowerCase())
+
+function historyOf(
+  stamp: Stamp | undefined,
+  by?: string,
+  old?: JsonObject,
+  value?: JsonObject,
+): Partial<Stamp> {
+  if (stamp?.by && stamp.by !== by && !isDead(old)) return { by }
+  const gone = old && !isEqual(value, old) ? [valueKey(old)] : []
+  return { by, replaced: [...(stamp?.replaced ?? []), ...gone].slice(-REPLACED_MAX) }
+}
+
+const visitOfDeath = ({ discharges }: PatientSource, known?: string): string | undefined =>
+  discharges === undefined ? known : digestOf(discharges)
+
+/** Whether her death, if she has one, came with the discharge from this visit, as far as is known. */
+export function diedIn(patient: JsonObject | undefined, visit: string): boolean {
+  const stamp = stampsOf(patient).get('deceased')
+  if (!isDead(patient)) return patient?.['deceasedBoolean'] !== false
+  return stamp?.visit ? stamp.visit === digestOf(visit) : stamp?.leads === true
+}
+
+/** Whether registration has taken back her death. Other departments may go on repeating it. */
+export const wasRevived = (patient: JsonObject | undefined): boolean =>
+  !isDead(patient) &&
+  stampsOf(patient)
+    .get('deceased')
+    ?.replaced?.includes(valueKey({ deceasedBoolean: true })) === true
 
 /** When registration last stated a field, by its own clock. 0 if it never has. */
 export function registeredMs(patient: JsonObject | undefined, field: string): number {

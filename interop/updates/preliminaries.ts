@@ -1,8 +1,7 @@
 /** Withdraws the preliminary text that a final report has replaced, whichever arrives first. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { valuesAt } from '../fhir/json.ts'
 import { distinct, type ChartDraft, type Item } from './draft.ts'
-import { citedIds, codeOf, idOf, msOf, sectionOf, timeOf, wordsOf } from './elements.ts'
+import { citedIds, codeOf, msOf, sectionOf, timeOf, wordsOf } from './elements.ts'
 import { stampOf } from './merge.ts'
 import { inheritedResults } from './results.ts'
 import { reportsInStages } from './series.ts'
@@ -31,7 +30,6 @@ export async function dropPreliminaries(
     [codeOf(each), sectionOf(each), reportsInStages(report) || msOf(timeOf(each))].join()
   const finals = results.filter((each) => isFinal(rankOf(each)))
   const byKind = groupBy(finals, kindOf)
-  const gone = new Set<string>()
   for (const each of results.filter(wordsOf)) {
     const own = stampOf(each, 'status')
     const { subId, isProse, keepsSetIds } = stateOf(each) ?? {}
@@ -47,17 +45,6 @@ export async function dropPreliminaries(
     }
     if (!(isInterim ? finals : byKind.get(kindOf(each)))?.slice(-FINALS_MAX).some(replaces))
       continue
-    // It keeps its stamp, so that a final version of it still wins, however late.
-    draft.amend(each, { status: 'entered-in-error' }, own)
-    gone.add(idOf(each))
+    draft.retire(each)
   }
-  if (gone.size === 0) return
-  const ids = citedIds(report, 'result')
-  draft.put({
-    ...report,
-    result: valuesAt(report, 'result').filter((_, at) => !gone.has(ids[at]!)),
-  })
-  const stays = (each: Resource): boolean => !gone.has(idOf(each))
-  for (const item of members)
-    item.doubts = stays(item.resource) ? (item.doubts ?? []).filter(stays) : []
 }

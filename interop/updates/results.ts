@@ -1,4 +1,5 @@
 /** Finds the records that the results, attachments and specimens of one report continue. */
+import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { CANDIDATES_MAX, isMarked, type ChartDraft, type Item } from './draft.ts'
 import {
@@ -10,7 +11,6 @@ import {
   isSameTime,
   isVitalSign,
   sectionOf,
-  textAt,
   timeOf,
   typeOf,
   valueOf,
@@ -18,9 +18,12 @@ import {
 } from './elements.ts'
 import { codeKey, instanceKeys, timeKey } from './keys.ts'
 import { inferState, stampOf } from './merge.ts'
+import { mayNameAnother, nameKey, namesAnother } from './names.ts'
+import { joinHalves } from './pressures.ts'
 import { separateRival } from './rivals.ts'
 import { hasOwnTime, isChange, isCorrected, relate } from './series.ts'
 import { digestOf, stateOf, withState, type State } from './state.ts'
+import { pairTexts } from './texts.ts'
 import { RANK, rankOf, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
 
@@ -49,7 +52,8 @@ export async function identifyResults(
   parent: Item | undefined,
 ): Promise<void> {
   if (parent && !parent.stored) return doubtWithReport(draft, items, parent.doubts ?? [])
-  const inherited = groupBy(await inheritedResults(draft, parent?.stored), codeOf)
+  const stateless = await inheritedResults(draft, parent?.stored)
+  const inherited = groupBy(stateless, codeOf)
   const setIds = new Set(items.map(({ state }) => state.setId))
   const byNumber = groupBy(items, ({ resource, state }) =>
     instanceKeys(state.group!, resource).at(-1),
@@ -60,7 +64,7 @@ export async function identifyResults(
   }
   const rest = items.filter(({ stored }) => !stored)
   const kindOf = ({ resource, state }: Item): string =>
-    codeKey(`${typeOf(resource)} ${state.subId}`, resource)
+    codeKey(`${typeOf(resource)} ${state.subId} ${nameKey(resource)}`, resource)
   for (const kind of groupBy(rest, kindOf).values()) {
     const byTime = groupBy(kind, ({ resource }) => timeOf(resource))
     const listed = inherited.get(codeOf(kind[0]!.resource)) ?? []
@@ -83,7 +87,9 @@ export async function identifyResults(
       : codeOf(resource)
   for (const [code, own] of groupBy(sections, oldCode))
     pairOldSections(draft, own, inherited.get(code) ?? [])
+  await pairTexts(draft, items, stateless)
   for (const item of items) {
+    await joinHalves(draft, item, stateless)
     item.doubts = item.stored ? [] : (item.doubts ?? []).filter((each) => draft.isFree(each))
     await separateRival(draft, item)
   }
@@ -103,6 +109,7 @@ async function candidatesFor(
   const isOpen = (each: Resource): boolean =>
     draft.isFree(each) &&
     !haveOtherNumbers(resource, each) &&
+    !namesAnother(resource, each) &&
     (old.includes(each) || stateOf(each)?.subId === state.subId)
   const found = await draft.find(type, [timeKey(group, resource)], CANDIDATES_MAX + equals.length)
   const pool = [...old.filter((each) => isSameTime(resource, each)), ...found].filter(isOpen)
@@ -115,6 +122,7 @@ async function candidatesFor(
   const isSeries = new Set(others.map(timeOf)).size > 1
   const relation = (each: Resource): string => relate(item, each, parent.resource)
   const doubts = ofCode.filter((each) => {
+    if (namesAnother(resource, each) || sectionOf(resource) !== sectionOf(each)) return false
     const isAdvance = isChange(item) || (item.stamp.rank ?? 0) > (rankOf(each) ?? RANK.final)
     if (isOpen(each) && isSeries && !hasOwnTime(item)) return isAdvance
     if (isOpen(each))
@@ -178,7 +186,14 @@ function pair(
   setIds: ReadonlySet<unknown>,
 ): void {
   type Side = { readonly resource: Resource; readonly state: State }
-  const stored = pool.map((resource): Side => ({ resource, state: stateOf(resource) ?? {} }))
+  const first = items[0]!.resource
+  const isAlike = (each: Resource): boolean =>
+    !mayNameAnother(first, each) || !valueOf(first) || !valueOf(each)
+  const named = pool.filter((each) => !mayNameAnother(first, each))
+  const stored = (named.length > 0 ? named : pool.filter(isAlike)).map((resource): Side => ({
+    resource,
+    state: stateOf(resource) ?? {},
+  }))
   const left = (): Side[] => stored.filter(({ resource }) => draft.isFree(resource))
   const by = (keyOf: (side: Side) => unknown): void => {
     const waiting = groupBy(left().reverse(), keyOf)
@@ -188,7 +203,6 @@ function pair(
     }
   }
   const keepsSetIds = [...items, ...stored].some(({ state }) => state.keepsSetIds)
-  const first = items[0]!.resource
   if (typeOf(first) === 'Observation' && (!codeOf(first) || isAddendum(first))) {
     // Nothing names these, so one replaces another only if no value is lost.
     const sides = [...items, ...stored]
@@ -221,9 +235,10 @@ function pair(
     if (items.length === stored.length && items.every(({ state }) => !state.keepsSetIds))
       by(() => true)
   }
-  const rest = left()
-    .slice(0, EQUALS_MAX)
-    .map(({ resource }) => resource)
+  // A further addendum is only added, but a corrected one may replace another.
+  const isAdded = (other: Resource): boolean =>
+    isAddendum(first) && [first, other].every(({ status }) => status !== 'corrected')
+  const rest = pool.filter((each) => draft.isFree(each) && !isAdded(each)).slice(0, EQUALS_MAX)
   if (rest.length > 0) for (const item of items) item.doubts = item.isSnapshot ? [] : rest
 }
 

@@ -1,7 +1,7 @@
 /** Lets messages and documents continue a converted record that a FHIR write has replaced. */
 import { isDeepStrictEqual } from 'node:util'
-import { valuesAt } from '../fhir/json.ts'
-import { citedIds, idOf, msOf, numberOf, textAt } from './elements.ts'
+import { textAt, valuesAt } from '../../clinical/json.ts'
+import { citedIds, idOf, msOf, numberOf } from './elements.ts'
 import { split } from './fields.ts'
 import { keysOf } from './keys.ts'
 import { inferState } from './merge.ts'
@@ -15,9 +15,12 @@ export function stampAfter(converted: Resource, written: Resource): Stamp {
   const last = newest(inferState(converted).written?.map(([stamp]) => stamp) ?? []) ?? {}
   const issued = written['issued'] === converted['issued'] ? 0 : msOf(textAt(written, 'issued'))
   const recorded = Math.max(issued ?? 0, last.recorded ?? 0) || undefined
-  return { ...last, rank: rankOf(written), recorded, sent: last.sent && last.sent + 1 }
+  const { by: _by, role: _role, ...times } = last
+  return { ...times, rank: rankOf(written), recorded, sent: last.sent && last.sent + 1 }
 }
 
+/** A FHIR write that changes one of these overrules what the senders have claimed. */
+const DISPUTED = /^(?:status|verificationStatus|reaction)/
 const CITED = { result: 'Observation', specimen: 'Specimen', encounter: 'Encounter' }
 
 /** The gateway cites a record by the id that `recordOf` gives, and the rules by the converter's. */
@@ -73,6 +76,7 @@ export function resume(written: Resource, converted: Resource): Resource {
   return withState(resource, {
     ...state,
     facts,
+    claims: changed.some((name) => DISPUTED.test(name)) ? undefined : state.claims,
     written: [...rest, [stamp, changed]],
     cancelled: changed.includes('status') && stamp.rank === RANK.void ? stamp : state.cancelled,
     formerKeys: lost.map(digestOf).join() || state.formerKeys,

@@ -1,26 +1,28 @@
 /** Keeps two versions of a result side by side if neither may replace the other. */
 import { CANDIDATES_MAX, type ChartDraft, type Item } from './draft.ts'
-import { idOf, typeOf, valueOf } from './elements.ts'
-import { ALL_FIELDS, stampOf } from './merge.ts'
-import { digestOf, type Stamp } from './state.ts'
+import { idOf, typeOf, valueOf, wordsOf } from './elements.ts'
+import { ALL_FIELDS, inferState, stampOf } from './merge.ts'
+import { rulingOn } from './owners.ts'
+import { halvesAgree } from './pressures.ts'
+import { digestOf, stateOf, type Stamp } from './state.ts'
 import { compareStamps, RANK, rankOf, reopens } from './versions.ts'
 import type { Resource } from './view.ts'
 
-interface Claim {
+interface Reading {
   readonly stamp: Stamp
   /** Empty if it was cleared, and undefined if nothing was said of it. */
   readonly value: string | undefined
 }
 
-const shown = (of: Resource): string => valueOf(of).replace(/,"unit":[^}]*/, '')
+const shown = (of: Resource): string => valueOf(of).replace(/,"unit":[^}]*/g, '')
 
-const claimOf = (record: Resource): Claim => ({
+const claimOf = (record: Resource): Reading => ({
   stamp: stampOf(record, 'status') ?? stampOf(record, 'value') ?? {},
   value: shown(record) || ((stampOf(record, 'value') ?? stampOf(record, ALL_FIELDS)) && ''),
 })
 
 /** A correction without a value may withdraw the old one, or only change its comment. */
-function questions(a: Claim, b: Claim): boolean {
+function questions(a: Reading, b: Reading): boolean {
   if (!b.value || a.value === b.value || b.stamp.rank === RANK.void) return false
   if (a.value !== undefined) return a.value !== '' && reopens(a.stamp, b.stamp)
   return a.stamp.rank === RANK.corrected && compareStamps(a.stamp, b.stamp) >= 0
@@ -38,17 +40,28 @@ export async function separateRival(draft: ChartDraft, item: Item): Promise<void
   const rivals = await draft.find('Observation', [rival], CANDIDATES_MAX)
   const open = rivals.filter((each) => rankOf(each) !== RANK.void)
   const order = compareStamps(stamp, stampOf(stored, 'value') ?? claimOf(stored).stamp)
-  const differs = own.value && shown(stored) && own.value !== shown(stored)
-  const isTie = differs && order === 0 && stamp.rank !== RANK.void
-  if (isTie || conflicts(stored)) {
+  const differs =
+    own.value && shown(stored) && own.value !== shown(stored) && !halvesAgree(resource, stored)
+  // An earlier release stored the first line of this text by itself.
+  const isLine =
+    hints.text && !stateOf(stored)?.text && wordsOf(resource).startsWith(wordsOf(stored))
+  const isTie = differs && !isLine && order === 0 && stamp.rank !== RANK.void
+  // Another sender's correction may be a stale copy, or come from the laboratory under a new name.
+  const isForeign = rulingOn(stored, inferState(stored), item).standing(stamp) < 0
+  const isWithdrawal = stamp.rank === RANK.void && rankOf(stored) !== RANK.void
+  const disputes =
+    isForeign && order > 0 && (isWithdrawal || (differs && stamp.rank === RANK.corrected))
+  if (isForeign && !disputes && !isTie) return
+  if (isTie || disputes || conflicts(stored)) {
     item.state.rival = rival
-    item.stored = isTie
-      ? rivals.find((each) => shown(each) === own.value)
-      : open.find((each) => !conflicts(each))
+    item.stored =
+      isTie || disputes
+        ? rivals.find((each) => shown(each) === own.value)
+        : open.find((each) => !conflicts(each))
     item.doubts = [stored]
   } else if (order > 0 && own.value !== undefined && open.length > 0) {
     for (const each of open.filter((one) => !conflicts(one)))
-      draft.amend(each, { status: 'entered-in-error' }, stamp)
+      draft.amend(each, { status: 'entered-in-error' }, { ...stamp, role: undefined })
     if (open.every((each) => rankOf(draft.current(each)) === RANK.void)) draft.mark(stored, false)
   }
 }

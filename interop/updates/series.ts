@@ -1,6 +1,7 @@
 /** Tells whether results of one report and code, but of two times, are versions or a series. */
+import { textAt } from '../../clinical/json.ts'
 import type { Item } from './draft.ts'
-import { isSameTime, isVitalSign, msOf, textAt, timeOf, typeOf, valueOf } from './elements.ts'
+import { isSameTime, isVitalSign, msOf, timeOf, typeOf, valueOf } from './elements.ts'
 import { identityKeys, instanceKeys, timeKey } from './keys.ts'
 import { stampOf } from './merge.ts'
 import { stateOf, type Stamp } from './state.ts'

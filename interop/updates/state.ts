@@ -1,7 +1,9 @@
 /** What a record remembers of the messages that made it. It is kept in an extension of `meta`. */
+import { textAt } from '../../clinical/json.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
+import type { Hints, Role } from '../conversion.ts'
 import { asObject, asText, valuesAt } from '../fhir/json.ts'
-import { canonical, textAt } from './elements.ts'
+import { canonical } from './elements.ts'
 import type { Resource } from './view.ts'
 
 export const UPDATE_URI = 'urn:stele:update'
@@ -16,13 +18,26 @@ export type Stamp = Optional<{
   sent: number
   /** Read from a record that has no state, and may not show when it was recorded. */
   isInferred: boolean
+  /** A digest of MSH-3 and MSH-4. Documents, FHIR writes and earlier releases leave neither of these. */
+  by: string
+  role: Role
 }>
+
+/** A value that one sender has given for a fact, with the stamp of the last time that it did. */
+export type Claim = Stamp & {
+  readonly fact: string
+  readonly value: string
+  readonly firstMs: number
+  /** The sender has since said otherwise. */
+  readonly isDropped?: boolean | undefined
+}
 
 export type State = Optional<{
   /** The fields that each version last set or cleared. Any other field holds a default. */
   written: [Stamp, string[]][]
   facts: Resource
-  /** The last cancellation of an order or a report. */
+  claims: Claim[]
+  /** The last cancellation of a report or an immunization. */
   cancelled: Stamp
   /** These five are digests. `group` stands for a result's report, `rival` for one it contradicts. */
   sender: string
@@ -37,6 +52,13 @@ export type State = Optional<{
   setId: number
   keepsSetIds: boolean
   isProse: boolean
+  text: Hints['text']
+  /** It came in an order or an ADT message, and no report has it. */
+  isQuote: boolean
+  /** The report was final, whatever it is now. */
+  wasFinal: boolean
+  /** The id of the report of a result that follows from another result. */
+  report: string
   /** A correction left its time as it was, so that is no time of reporting. */
   keepsTime: boolean
   /** It was first stored without a state, as its results may still be. */
@@ -46,7 +68,10 @@ export type State = Optional<{
 const isFlat = (value: unknown): boolean =>
   asObject(value) !== undefined && Object.values(value!).every((each) => typeof each !== 'object')
 
-function isWellFormed({ written = [], facts = {}, cancelled = {}, ...rest }: Resource): boolean {
+function isWellFormed(state: Resource): boolean {
+  const { written = [], facts = {}, cancelled = {}, claims = [], ...rest } = state
+  const isClaim = (each: Claim): boolean => isFlat(each) && typeof each.value === 'string'
+  if (!Array.isArray(claims) || !claims.every(isClaim)) return false
   const isRow = (row: unknown): boolean =>
     Array.isArray(row) && isFlat(row[0]) && Array.isArray(row[1]) && row[1].every(asText)
   return [facts, cancelled, rest].every(isFlat) && Array.isArray(written) && written.every(isRow)

@@ -1,5 +1,6 @@
 /** Decides which of two versions is newer, by status and by the source's own times. */
-import { msOf, textAt, typeOf } from './elements.ts'
+import { textAt } from '../../clinical/json.ts'
+import { msOf, typeOf } from './elements.ts'
 import { stateOf, type Stamp } from './state.ts'
 import type { Resource } from './view.ts'
 

@@ -1,13 +1,16 @@
 /** Derives a visit's status from all that has happened to it, so that arrival order is irrelevant. */
+import { textAt } from '../../clinical/json.ts'
 import { asObject } from '../fhir/json.ts'
-import { msOf, textAt } from './elements.ts'
+import { msOf } from './elements.ts'
 import type { Resource } from './view.ts'
 
 /** The first fact that holds gives the status. */
 const STATUSES = [
   ['deleted', 'entered-in-error'],
+  ['joined', 'entered-in-error'],
   ['cancelled', 'cancelled'],
   ['ended', 'finished'],
+  ['succeeded', 'finished'],
   ['away', 'onleave'],
   ['begun', 'in-progress'],
   ['calledOff', 'cancelled'],
@@ -30,11 +33,13 @@ export function settleVisit(visit: Resource, facts: Resource): Resource {
   const isReadmitted = !day && (msOf(start) ?? -Infinity) > (msOf(end) ?? Infinity)
   const holds = (fact: string): boolean =>
     facts[fact] === true && !(fact === 'ended' && isReadmitted)
+  // It got its end from a change of class that has been undone.
+  const isResumed = facts['succeeded'] === false && !facts['ended']
   const period = day
     ? { start: day, end: day }
-    : isReadmitted
-      ? { start }
+    : isReadmitted || isResumed
+      ? start && { start }
       : asObject(visit['period'])
   const status = STATUSES.find(([fact]) => holds(fact))?.[1] ?? 'unknown'
-  return { ...visit, status, ...(period && { period }) }
+  return { ...visit, status, period: period || undefined }
 }

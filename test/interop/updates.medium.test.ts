@@ -258,7 +258,7 @@ const IN_ANY_ORDER: Story[] = [
     [lab(2, '1', 'F', { 3: 'MG' }), oru(3, order('X')), lab(4, '2', 'F')],
     { Observation: ['1 cancelled', '2 final'] },
   ],
-  ...['CA', 'DC'].map((control): Story => [
+  ...['CA', 'DC', 'OC'].map((control): Story => [
     `ORC-1 ${control}`,
     [
       sent('ORM^O01', 1, 'ORC|NW|P1|F1', order('')),
@@ -267,7 +267,7 @@ const IN_ANY_ORDER: Story[] = [
     ],
     {
       ServiceRequest: ['PANEL revoked'],
-      Observation: [control === 'CA' ? '1 cancelled' : '1 preliminary'],
+      Observation: [control === 'OC' ? '1 cancelled' : '1 preliminary'],
     },
   ]),
   [

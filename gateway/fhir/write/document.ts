@@ -1,11 +1,12 @@
 /** Stores a FHIR document, such as an International Patient Summary, in its patient's chart. */
+import { textAt } from '../../../clinical/json.ts'
 import { faultWarning } from '../../../interop/fhir/imperfect.ts'
 import { asList, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
 import { BUNDLE_LIMITS, unpack } from '../../../interop/fhir/source.ts'
 import { WarningList, type Warn } from '../../../interop/fhir/warnings.ts'
 import { businessNames } from '../../../interop/updates/document-entries.ts'
-import { msOf, textAt } from '../../../interop/updates/elements.ts'
+import { msOf } from '../../../interop/updates/elements.ts'
 import { withState } from '../../../interop/updates/state.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import type { Caller } from '../../auth/caller.ts'

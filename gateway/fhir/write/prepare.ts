@@ -1,4 +1,5 @@
 /** Takes writes as far as they go without a change: to checked resources for each chart. */
+import { textAt } from '../../../clinical/json.ts'
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { isForInstitutionChart } from '../../../institution/writes/institution-chart.ts'
 import { previewChart } from '../../../institution/ingest/import-preview.ts'
@@ -11,7 +12,6 @@ import type { FhirResource } from '../../../interop/fhir/fhir-resource.ts'
 import { listedIn } from '../../../interop/fhir/originals.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { recognise } from '../../../interop/fhir/record.ts'
-import { textAt } from '../../../interop/updates/elements.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'

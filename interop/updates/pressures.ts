@@ -1,0 +1,67 @@
+/** The two halves of a blood pressure are one record, but can be sent and corrected separately. */
+import { textAt, textsAt, valuesAt } from '../../clinical/json.ts'
+import type { ChartDraft, Item } from './draft.ts'
+import { codeOf, idOf, isSameTime, valueOf } from './elements.ts'
+import type { Fields } from './fields.ts'
+import { timeKey } from './keys.ts'
+import { RANK, rankOf } from './versions.ts'
+import type { Resource } from './view.ts'
+
+const PANEL = '85354-9'
+
+const halvesOf = (panel: unknown): Resource[] => valuesAt(panel, 'component') as Resource[]
+
+/** Whether two versions of a panel differ only in a half that one lacks. */
+export const halvesAgree = (a: Resource, b: Resource): boolean =>
+  codeOf(a) === PANEL &&
+  halvesOf(a).length === 2 &&
+  halvesOf(a).every((half, side) => {
+    const values = [half, halvesOf(b)[side] ?? {}].map(valueOf)
+    return values.includes('') || values[0] === values[1]
+  })
+
+/** Completes each of two versions with the half that only the other has. */
+export function shareHalves(...versions: [Fields, Fields]): void {
+  if (!versions.every((each) => codeOf(each.get('code') ?? {}) === PANEL)) return
+  const halves = versions.map((each) => halvesOf(each.get('value')))
+  if (halves.some(({ length }) => length !== 2)) return
+  versions.forEach((fields, at) => {
+    const component = halves[at]!.map((half, side) =>
+      textAt(half, 'dataAbsentReason.coding.code') === 'unknown' ? halves[1 - at]![side] : half,
+    )
+    fields.set('value', { component })
+  })
+}
+
+/** Joins the halves that an earlier release stored apart, so that the panel can continue them. */
+export async function joinHalves(
+  draft: ChartDraft,
+  item: Item,
+  inherited: readonly Resource[],
+): Promise<void> {
+  const { resource, state } = item
+  if (item.stored || codeOf(resource) !== PANEL) return
+  const halves = halvesOf(resource)
+  const keys = halves.map(({ code }) => timeKey(state.group!, { ...resource, code }))
+  const all = [...inherited, ...(await draft.find('Observation', keys))].filter(
+    (each) => draft.isFree(each) && isSameTime(each, resource) && rankOf(each) !== RANK.void,
+  )
+  const loose = halves.map((half) =>
+    all.find((each) => textsAt(half, 'code.coding.code').includes(codeOf(each))),
+  )
+  const [newer, older] = loose
+    .filter((each) => each !== undefined)
+    .sort((a, b) => (rankOf(b) ?? 0) - (rankOf(a) ?? 0))
+  if (newer === undefined) return
+  const component = halves.map((half, at) => {
+    const { valueQuantity, interpretation, referenceRange } = loose[at] ?? {}
+    return valueQuantity
+      ? { code: half['code'], valueQuantity, interpretation, referenceRange }
+      : half
+  })
+  const { valueQuantity: _value, interpretation: _flag, referenceRange: _range, ...rest } = newer
+  item.stored = { ...rest, code: resource['code'], component }
+  draft.put(item.stored, newer)
+  for (const each of [newer, older ?? newer]) draft.taken.add(idOf(each))
+  if (older) draft.retire(older)
+}

@@ -1,0 +1,82 @@
+/** The newest text of a report replaces all earlier ones, however their lines were split. */
+import { groupBy } from '../../primitives/group-by.ts'
+import { distinct, type ChartDraft, type Item } from './draft.ts'
+import { codeOf, idOf, isSameTime, sectionOf, timeOf, wordsOf } from './elements.ts'
+import { timeKey } from './keys.ts'
+import { stampOf } from './merge.ts'
+import { mayNameAnother, nameKey, namesAnother } from './names.ts'
+import { stateOf, type Stamp } from './state.ts'
+import { compareStamps, newest, RANK, rankOf } from './versions.ts'
+import type { Resource } from './view.ts'
+
+const issueOf = (text: Resource): Stamp =>
+  stampOf(text, rankOf(text) === RANK.void ? 'status' : 'value') ?? stampOf(text, 'status') ?? {}
+
+/** The incoming texts of each code, section and time, and the stored texts and lines beside them. */
+async function kindsOf(draft: ChartDraft, items: readonly Item[], inherited: readonly Resource[]) {
+  const kinds = groupBy(
+    items.filter(({ state }) => state.text && state.text !== 'addendum' && !state.rival),
+    ({ resource }) => [codeOf, nameKey, sectionOf, timeOf].map((read) => read(resource)).join(),
+  )
+  const found: { sent: Item[]; texts: Resource[] }[] = []
+  for (const sent of kinds.values()) {
+    const { resource, stored = resource, state } = sent[0]!
+    const keys = [resource, stored].map((each) => timeKey(state.group!, each))
+    const old = inherited.filter(
+      (each) => codeOf(each) === codeOf(resource) && isSameTime(each, stored),
+    )
+    const texts = [...old, ...(await draft.find('Observation', keys))].filter(
+      (each) =>
+        ('valueString' in each || 'dataAbsentReason' in each) &&
+        sectionOf(each) === sectionOf(resource) &&
+        !namesAnother(each, resource) &&
+        !mayNameAnother(each, resource),
+    )
+    found.push({ sent, texts })
+  }
+  return found
+}
+
+/** A whole text continues a stored one whatever its OBX-4. A corrected excerpt fits nowhere for sure. */
+export async function pairTexts(
+  draft: ChartDraft,
+  items: readonly Item[],
+  inherited: readonly Resource[],
+): Promise<void> {
+  for (const { sent, texts } of await kindsOf(draft, items, inherited)) {
+    for (const item of sent.filter(({ stored }) => !stored)) {
+      const others = texts.filter((each) => draft.isFree(each) && stateOf(each)?.text !== 'excerpt')
+      if (item.state.text === 'whole') item.stored = others[0]
+      else if (item.stamp.rank === RANK.corrected) item.doubts = others.slice(0, 1)
+      if (item.stored) draft.taken.add(idOf(item.stored))
+    }
+  }
+}
+
+/** For the merged results of one report. */
+export async function dropOlderTexts(
+  draft: ChartDraft,
+  items: readonly Item[],
+  inherited: readonly Resource[],
+): Promise<void> {
+  for (const { sent, texts } of await kindsOf(draft, items, inherited)) {
+    const all = distinct([...texts, ...sent.map(({ resource }) => resource)]).map((each) =>
+      draft.current(each),
+    )
+    // A late text leaves the line of an earlier release as it is, with a stamp that names no sender.
+    const wholes = all.filter((each) => stateOf(each)?.text === 'whole' && issueOf(each).by)
+    const last = newest(wholes.map(issueOf))
+    if (last === undefined) continue
+    const kept = wholes.filter(
+      (each) => compareStamps({ ...issueOf(each), rank: last.rank }, last) === 0,
+    )
+    for (const each of all.filter((one) => !kept.includes(one) && rankOf(one) !== RANK.void)) {
+      if (compareStamps(issueOf(each), last) > 0) continue
+      // What came by itself may be about another specimen.
+      const isOwnPart = stateOf(each)?.text === 'excerpt' && rankOf(each) !== RANK.corrected
+      if (!isOwnPart || kept.some((text) => wordsOf(text).includes(wordsOf(each))))
+        draft.retire(each)
+      else if (last.rank === RANK.corrected) for (const one of [each, ...kept]) draft.mark(one)
+    }
+  }
+}
