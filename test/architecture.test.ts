@@ -106,11 +106,11 @@ t.test('each pattern of indeterminacy finds what it is meant to find', async (t)
 const NATIVE_HALVES = ['client/transports/exchange-native.ts', 'privacy/hpke-native.ts', 'privacy/credentials/library-native.ts', 'primitives/cipher-native.ts', 'primitives/hash-native.ts', 'primitives/signature-native.ts', 'primitives/text-native.ts']
 
 t.test('primitives, privacy and client run in a browser: no module of Node, no native library', async (t) => {
-  const wrong = imports.filter(({ from, specifier }) => ['primitives', 'privacy', 'client'].includes(from.room) && !NATIVE_HALVES.includes(from.path) && /^(?:node:|sodium-native|classic-level|libp2p|fastify|pino|ws$)/.test(specifier))
+  const wrong = imports.filter(({ from, specifier }) => ['primitives', 'privacy', 'client', 'clinical'].includes(from.room) && !NATIVE_HALVES.includes(from.path) && /^(?:node:|sodium-native|classic-level|libp2p|fastify|pino|ws$)/.test(specifier))
   t.strictSame(wrong.map(place), [])
   const natives = imports.filter(({ target, typeOnly }) => !typeOnly && NATIVE_HALVES.includes(target ?? ''))
   t.strictSame(natives.map(place), [], 'the native halves are imported by condition only')
-  const globals = sources.filter(({ room, path }) => ['primitives', 'privacy', 'client'].includes(room) && !NATIVE_HALVES.includes(path)).flatMap(({ path, code }) => code.split('\n').flatMap((line, i) => (/\bBuffer\.|\bprocess\.|\b__dirname\b/.test(line) ? [`${path}:${i + 1} ${line.trim()}`] : [])))
+  const globals = sources.filter(({ room, path }) => ['primitives', 'privacy', 'client', 'clinical'].includes(room) && !NATIVE_HALVES.includes(path)).flatMap(({ path, code }) => code.split('\n').flatMap((line, i) => (/\bBuffer\.|\bprocess\.|\b__dirname\b/.test(line) ? [`${path}:${i + 1} ${line.trim()}`] : [])))
   t.strictSame(globals, [], 'no global of Node')
 })
 
@@ -125,7 +125,8 @@ const HOMES: readonly (readonly [RegExp, readonly string[]])[] = [
   [/^aws4fetch$/, ['host']],
   [/^jose(?:\/.*)?$/, ['gateway', 'client']],
   [/^(?:preact|stele)(?:\/.*)?$/, ['portal']],
-  [/^(?:uqr|@lhncbc\/ucum-lhc)$/, ['client']],
+  [/^uqr$/, ['client']],
+  [/^@lhncbc\/ucum-lhc$/, ['clinical']],
   [/^(?:csv-parse|read-excel-file|fflate)(?:\/.*)?$/, ['interop']],
   [/^@cedar-policy\//, ['cedar']],
   [/^@docknetwork\//, ['privacy']],

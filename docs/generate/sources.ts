@@ -4,7 +4,7 @@ import { readFile, readdir } from 'node:fs/promises'
 export const ROOT = new URL('../../', import.meta.url)
 
 /** The rooms of the house that hold code (DESIGN §4); a room that does not exist yet is passed over. */
-export const ROOMS = ['primitives', 'consensus', 'contracts', 'cedar', 'privacy', 'p2p', 'state', 'vault', 'rpc', 'host', 'storage', 'keystore', 'custodian-api', 'custodian', 'institution', 'datasets', 'node', 'cli', 'client', 'interop', 'gateway', 'portal', 'examples', 'bench'] as const
+export const ROOMS = ['primitives', 'consensus', 'contracts', 'cedar', 'privacy', 'p2p', 'state', 'vault', 'rpc', 'host', 'storage', 'keystore', 'custodian-api', 'custodian', 'institution', 'datasets', 'node', 'cli', 'client', 'clinical', 'interop', 'gateway', 'portal', 'examples', 'bench'] as const
 export type Room = (typeof ROOMS)[number]
 
 export interface Source {
