@@ -70,6 +70,10 @@ export class WorkingView implements ChartView {
     )
   }
 
+  hasClosed(type: string, key: string): boolean {
+    return this.charts.some((each) => each.hasClosed(type, key))
+  }
+
   async previous(reference: string): Promise<Resource | undefined> {
     const { chart, record } = this.known.get(reference) ?? {}
     if (chart === undefined || record === undefined) return undefined

@@ -64,6 +64,10 @@ export class TaggedChart {
     return !versions.some((entry) => meanings.some((each) => this.has(entry, each)))
   }
 
+  hasClosed(type: string, key: string): boolean {
+    return this.tagged(keyed(`${type} ${key}`)).some((each) => newestOf(each).state !== 'live')
+  }
+
   /** `Type/id` of an author whom a stored record cites by UUID. A refusal may name that tag. */
   authorOf(reference: string): string | undefined {
     if (!reference.startsWith('urn:uuid:')) return undefined

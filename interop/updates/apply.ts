@@ -17,6 +17,7 @@ import { mergePatient } from './patient.ts'
 import { identifyResults } from './results.ts'
 import { seriesKeys } from './series.ts'
 import { digestOf, withState } from './state.ts'
+import { hasClosedPart } from './texts.ts'
 import { compareStamps, isFinal, rankOf } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
@@ -102,11 +103,11 @@ function itemOf(converted: Resource, conversion: Conversion): Item {
 }
 
 /**
- * Returns the items that are more than a quote of a stored result. A converter lists what is cited
+ * Returns the items that are to be merged, which a mere quote is not. A converter lists what is cited
  * before what cites it, but a result's identity needs its report's.
  */
 async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids): Promise<Item[]> {
-  const echoes = new Set<Item>()
+  const leftOut = new Set<Item>()
   const place = async (item: Item): Promise<void> => {
     const { resource, stored } = item
     ids.set(idOf(resource), stored ? idOf(stored) : await draft.freeId(resource, seriesKeys(item)))
@@ -134,21 +135,23 @@ async function identifyAll(draft: ChartDraft, items: readonly Item[], ids: Ids):
   for (const [key, group] of groupBy(members, ({ hints, state }) => hints.parent ?? state.group!)) {
     const parent = independent.get(key)
     if (parent) for (const { state } of group) state.group = digestOf(ids.get(key)!)
-    await identifyResults(draft, group, parent)
-    for (const item of group) {
+    for (const item of group) if (await hasClosedPart(draft, item)) leftOut.add(item)
+    const open = group.filter((item) => !leftOut.has(item))
+    await identifyResults(draft, open, parent)
+    for (const item of open) {
       if (parent && item.hints.source) item.state.report = ids.get(key)
       const quoted = await findQuoted(draft, item)
       if (quoted) {
         ids.set(idOf(item.resource), idOf(quoted))
         draft.put(draft.current(quoted), quoted)
-        echoes.add(item)
+        leftOut.add(item)
       } else {
         await replaceQuotes(draft, item)
         await place(item)
       }
     }
   }
-  return items.filter((item) => !echoes.has(item))
+  return items.filter((item) => !leftOut.has(item))
 }
 
 function merge(draft: ChartDraft, item: Item, ids: Ids): void {

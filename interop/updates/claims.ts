@@ -26,7 +26,7 @@ export const stampIn = ({ by, role, recorded, sent, isInferred }: Stamp): Stamp 
 
 export function withClaims(before: readonly Claim[], stamp: Stamp, stated: Stated): Claim[] {
   const source = stampIn(stamp)
-  const firstMs = stamp.recorded ?? stamp.sent ?? 0
+  const first = { firstMs: stamp.recorded ?? stamp.sent ?? 0, firstSentMs: stamp.sent ?? 0 }
   let claims = [...before]
   for (const [fact, values] of Object.entries(stated)) {
     if (values === undefined) continue
@@ -36,11 +36,12 @@ export function withClaims(before: readonly Claim[], stamp: Stamp, stated: State
     const newer = claims.filter((each) => isOwn(each) && compareStamps(each, source) > 0)
     const said = new Set(values.length > 0 ? values : [''])
     const held = newer.length > 0 ? new Set(current(newer, fact).map(({ value }) => value)) : said
-    const added = [...said].map((value) => ({ fact, value, firstMs, ...source }))
+    const added = [...said].map((value) => ({ fact, value, ...first, ...source }))
     const equals = groupBy([...claims.filter(isOwn), ...added], (each) => each.role + each.value)
     const own = [...equals.values()].map((same) => ({
       ...latest(same)!,
       firstMs: Math.min(...same.map((each) => each.firstMs)),
+      firstSentMs: Math.min(...same.map((each) => each.firstSentMs)),
       isDropped: !held.has(same[0]!.value) || undefined,
     }))
     claims = [...claims.filter((each) => !isOwn(each)), ...own]
@@ -64,7 +65,7 @@ export const latest = (claims: readonly Claim[]): Claim | undefined =>
 export function original(claims: readonly Claim[]): Claim | undefined {
   const place = ({ role }: Claim): number => STRONGEST_FIRST.indexOf(role!)
   return claims.toSorted(
-    (a, b) => place(a) - place(b) || a.firstMs - b.firstMs || (a.sent ?? 0) - (b.sent ?? 0),
+    (a, b) => place(a) - place(b) || a.firstMs - b.firstMs || a.firstSentMs - b.firstSentMs,
   )[0]
 }
 

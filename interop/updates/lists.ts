@@ -104,6 +104,10 @@ async function joinVisits(draft: ChartDraft, { resource, stamp }: Item): Promise
 async function supersede(draft: ChartDraft, document: Resource): Promise<void> {
   const others = async (keys: string[]): Promise<Resource[]> =>
     (await draft.find('DocumentReference', keys)).filter((each) => idOf(each) !== idOf(document))
+  // The addenda under a document's own number are cancelled with it.
+  const family = [draft.current(document), ...(await others(numberKeys(document)))]
+  if (family.some((each) => !stateOf(each)?.subId && each['status'] === 'entered-in-error'))
+    for (const each of family) if (stateOf(each)?.subId) draft.retire(each)
   const successors = await others(numberKeys(document).map((key) => `replaces ${key}`))
   const replaced = [
     ...(await others(replacedKeys(document))),

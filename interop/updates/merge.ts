@@ -96,6 +96,10 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     const { rank, occurred, recorded, sent, by, role } = stamps.get(name)!
     return [rank, occurred, recorded, sent, by, role].join()
   })
+  const cancellations = [
+    before.cancelled,
+    hints.cancels ? { ...stamp, rank: RANK.void } : undefined,
+  ]
   return withState(facts ? settleVisit(merged, facts as Resource) : merged, {
     ...version.state,
     ...before,
@@ -103,10 +107,7 @@ export function mergeVersion(stored: Resource | undefined, version: Version): Re
     written: [...byStamp.values()].map((names) => [stamps.get(names[0]!)!, names]),
     facts: facts as State['facts'],
     claims,
-    cancelled: newest([
-      before.cancelled,
-      hints.cancels ? { ...stamp, rank: RANK.void } : undefined,
-    ]),
+    cancelled: newest(cancellations.filter((each) => each && standing(each) === 0)),
   })
 }
 

@@ -33,17 +33,22 @@ export function shareHalves(...versions: [Fields, Fields]): void {
   })
 }
 
+/** The keys that a panel's halves have as records of their own. */
+export const halfKeys = ({ resource, state }: Item): string[] =>
+  halvesOf(codeOf(resource) === PANEL && resource).map(({ code }) =>
+    timeKey(state.group!, { ...resource, code }),
+  )
+
 /** Joins the halves that an earlier release stored apart, so that the panel can continue them. */
 export async function joinHalves(
   draft: ChartDraft,
   item: Item,
   inherited: readonly Resource[],
 ): Promise<void> {
-  const { resource, state } = item
+  const { resource } = item
   if (item.stored || codeOf(resource) !== PANEL) return
   const halves = halvesOf(resource)
-  const keys = halves.map(({ code }) => timeKey(state.group!, { ...resource, code }))
-  const all = [...inherited, ...(await draft.find('Observation', keys))].filter(
+  const all = [...inherited, ...(await draft.find('Observation', halfKeys(item)))].filter(
     (each) => draft.isFree(each) && isSameTime(each, resource) && rankOf(each) !== RANK.void,
   )
   const loose = halves.map((half) =>

@@ -59,9 +59,15 @@ export async function separateRival(draft: ChartDraft, item: Item): Promise<void
         ? rivals.find((each) => shown(each) === own.value)
         : open.find((each) => !conflicts(each))
     item.doubts = [stored]
-  } else if (order > 0 && own.value !== undefined && open.length > 0) {
-    for (const each of open.filter((one) => !conflicts(one)))
-      draft.amend(each, { status: 'entered-in-error' }, { ...stamp, role: undefined })
+  } else if (order > 0 && own.value !== undefined && rivals.length > 0) {
+    for (const each of rivals.filter((one) => !conflicts(one))) {
+      // A forwarded correction has overtaken this one.
+      const isForwarded =
+        claimOf(each).stamp.by !== stamp.by && (shown(each) === own.value || !open.includes(each))
+      if (isForwarded) draft.retire(each)
+      else if (open.includes(each))
+        draft.amend(each, { status: 'entered-in-error' }, { ...stamp, role: undefined })
+    }
     if (open.every((each) => rankOf(draft.current(each)) === RANK.void)) draft.mark(stored, false)
   }
 }

@@ -4,6 +4,7 @@ import type { Item } from './draft.ts'
 import { isSameTime, isVitalSign, msOf, timeOf, typeOf, valueOf } from './elements.ts'
 import { identityKeys, instanceKeys, timeKey } from './keys.ts'
 import { stampOf } from './merge.ts'
+import { halfKeys } from './pressures.ts'
 import { stateOf, type Stamp } from './state.ts'
 import { RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -35,7 +36,12 @@ export function seriesKeys(item: Item): string[] | undefined {
   // A change may be of a closed result, whatever its time.
   if (isChange(item)) return undefined
   if (!timeOf(resource)) return isVitalSign(resource) ? [] : undefined
-  if (state.group) return [timeKey(state.group, resource), ...instanceKeys(state.group, resource)]
+  if (state.group)
+    return [
+      timeKey(state.group, resource),
+      ...instanceKeys(state.group, resource),
+      ...halfKeys(item),
+    ]
   const keys = typeOf(resource) === 'DiagnosticReport' ? identityKeys(resource) : []
   return keys.length > 0 ? keys : undefined
 }

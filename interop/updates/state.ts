@@ -27,7 +27,9 @@ export type Stamp = Optional<{
 export type Claim = Stamp & {
   readonly fact: string
   readonly value: string
+  /** When the sender first recorded it, and first sent it. */
   readonly firstMs: number
+  readonly firstSentMs: number
   /** The sender has since said otherwise. */
   readonly isDropped?: boolean | undefined
 }

@@ -5,6 +5,7 @@ import { codeOf, idOf, isSameTime, sectionOf, timeOf, wordsOf } from './elements
 import { timeKey } from './keys.ts'
 import { stampOf } from './merge.ts'
 import { mayNameAnother, nameKey, namesAnother } from './names.ts'
+import { halfKeys } from './pressures.ts'
 import { stateOf, type Stamp } from './state.ts'
 import { compareStamps, newest, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
@@ -18,21 +19,21 @@ async function kindsOf(draft: ChartDraft, items: readonly Item[], inherited: rea
     items.filter(({ state }) => state.text && state.text !== 'addendum' && !state.rival),
     ({ resource }) => [codeOf, nameKey, sectionOf, timeOf].map((read) => read(resource)).join(),
   )
-  const found: { sent: Item[]; texts: Resource[] }[] = []
+  const found: { sent: Item[]; texts: Resource[]; addenda: Resource[] }[] = []
   for (const sent of kinds.values()) {
     const { resource, stored = resource, state } = sent[0]!
     const keys = [resource, stored].map((each) => timeKey(state.group!, each))
     const old = inherited.filter(
       (each) => codeOf(each) === codeOf(resource) && isSameTime(each, stored),
     )
-    const texts = [...old, ...(await draft.find('Observation', keys))].filter(
+    const all = [...old, ...(await draft.find('Observation', keys))].filter(
       (each) =>
         ('valueString' in each || 'dataAbsentReason' in each) &&
-        sectionOf(each) === sectionOf(resource) &&
         !namesAnother(each, resource) &&
         !mayNameAnother(each, resource),
     )
-    found.push({ sent, texts })
+    const inSection = (name: string): Resource[] => all.filter((each) => sectionOf(each) === name)
+    found.push({ sent, texts: inSection(sectionOf(resource)), addenda: inSection('ADT') })
   }
   return found
 }
@@ -59,7 +60,7 @@ export async function dropOlderTexts(
   items: readonly Item[],
   inherited: readonly Resource[],
 ): Promise<void> {
-  for (const { sent, texts } of await kindsOf(draft, items, inherited)) {
+  for (const { sent, texts, addenda } of await kindsOf(draft, items, inherited)) {
     const all = distinct([...texts, ...sent.map(({ resource }) => resource)]).map((each) =>
       draft.current(each),
     )
@@ -70,13 +71,32 @@ export async function dropOlderTexts(
     const kept = wholes.filter(
       (each) => compareStamps({ ...issueOf(each), rank: last.rank }, last) === 0,
     )
+    const isRepeated = (part: Resource): boolean =>
+      kept.some((text) => wordsOf(text).includes(wordsOf(part)))
+    for (const each of addenda) if (draft.isFree(each) && isRepeated(each)) draft.retire(each)
     for (const each of all.filter((one) => !kept.includes(one) && rankOf(one) !== RANK.void)) {
       if (compareStamps(issueOf(each), last) > 0) continue
       // What came by itself may be about another specimen.
       const isOwnPart = stateOf(each)?.text === 'excerpt' && rankOf(each) !== RANK.corrected
-      if (!isOwnPart || kept.some((text) => wordsOf(text).includes(wordsOf(each))))
-        draft.retire(each)
+      if (!isOwnPart || isRepeated(each)) draft.retire(each)
       else if (last.rank === RANK.corrected) for (const one of [each, ...kept]) draft.mark(one)
     }
   }
+}
+
+/**
+ * Whether an earlier release stored this text or blood pressure in parts, of which only some were
+ * withdrawn or erased. The whole would bring those back, so it stays out, and a correction marks the rest.
+ */
+export async function hasClosedPart(draft: ChartDraft, item: Item): Promise<boolean> {
+  const { resource, state, stamp } = item
+  const keys = state.text === 'whole' ? [timeKey(state.group!, resource)] : halfKeys(item)
+  if (!keys.some((key) => draft.view.hasClosed?.('Observation', key))) return false
+  const parts = (await draft.find('Observation', keys)).filter(
+    (each) => !issueOf(each).by && rankOf(each) !== RANK.void,
+  )
+  if (parts.length === 0) return false
+  if ((stamp.rank ?? 0) >= RANK.corrected) for (const each of parts) draft.mark(each)
+  draft.warnings.add('a result was left out, because a part of it was withdrawn or erased')
+  return true
 }

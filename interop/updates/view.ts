@@ -12,6 +12,8 @@ export interface ChartView {
   find(type: string, key: string, limit?: number): Promise<readonly Resource[]>
   /** Whether a withdrawn or erased record has this `Type/id`, and is known to have none of the keys. */
   isRetired?(reference: string, keys: readonly string[]): boolean
+  /** Whether a withdrawn or erased record had the key. */
+  hasClosed?(type: string, key: string): boolean
   /** The version before the current one. */
   previous?(reference: string): Promise<Resource | undefined>
   /** For Patient and AllergyIntolerance, and for the reports when a FHIR write cancels one. */

@@ -7,6 +7,8 @@ import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { CROSSING_CASES, isMet } from '../helpers/crossing-cases.ts'
+import { potassium, radiology, registration, report, withPid } from '../helpers/departments.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
@@ -119,6 +121,48 @@ for (const [name, charts] of Object.entries(MESSAGES)) {
     await Promise.all([1, 2].map((member) => checkCharts(t, member, charts)))
   })
 }
+
+for (const { name, messages, expectations } of CROSSING_CASES) {
+  t.test(`messages that cross: ${name}`, LONG, async (t) => {
+    for (const message of messages) {
+      const [{ status, text }, [ack]] = await Promise.all([
+        ingest(message, 'x-application/hl7-v2+er7'),
+        overMllp([message]),
+      ])
+      t.same([status, ack.code], [200, 'AA'], 'it is accepted', { text })
+    }
+    const check = async (member) => {
+      for (const [number, own] of Map.groupBy(expectations, ({ patient }) => patient)) {
+        const [{ id }] = await chartOf(member, number, 'Patient')
+        const { json } = await fhir(member, 'GET', `Patient/${id}/$everything?_count=1000`)
+        const chart = json.entry.map(({ resource }) => resource)
+        for (const each of own) {
+          const found = each.search ? await search(member, `${each.search}&patient=${id}`) : chart
+          t.ok(isMet(each, found), `${JSON.stringify(each)} at member ${member}`)
+        }
+      }
+    }
+    await Promise.all([1, 2].map(check))
+  })
+}
+
+t.test("an order's stale quote of a corrected result is not charted", LONG, async (t) => {
+  const messages = [
+    report(2, 'F', potassium('6')),
+    report(3, 'C', potassium('4', 'C')),
+    radiology(4, potassium('6')),
+  ]
+  await overMllp(messages)
+  await checkCharts(t, 2, [['B-100', results, 'corrected 4']])
+})
+
+t.test('a death that came with a discharge goes with its cancellation', LONG, async (t) => {
+  const death = ['Patient', (it) => it.deceasedBoolean === true]
+  await overMllp([withPid(registration('A03', 5), { 30: 'Y' })])
+  await checkCharts(t, 2, [['B-100', death, true]])
+  await overMllp([registration('A13', 6), withPid(radiology(7), { 30: 'Y' })])
+  await checkCharts(t, 2, [['B-100', death, false]])
+})
 
 t.test('C-CDA documents', LONG, async (t) => {
   for (const name of [

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { SeededRandom } from '../../interop/fhir/seeded-random.ts'
+import { keysOf } from '../../interop/updates/keys.ts'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { CROSSING_CASES, isMet, patientOf } from '../helpers/crossing-cases.ts'
 import {
@@ -38,6 +39,8 @@ const visits = (...Encounter) => ({ Encounter })
 const update = (hour, ...rest) => registration('A08', hour, {}, ...rest)
 const named = (hour, name, value, status = 'F') =>
   report(hour, status, result(value, status, { 3: name }))
+const issued = (hour, recorded, value, status) =>
+  from('LAB', oru(hour, order(status, { 22: at(recorded) }), potassium(value, status)))
 const DEAD = { 29: at(2), 30: 'Y' }
 const ORDERED = prescriber(1, 'NW')
 const ALLERGIC = update(1, al1('SV', 'Shock'))
@@ -195,6 +198,15 @@ const BY_CONTENT: Story[] = [
     results('Cyst. corrected'),
   ],
   [
+    'a text that repeats its addendum',
+    [
+      report(2, 'F', ...prose('F', 'Cyst.')),
+      report(3, 'C', ...prose('B', 'One.')),
+      report(4, 'C', ...prose('C', 'Mass. One.')),
+    ],
+    results('Mass. One. corrected', 'One. entered-in-error'),
+  ],
+  [
     'half a pressure',
     [report(2, 'F', ...pressure('F', '190', '80')), report(3, 'C', ...pressure('C', '120'))],
     results('120/80 corrected'),
@@ -246,6 +258,16 @@ const BY_CONTENT: Story[] = [
 ]
 
 const BY_SENDER: Story[] = [
+  [
+    'a forwarded cancellation',
+    [MEASURED, report(3, 'X'), from('EHR', report(4, 'X'))],
+    results('6 cancelled'),
+  ],
+  [
+    'a copy with the time of issue',
+    [issued(2, 2, '6', 'F'), from('EHR', issued(3, 2, '6', 'F')), issued(4, 4, '4', 'C')],
+    results('4 corrected'),
+  ],
   [
     'a reaction that the owner has adopted',
     [
@@ -373,18 +395,32 @@ t.test('each story gives its chart in valid FHIR, and a resend changes nothing',
 t.test(
   "another sender's correction stands beside the result until its laboratory decides",
   async (t) => {
-    const chart = await chartAfter([MEASURED, from('EHR', report(3, 'C', potassium('4', 'C')))])
+    const chart = await chartAfter([MEASURED, from('EHR', report(5, 'C', potassium('4', 'C')))])
     t.same(chartLines(chart, 'Observation'), ['4 corrected ?', '6 final ?'])
-    await chart.send(report(4, 'C', potassium('5', 'C')))
-    t.same(chartLines(chart, 'Observation'), ['4 entered-in-error ?', '5 corrected'])
+    await chart.send(report(4, 'C', potassium('4', 'C')))
+    t.same(chartLines(chart, 'Observation'), ['4 corrected', '4 entered-in-error ?'])
   },
 )
 
-t.test('records that were stored without their owner keep it', async (t) => {
-  // Inputs, and the records that commit 0b3c5777 made of them, without the original messages.
-  const { resources } = JSON.parse(
-    readFileSync(new URL('updates-0b3c5777.json', import.meta.url), 'utf8'),
+// Inputs, and the records that commit 0b3c5777 made of them, without the original messages.
+const EARLIER = JSON.parse(readFileSync(new URL('updates-0b3c5777.json', import.meta.url), 'utf8'))
+
+t.test('a whole text or pressure brings back no part that was erased', async (t) => {
+  const isErased = (each) => each.valueString === 'cyst.' || each.valueQuantity?.value === 80
+  const closed = EARLIER.resources.filter(isErased).flatMap(keysOf)
+  const chart = await chartAfter(
+    [],
+    EARLIER.resources.filter((each) => !isErased(each)),
   )
+  Object.assign(chart, { hasClosed: (_type, key) => closed.includes(key) })
+  await chart.send(
+    report(7, 'C', ...prose('C', 'A', 'cyst.')),
+    report(8, 'F', ...pressure('F', '190', '80')),
+  )
+  t.same(chartLines(chart, 'Observation'), ['190 final', '6 final', 'No final ?'])
+})
+
+t.test('records that were stored without their owner keep it', async (t) => {
   const chart = await chartAfter(
     [
       pharmacy(5, 'OK IP', 5),
@@ -394,7 +430,7 @@ t.test('records that were stored without their owner keep it', async (t) => {
       placer(5, 'CA'),
       report(1, 'P', ...prose('P', 'Pending', 'review.')),
     ],
-    resources,
+    EARLIER.resources,
   )
   const types = ['MedicationRequest', 'AllergyIntolerance', 'Observation']
   t.same(linesOf(chart, types), {

@@ -399,6 +399,11 @@ const IN_ANY_ORDER: Story[] = [
     { DocumentReference: ['text entered-in-error'] },
   ],
   [
+    'a cancelled document with an addendum',
+    [mdm('T02', 1, {}, 'text'), mdm('T06', 2, {}, 'more'), mdm('T11', 3, {})],
+    { DocumentReference: ['more entered-in-error', 'text entered-in-error'] },
+  ],
+  [
     'an addendum under the same number',
     [mdm('T02', 1, {}, 'text'), mdm('T06', 2, {}, 'more')],
     { DocumentReference: ['more current', 'text current'] },
