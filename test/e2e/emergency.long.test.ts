@@ -123,7 +123,8 @@ t.test('the officer sees the name and the reason, and can end the access', SLOW,
 
 t.test('older records need the second step, and allergies can be refused', SLOW, async (t) => {
   const caution = async () => (await json(...step('open', ben))).caution
-  await put(allergy('lithium', 'R'), '--format', '1')
+  const { patient: subject, ...restricted } = allergy('private', 'R')
+  await put({ ...restricted, resourceType: 'Condition', subject }, '--format', '1')
   t.notMatch(await caution(), 'format 1', 'a restricted one is not given away')
   await put(allergy('latex'), '--format', '1')
   t.match(await caution(), 'format 1')

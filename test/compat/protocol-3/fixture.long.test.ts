@@ -13,21 +13,17 @@ shortenVotes(100)
 t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
   const f = await compareReadings(t, '0b3c5777', readings)
 
-  await t.test(
-    'stored vaccinations join the emergency summary with no vote',
-    TIMEOUT,
-    async (t) => {
-      const rowsOf = ({ resources }, type) =>
-        resources
-          .filter(({ descriptor }) => descriptor.resourceType === type)
-          .map(({ record, version }) => [record, version])
-      const own = await f.as('ana', 'chart')
-      const opened = await f.as('rao', 'emergency open ana --reason collapse')
-      t.ok(rowsOf(own, 'Immunization').length > 0)
-      t.same(rowsOf(opened, 'Immunization'), rowsOf(own, 'Immunization'))
-      t.same([...rowsOf(opened, 'Observation'), ...rowsOf(opened, 'Encounter')], [])
-    },
-  )
+  await t.test('vaccinations join the emergency summary, with no vote', TIMEOUT, async (t) => {
+    const rowsOf = ({ resources }, type) =>
+      resources
+        .filter(({ descriptor }) => descriptor.resourceType === type)
+        .map(({ record, version }) => [record, version])
+    const own = await f.as('ana', 'chart')
+    const opened = await f.as('rao', 'emergency open ana --reason collapse')
+    t.ok(rowsOf(own, 'Immunization').length > 0)
+    t.same(rowsOf(opened, 'Immunization'), rowsOf(own, 'Immunization'))
+    t.same([...rowsOf(opened, 'Observation'), ...rowsOf(opened, 'Encounter')], [])
+  })
 
   await t.test('it switches to protocol 4, and its approvals stay', TIMEOUT, async (t) => {
     const config = (folder) => ['--config', `${folder}/custodian.yaml`]
