@@ -1,7 +1,6 @@
 /** Says of one resource which of the summary's lists for an emergency it bears on. */
 import { isDeviceData } from './facts.ts'
 import { textAt, textsAt, valuesAt, type Json } from './json.ts'
-import { isCulture, isSusceptibility, TESTED } from './microbiology.ts'
 import { ALERT, ALLERGY, DIRECTIVE, DUE_DATE, FULL_CODE } from './terminology/conditions.ts'
 import { GRAVE_ILLNESS, HISTORY, IN_PREGNANCY, LIMITED_CODE } from './terminology/conditions.ts'
 import { MENTION, PREGNANCY_END, PREGNANCY_STATUS } from './terminology/conditions.ts'
@@ -9,7 +8,6 @@ import { PREGNANT, RESUSCITATION } from './terminology/conditions.ts'
 import { EQUIPMENT, IMPLANT, NOT_IMPLANTED, OPERATED } from './terminology/procedures.ts'
 import { OPERATION, SINGLE_IMPLANTS } from './terminology/procedures.ts'
 import { isAbout, termsOf, type Terms, type Topic } from './terminology/topics.ts'
-import { conceptWords } from './values.ts'
 
 export type EmergencyKind =
   | 'code-status'
@@ -20,7 +18,6 @@ export type EmergencyKind =
   | 'vaccination'
   | 'operation'
   | 'past-illness'
-  | 'culture'
 
 /** HL7's codes for the scope and the categories of a Consent that is an advance directive. */
 const DIRECTIVE_CODE = /^(?:adr|acd|dnr|polst|hcd)$/i
@@ -63,23 +60,14 @@ function procedureKind(json: Json): EmergencyKind | undefined {
   return isOperation(json) ? 'operation' : undefined
 }
 
-function resultKind(json: Json): EmergencyKind | undefined {
-  const asked = termsOf(json['code'])
-  const answer = termsOf(json['valueCodeableConcept'])
-  if (json['resourceType'] === 'Observation') {
-    // Laboratories write DNR for "did not report", so only a coded answer counts by itself.
-    const coded = answer.filter(([field]) => field !== 'names')
-    if (isCodeStatus([...asked, ...coded])) return 'code-status'
-    if (isAny(asked, PREGNANCY_STATUS, DUE_DATE)) return 'pregnancy'
-    if (isAbout(PREGNANT, [...asked, ...coded])) return 'pregnancy'
-  }
-  // A panel or a report may be all that ties a susceptibility to its organism.
-  const isPanel =
-    ('hasMember' in json || 'result' in json) && TESTED.test(conceptWords(json['code']))
-  const isMicrobiology = textsAt(json, 'category.coding.code').includes('MB')
-  return isCulture(json) || isSusceptibility(json) || isPanel || isMicrobiology
-    ? 'culture'
-    : undefined
+function observationKind(json: Json): EmergencyKind | undefined {
+  // Most records of a large chart are measurements, which are in none of these lists.
+  if ('valueQuantity' in json) return undefined
+  // Laboratories write DNR for "did not report", so only a coded answer counts by itself.
+  const answer = termsOf(json['valueCodeableConcept']).filter(([field]) => field !== 'names')
+  const terms = [...termsOf(json['code']), ...answer]
+  if (isCodeStatus(terms)) return 'code-status'
+  return isAny(terms, PREGNANCY_STATUS, DUE_DATE, PREGNANT) ? 'pregnancy' : undefined
 }
 
 function isDirective(consent: Json): boolean {
@@ -104,8 +92,7 @@ export function emergencyKindOf(json: Json): EmergencyKind | undefined {
     case 'Procedure':
       return procedureKind(json)
     case 'Observation':
-    case 'DiagnosticReport':
-      return resultKind(json)
+      return observationKind(json)
     case 'Immunization':
       return 'vaccination'
     case 'Flag':

@@ -52,8 +52,7 @@ export function isInSummary(json: Json): boolean {
         : codes('clinicalStatus').some((code) => PAST_CONDITION.has(code))
     if (!hasEnded) return true
   }
-  const kind = emergencyKindOf(json)
-  return isOfCulture(json) || (kind !== undefined && kind !== 'culture')
+  return isOfCulture(json) || emergencyKindOf(json) !== undefined
 }
 
 /** The references by which a record may bring others into the summary, or be brought in itself. */

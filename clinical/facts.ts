@@ -1,4 +1,5 @@
 /** Reads what one record says: its kind, name, value, date and flags. */
+import { codeName } from './code-names.ts'
 import { dosageWords } from './dosage.ts'
 import { flagsOf, type Flag, type ReadOptions } from './flags.ts'
 import { distinct, joined, listOf, lookUp, objectOf, textAt } from './json.ts'
@@ -8,7 +9,7 @@ import { citedDrug, ingredientWords } from './medication.ts'
 import { endingOf } from './medicine-end.ts'
 import { observationWords } from './observation.ts'
 import { codeWords, conceptOrCode, conceptWords, humanize } from './values.ts'
-import { instantOf, personName } from './values.ts'
+import { folded, instantOf, personName } from './values.ts'
 import { text } from './words/words.ts'
 
 export type Kind = (typeof KINDS)[number][1] | 'vitals' | 'other'
@@ -48,6 +49,7 @@ const KINDS = [
   [/^Procedure$/, 'procedures'],
   [/^(?:DocumentReference|Composition|Binary|Media)$/, 'documents'],
 ] as const
+const SNOMED = 'http://snomed.info/sct'
 const PEOPLE = /^(?:Patient|Practitioner|RelatedPerson|Person)$/
 /** Their codes alone would read like a diagnosis, or like care that was given. */
 const NAMED_BY_TYPE = /^(?:Claim|ExplanationOfBenefit|Coverage)$/
@@ -88,8 +90,16 @@ export function ownTitle(json: Json): string {
 
 export const reactionsOf = (json: unknown): string[] =>
   valuesAt(json, 'reaction').flatMap((each) => {
-    const signs = valuesAt(each, 'manifestation').map((one) => conceptWords(one) || codeWords(one))
-    return distinct([...signs, textAt(each, 'description')])
+    const description = textAt(each, 'description')
+    const manifestations = valuesAt(each, 'manifestation')
+    // A code without words is shown, unless the description may be those words.
+    const isDescribed = manifestations.length === 1 && /^[\p{L} ]+$/u.test(description)
+    const signs = manifestations.map((one) => {
+      const name = codeName(SNOMED, textAt(one, 'coding.code')) ?? ''
+      return conceptWords(one) || (isDescribed ? name : codeWords(one))
+    })
+    const isRepeat = signs.some((sign) => folded(sign) === folded(description))
+    return distinct([...signs, isRepeat ? '' : description])
   })
 
 export function valueOf(json: Json): string {

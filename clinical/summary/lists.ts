@@ -21,8 +21,6 @@ interface Sorted extends RecordFacts {
 
 function listOf(reading: RecordFacts): Sorted['list'] {
   if (reading.kind === 'allergies') return 'allergy'
-  // Most records of a large chart are measurements, which are in none of these lists.
-  if ('valueQuantity' in reading.json!) return undefined
   const kind = emergencyKindOf(reading.json!)
   // That an anaphylaxis is over does not say that the allergy is.
   return kind === 'allergy' && isLapsed(reading) && isGrave(reading) ? 'past-illness' : kind

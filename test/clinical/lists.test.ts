@@ -144,6 +144,14 @@ cases('only proof joins two records', [
   [{ problems: /^Gout$/ }, problem(coded('90560007')), problem(coded('90560007', 'Gout'))],
 ])
 
+const reaction = (code, description) => ({
+  reaction: [{ manifestation: [coded(code)], description }],
+})
+cases('a reaction is named once', [
+  [{ allergies: /^Egg: wheezing$/i }, allergy('Egg', reaction('56018004', 'wheezing'))],
+  [{ allergies: 'Anaphylaxis, as a child' }, allergy('Egg', reaction('39579001', 'as a child'))],
+])
+
 cases('an allergy on the problem list is an allergy', [
   [{ allergies: 'Z88.0' }, problem(coded('Z88.0', undefined, ICD_10))],
   [{ allergies: 'V1507' }, problem(coded('V1507', undefined, ICD_9), ofVisit)],
