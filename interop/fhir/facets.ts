@@ -1,6 +1,7 @@
 /** Reads from a resource what its entry in a pack is labelled and described by. */
 import { isInSummary, summaryReferences } from '../../clinical/emergency-summary.ts'
 import { SENSITIVITY_BY_TOPIC, topicsOf } from '../labels/verdict.ts'
+import { originOf } from '../updates/keys.ts'
 import type { FhirResource } from './fhir-resource.ts'
 import { readCoding, SYSTEM } from './codings.ts'
 import { authorPaths, codePaths } from './fields.ts'
@@ -13,13 +14,15 @@ import type { Sensitivity } from './sensitivity.ts'
 export const DATE_SYSTEM = 'urn:stele:date'
 const URI_SYSTEM = 'urn:ietf:rfc:3986'
 const ALLERGY_CATEGORY_SYSTEM = 'http://hl7.org/fhir/allergy-intolerance-category'
+const PRESSURE_PANEL = '85354-9'
 const TITLE_CHARS_MAX = 200
 
 const ENCOUNTER_PATHS = ['encounter', 'context', 'context.encounter', 'item.encounter']
 
-/** What a tag says, beyond type and code. */
+/** What a tag says, beyond the type and the main code. */
 export interface Facet {
   readonly kind:
+    | 'code'
     | 'category'
     | 'author'
     | 'encounter'
@@ -84,6 +87,7 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
   const origin = asText(asObject(json['meta'])?.['source'])
   const facets: Facet[] = [
     ...categoryFacets(resourceType, json),
+    ...pressureFacets(json),
     ...references('author', [...written, ...authors.map((name) => plain(name))]),
     ...references(
       'encounter',
@@ -113,6 +117,15 @@ export function facetsOf(resource: FhirResource, resolve: Resolver): Facets {
     isSettled: summaryReferences(json, summary).length === 0,
     elements: statedElements(resource, json),
   }
+}
+
+/** A message's pressures were once two records. A consent that closes either code closes the panel. */
+function pressureFacets(json: JsonObject): Facet[] {
+  if (valuesAt(json, 'code.coding.code')[0] !== PRESSURE_PANEL || originOf(json) !== 'message')
+    return []
+  return valuesAt(json, 'component.code.coding')
+    .flatMap((value) => readCoding(value) ?? [])
+    .map(({ system, code }) => ({ kind: 'code', system, value: code }))
 }
 
 function statedElements({ codes, date }: FhirResource, json: JsonObject): string[] {

@@ -47,8 +47,10 @@ const RADIOLOGY =
   /\b(?:CT(?![/-])|MRI?|C?XR|x-?ray|RIS|PACS|RAD)\b|ultraso|mammog|radiol|^7\d{4}\^/i
 const CARDIOLOGY = /\b(?:E[CK]G|EC|echo|holter)\b|cardiog|cardiol/i
 const PATHOLOGY = /\b(?:SP|CP)\b|pathology|histol|cytol|biops/i
-const CULTURE = /\b(?:MB|MCB|MYC)\b|cult|suscept|sensitivities/i
-const LABORATORY = /lab(?:s?\b|orat)|\bLIM?S\b|serum|plasma|urinal|blood count|\bPCR\b|^8\d{4}\^/i
+const CULTURE = /\b(?:MB|MCB|MYC)\b|\bcult|suscept|sensitivities/i
+const LABORATORY = /lab(?:s?\b|orat)|\bLIM?S\b|serum|plasma|urinal|blood count|^8\d{4}\^/i
+/** In the name of an assay, CT is chlamydia. */
+const ASSAY = /\b(?:PCR|NAAT?|[DR]NA)\b/i
 const VITAL_SIGNS = /\bvital(?:s\b| sign)|blood pressure/i
 /** An amount in a volume, in UCUM. */
 const CONCENTRATION = /\/[dmu]?L$/
@@ -84,8 +86,9 @@ export function serviceOf({ segments }: Chart, order: readonly Segment[]): Servi
   const study = STUDIES.find(([pattern]) => pattern.test(words))?.[1]
   const inferred = (): string | undefined => {
     if (isVital) return 'exam'
-    if (study) return 'procedure'
-    const isNamed = LABORATORY.test(words) || testOf(obr.first(4))?.category === 'laboratory'
+    if (study && !isCulture && !ASSAY.test(words)) return 'procedure'
+    const isNamed =
+      LABORATORY.test(words) || ASSAY.test(words) || testOf(obr.first(4))?.category === 'laboratory'
     return hasTests || isCulture || isPathology || isNamed || obr.get(15) ? 'laboratory' : undefined
   }
   const category = stated ?? inferred()

@@ -113,15 +113,16 @@ export function concept(sent: Value, system = '', hasSuffix = false): Element | 
 function textEnd(parts: readonly string[]): number {
   const [code, text, third] = parts
   if (!text || !third || isSystemName(third)) return 2
-  const system = [3, 4].find((at) => isSystemName(parts[at] ?? '') && !parts[5])
-  if (system !== undefined) return system
+  const last = parts.findLastIndex(Boolean)
+  // A system in the sixth place is that of a translation.
+  if (parts[3] && last < 5 && isSystemName(parts[last]!)) return last
   const isText = hasExponent(text, third) || (!code && !/^[A-Z\d_]{1,5}$/.test(third))
   return isText ? 3 : 2
 }
 
 function isSystemName(name: string): boolean {
   const uri = clinicalSystem(name) ?? otherSystem(name) ?? universalUri(name)
-  return uri !== undefined || /^(?:L|LOCAL|99\w+|HL7\d{4})$/i.test(name)
+  return uri !== undefined || /^(?:L|LOCAL|99[A-Z]\w*|HL7\d{4})$/i.test(name)
 }
 
 /** Whether the `^` between two components raises to a power, as in `10^9/L` or `kg/m^2`. */

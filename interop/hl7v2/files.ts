@@ -68,9 +68,9 @@ function piecesOf(obx: Segment): Piece[] {
     const text = value.text()
     const encoding = value(4).toUpperCase()
     const contentType = mediaType(value(3).replace(/^.*\//, '')) ?? mediaType(value(2))
-    const isBare = value.parts.length === 1
-    const data = isBare ? text : value.whole(5, encoding === 'A' ? Infinity : 5)
-    return { obx, contentType, encoding, data: encoding === 'A' ? data : data.replace(/\s+/g, '') }
+    if (encoding === 'A') return { obx, contentType, encoding, data: value.rest(5) }
+    const data = value.parts.length === 1 ? text : value.whole(5)
+    return { obx, contentType, encoding, data: data.replace(/\s+/g, '') }
   })
 }
 

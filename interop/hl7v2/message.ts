@@ -27,6 +27,8 @@ export interface Value {
   (component?: number, subcomponent?: number): string
   /** For a name or a text: components `from` to `to`, with every delimiter in and between them. */
   readonly whole: (from: number, to?: number) => string
+  /** All from this component on, with the white space around it. */
+  readonly rest: (from: number) => string
   /** The components as they were sent. Looking at them does not count as reading them. */
   readonly parts: readonly string[]
   /** With its indentation, and with any delimiter that the sender failed to escape. */
@@ -170,7 +172,8 @@ export class Segment {
       if ((sub ?? 1) > 1) take(at, at)
       return clean(part.split(subcomponent, sub ?? 1)[(sub ?? 1) - 1]).trim()
     }
-    return Object.assign(read, { sender, parts, whole, text: () => take(1, Infinity).trimEnd() })
+    const rest = (from: number): string => take(from, Infinity)
+    return Object.assign(read, { sender, parts, whole, rest, text: () => rest(1).trimEnd() })
   }
 }
 

@@ -21,7 +21,7 @@ import { attachmentsOf } from './files.ts'
 import { clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment, type Value } from './message.ts'
 import { referenceRange, textOf, valuesOf, valueType } from './observation-value.ts'
-import { joinedText, resultsIn, type Result } from './texts.ts'
+import { joinedText, resultsIn, type ResultLines } from './texts.ts'
 
 /** What the order or the immunization above some OBX segments says about them. */
 export interface Heading {
@@ -76,7 +76,7 @@ const TAKES_NOTES = /PID|PV1|ORC|OB[RX]|SPM|SAC|RX[AEO]|AL1|IAM|DG1|PR[1B]|GOL|P
 const REPEATED_FIELDS = [3, 6, 7, 8, 17, 20]
 
 /** A result, and what is known of it before its resource is made. */
-interface Reading extends Result, Meaning {
+interface SentResult extends ResultLines, Meaning {
   /** The first of its lines. */
   readonly obx: Segment
   /** Its place in a blood pressure, or -1. */
@@ -158,7 +158,12 @@ export function notesAfter(group: readonly Segment[], main: string): string {
 export const notesCleared = (group: readonly Segment[], main: string): symbol | undefined =>
   notesOf(group, main)[0]?.cleared(3)
 
-function readingOf(chart: Chart, result: Result, heading: Heading, keepsSetIds: boolean): Reading {
+function readingOf(
+  chart: Chart,
+  result: ResultLines,
+  heading: Heading,
+  keepsSetIds: boolean,
+): SentResult {
   const { lines, text } = result
   const obx = lines[0]![0]
   const name = obx.first(3)
@@ -196,7 +201,7 @@ const suffixOf = (name: Value): string =>
   !name(1) || sectionName(name(1, 2)) ? name(1, 2).toUpperCase() : ''
 
 /** Returns what its report cites it by. */
-function addFile(chart: Chart, reading: Reading, attachments: readonly Element[]): Element[] {
+function addFile(chart: Chart, reading: SentResult, attachments: readonly Element[]): Element[] {
   const { obx, lines, state, key, hints } = reading
   const isError = state === 'entered-in-error'
   const type = concept(obx.first(3))
@@ -223,8 +228,8 @@ function addFile(chart: Chart, reading: Reading, attachments: readonly Element[]
 /** `partner` is the diastolic pressure of a systolic one. `organism` is the last one before it. */
 function addResult(
   chart: Chart,
-  reading: Reading,
-  partner: Reading | undefined,
+  reading: SentResult,
+  partner: SentResult | undefined,
   heading: Heading,
   organism: Segment | undefined,
 ): Reference {
@@ -244,7 +249,7 @@ function addResult(
   return chart.add('Observation', key, observation, [], { ...hints, cleared, defaults, ...source })
 }
 
-function observationOf(chart: Chart, reading: Reading, heading: Heading): Element {
+function observationOf(chart: Chart, reading: SentResult, heading: Heading): Element {
   const { times, subject, encounter } = chart
   const { obx, lines, state, category, vitalCode } = reading
   const group = lines.flat()
@@ -283,14 +288,14 @@ function observationOf(chart: Chart, reading: Reading, heading: Heading): Elemen
 }
 
 /** A sender may call a unit UCUM that is none, such as `beats/min`. */
-function resultUnit({ obx, test }: Reading): Unit {
+function resultUnit({ obx, test }: SentResult): Unit {
   const { name, code } = unitOf(obx.first(6))
   if (name === '' || (code && (code !== name || isUcum(code)))) return { name, code }
   return { name, code: ucumCode(name, test) }
 }
 
 /** The sender's codes come first, because the update rules know a result by its first one. */
-function codeOf({ obx, section, vitalCode }: Reading): Element {
+function codeOf({ obx, section, vitalCode }: SentResult): Element {
   const name = obx.first(3)
   const own = concept(name, '', suffixOf(name) !== '')
   const coding = (own?.['coding'] ?? []) as Element[]

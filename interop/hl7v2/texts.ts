@@ -5,17 +5,17 @@ import { cutBefore, type Segment } from './message.ts'
 import { TEXT_TYPES, textOf, valueType } from './observation-value.ts'
 
 /** An OBX, and the segments after it up to the next OBX. */
-export type Line = readonly [obx: Segment, ...rest: Segment[]]
+export type ObxLine = readonly [obx: Segment, ...rest: Segment[]]
 
 /** The lines that make one record. */
-export interface Result {
-  readonly lines: readonly Line[]
+export interface ResultLines {
+  readonly lines: readonly ObxLine[]
   readonly text?: Hints['text']
 }
 
 const PROSE_NAME =
   /report|text|narrative|impression|finding|conclusion|interpret|descri|comment|note|&[A-Z]{3}\b/i
-const LIST_NAME = /\borg\b|organism|isolate|bacteri|fung|cult|identif|antibod|variant|allele/i
+const LIST_NAME = /\borg\b|organism|isolate|bacteri|fung|\bcult|identif|antibod|variant|allele/i
 const ORGANISM = /cocc|bacill|bacter|monas|\bcoli\b|klebsiella|proteus|candida|\bCFU\b/i
 /** A heading, the end of a sentence, or many words. */
 const PROSE_LINE = /^[A-Z][A-Z ]{3,40}:|:$| \w{3,40}\.(?: |$)|^(?:\S+ +){7}/m
@@ -26,14 +26,17 @@ const ADDENDUM_START =
 /** So much of a text shows what kind it is. */
 const OPENING_LENGTH = 300
 
-const statusOf = ([obx]: Line): string => obx.get(11).toUpperCase()
-const isProse = ([obx]: Line): boolean => /^(?:TX|FT)$/.test(valueType(obx))
+const statusOf = ([obx]: ObxLine): string => obx.get(11).toUpperCase()
+const isProse = ([obx]: ObxLine): boolean => /^(?:TX|FT)$/.test(valueType(obx))
 const openingOf = (text: string): string => text.trim().slice(0, OPENING_LENGTH)
 
 /** Groups the OBX segments of one order, or those outside any, by the record that they make. */
-export function resultsIn(segments: readonly Segment[], service: Service | undefined): Result[] {
+export function resultsIn(
+  segments: readonly Segment[],
+  service: Service | undefined,
+): ResultLines[] {
   const [, ...groups] = cutBefore(segments, ({ name }) => name === 'OBX')
-  const lines = groups.map(([obx, ...rest]): Line => [obx!, ...rest])
+  const lines = groups.map(([obx, ...rest]): ObxLine => [obx!, ...rest])
   const isExcerpt = [1, 4].some((field) => Number(lines[0]?.[0].get(field)) > 1)
   const [, ...runs] = cutBefore(lines, (line, last) => !last || !mayContinue(last[0], line[0]))
   return runs.flatMap((run) =>
@@ -55,10 +58,10 @@ function mayContinue(last: Segment, next: Segment): boolean {
 
 /** `run` has consecutive texts of one code and time. */
 function joinTexts(
-  run: readonly Line[],
+  run: readonly ObxLine[],
   service: Service | undefined,
   kind: Hints['text'],
-): Result[] {
+): ResultLines[] {
   if (!isReport(run, service)) {
     const [, ...results] = cutBefore(run, (line, last) => {
       const isSame = [2, 4, 11].every((field) => line[0].raw(field) === last?.[0].raw(field))
@@ -76,14 +79,14 @@ function joinTexts(
   return parts.map((lines) => ({ lines, text: isAddendum(lines) ? 'addendum' : kind }))
 }
 
-export function joinedText(lines: readonly Line[]): string {
+export function joinedText(lines: readonly ObxLine[]): string {
   return lines
     .map(([obx]) => textOf(obx, 5))
     .join('\n')
     .trim()
 }
 
-function isReport(run: readonly Line[], service: Service | undefined): boolean {
+function isReport(run: readonly ObxLine[], service: Service | undefined): boolean {
   const { isStudy, isCulture } = service ?? {}
   const name = run[0]![0].raw(3)
   const texts = run.map(([obx]) => openingOf(textOf(obx, 5)))
@@ -98,7 +101,7 @@ function isReport(run: readonly Line[], service: Service | undefined): boolean {
   return texts.some((text) => PROSE_LINE.test(text))
 }
 
-export function isAddendum(lines: readonly Line[]): boolean {
+export function isAddendum(lines: readonly ObxLine[]): boolean {
   const first = lines[0]!
   if (statusOf(first) === 'B' || ADDENDUM_NAME.test(first[0].raw(3))) return true
   return ADDENDUM_START.test(openingOf(joinedText(lines)).replace(/\s*\n\s*/g, '\n'))

@@ -296,6 +296,36 @@ t.test('a correction reaches a merged account, also if it is cut short', LONG, a
   t.same(await values(account), [4, 5])
 })
 
+t.test(
+  'appointments, problems and the file of a report are found and labelled',
+  LONG,
+  async (t) => {
+    const number = newNumber()
+    const { account } = await send(message('ADT^A04', number))
+    const levelsOf = async ({ id }) => historyOf(await chartOf(account), fromHex(id)).map(levelOf)
+    await send(message('SIU^S12', number, 'SCH|A1||||||||||^^30^202403200900'))
+    await send(message('SIU^S13', number, 'SCH|A1||||||^HIV review||||^^30^202403210900'))
+    const { json } = await fhir(1, 'GET', `Appointment?patient=${toHex(account)}&date=2024-03-21`)
+    const { resource: appointment } = json.entry[0]
+    t.equal(appointment.participant[0].actor.reference, `Patient/${toHex(account)}`)
+    t.match(await levelsOf(appointment), { length: 2, 1: 'V' })
+    await send(message('PPR^PC1', number, 'PRB|AD|2024|M10^Gout^I10|P1'))
+    t.match(await search(account, 'Condition'), [{ code: { text: 'Gout' } }])
+
+    const data = btoa('Sinus rhythm')
+    await send(message('ORU^R01', number, obr('P'), obx('ED', `^TEXT^PLAIN^Base64^${data}`)))
+    await send(result(number, 'F', '5'))
+    const [report] = await search(account, 'DiagnosticReport')
+    t.same(await levelsOf(report), ['N', 'N'])
+    t.equal(
+      (await fhir(1, 'GET', report.presentedForm[0].url)).json.content[0].attachment.data,
+      data,
+    )
+    const tests = await fhir(1, 'GET', `Observation?patient=${toHex(account)}&category=laboratory`)
+    t.equal(tests.json.entry[0].resource.valueQuantity.value, 5)
+  },
+)
+
 t.test('a claimed account gets the labels of a merged one, and no content', LONG, async (t) => {
   const own = newNumber()
   const number = newNumber()

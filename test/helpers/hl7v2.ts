@@ -114,6 +114,17 @@ export const EDGE_CASES = {
     ),
     'RXR|PO',
   ),
+  vitals: message(
+    'ORU^R01',
+    obr(),
+    obx('NM', '142', { 3: '8480-6^^LN', 6: 'mmHg', 8: 'H' }),
+    obx('NM', '91', { 3: '8462-4^^LN', 6: 'mmHg' }),
+    obx('NM', '70', { 3: 'HR^Pulse^L', 6: 'bpm' }),
+    obx('NM', '37', { 3: '8310-5^^LN', 6: 'C' }),
+    obx('NM', '97', { 3: '59408-5^^LN', 6: '%' }),
+  ),
+  appointment: message('SIU^S15', 'SCH|A1|||||^Unwell|^Review||||^^30^202403200900', 'AIL|1||4W'),
+  problems: message('PPR^PC2', 'PRB|UP|2024|1^Gout^L|P1|||||20240201', 'PRB|DE|2024|2^Flu^L|P2'),
   notice: message('MDM^T01', segment('TXA', { 2: 'DS', 12: 'D1' })),
   visit: message(
     'ADT^A01',

@@ -832,6 +832,6 @@ t.test('Simulated Hospital gives all its results', { skip: !folder && 'no corpus
     await chart.send(...own)
     results.push(...chart.list('Observation'))
   }
-  t.equal(results.length, 2316)
+  t.equal(results.flatMap((each) => each.component ?? each).length, 2316)
   t.equal(results.filter(({ meta }) => meta.tag).length, 0)
 })
