@@ -22,6 +22,17 @@ export interface PatientFacts extends PatientSource {
   readonly visit?: string
 }
 
+/** A visit that an A45 takes from another patient. */
+export interface VisitMove {
+  /** That patient's numbers, and her name if the message gives it. */
+  readonly from: PatientNumbers
+  readonly name: string
+  readonly visit: Identifier | undefined
+  readonly newNumber: Identifier | undefined
+  /** Her account, once she is found and the sender may move her visits. */
+  readonly account?: Uint8Array
+}
+
 export interface Conversion {
   /** A FHIR collection Bundle of one patient, as JSON. */
   readonly bundle: Uint8Array
@@ -31,6 +42,11 @@ export interface Conversion {
   readonly uncharted?: readonly string[]
   readonly warnings: readonly string[]
   readonly patient?: PatientFacts
+  /** The number of the visit that a message is about. */
+  readonly visit?: Identifier | undefined
+  readonly moves?: readonly VisitMove[]
+  /** Of a message's text. */
+  readonly digest?: string
   readonly sender: Sender
   /** MSH-9, such as `ADT` and `A08`. A document has the type `CDA` and an empty event. */
   readonly type: string

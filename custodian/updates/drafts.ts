@@ -113,6 +113,7 @@ export async function draftUpdate(
       name: before?.name ?? (fits ? stable : `${own.resourceType}/${toHex(record)}`),
       ...(changedMs > 0 && { changedMs }),
       ...(own.owner !== 'nobody' && { moreTags: keyTagsOf(resource) }),
+      ...(conversion.movedFrom && { isMoved: true, movedFrom: conversion.movedFrom }),
       isCurrent: true,
       isChange: known !== undefined,
     }

@@ -8,8 +8,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { verify } from '../../primitives/signature.ts'
 import { ImportRun } from '../../institution/writes/import-run.ts'
-import { applyMessage } from './apply-message.ts'
-import { applyConversions, isOutdated, type Update } from './apply-updates.ts'
+import { isOutdated, type Update } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
 import {
   decodeMessage,
@@ -18,13 +17,16 @@ import {
   UNKNOWN_LABELLER,
 } from '../../institution/updates/messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from '../../institution/updates/messages.ts'
+import { applyConversionsAfterMoves, applyMessageAfterMoves } from './moves/late-messages.ts'
+import { moveVisit } from './moves/move-visit.ts'
 import { settle } from './settle.ts'
 
 /** What they return goes to the writer. */
 export type Operations = typeof OPERATIONS
 const OPERATIONS = {
-  applyMessage,
-  applyConversions,
+  applyMessage: applyMessageAfterMoves,
+  applyConversions: applyConversionsAfterMoves,
+  moveVisit,
   findLate,
   joinPatient,
   storeJoined,

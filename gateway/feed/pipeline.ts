@@ -22,6 +22,7 @@ const NOTICES = {
   MESSAGE_PARTLY_CLOSED: 'not charted in full: some of its records were withdrawn or erased',
   MESSAGE_NOT_CHARTED: 'kept as a document, but its content is not charted',
   MESSAGE_PARTLY_CHARTED: 'not charted in full: only the original has',
+  MESSAGE_PARTLY_MOVED: 'the visit may not have moved in full: check both charts',
   MESSAGE_NOT_COLLECTED:
     'not charted in full: the patient has forbidden the collection of some data',
 } as const
@@ -87,6 +88,7 @@ export async function* accept(
       if (charted === 'erased') return noticed('MESSAGE_ERASED')
       if ('doubt' in charted)
         return onDoubt === 'hold' ? hold(charted.doubt) : Promise.reject(charted.refusal)
+      if (charted.isPartlyMoved) return { charted, ...noticed('MESSAGE_PARTLY_MOVED') }
       if (charted.refused > 0) return { charted, ...noticed('MESSAGE_NOT_COLLECTED') }
       if (charted.closed > 0) return { charted, ...noticed('MESSAGE_PARTLY_CLOSED') }
       return { charted, ...leftOutOf(part) }

@@ -14,6 +14,8 @@ export const MLLP_ERRORS = {
     'A warning: the message is kept as a document, because its type is not mapped. Do not send it again.',
   MESSAGE_PARTLY_CHARTED:
     'A warning: some clinical values are only in the stored message, and the warning gives their positions. Do not send it again.',
+  MESSAGE_PARTLY_MOVED:
+    'A warning: an A45 found no such visit, or left something with the former patient, such as allergies. Check both charts. Do not send it again.',
   MESSAGE_NOT_COLLECTED:
     'A warning: the patient has forbidden the collection of some of the message, which is left out. Do not send it again.',
 } as const

@@ -12,7 +12,7 @@ import {
   mainNumber,
   recordNumbers,
 } from '../../custodian-api/patients/patient-matching.ts'
-import type { Conversion } from '../../interop/conversion.ts'
+import type { Conversion, VisitMove } from '../../interop/conversion.ts'
 import { asList, valuesAt } from '../../interop/fhir/json.ts'
 import { fhirRoles } from '../../interop/fhir/patient-numbers.ts'
 import { personOf } from '../../interop/fhir/person.ts'
@@ -62,10 +62,15 @@ export const othersOf = ({ patient }: Conversion): PatientIdentity[] =>
     .map(({ identifiers, roles }) => toIdentity({ identifiers, notes: roles }))
     .filter(mainNumber)
 
+/** The patient from whom a visit is moved. */
+export const sourceOf = ({ from, name }: VisitMove): PatientIdentity =>
+  toIdentity({ identifiers: from.identifiers, notes: from.roles, names: [name] })
+
 /** Messages that have one of these numbers in common must be applied in order. */
 export function recordNumbersOf(conversion: Conversion): PatientIdentity {
   const claim = claimOf(conversion)
-  const identifiers = [claim, ...othersOf(conversion)].flatMap((each) =>
+  const sources = (conversion.moves ?? []).map(sourceOf)
+  const identifiers = [claim, ...othersOf(conversion), ...sources].flatMap((each) =>
     [mainNumber(each) ?? [], recordNumbers(each)].flat(),
   )
   const byDetails = [...claim.sourceIds, { source: 'details', id: claim.notes!.decided[0]! }]

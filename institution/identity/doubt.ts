@@ -18,6 +18,10 @@ const MESSAGES = {
   'merge-forbidden': 'this sender may not merge, unmerge or renumber patients',
   'merge-unavailable': 'a merge needs protocol 3, see `stele member upgrade`',
   'merge-refused': 'the ledger has refused to merge or unmerge these accounts',
+  'move-forbidden': 'this sender may not move a visit to another patient',
+  'move-unclear': 'MRG does not name a visit and exactly one known patient to move it from',
+  'move-mismatch': 'the name in MRG differs from the person who has that number',
+  'move-unavailable': 'moving a visit needs protocol 2, see `stele member upgrade`',
   'one-account': 'both numbers of the unmerge belong to one account',
 } as const
 

@@ -70,7 +70,8 @@ export function identify(
   if (hasOtherNumber(known, claim) && !(isHolder && isSameName && fields.length === 0))
     return doubted('mismatch', likely, ['identifier', ...fields])
   if (!isHolder && !isSameName && fields.length === 0) return doubted('mismatch', likely, ['name'])
-  if (leads && isHolder && /^A\d\d$/.test(event)) {
+  // In an A45, other details may mean that the visit is about to be misfiled a second time.
+  if (leads && isHolder && /^A\d\d$/.test(event) && event !== 'A45') {
     if (!ADMISSION.test(event) || (isUnnamed(known) && !isUnnamed(claim))) return found
     if (isLate(statement, known)) {
       if (isUnnamed(claim) || fields.length < 2) return found

@@ -28,6 +28,7 @@ import { claimOf, othersOf, resourcesOf, withoutNumbers } from './claim.ts'
 import { doubted, type Doubted, type PatientDecision } from './doubt.ts'
 import { identify, isCorrection, mayBeOnePerson, type Statement } from './identify.ts'
 import { changeLink, type MergeDone } from './merge-accounts.ts'
+import { findSources } from './move-sources.ts'
 import { remember } from './remember.ts'
 import { withFullName } from './short-name.ts'
 
@@ -40,7 +41,7 @@ export interface ResolveOptions {
   readonly decision?: PatientDecision | undefined
   /** With false, a patient without an account is the doubt `unknown`. */
   readonly enrols?: boolean
-  /** With false, a merge or unmerge of two accounts is a doubt. */
+  /** With false, a merge, an unmerge or the move of a visit is a doubt. */
   readonly mayMerge?: boolean
   /** With false, a correction of the name or birth date is a doubt. */
   readonly mayCorrect?: boolean
@@ -101,6 +102,8 @@ export async function resolvePatient(
   }
   if (others.length > 0 && !leads && !decision)
     return doubted('merge-forbidden', [...likely, ...holders])
+  const moves = await findSources(parts, conversion.moves ?? [], leads && mayMerge)
+  if (typeof moves === 'string' && !decision) return doubted(moves, likely)
   // Details that staff had to place say nothing reliable about the patient.
   let isTrusted = !decided || (leads && holds(decided.identity, mainNumber(claim)))
   if (typeof decision === 'object') {
@@ -177,9 +180,10 @@ export async function resolvePatient(
     options.flush,
   )
   const patient = { ...facts, leads: leads && isTrusted }
+  const resolved = { ...named.conversion, patient, ...(typeof moves !== 'string' && { moves }) }
   return {
     account: own.account,
-    conversion: withoutNumbers({ ...named.conversion, patient }, all.identifiers.filter(isForeign)),
+    conversion: withoutNumbers(resolved, all.identifiers.filter(isForeign)),
     merges,
     warnings,
   }

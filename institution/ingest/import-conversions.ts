@@ -23,6 +23,7 @@ import { retry } from '../core/retry.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
 import { withoutTables, type SentConversion } from '../updates/messages.ts'
+import { moveVisits } from '../updates/move-visits.ts'
 
 /** A pack holds one version of a record, and only the 128 packs of one import appear at once. */
 const BATCH = { conversions: 100, bytes: 8 * 1024 * 1024 } as const
@@ -155,6 +156,10 @@ class Batches {
     if (isAlike && last.length < BATCH.conversions && bytes < BATCH.bytes) last.push(routed)
     else batches.push([routed])
     if ((this.#bytes += conversion.bundle.length) > WAITING_BYTES_MAX) await this.store()
+    if (!conversion.moves?.length) return
+    await this.store()
+    const asker = { run: this.#run, subject: account, labelling: optionsOf(this.#plan.labeller) }
+    for (const warning of await moveVisits(asker, conversion)) this.#warn(warning)
   }
 
   async store(): Promise<void> {

@@ -8,6 +8,7 @@ import { ImportRun } from '../writes/import-run.ts'
 import { IMPORTER } from '../charts/record-lookup.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
 import { withoutTables } from '../updates/messages.ts'
+import { moveVisits } from '../updates/move-visits.ts'
 
 export interface UpdateOptions {
   readonly labeller: Labeller
@@ -23,6 +24,8 @@ export interface StoredUpdate {
   readonly refused: number
   /** Resources that were left out, because they repeat what was withdrawn or erased. */
   readonly closed: number
+  /** The move of a visit has left something for staff to check, which the warnings name. */
+  readonly isPartlyMoved?: boolean
   /** They may quote the input, so they are for its sender and never for a log. */
   readonly warnings: readonly string[]
 }
@@ -41,10 +44,17 @@ export async function storeUpdate(
   const warnings = await lock([toHex(subject)], () =>
     inCustodian({ run, subject, labelling }, 'applyMessage', withoutTables(conversion)),
   )
+  const sources = conversion.moves?.flatMap(({ account }) => account ?? []) ?? []
+  const unmoved = conversion.moves?.length
+    ? await lock([subject, ...sources].map(toHex), () =>
+        moveVisits({ run, subject, labelling }, conversion),
+      )
+    : []
   return {
     stored: run.counts.stored,
     refused: run.refused,
     closed: run.skipped.withdrawn + run.skipped.erased,
-    warnings,
+    ...(unmoved.length > 0 && { isPartlyMoved: true }),
+    warnings: [...warnings, ...unmoved],
   }
 }

@@ -27,6 +27,8 @@ export interface Arrival extends Fingerprints, Pick<FhirResource, 'codes'> {
   readonly updated: string
   /** It comes from a message or document, which is stamped anew each time. */
   readonly isConverted: boolean
+  /** It comes with a visit that registration has given to this patient. */
+  readonly isMoved?: boolean
   /** It is a Binary that came without any record. */
   readonly isLoneFile?: boolean
   /** The fingerprints of the Binaries that it cites and that came with it. */

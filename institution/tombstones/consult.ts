@@ -76,6 +76,23 @@ async function tombstonesOf(
   return [...all, ...erased]
 }
 
+export interface Moved {
+  /** It comes with a visit that registration has given to this patient. */
+  readonly isMoved?: boolean
+  /** The account for which it was sent. What is closed there stays out here too. */
+  readonly movedFrom?: Uint8Array
+}
+
+/** The chart from which the resources of a late message have followed their visit. */
+async function formerChart({ parts }: StoredChart, scope: RecordScope, { movedFrom }: Moved) {
+  const tagKey =
+    movedFrom && (await retry(parts.client, async () => parts.door.tagKey?.(movedFrom)))
+  if (!tagKey) return undefined
+  const chart = await readStoredChart(parts, movedFrom)
+  const own = { ...scope, subject: movedFrom, tags: createTagDictionary(tagKey) }
+  return { chart, scope: own, closed: new ClosedRecords(chart.log, own.tags) }
+}
+
 /** The resources that a tombstone keeps out. A new version of a live record is never among them. */
 export async function findBarred(
   chart: StoredChart,
@@ -86,21 +103,23 @@ export async function findBarred(
   if (resources.length === 0 || equalBytes(scope.subject, chart.parts.client.signer().id))
     return barred
   const tombstones = await tombstonesOf(chart, scope)
-  if (tombstones.length === 0) return barred
+  const former = await formerChart(chart, scope, resources[0]!.resource as Moved)
+  if (tombstones.length === 0 && !former) return barred
   const accessories: KnownResource[] = []
   const binaries = resources.filter(({ resource }) => resource.resourceType === 'Binary')
   for (const known of resources) {
     const { record, packed, original } = chart.find(scope, known)
     if ((packed.at(-1) ?? original)?.state === 'live') continue
-    const resource: KnownResource['resource'] & { sentUpdated?: string } = known.resource
+    const resource: KnownResource['resource'] & Moved & { sentUpdated?: string } = known.resource
     if (isAccessory(resource.resourceType)) accessories.push(known)
     if (isReusable(resource.resourceType)) continue
     const arrival = arrivalOf(parseResource(resource), resource.codes, resource.sentUpdated)
     const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
     const isLoneFile = binaries.length === resources.length
-    const closure = tombstones
-      .map((each) => each.bars({ ...arrival, files, isLoneFile }, record))
-      .find(Boolean)
+    const asked = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
+    const closure =
+      tombstones.map((each) => each.bars(asked, record)).find(Boolean) ??
+      former?.closed.bars(asked, former.chart.find(former.scope, known).record)
     if (closure !== undefined) barred.set(known, closure)
   }
   if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)

@@ -58,16 +58,18 @@ export class ClosedRecords implements Tombstones {
     // The version rules know more about the record's own versions, and let a correction in.
     const isJudged = (entry: ChartEntry): boolean =>
       !arrival.isConverted && record !== undefined && equalBytes(this.#recordOf(entry), record)
+    const holds = (entry: ChartEntry): boolean => !arrival.isMoved || !this.#wasMisplaced(entry)
     const isNoNewer = (entry: ChartEntry): boolean =>
-      !isJudged(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
+      holds(entry) && !isJudged(entry) && !isDatedAfter(arrival, this.#closedMs(entry))
     const found =
       this.#printed(arrival.content)
         .filter(isClosed)
+        .filter(holds)
         .filter((entry) => !this.#isCorrectedBy(entry, arrival))
         .filter((entry) => isOneEvent(arrival) || !this.#mayBeCorrected(entry))
         .find((entry) => entry.state === 'erased' || !isJudged(entry)) ??
       this.#closedCiters(arrival).find(
-        (each) => arrival.isLoneFile || !this.#mayBeCorrected(each),
+        (each) => holds(each) && (arrival.isLoneFile || !this.#mayBeCorrected(each)),
       ) ??
       this.#withIdentifier(arrival).find(isNoNewer) ??
       this.#erasedVersions(arrival, record).find(isNoNewer) ??
@@ -87,6 +89,12 @@ export class ClosedRecords implements Tombstones {
   #erasedVersions(arrival: Arrival, record: Uint8Array | undefined): ChartEntry[] {
     const versions = record === undefined ? [] : historyOf(this.#log.chart, record)
     return versions.filter((entry) => entry.state === 'erased' && this.#isAlike(entry, arrival))
+  }
+
+  /** Such a withdrawal says nothing against the record itself, so its visit can bring it back. */
+  #wasMisplaced(entry: ChartEntry): boolean {
+    const isForPlace = entry.reason === 'wrong-patient' || entry.reason === 'duplicate'
+    return isForPlace && this.#closureOf(entry) === 'withdrawn'
   }
 
   /** A withdrawal for any other reason than the wrong patient leaves room for a correction. */

@@ -15,7 +15,7 @@ import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './mes
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import type { Operations } from '../../custodian/updates/serve.ts'
 
-interface Asker {
+export interface Asker {
   readonly run: ImportRun
   readonly subject: Uint8Array
   readonly labelling?: LabellerOptions | undefined

@@ -50,6 +50,8 @@ export const UNKNOWN_LABELLER = 'unknown labeller'
 export interface SentConversion extends Conversion {
   /** The least level of each resource type, from a labeller that is a program's own code. */
   readonly floors?: ReadonlyMap<string, number>
+  /** The account that it names, if it follows its visit to another. */
+  readonly movedFrom?: Uint8Array
 }
 
 /** The sender's tables have thousands of rows, and only the converter needs them. */

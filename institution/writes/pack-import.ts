@@ -29,7 +29,7 @@ import { IMPORT_DEFAULTS } from '../core/retry.ts'
 import { latestVersion, readStoredChart } from '../charts/stored-chart.ts'
 import type { ChartRecord, PackParts, StoredChart } from '../charts/stored-chart.ts'
 import { SUMMARY_RULE } from '../charts/summary-rule.ts'
-import { findBarred } from '../tombstones/consult.ts'
+import { findBarred, type Moved } from '../tombstones/consult.ts'
 import { fingerprintTags } from '../tombstones/fingerprints.ts'
 import { findBar, hasPlace, versionsByName, type ClosedVersion } from '../charts/version-rules.ts'
 
@@ -58,7 +58,7 @@ export class Overtaken extends Error {
 }
 
 /** What a request adds to a resource, so that those of several requests can be stored together. */
-export interface WrittenResource extends FhirResource, Pick<Linkable, 'madeInto'> {
+export interface WrittenResource extends FhirResource, Moved, Pick<Linkable, 'madeInto'> {
   readonly by?: Authorship
   /** Its record's version when it was checked. If that has changed, the import throws `Overtaken`. */
   readonly onlyAfter?: number

@@ -10,6 +10,7 @@ import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
 import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
+import { visitMovesOf } from './moves.ts'
 import { mapAdministrations, mapOrders } from './orders.ts'
 import { addPatient } from './patient.ts'
 import { mapProblems } from './problems.ts'
@@ -141,8 +142,11 @@ function convertPatient(
     chart.encounter = { identifier: visitNumber(chart) }
   const countBefore = chart.added.length
   map?.(chart)
-  const isCharted = map === mapAdmission || chart.added.length > countBefore
-  if (moves) chart.warnings.add(`an ${chart.event} is stored as a document, and nothing was moved`)
+  const visitMoves = visitMovesOf(chart)
+  const isCharted =
+    map === mapAdmission || visitMoves.length > 0 || chart.added.length > countBefore
+  if (moves && !isCharted)
+    chart.warnings.add(`an ${chart.event} is stored as a document, and nothing was moved`)
   else if (!isCharted)
     chart.warnings.add(`a message of type ${header.type} is stored as a document`)
   addOriginal(chart, header, original, charset)
@@ -161,6 +165,9 @@ function convertPatient(
     uncharted,
     warnings: [...chart.warnings],
     patient,
+    visit: visitNumber(chart),
+    moves: visitMoves,
+    digest: chart.digest,
     sender,
     type: header.type,
     event: chart.event,

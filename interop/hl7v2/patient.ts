@@ -89,7 +89,7 @@ const written = ({ source }: Segment, field: number): string =>
 const isCleared = (segment: Segment, field: number): boolean =>
   written(segment, field).includes('""') && !/[\p{L}\p{N}]/u.test(written(segment, field))
 
-function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
+export function numbersIn(segment: Segment, chart: Chart): PatientNumbers {
   const fields = segment.name === 'PID' ? [3, 2, 4] : [1, 4, 2]
   // Some senders repeat the account number, or the mother's number, among the patient's own.
   const borrowed = [18, 21].map((at) => /^[\w.-]+/.exec(written(segment, at))?.[0])

@@ -36,6 +36,8 @@ export const text = {
     MESSAGE_PARTLY_CLOSED: 'The message repeats records that were withdrawn or erased.',
     MESSAGE_NOT_CHARTED: 'This kind of message is kept only as a document.',
     MESSAGE_PARTLY_CHARTED: 'Further values are only in the stored message.',
+    MESSAGE_PARTLY_MOVED:
+      'A visit may not have moved in full. Check both patients’ allergies and documents.',
     MESSAGE_NOT_COLLECTED: 'The patient has forbidden us to collect some of the data.',
   } as Readonly<Record<string, string>>,
   otherCause: {

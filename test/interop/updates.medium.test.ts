@@ -715,7 +715,7 @@ t.test('sections that release 0.2.0 stored without their names are continued', a
 t.test('a move between patients is reported as not charted, and copies no visit', async (t) => {
   for (const [event, from, visits] of [
     ['A44', 'B-7', 0],
-    ['A45', 'B-7', 0],
+    ['A45', PID.split('|')[3], 0],
     ['A50', 'B-7', 0],
     ['A50', PID.split('|')[3], 1],
   ]) {

@@ -39,6 +39,7 @@ const GROUPS = [
     'hospitals',
     'updates',
     'updates-fhir',
+    'moved-visits',
     'patient-index',
     'ihe',
     'us-core',

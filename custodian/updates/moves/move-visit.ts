@@ -1,0 +1,178 @@
+/**
+ * Moves a visit from the wrong patient's chart to the right one (ADR 0120).
+ *
+ * 1. Note the move, so that later messages about the visit follow it.
+ * 2. Store a copy of each live record in the new chart, at no lower level.
+ * 3. Withdraw the records from the old chart, with the reason `wrong-patient`.
+ *
+ * Each step is safe to repeat, and the message is acknowledged only after the last. So a crash can
+ * leave the visit in both charts until the resend, but never in neither.
+ */
+import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
+import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
+import { newest } from '../../../institution/charts/tagged-chart.ts'
+import { retry } from '../../../institution/core/retry.ts'
+import { valuesAt } from '../../../interop/fhir/json.ts'
+import type { Identifier } from '../../../interop/fhir/search.ts'
+import { textAt, typeOf } from '../../../interop/updates/elements.ts'
+import type { Resource } from '../../../interop/updates/view.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { newestOf } from '../../../primitives/calls/chart-log.ts'
+import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
+import { linkedFold, madeFrom } from '../../../primitives/calls/record-links.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { applyUpdates, openChart, type Update } from '../apply-updates.ts'
+import { draftCopies, type Copies } from './copies.ts'
+import { excerptOf, isMessage, isOfPerson } from './originals.ts'
+import { VisitRecords, visitsNamedIn, type Stored } from './visit-records.ts'
+import {
+  findNewHome,
+  inTurn,
+  isSameVisit,
+  noteMoves,
+  visitName,
+  type MoveNote,
+} from './whereabouts.ts'
+
+const WARNINGS = {
+  same: 'both numbers belong to one patient, so nothing was moved',
+  empty: 'the former patient has no record of this visit, so only later messages will move',
+  unread: "some of the former patient's records cannot be opened, and were not moved",
+  allergies: 'allergies that came with the visit stay with the former patient; check both charts',
+  mixed: 'a document that also holds other records of the former patient was only withdrawn',
+} as const
+
+interface Move extends Pick<MoveNote, 'atMs' | 'message'> {
+  readonly to: Uint8Array
+  readonly visit: Identifier
+  readonly newNumber: Identifier | undefined
+}
+
+/** `update.subject` is the wrong patient. Returns what staff must check. */
+export function moveVisit(update: Update, move: Move): Promise<string[]> {
+  const { parts } = update.run
+  return inTurn(parts, async () => {
+    const warnings = new Set<string>()
+    const accounts = [update.subject, ...(await otherAccounts(parts, update.subject))]
+    if (accounts.map(toHex).includes(toHex(move.to))) return [WARNINGS.same]
+    const all = await readAll(update, accounts, warnings)
+    const visit = new VisitRecords(all, move.visit)
+
+    const names = [...visit.names, visitName(move.newNumber ?? move.visit)]
+    const notes = names.map((name) => ({ ...move, to: toHex(move.to), visit: name }))
+    for (const account of [move.to, ...accounts])
+      if ((await noteMoves(parts, account, notes)) && visit.members.size === 0)
+        warnings.add(WARNINGS.empty)
+    // A newer A45 may have sent the visit on, or back.
+    const home = await findNewHome(parts, update.subject, visitName(move.visit))
+    if (home === undefined) return []
+
+    const copies = copiesOf(visit, all, move, warnings)
+    await applyUpdates({ ...update, subject: home }, [{ visit, copies }], draftCopies)
+    await withdraw(update, visit, all)
+    return [...warnings]
+  })
+}
+
+/** Earlier releases tagged no record by all that ties it to a visit, so each one is opened. */
+async function readAll(
+  { run }: Update,
+  accounts: Uint8Array[],
+  warnings: Set<string>,
+): Promise<Stored[]> {
+  const all: Stored[] = []
+  for (const account of accounts) {
+    const { chart } = await openChart(run, account)
+    const unread = new Set(newest([chart.stored.log.chart.entries], Infinity))
+    for (const each of await chart.read([...unread])) {
+      all.push({ ...each, chart })
+      unread.delete(each.entry)
+    }
+    const hasFormatOne = [...chart.stored.originals.values()].some(
+      ({ record, state }) => state === 'live' && !all.some((each) => toHex(each.record) === record),
+    )
+    if (hasFormatOne || [...unread].some((entry) => chart.isMerged(entry)))
+      warnings.add(WARNINGS.unread)
+  }
+  return all
+}
+
+/** Leaves out what repeats a record that is closed, or that stays with the wrong patient. */
+function copiesOf(
+  visit: VisitRecords,
+  all: readonly Stored[],
+  move: Move,
+  warnings: Set<string>,
+): Copies {
+  const copies = new Map<Stored, { resource: Resource; repeats: Stored[] }>()
+  const byEntry = new Map(all.map((each) => [each.entry, each]))
+  const charts = new Map(all.map(({ chart }) => [chart, linkedFold(chart.stored.log.chart)]))
+  // The iteration also visits what it adds.
+  const sources = new Set(visit.members)
+  for (const source of sources) {
+    const { resource, entry } = source
+    const linked = [...madeFrom({ chart: charts.get(source.chart)!, entry }, () => charts.values())]
+    const held = [
+      ...new Set([
+        ...visit.listedBy(source),
+        ...linked.map((each) => byEntry.get(newestOf(each.entry))),
+      ]),
+    ]
+    if (!held.every((each) => each !== undefined)) continue
+
+    const repeats = held.filter((each) => visit.members.has(each))
+    const staying = held.filter((each) => !visit.members.has(each))
+    const isDivisible = isMessage(resource) && staying.every((each) => isOfPerson(each.resource))
+    if (staying.length > 0) warnings.add(isDivisible ? WARNINGS.allergies : WARNINGS.mixed)
+    if (staying.length > 0 && !isDivisible) continue
+
+    const related = repeats.map((each) => each.resource)
+    const content = isDivisible
+      ? excerptOf(resource, 'visit', related)
+      : renumbered(resource, visit, move)
+    copies.set(source, { resource: content, repeats })
+    for (const each of visit.accessoriesOf(source)) sources.add(each)
+  }
+  return copies
+}
+
+function renumbered(resource: Resource, visit: VisitRecords, move: Move): Resource {
+  const { newNumber = move.visit } = move
+  if (visit.isClosedVisit(textAt(resource, 'encounter.reference')))
+    return { ...resource, encounter: { identifier: newNumber } }
+  if (typeOf(resource) !== 'Encounter') return resource
+  if (visitsNamedIn(resource).some((each) => isSameVisit(each, visitName(newNumber))))
+    return resource
+  const former = valuesAt(resource, 'identifier').map((each) => ({
+    ...(each as Resource),
+    use: 'old',
+  }))
+  return { ...resource, identifier: [newNumber, ...former] }
+}
+
+/** In reverse, so that after a crash the rest is still found through the visit. */
+async function withdraw(
+  { run }: Update,
+  visit: VisitRecords,
+  all: readonly Stored[],
+): Promise<void> {
+  const { client } = run.parts
+  const stillCited = new Set(
+    all.flatMap((each) => (visit.members.has(each) ? [] : visit.accessoriesOf(each))),
+  )
+  // A drug closes with its last citer, and withdrawing it would keep it from a new prescription.
+  const files = [...visit.members]
+    .flatMap((each) => visit.accessoriesOf(each))
+    .filter((each) => typeOf(each.resource) === 'Binary' && !stillCited.has(each))
+  for (const [{ scope }, rest] of groupBy(
+    [...visit.members, ...files].reverse(),
+    ({ chart }) => chart,
+  )) {
+    while (rest.length > 0) {
+      const records = rest.splice(0, CHART_LIMITS.recordsPerCallMax).map(({ record }) => record)
+      await retry(client, () =>
+        withdrawRecords(client, { subject: scope.subject, records, reason: 'wrong-patient' }),
+      )
+    }
+  }
+}

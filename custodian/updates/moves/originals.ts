@@ -1,0 +1,73 @@
+/** Divides a stored HL7 v2 message into what it says of the person and what it says of the visit. */
+import { valuesAt } from '../../../interop/fhir/json.ts'
+import { textAt, typeOf } from '../../../interop/updates/elements.ts'
+import type { Resource } from '../../../interop/updates/view.ts'
+import { uuidOf } from '../../../interop/uuid.ts'
+
+const OF_PERSON = /^(?:PID|PD1|PDA|NK1|MRG|GT1|IN[123]|DB1|AL1|IA[MR]|Z(?:P[DI]|IN|GT))/
+/** These say more about the segment before them. */
+const CONTINUES = /^(?:NTE|ROL|PRT|ADD|Z)/
+const ENVELOPE = /^\W*(?:MSH|EVN|ARV)/
+const MOVED_TAG = {
+  system: 'urn:stele:moved',
+  code: 'excerpt',
+  display: 'Part of a message about a moved visit',
+}
+
+export const isMessage = (resource: Resource): boolean =>
+  textAt(resource, 'type.coding.system') === 'urn:stele:hl7v2:message-type'
+
+/** Senders copy a patient's allergies from her file into the messages of any visit. */
+export const isOfPerson = (resource: Resource): boolean => typeOf(resource) === 'AllergyIntolerance'
+
+/** Latin-1 keeps each byte, whatever the message's character set. */
+const segmentsOf = (original: Resource): string[] =>
+  Buffer.from(textAt(original, 'content.attachment.data'), 'base64')
+    .toString('latin1')
+    .split(/[\r\n]+/)
+
+/** The number in each PV1-19, for a message that made no record with a visit. */
+export function visitNumbersIn(original: Resource): string[] {
+  const [header = '', ...segments] = segmentsOf(original)
+  const [field = '|', component = '^'] = header.slice(header.indexOf('MSH') + 'MSH'.length)
+  return segments
+    .filter((segment) => segment.startsWith('PV1'))
+    .flatMap((pv1) => pv1.split(field)[19]?.split(component)[0] || [])
+}
+
+/** The original with only the segments of one side, listing only the records `related`. */
+export function excerptOf(
+  original: Resource,
+  side: 'person' | 'visit',
+  related: readonly Resource[],
+): Resource {
+  const kept: string[] = []
+  const dropped: string[] = []
+  let isPersonal = false
+  for (const segment of segmentsOf(original)) {
+    isPersonal = OF_PERSON.test(segment) || (isPersonal && CONTINUES.test(segment))
+    if (ENVELOPE.test(segment) || isPersonal === (side === 'person')) kept.push(segment)
+    else dropped.push(segment)
+  }
+  const event = valuesAt(original, 'context.event').filter((concept) => {
+    const hasCode = (segment: string): boolean => segment.includes(textAt(concept, 'coding.code'))
+    return side === 'visit' && (kept.some(hasCode) || !dropped.some(hasCode))
+  })
+  const context = {
+    ...(event.length > 0 && { event }),
+    ...(related.length > 0 && {
+      related: related.map(({ id }) => ({ reference: `urn:uuid:${id}` })),
+    }),
+  }
+  const attachment = {
+    contentType: textAt(original, 'content.attachment.contentType'),
+    data: Buffer.from(kept.join('\r'), 'latin1').toString('base64'),
+  }
+  return {
+    ...original,
+    ...(side === 'person' && { id: uuidOf(`person ${original['id']}`) }),
+    meta: { ...(original['meta'] as Resource), tag: [MOVED_TAG] },
+    content: [{ attachment }],
+    context: Object.keys(context).length > 0 ? context : undefined,
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * Remembers where each moved visit went. Both patients' files hold a note of the move, so backups
+ * and erasures cover it. The file's format is released, so the note is a link whose `other` is
+ * "visit VISIT ACCOUNT MESSAGE". Merges compare `other` with accounts, and so never see it.
+ */
+import {
+  NO_IDENTITY,
+  notesOf,
+  withNotes,
+} from '../../../custodian-api/patients/patient-identity.ts'
+import { mergedAccounts } from '../../../client/actions/merges.ts'
+import type { ImportRun } from '../../../institution/writes/import-run.ts'
+import { textAt } from '../../../interop/updates/elements.ts'
+import { digestOf } from '../../../interop/updates/state.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { KeyedLock } from '../../../storage/keyed-lock.ts'
+
+type Parts = ImportRun['parts']
+
+/** The converter makes up such a system for a number that came without an assigning authority. */
+const NO_AUTHORITY = 'urn:stele:hl7v2:facility:'
+
+export interface MoveNote {
+  /** From `visitName`. */
+  readonly visit: string
+  /** The account, in hex. */
+  readonly to: string
+  readonly atMs: number
+  /** Its digest tells a resend from another move of the same time. */
+  readonly message: string
+}
+
+const turns = new KeyedLock()
+
+/** A move and a late message each write beyond the account that they have locked, so they take turns. */
+export const inTurn = <T>({ client }: Parts, task: () => Promise<T>): Promise<T> =>
+  turns.run(toHex(client.signer().id), task)
+
+/** Digests of a visit's number and of its authority, if it has one. */
+export function visitName(identifier: unknown): string {
+  const system = textAt(identifier, 'system')
+  const authority = system === '' || system.startsWith(NO_AUTHORITY) ? '' : digestOf(system)
+  return `${digestOf(textAt(identifier, 'value'))}/${authority}`
+}
+
+/** Departments leave the authority out, so within one chart only two stated ones can differ. */
+export const isSameVisit = (a: string, b: string): boolean => a.startsWith(b) || b.startsWith(a)
+
+/** Newest first. Of two with one time, that is the one that arrived last. */
+export async function readMoves(
+  { door }: Parts,
+  accounts: readonly Uint8Array[],
+): Promise<MoveNote[]> {
+  const patients = await Promise.all(accounts.map((account) => door.patient(account)))
+  return patients
+    .flatMap(({ identity }) => notesOf(identity).links)
+    .flatMap(({ other, atMs }) => {
+      const [kind, visit = '', to = '', message = ''] = other.split(' ')
+      return kind === 'visit' ? { visit, to, message, atMs: Number(atMs) } : []
+    })
+    .sort((a, b) => b.atMs - a.atMs)
+}
+
+/** Returns whether any of the notes is new. They are on the network when it returns. */
+export async function noteMoves(
+  { door }: Parts,
+  account: Uint8Array,
+  notes: readonly MoveNote[],
+): Promise<boolean> {
+  const known = notesOf((await door.patient(account)).identity).links
+  const links = notes
+    .map(({ visit, to, message, atMs }) => ({
+      other: `visit ${visit} ${to} ${message}`,
+      atMs: BigInt(atMs),
+      isMerge: false,
+    }))
+    .filter(({ other }) => !known.some((each) => each.other === other))
+  await door.claimIdentity(account, withNotes(NO_IDENTITY, { links }), 'add')
+  await door.backUp(account)
+  return links.length > 0
+}
+
+/** The account that has a visit now, after any number of moves. Undefined if it is this patient's. */
+export async function findNewHome(
+  parts: Parts,
+  subject: Uint8Array,
+  visit: string,
+): Promise<Uint8Array | undefined> {
+  const passed = new Set<string>()
+  for (let home: Uint8Array | undefined; ;) {
+    const { accounts } = await mergedAccounts(parts.client, home ?? subject)
+    for (const account of accounts) passed.add(toHex(account))
+    const last = (await readMoves(parts, accounts)).find((each) => isSameVisit(each.visit, visit))
+    if (last === undefined || passed.has(last.to)) return home
+    home = fromHex(last.to)
+  }
+}

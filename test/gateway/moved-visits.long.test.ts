@@ -1,0 +1,287 @@
+// A visit that was filed under the wrong patient moves (A45), and a shortened name is recognised.
+import { randomUUID } from 'node:crypto'
+import t from 'tap'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { withdrawRecords } from '../../client/actions/all.ts'
+import { eraseRecords } from '../../client/actions/erase.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { listWithdrawals, reopenRecords } from '../../client/actions/reopen-records.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
+import { levelOf, readStoredChart } from '../../institution/charts/stored-chart.ts'
+import { resolvePatient } from '../../institution/identity/resolve.ts'
+import { importFhir } from '../../institution/ingest/fhir-import.ts'
+import { sendLabels } from '../../institution/writes/close-entries.ts'
+import { planImport } from '../../interop/fhir/plan.ts'
+import { memorySpool } from '../../interop/fhir/resource-store.ts'
+import { SeededRandom } from '../../interop/fhir/seeded-random.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { readGovernanceKey } from '../../keystore/governance-key.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+import { flagsOf, historyOf, tagsOf } from '../../primitives/calls/chart-log.ts'
+import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
+import { sendAll } from '../helpers/feed.ts'
+import { msh, obx, segment } from '../helpers/hl7v2.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const { fhir, folderOf, institution, restartGateway } = await startSampleNetwork(t, { members: 2 })
+const [port] = await freePorts(1)
+await restartGateway(1, { mllp: { port, client: 'development' } })
+const hospital = institution(1)
+
+let clock = 0
+function message(type, person, ...segments) {
+  const time = new Date(Date.UTC(2025, 2, 3, 12, clock++)).toISOString().replaceAll(/\D/g, '')
+  const header = msh(type, `${time.slice(0, 14)}+0000`, `${type.slice(0, 3)}|Birchfield`)
+  const pid = `PID|1||${person.number}||${person.name}||${person.born}|${person.sex}`
+  return [header, pid, ...segments.filter(Boolean)].join('\r')
+}
+const pv1 = (visit) => visit && segment('PV1', { 2: 'I', 19: visit, 44: '202503030800+0000' })
+const admission = (person, visit, ...more) =>
+  message('ADT^A01', person, pv1(visit), `DG1|1||D${visit}^Illness ${visit}^L`, ...more)
+const result = (person, visit, order, value, status = 'F') =>
+  message(
+    'ORU^R01',
+    person,
+    pv1(visit),
+    segment('OBR', { 3: order, 4: `${order}^${order}^L`, 7: '202503030900+0000', 25: status }),
+    obx('NM', String(value), { 1: '1', 3: `${order}^${order}^L`, 11: status }),
+  )
+const move = (from, to, ...visits) =>
+  message(
+    'ADT^A45',
+    to,
+    ...visits.flatMap((visit) => [`MRG|${from.number}||||${visit}`, pv1(visit)]),
+  )
+
+const post = (text) =>
+  fhir(1, 'POST', '$ingest', text, { 'content-type': 'x-application/hl7-v2+er7' })
+async function ingest(...messages) {
+  const { status, text } = await post(messages.join('\r'))
+  if (status !== 200) throw new Error(text)
+  return text
+}
+async function overMllp(text) {
+  const [answer] = await sendAll(port, text)
+  if (!answer.startsWith('AA') || answer.includes('HELD')) throw new Error(answer)
+  return answer
+}
+async function asFile(...messages) {
+  const open = async function* () {
+    yield Buffer.from(messages.join('\r'))
+  }
+  const options = { labeller: createLabeller(), spool: memorySpool() }
+  const plan = await planImport([{ name: 'file', open }], options)
+  await importFhir(hospital, plan, { source: IMPORTER, flush: false })
+}
+
+async function register(name, sex = 'F') {
+  const person = { number: `${randomUUID()}^^^Birchfield^MR`, name, born: '19700412', sex }
+  const [, id] = /Patient\/(\w+)/.exec(await ingest(message('ADT^A28', person)))
+  return { ...person, id, subject: fromHex(id) }
+}
+const twoPatients = () => Promise.all([register('Quill^Nora'), register('Birch^Tom', 'M')])
+
+async function chartOf({ id }, type = '') {
+  const { json } = await fhir(1, 'GET', `Patient/${id}/$everything?_count=1000`)
+  return json.entry
+    .map(({ resource }) => resource)
+    .filter((each) => each.resourceType.startsWith(type))
+}
+const LINES = {
+  Encounter: (it) => it.identifier[0].value,
+  Condition: (it) => it.code.coding[0].code,
+  AllergyIntolerance: () => 'allergy',
+  DiagnosticReport: (it) => `report of ${it.result.length}`,
+  Observation: (it) => `${it.code.coding[0].code}=${it.valueQuantity.value}`,
+}
+const linesOf = async (person) =>
+  (await chartOf(person)).flatMap((it) => LINES[it.resourceType]?.(it) ?? []).sort()
+/** With the text of its documents and originals. */
+async function textOf(person) {
+  const chart = await chartOf(person)
+  const files = chart.map((each) => atob(each.content?.[0].attachment.data ?? ''))
+  return JSON.stringify([chart, files])
+}
+const entryOf = async ({ subject }, id) =>
+  historyOf((await getChartLog(hospital.client, subject)).chart, fromHex(id)).at(-1)
+
+t.test('all of a visit moves, and nothing of the wrong patient', LONG, async (t) => {
+  const [nora, tom] = await twoPatients()
+  await ingest(
+    admission(nora, 'V1'),
+    admission(nora, 'V7', 'NK1|1|Quill^Bram', 'AL1|1|DA|PEN^Penicillin'),
+    message('ORM^O01', nora, pv1('V7'), 'ORC|NW||K7', 'OBR|1||K7|K7^K7^L'),
+    result(nora, '', 'K7', 6.8),
+    message(
+      'MDM^T02',
+      nora,
+      pv1('V8'),
+      segment('TXA', { 2: 'DS', 12: 'L1' }),
+      obx('TX', 'Medlar letter'),
+    ),
+    message('DFT^P03', nora, pv1('V7'), 'FT1|1|Medlar charge'),
+  )
+  const visit = (await chartOf(nora, 'Encounter')).find((it) => it.identifier[0].value === 'V7')
+  await fhir(1, 'POST', 'Condition', {
+    resourceType: 'Condition',
+    code: { coding: [{ system: 'urn:test:codes', code: 'typed' }] },
+    subject: { reference: `Patient/${nora.id}`, display: 'Nora Quill' },
+    encounter: { reference: `Encounter/${visit.id}` },
+  })
+  const [{ id }] = await chartOf(nora, 'Observation')
+  const entry = await entryOf(nora, id)
+  const labels = { ...decodeFlags(flagsOf(entry)), tags: tagsOf(entry), kinds: entry.labels.kinds }
+  await sendLabels(hospital, await readStoredChart(hospital, nora.subject), [
+    { ...labels, record: fromHex(id), confidentiality: 'V' },
+  ])
+
+  t.equal(await overMllp(move(nora, tom, 'V7', 'V8')), 'AA MESSAGE_PARTLY_MOVED', 'the allergy')
+  await ingest(`${result(nora, 'V7', 'K8', 140)}\rAL1|1|DA|PEN^Penicillin`)
+  t.same(await linesOf(nora), ['DV1', 'V1', 'allergy'])
+  t.notMatch(await textOf(nora), /V7|V8|K7|K8|Medlar/)
+  for (const path of ['', '/_history', '/_history/1'])
+    t.match(String((await fhir(1, 'GET', `Observation/${id}${path}`)).status), /404|410/)
+  t.same(await linesOf(tom), [
+    'DV7',
+    'K7=6.8',
+    'K8=140',
+    'V7',
+    'report of 1',
+    'report of 1',
+    'typed',
+  ])
+  const text = await textOf(tom)
+  t.notMatch(text, new RegExp(`Quill|Penicillin|${nora.id.slice(0, 32)}|"reference":"urn`))
+  for (const words of ['Medlar letter', 'Medlar charge', 'DG1|1', 'ServiceRequest'])
+    t.match(text, words)
+
+  const moved = (await chartOf(tom, 'Observation')).find((it) => it.valueQuantity.value === 6.8)
+  t.equal(levelOf(await entryOf(tom, moved.id)), 'V')
+  await withdrawRecords(hospital.client, {
+    subject: tom.subject,
+    records: [fromHex(moved.id)],
+    reason: 'entered-in-error',
+  })
+  t.notMatch(await textOf(tom), '|6.8|', 'its original still closes with it')
+})
+
+t.test('what was erased or withdrawn does not come back by moving', LONG, async (t) => {
+  const [nora, tom] = await twoPatients()
+  await asFile(
+    admission(nora, 'V7'),
+    result(nora, 'V7', 'K1', 71.25),
+    result(nora, 'V7', 'K2', 72.25),
+  )
+  const chart = await chartOf(nora)
+  const recordOf = (line) => fromHex(chart.find((it) => LINES[it.resourceType]?.(it) === line).id)
+  const { subject } = nora
+  await eraseRecords(hospital.client, ['K1=71.25', 'V7'].map(recordOf), { subject })
+  await withdrawRecords(hospital.client, {
+    subject,
+    records: [recordOf('K2=72.25')],
+    reason: 'entered-in-error',
+  })
+  await asFile(
+    move(nora, tom, 'V7'),
+    result(nora, 'V7', 'K1', 73.25, 'C'),
+    result(nora, 'V7', 'K2', 72.25),
+  )
+  t.notMatch(await textOf(tom), /7[123]\.25/)
+  t.match(await linesOf(tom), ['DV7'])
+  t.same(await linesOf(nora), [])
+  await ingest(move(tom, nora, 'V7'))
+  t.notMatch(await textOf(nora), /7[123]\.25/)
+  t.same(await linesOf(tom), [])
+})
+
+t.test('a move joins what came ahead of it, and a resend finishes it', LONG, async (t) => {
+  const [nora, tom] = await twoPatients()
+  await asFile(admission(nora, 'V7'), result(nora, 'V7', 'K1', 1), result(nora, 'V7', 'K2', 2))
+  await asFile(admission(tom, 'V7'), result(tom, 'V7', 'K1', 3, 'C'))
+  const sent = move(nora, tom, 'V7')
+  await ingest(sent)
+  const lines = ['DV7', 'K1=3', 'K2=2', 'V7', 'report of 1', 'report of 1']
+  t.same(await linesOf(tom), lines)
+  // Undoing the withdrawal leaves what a crash before it would.
+  const config = loadCustodianConfig(`${folderOf(1)}/custodian.yaml`)
+  const governanceKey = await readGovernanceKey(`${folderOf(1)}/governance.json`, undefined, config)
+  const withdrawals = await listWithdrawals(hospital.client, { subject: nora.subject })
+  await reopenRecords(hospital.client, withdrawals, { governanceKey })
+  t.equal((await linesOf(nora)).length, lines.length)
+  await ingest(sent)
+  t.same([await linesOf(nora), await linesOf(tom)], [[], lines])
+})
+
+t.test('a doubtful or forbidden move changes nothing', LONG, async (t) => {
+  const [nora, tom] = await twoPatients()
+  await ingest(admission(nora, 'V7'))
+  const right = move(nora, tom, 'V7')
+  for (const wrong of [
+    right.replace('Birch^Tom', 'Alder^Sam'),
+    right.replace('MRG|', 'MRG|0'),
+    right.replace('MR||||V7', 'MR||||V7||Alder^Sam'),
+    right.replaceAll('V7', ''),
+  ])
+    t.equal((await post(wrong)).status, 409)
+  const [conversion] = convertMessage(Buffer.from(right)).conversions
+  t.match(await resolvePatient(hospital, conversion, { mayMerge: false }), {
+    doubt: { reason: 'move-forbidden' },
+  })
+  t.same([await linesOf(nora), await linesOf(tom)], [['DV7', 'V7'], []])
+})
+
+t.test('after any moves, resends and late messages, one chart has the visit', LONG, async (t) => {
+  for (const seed of bySize({ usual: [1], full: [1, 2, 3, 4, 5] })) {
+    const random = new SeededRandom(seed)
+    const people = [...(await twoPatients()), await register('Alder^Sam')]
+    const owners = [people[0]]
+    const values = new Map()
+    const sent = [admission(people[0], 'V7')]
+    await ingest(sent[0])
+    for (let step = 1; step <= 18; step++) {
+      const owner = owners.at(-1)
+      const order = `K${random.below(4)}`
+      if (step % 4 === 0) {
+        owners.push(random.pick(people.filter((each) => each !== owner)))
+        sent.push(move(owner, owners.at(-1), 'V7'))
+      } else if (random.below(4) === 0) sent.push(random.pick(sent))
+      else {
+        const visit = values.has(order) ? random.pick(['V7', '']) : 'V7'
+        sent.push(result(random.pick(owners), visit, order, step, values.has(order) ? 'C' : 'F'))
+        values.set(order, step)
+      }
+      await random.pick([ingest, overMllp, asFile])(sent.at(-1))
+      if (step % 6 > 0) continue
+      const results = [...values].flatMap((pair) => [pair.join('='), 'report of 1'])
+      const truth = people.map((each) =>
+        each === owners.at(-1) ? ['DV7', 'V7', ...results].sort() : [],
+      )
+      t.same(await Promise.all(people.map(linesOf)), truth, `seed ${seed}, step ${step}`)
+    }
+  }
+})
+
+t.test("a name that was cut short is charted, unless it may be her twin's", LONG, async (t) => {
+  const full = await register('Featherstone^Christiane^Mae')
+  const short = { ...full, name: 'FEATHERS^CHRISTIA' }
+  await overMllp(result(short, '', 'K1', 1))
+  await ingest(admission(short, 'V1'))
+  t.same((await chartOf(full, 'Patient'))[0].name, [
+    { family: 'Featherstone', given: ['Christiane', 'Mae'] },
+  ])
+  const statusFor = async (details) =>
+    (await post(result({ ...short, ...details }, '', 'K2', 2))).status
+  t.equal(await statusFor({ name: 'Featherstone^Christian', sex: 'M' }), 409)
+  t.equal(await statusFor({ born: '19700413' }), 409)
+  await register('Featherstone^Christiana')
+  t.equal(await statusFor({}), 409)
+
+  const first = await register('MARSH^KATHERIN')
+  await ingest(admission({ ...first, name: 'Marsh^Katherine' }, 'V1'))
+  t.same((await chartOf(first, 'Patient'))[0].name[0].given, ['Katherine'])
+})
