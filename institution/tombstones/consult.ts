@@ -83,14 +83,16 @@ export interface Moved {
   readonly movedFrom?: Uint8Array
 }
 
-/** The chart from which the resources of a late message have followed their visit. */
-async function formerChart({ parts }: StoredChart, scope: RecordScope, { movedFrom }: Moved) {
+/** Those of the chart from which the resources of a late message have followed their visit. */
+async function formerTombstones(
+  { parts }: StoredChart,
+  { movedFrom }: Moved,
+): Promise<Tombstones | undefined> {
   const tagKey =
     movedFrom && (await retry(parts.client, async () => parts.door.tagKey?.(movedFrom)))
   if (!tagKey) return undefined
   const chart = await readStoredChart(parts, movedFrom)
-  const own = { ...scope, subject: movedFrom, tags: createTagDictionary(tagKey) }
-  return { chart, scope: own, closed: new ClosedRecords(chart.log, own.tags) }
+  return new ClosedRecords(chart.log, createTagDictionary(tagKey))
 }
 
 /** The resources that a tombstone keeps out. A new version of a live record is never among them. */
@@ -103,7 +105,7 @@ export async function findBarred(
   if (resources.length === 0 || equalBytes(scope.subject, chart.parts.client.signer().id))
     return barred
   const tombstones = await tombstonesOf(chart, scope)
-  const former = await formerChart(chart, scope, resources[0]!.resource as Moved)
+  const former = await formerTombstones(chart, resources[0]!.resource as Moved)
   if (tombstones.length === 0 && !former) return barred
   const accessories: KnownResource[] = []
   const binaries = resources.filter(({ resource }) => resource.resourceType === 'Binary')
@@ -118,8 +120,7 @@ export async function findBarred(
     const isLoneFile = binaries.length === resources.length
     const asked = { ...arrival, files, isLoneFile, isMoved: resource.isMoved === true }
     const closure =
-      tombstones.map((each) => each.bars(asked, record)).find(Boolean) ??
-      former?.closed.bars(asked, former.chart.find(former.scope, known).record)
+      tombstones.map((each) => each.bars(asked, record)).find(Boolean) ?? former?.bars(asked)
     if (closure !== undefined) barred.set(known, closure)
   }
   if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)

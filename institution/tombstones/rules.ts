@@ -19,7 +19,7 @@ import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { marksOf } from '../../primitives/calls/link-tags.ts'
 import type { TagDictionary } from '../../privacy/tags.ts'
 import { closedMsOf, everTagged } from '../charts/log-index.ts'
-import { taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
+import { instanceOf, taggerOf, typeAndCodes, type Tagger } from '../charts/resource-entry.ts'
 import type { ClosedVersion } from '../charts/version-rules.ts'
 import { ageOf, ageOfCare, isDatedAfter, type Arrival } from './arrival.ts'
 import { fingerprintTag, HAS_FINGERPRINTS, isOriginal, stageOf, STAGES } from './fingerprints.ts'
@@ -87,8 +87,13 @@ export class ClosedRecords implements Tombstones {
 
   /** A later message about an erased result, such as its final value, has a new stamp but is no new care. */
   #erasedVersions(arrival: Arrival, record: Uint8Array | undefined): ChartEntry[] {
-    const versions = record === undefined ? [] : historyOf(this.#log.chart, record)
-    return versions.filter((entry) => entry.state === 'erased' && this.#isAlike(entry, arrival))
+    const own = record === undefined ? [] : historyOf(this.#log.chart, record)
+    // A moved record has another name in each chart, but keeps its id.
+    const name = instanceOf(`${arrival.type}/${arrival.json['id']}`)
+    const versions = arrival.isMoved ? everTagged(this.#log, this.#tagOf(name)) : own
+    return versions.filter(
+      (entry) => this.#closureOf(entry) === 'erased' && this.#isAlike(entry, arrival),
+    )
   }
 
   /** Such a withdrawal says nothing against the record itself, so its visit can bring it back. */

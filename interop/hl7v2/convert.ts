@@ -10,7 +10,7 @@ import { Chart, facilityOf, patientKey } from './chart.ts'
 import { addOriginal, mapDocument } from './documents.ts'
 import { mapImmunizations } from './immunizations.ts'
 import { checkLimit, cutBefore, parseMessage, type Message, type Segment } from './message.ts'
-import { visitMovesOf } from './moves.ts'
+import { visitMovesOf, withoutMrg } from './moves.ts'
 import { mapAdministrations, mapOrders } from './orders.ts'
 import { addPatient } from './patient.ts'
 import { mapProblems } from './problems.ts'
@@ -149,7 +149,7 @@ function convertPatient(
     chart.warnings.add(`an ${chart.event} is stored as a document, and nothing was moved`)
   else if (!isCharted)
     chart.warnings.add(`a message of type ${header.type} is stored as a document`)
-  addOriginal(chart, header, original, charset)
+  addOriginal(chart, header, visitMoves.length > 0 ? withoutMrg(original) : original, charset)
   const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
   const lost = isCharted ? [...chart.omitted, ...unchartedIn(segments, header.type)] : []
   const uncharted = [...new Set(lost)].slice(0, POSITIONS_MAX)

@@ -31,3 +31,9 @@ export function visitMovesOf(chart: Chart): VisitMove[] {
   }
   return moves
 }
+
+/** The message as the new patient's chart keeps it. She must not learn whose the visit was. */
+export function withoutMrg(message: Uint8Array): Uint8Array {
+  const text = Buffer.from(message).toString('latin1')
+  return Buffer.from(text.replaceAll(/[\r\n]MRG.*/g, ''), 'latin1')
+}

@@ -105,7 +105,7 @@ const linesOf = async (person) =>
 async function textOf(person) {
   const chart = await chartOf(person)
   const files = chart.map((each) => atob(each.content?.[0].attachment.data ?? ''))
-  return JSON.stringify([chart, files])
+  return JSON.stringify([chart, files], (key, value) => (key === 'data' ? '' : value))
 }
 const entryOf = async ({ subject }, id) =>
   historyOf((await getChartLog(hospital.client, subject)).chart, fromHex(id)).at(-1)
@@ -156,7 +156,12 @@ t.test('all of a visit moves, and nothing of the wrong patient', LONG, async (t)
     'typed',
   ])
   const text = await textOf(tom)
-  t.notMatch(text, new RegExp(`Quill|Penicillin|${nora.id.slice(0, 32)}|"reference":"urn`))
+  t.notMatch(
+    text,
+    new RegExp(
+      `Quill|Penicillin|${nora.number.slice(0, 36)}|${nora.id.slice(0, 32)}|"reference":"urn`,
+    ),
+  )
   for (const words of ['Medlar letter', 'Medlar charge', 'DG1|1', 'ServiceRequest'])
     t.match(text, words)
 
@@ -197,6 +202,19 @@ t.test('what was erased or withdrawn does not come back by moving', LONG, async 
   await ingest(move(tom, nora, 'V7'))
   t.notMatch(await textOf(nora), /7[123]\.25/)
   t.same(await linesOf(tom), [])
+})
+
+t.test('a late correction without PV1 does not undo an erasure after the move', LONG, async (t) => {
+  const [nora, tom] = await twoPatients()
+  await asFile(result(nora, 'V7', 'K1', 1), move(nora, tom, 'V7'))
+  const moved = (await chartOf(tom)).filter((each) => each.resourceType in LINES)
+  await eraseRecords(
+    hospital.client,
+    moved.map(({ id }) => fromHex(id)),
+    { subject: tom.subject },
+  )
+  await ingest(result(nora, '', 'K1', 2, 'C'))
+  t.same([await linesOf(nora), await linesOf(tom)], [[], []])
 })
 
 t.test('a move joins what came ahead of it, and a resend finishes it', LONG, async (t) => {

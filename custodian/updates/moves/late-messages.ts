@@ -1,7 +1,9 @@
 /** Sends a message after its visit, if it still names the patient from whom that was moved. */
+import { everTagged } from '../../../institution/charts/log-index.ts'
 import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
+import { taggerOf } from '../../../institution/charts/resource-entry.ts'
 import { readStoredChart } from '../../../institution/charts/stored-chart.ts'
-import { jsonOf } from '../../../institution/charts/tagged-chart.ts'
+import { jsonOf, keyed } from '../../../institution/charts/tagged-chart.ts'
 import type { SentConversion } from '../../../institution/updates/messages.ts'
 import { valuesAt } from '../../../interop/fhir/json.ts'
 import { typeOf } from '../../../interop/updates/elements.ts'
@@ -9,6 +11,7 @@ import type { Resource } from '../../../interop/updates/view.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { applyMessage } from '../apply-message.ts'
 import { applyConversions, openChart, type Update } from '../apply-updates.ts'
+import type { CurrentChart } from '../current-chart.ts'
 import { nameOf, WorkingView } from '../working-view.ts'
 import { excerptOf, isOfPerson } from './originals.ts'
 import { orderNumbersOf, visitsNamedIn } from './visit-records.ts'
@@ -96,10 +99,15 @@ async function homeOf(
   const numbers = new Set(sent.flatMap(orderNumbersOf))
   for (const move of numbers.size > 0 ? await readMoves(run.parts, [subject]) : []) {
     const home = await findNewHome(run.parts, subject, move.visit)
-    if (home === undefined || (await isErased(update, home))) continue
+    if (home === undefined) continue
+    if (await isErased(update, home)) {
+      if (hasClosed(chart, numbers)) return home
+      continue
+    }
     const charts = []
     for (const account of [home, ...(await otherAccounts(run.parts, home))])
       charts.push((await openChart(run, account)).chart)
+    if (hasClosed(chart, numbers) && charts.some((each) => hasClosed(each, numbers))) return home
     const view = new WorkingView(charts)
     const orders: Resource[] = []
     for (const number of numbers)
@@ -108,6 +116,14 @@ async function homeOf(
     if (orders.flatMap(visitsNamedIn).some((each) => isSameVisit(each, move.visit))) return home
   }
   return undefined
+}
+
+/** Whether the chart had such an order, and all of it is closed. Its tags still tell. */
+function hasClosed({ stored, scope }: CurrentChart, numbers: ReadonlySet<string>): boolean {
+  const entries = [...numbers]
+    .flatMap((number) => NUMBERED_TYPES.map((type) => keyed(`${type} message ${number}`)))
+    .flatMap((meaning) => everTagged(stored.log, taggerOf(scope.tags)(meaning)))
+  return entries.length > 0 && entries.every(({ state }) => state !== 'live')
 }
 
 async function isErased({ run }: Update, account: Uint8Array): Promise<boolean> {
