@@ -1,10 +1,11 @@
 /** Drafts the records of a visit for their new chart. They keep their ids, which corrections find. */
+import { textAt } from '../../../clinical/json.ts'
 import { latestVersion } from '../../../institution/charts/stored-chart.ts'
 import { atLeast, keyTagsOf } from '../../../institution/charts/tagged-chart.ts'
 import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
 import { valuesAt } from '../../../interop/fhir/json.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
-import { codeOf, idOf, isSameTime, textAt, typeOf } from '../../../interop/updates/elements.ts'
+import { codeOf, idOf, isSameTime, typeOf } from '../../../interop/updates/elements.ts'
 import { identityKeys, isFixed, originOf, timeKey } from '../../../interop/updates/keys.ts'
 import { inferState, mergeVersion, stampOf } from '../../../interop/updates/merge.ts'
 import { digestOf, stateOf, withState } from '../../../interop/updates/state.ts'

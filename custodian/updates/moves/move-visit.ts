@@ -8,13 +8,14 @@
  * Each step is safe to repeat, and the message is acknowledged only after the last. So a crash can
  * leave the visit in both charts until the resend, but never in neither.
  */
+import { textAt } from '../../../clinical/json.ts'
 import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
 import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
 import { newest } from '../../../institution/charts/tagged-chart.ts'
 import { retry } from '../../../institution/core/retry.ts'
 import { valuesAt } from '../../../interop/fhir/json.ts'
 import type { Identifier } from '../../../interop/fhir/search.ts'
-import { textAt, typeOf } from '../../../interop/updates/elements.ts'
+import { typeOf } from '../../../interop/updates/elements.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { newestOf } from '../../../primitives/calls/chart-log.ts'

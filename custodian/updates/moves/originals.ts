@@ -1,6 +1,7 @@
 /** Divides a stored HL7 v2 message into what it says of the person and what it says of the visit. */
+import { textAt } from '../../../clinical/json.ts'
 import { valuesAt } from '../../../interop/fhir/json.ts'
-import { textAt, typeOf } from '../../../interop/updates/elements.ts'
+import { typeOf } from '../../../interop/updates/elements.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
 import { uuidOf } from '../../../interop/uuid.ts'
 

@@ -1,10 +1,11 @@
 /** Finds all that belongs to one visit among a patient's current records. */
+import { textAt } from '../../../clinical/json.ts'
 import { valuesAt } from '../../../interop/fhir/json.ts'
 import { linksOf } from '../../../interop/fhir/links.ts'
 import { isClinicalType, listedIn } from '../../../interop/fhir/originals.ts'
 import { localName } from '../../../interop/fhir/references.ts'
 import { parseSearch, type Identifier } from '../../../interop/fhir/search.ts'
-import { idOf, numberOf, numbersOf, textAt, typeOf } from '../../../interop/updates/elements.ts'
+import { idOf, numberOf, numbersOf, typeOf } from '../../../interop/updates/elements.ts'
 import { digestOf, stateOf } from '../../../interop/updates/state.ts'
 import type { Resource } from '../../../interop/updates/view.ts'
 import { toHex } from '../../../primitives/bytes.ts'

@@ -3,6 +3,7 @@
  * and erasures cover it. The file's format is released, so the note is a link whose `other` is
  * "visit VISIT ACCOUNT MESSAGE". Merges compare `other` with accounts, and so never see it.
  */
+import { textAt } from '../../../clinical/json.ts'
 import {
   NO_IDENTITY,
   notesOf,
@@ -10,7 +11,6 @@ import {
 } from '../../../custodian-api/patients/patient-identity.ts'
 import { mergedAccounts } from '../../../client/actions/merges.ts'
 import type { ImportRun } from '../../../institution/writes/import-run.ts'
-import { textAt } from '../../../interop/updates/elements.ts'
 import { digestOf } from '../../../interop/updates/state.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { KeyedLock } from '../../../storage/keyed-lock.ts'
