@@ -15,14 +15,10 @@
  * in each attempt, so it must store nothing.
  */
 import { setImmediate } from 'node:timers/promises'
+import type { PatientFacts } from '../../interop/conversion.ts'
 import { fullUrlOf, resolverOf } from '../../interop/fhir/facets.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
-import {
-  diedIn,
-  registeredMs,
-  wasRevived,
-  type PatientSource,
-} from '../../interop/updates/patient.ts'
+import { diedIn, isCopy, registeredMs, wasRevived } from '../../interop/updates/patient.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../../institution/core/answers.ts'
 import { collectable, collectionRule } from '../../institution/writes/collection.ts'
@@ -55,22 +51,18 @@ export async function applyConversions(update: Update, conversions: readonly Sen
   }
 }
 
-/** Whether registration has stated this field of the Patient since then, or the chart keeps a death as it is. */
+/** Whether registration has stated this field of the Patient since then, or the source may not change it. */
 export async function isOutdated(
   { run, subject }: Update,
-  {
-    field,
-    atMs,
-    leads,
-    readmits,
-  }: PatientSource & { readonly field: string; readonly atMs: number },
+  { field, atMs, ...source }: PatientFacts & { readonly field: string; readonly atMs: number },
 ): Promise<boolean> {
   const { chart } = await openChart(run, subject)
   const [patient] = await chart.read(chart.ofType('Patient'))
-  if (field === 'deceased') {
-    if (readmits !== undefined && !diedIn(patient?.resource, readmits)) return true
-    if (!leads && wasRevived(patient?.resource)) return true
-  }
+  const leads = source.leads && !isCopy(patient?.resource, source)
+  const isOfDeath = field === 'deceased'
+  if (isOfDeath && source.readmits !== undefined && !diedIn(patient?.resource, source.readmits))
+    return true
+  if (!leads && (!isOfDeath || source.isAlive || wasRevived(patient?.resource))) return true
   return atMs < registeredMs(patient?.resource, field)
 }
 

@@ -23,22 +23,19 @@ export async function remember(
   parts: Parts,
   { account, identity: known }: Candidate,
   statement: Statement,
-  { readmits, isAlive = false }: PatientFacts = {},
+  facts: PatientFacts = {},
   flush?: () => Promise<void>,
 ): Promise<void> {
   const { claim, leads, event, atMs } = statement
+  const { readmits, isAlive = false } = facts
   const { asOfMs, wasRevived } = notesOf(known)
   // A message that repeats the details costs the custodian no write, so only the chart has its time.
   const isNewest = async (field: string): Promise<boolean> => {
     if (atMs === 0 || !(await canPack(parts.client, { subject: account }))) return true
     await flush?.()
     const run = new ImportRun(parts, { source: IMPORTER, indexSoon: false })
-    return !(await inCustodian({ run, subject: account }, 'isOutdated', {
-      field,
-      atMs,
-      leads,
-      readmits,
-    }))
+    const asked = { ...facts, field, atMs, leads }
+    return !(await inCustodian({ run, subject: account }, 'isOutdated', asked))
   }
   const isOtherDate = hasOtherBirthDate(known, claim)
   const isOtherName = claim.names.length > 0 && fold(claim.names[0]!) !== fold(known.names[0] ?? '')

@@ -69,6 +69,7 @@ export function addPatient(chart: Chart, message: Message): PatientFacts {
   const isSilent = !diedAt && hasDied === undefined && !cleared.includes('deceased')
   return {
     sender: [sendingApplication, sendingFacility].join(),
+    registers: chart.event !== 'A08' || message.sender.registration === true,
     discharges: chart.event === 'A03' ? stay : undefined,
     readmits: chart.event === 'A13' && isSilent ? stay : undefined,
     leads: message.header.type === 'ADT' || message.sender.registration === true,

@@ -15,6 +15,8 @@ export interface PatientSource {
   readonly announcesChange?: boolean
   /** Tells the senders of ADT apart. */
   readonly sender?: string
+  /** Only registration sends such an event. Any department may send an A08. */
+  readonly registers?: boolean
   /** The number of the visit that it ends, and of the one whose discharge it cancels. */
   readonly discharges?: string | undefined
   readonly readmits?: string | undefined
@@ -36,6 +38,8 @@ interface Stamp {
 }
 
 const STAMP = 'urn:stele:field-source'
+/** With a sender's digest, it names the stamp that says that this sender has registered her. */
+const REGISTRAR = 'registrar:'
 const APART = '0'
 const REPLACED_MAX = 4
 
@@ -45,7 +49,8 @@ export function mergePatient(
   incoming: JsonObject,
   source: PatientSource = {},
 ): JsonObject {
-  const { fhir, readmits, leads = fhir === 'update' } = source
+  const { fhir, readmits } = source
+  const leads = (source.leads ?? fhir === 'update') && !isCopy(stored, source)
   const revives = readmits !== undefined && diedIn(stored, readmits)
   const cleared = [...(source.cleared ?? []), ...(revives ? ['deceased'] : [])]
   const by = source.sender && digestOf(source.sender)
@@ -57,7 +62,9 @@ export function mergePatient(
   if (!fhir && stamps.size === 0 && /^.{8}-.{4}-5.{3}-8/.test(String(stored?.['id'])))
     for (const name of before.keys()) stamps.set(name, { leads: true, atMs: updatedMs(stored) })
   const fields = new Map(before)
-  let isChanged = stored === undefined
+  const isNewRegistrar = leads && source.registers === true && !stamps.has(REGISTRAR + by)
+  if (isNewRegistrar) addRegistrar(stamps, by)
+  let isChanged = stored === undefined || isNewRegistrar
   for (const name of new Set([...sent.keys(), ...cleared, ...before.keys()])) {
     const old = before.get(name)
     const stamp = stamps.get(name)
@@ -193,6 +200,23 @@ function stampsOf(patient: JsonObject | undefined): Map<string, Stamp> {
     })
   }
   return stamps
+}
+
+/** Whether it is an A08 from a sender that has never registered her, while another has. */
+export function isCopy(
+  patient: JsonObject | undefined,
+  { sender, registers }: PatientSource,
+): boolean {
+  if (sender === undefined || registers) return false
+  const registrars = [...stampsOf(patient).keys()].filter((name) => name.startsWith(REGISTRAR))
+  return registrars.length > 0 && !registrars.includes(REGISTRAR + digestOf(sender))
+}
+
+/** What the others have said so far turns out to be a copy. */
+function addRegistrar(stamps: Map<string, Stamp>, by: string | undefined): void {
+  stamps.set(REGISTRAR + by, { leads: true, atMs: 0 })
+  for (const [name, stamp] of stamps)
+    if (stamp.by && !stamps.has(REGISTRAR + stamp.by)) stamps.set(name, { ...stamp, leads: false })
 }
 
 /** Equal for every death, and for a name whatever its former names. */

@@ -46,8 +46,10 @@ export async function separateRival(draft: ChartDraft, item: Item): Promise<void
   const isLine =
     hints.text && !stateOf(stored)?.text && wordsOf(resource).startsWith(wordsOf(stored))
   const isTie = differs && !isLine && order === 0 && stamp.rank !== RANK.void
+  const { standing } = rulingOn(stored, inferState(stored), item)
+  if (standing(stamp) > standing(claimOf(stored).stamp)) return
   // Another sender's correction may be a stale copy, or come from the laboratory under a new name.
-  const isForeign = rulingOn(stored, inferState(stored), item).standing(stamp) < 0
+  const isForeign = standing(stamp) < 0
   const isWithdrawal = stamp.rank === RANK.void && rankOf(stored) !== RANK.void
   const disputes =
     isForeign && order > 0 && (isWithdrawal || (differs && stamp.rank === RANK.corrected))

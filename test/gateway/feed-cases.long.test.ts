@@ -253,7 +253,9 @@ t.test(
     )
     await forEachBounded([...patients], 4, async ([number, messages]) => {
       const expected = messages.flatMap((message) => segmentsOf(message, 'OBX')).map(sentResult)
-      await checkCharts(t, 2, [[number, ['Observation', storedResult], ...expected]])
+      await checkCharts(t, 2, [
+        [number, ['Observation', (it) => (it.component ?? [it]).map(storedResult)], ...expected],
+      ])
     })
   },
 )

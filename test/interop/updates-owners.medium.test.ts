@@ -259,6 +259,24 @@ const BY_CONTENT: Story[] = [
 
 const BY_SENDER: Story[] = [
   [
+    'a preliminary copy that looks newer',
+    [issued(1, 1, '5', 'P'), from('EHR', issued(3, 3, '5', 'P')), issued(2, 2, '6', 'F')],
+    results('6 final'),
+  ],
+  [
+    'a copy of cancelled results',
+    [MEASURED, report(3, 'X'), from('EHR', report(4, 'X', potassium('6', 'X')))],
+    { DiagnosticReport: ['PANEL cancelled 1'], ...results('6 cancelled') },
+  ],
+  [
+    "a department's own A08",
+    [
+      withPid(registration('A01', 1), { 11: 'Longwood' }),
+      from('RIS', withPid(update(2), { 11: 'Long' })),
+    ],
+    { Patient: ['alive Longwood'] },
+  ],
+  [
     'a forwarded cancellation',
     [MEASURED, report(3, 'X'), from('EHR', report(4, 'X'))],
     results('6 cancelled'),
