@@ -84,7 +84,13 @@ function joinsByCode(identities: readonly Identity[]): Map<string, Identity> {
     // Any other code may stand for a class or an ingredient, and only names a record without words.
     const isProduct = code.includes('rxnorm') && !drugIndex().byCode.has(code.split('|')[1]!)
     if (!isProduct && differ(({ isNamed, key }) => (isNamed ? key : ''))) return []
-    return all.filter(({ key }) => key !== all[0]!.key).map(({ key }) => ({ key, to: all[0]! }))
+    const lead = all[0]!
+    // A product's code may be a filler too, so a name that does not mention the drug keeps its line.
+    const joined = (one: Identity): Identity =>
+      !one.isNamed || (one.mentions && lead.mentions) ? lead : { ...one, drugKey: lead.drugKey }
+    return all
+      .filter(({ key }) => key !== lead.key)
+      .map((one) => ({ key: one.key, to: joined(one) }))
   })
   const agreed = [...groupBy(joins, ({ key }) => key).values()].filter((all) =>
     all.every(({ to }) => to.drugKey === all[0]!.to.drugKey),

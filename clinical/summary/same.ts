@@ -3,13 +3,13 @@ import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { codeName } from '../code-names.ts'
 import type { RecordFacts } from '../facts.ts'
+import { isFillerName } from '../fillers.ts'
 import { distinct } from '../json.ts'
 import { drugNamed } from '../terminology/drugs.ts'
 import { codeWords, folded, foldedWords } from '../values.ts'
 import { codeKeys, nameKey, nameOf } from './lines.ts'
 
 const EXACT = /snomed|rxnorm/
-const FILLER = /^(?:other|unknown|misc(?:ellaneous)?|drug|food|substance|see (?:comment|note)s?|)$/
 const ALLERGY_TO =
   /^(?:(?:personal )?history of |h\/o:? )?al+erg\w+ (?:status )?(?:to|a(?: la|l)?) | allergy$/i
 /** Names that differ in these are two things, whatever their code. */
@@ -24,7 +24,7 @@ function meaningOf(reading: RecordFacts): string {
   if (isNameless(reading)) return ''
   const name = nameOf(reading).replace(/,? (?:unspecified|nos)$/i, '')
   const key = reading.kind === 'allergies' ? allergenKey(name) : nameKey(name)
-  return FILLER.test(key) ? '' : key
+  return isFillerName(key) ? '' : key
 }
 
 function allergenKey(name: string): string {

@@ -120,7 +120,7 @@ t.test('what proves that two records are one line', async (t) => {
     ],
   })
   for (const [a, b, count] of [
-    [coded('Ocrevus', RXNORM, '1876386'), coded('ocrelizumab', RXNORM, '1876386'), 1],
+    [coded('Ocrevus', RXNORM, '1876386'), coded('ocrelizumab', RXNORM, '1876386'), 2],
     [coded(undefined, RXNORM, '1364430'), 'Eliquis', 1],
     [coded('warfarin', RXNORM, '855332'), coded('metformin', RXNORM, '855332'), 2],
     [coded('Tylenol', RXNORM, '161'), coded('Tylenol PM', RXNORM, '161'), 2],

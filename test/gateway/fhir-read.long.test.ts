@@ -148,6 +148,16 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
       role: 'physician',
       readBack: true,
     },
+    {
+      id: 'summary',
+      scopes: `Patient AllergyIntolerance Condition Observation DiagnosticReport Medication
+        MedicationRequest MedicationStatement MedicationDispense MedicationAdministration`
+        .split(/\s+/)
+        .map((type) => `system/${type}.r`)
+        .join(' '),
+      role: 'physician',
+      readBack: true,
+    },
     { id: 'ward', scopes: 'system/*.rs', role: 'physician' },
     { id: 'officer', scopes: 'system/*.rs', role: 'privacy-officer' },
   ].map((client) => {
@@ -265,6 +275,20 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
         path.slice(0, 24),
       )
   })
+
+  await t.test(
+    '$summary has a code status, or says that the scopes leave it out',
+    SLOW,
+    async (t) => {
+      const patient = await newPatient()
+      await patient.put(join(import.meta.dirname, '../cases/real-charts/code-status.json'))
+      const path = `Patient/${patient.id}/$summary`
+      t.match((await get(1, path)).text, 'Do Not Resuscitate')
+      const { text } = await get(1, path, tokens.summary)
+      t.match(text, 'scopes leave out Consent, Flag')
+      t.notMatch(text, 'Resuscitate')
+    },
+  )
 
   await t.test('scopes limit searches, includes and $everything', SLOW, async (t) => {
     t.equal((await get(1, `Encounter?${mine}`, tokens.narrow)).status, 403)
