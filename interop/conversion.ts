@@ -3,8 +3,8 @@ import { SteleError } from '../primitives/error.ts'
 import type { NumberRoles } from './fhir/patient-numbers.ts'
 import type { Identifier } from './fhir/search.ts'
 import type { Sender } from './senders.ts'
-import type { Stated } from './updates/claims.ts'
 import type { PatientSource } from './updates/patient.ts'
+import type { Role, Stated } from './updates/state.ts'
 
 export interface PatientNumbers {
   readonly identifiers: readonly Identifier[]
@@ -58,15 +58,6 @@ export interface Conversion {
   /** By resource id. */
   readonly hints?: ReadonlyMap<string, Hints>
 }
-
-/**
- * In what capacity a message speaks about a record. It follows from the message, not from its sender.
- * - `action`: it does what only an owner does, such as stopping a drug or moving a patient.
- * - `statement`: it describes the record, as both its owner and another sender may.
- * - `notice`: the filler of an order reports a step of its own.
- * - `copy`: it repeats or answers what another department said.
- */
-export type Role = 'action' | 'statement' | 'notice' | 'copy'
 
 /** What the update rules need to know of a converted resource, and FHIR has no place for. */
 export interface Hints {

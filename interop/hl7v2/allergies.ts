@@ -1,5 +1,5 @@
 /** Maps AL1 and IAM segments, which agree in their first five fields, to AllergyIntolerances. */
-import type { Role } from '../conversion.ts'
+import type { Role } from '../updates/state.ts'
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, standardConcept, UNKNOWN, wordsOf } from './codes.ts'
 import { entityIdentifier } from './datatypes.ts'

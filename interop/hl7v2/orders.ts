@@ -1,5 +1,6 @@
 /** Maps order and pharmacy messages: a request for each order, in the state that ORC gives it. */
-import type { Hints, Role } from '../conversion.ts'
+import type { Hints } from '../conversion.ts'
+import type { Role } from '../updates/state.ts'
 import { addAllergies } from './allergies.ts'
 import type { Chart } from './chart.ts'
 import { concept, conceptKey, describedConcept } from './codes.ts'

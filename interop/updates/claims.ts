@@ -3,13 +3,9 @@
  * changes only its own sender's claims, so the order in which senders arrive leaves no trace.
  */
 import { compare } from '../../clinical/json.ts'
-import type { Role } from '../conversion.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import type { Claim, Stamp } from './state.ts'
+import type { Claim, Role, Stamp, Stated } from './state.ts'
 import { compareStamps } from './versions.ts'
-
-/** By fact. An empty list takes back what the sender said, and no list says nothing. */
-export type Stated = Readonly<Record<string, readonly string[] | undefined>>
 
 const STRONGEST_FIRST: readonly Role[] = ['action', 'statement', 'notice', 'copy']
 

@@ -5,8 +5,9 @@ import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
 import { uuidOf } from '../uuid.ts'
 import { canonical, idOf, isEqual, numbersOf, timeOf, typeOf } from './elements.ts'
-import { mergeVersion, type Version } from './merge.ts'
+import { mergeVersion } from './merge.ts'
 import { UPDATE_URI, type Stamp, type State } from './state.ts'
+import type { Version } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
 /** An incoming resource, and what has been found out about it. */

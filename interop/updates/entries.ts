@@ -2,9 +2,9 @@
 import { textAt, textsAt, valuesAt } from '../../clinical/json.ts'
 import { wordsOf } from '../../clinical/names.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { current, keeperStanding, latest, upheld, type Stated } from './claims.ts'
+import { current, keeperStanding, latest, upheld } from './claims.ts'
 import { statusConcept, typeOf } from './elements.ts'
-import { digestOf, type Claim } from './state.ts'
+import { digestOf, type Claim, type Stated } from './state.ts'
 import type { Resource } from './view.ts'
 
 const WORST_FIRST = ['severe', 'moderate', 'mild']

@@ -1,7 +1,6 @@
 /** Merges a version into a record, field by field. Each field keeps the stamp of its writer. */
 import { textAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import type { Hints } from '../conversion.ts'
 import { asObject, valuesAt } from '../fhir/json.ts'
 import { clearDosage, shareDosage } from './dosage.ts'
 import { isValue, msOf, numberOf, typeOf, valueOf } from './elements.ts'
@@ -9,22 +8,11 @@ import { verdictOf } from './entries.ts'
 import { fieldOf, isPlaceholder, join, split, type Fields } from './fields.ts'
 import { originOf } from './keys.ts'
 import { rulingOn } from './owners.ts'
-import { shareHalves } from './pressures.ts'
+import { shareHalves } from './halves.ts'
 import { stateOf, withState, type Stamp, type State } from './state.ts'
-import { compareStamps, newest, RANK, rankOf } from './versions.ts'
+import { compareStamps, newest, RANK, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
 import { factsOf, settleVisit } from './visits.ts'
-
-export interface Version {
-  readonly resource: Resource
-  readonly stamp: Stamp
-  readonly hints?: Hints
-  /** Its keys. */
-  readonly state?: State
-  readonly isSnapshot?: boolean
-  /** The record's id shows that this sender made it. */
-  isCreator?: boolean
-}
 
 /** A snapshot writes this, which stands for every field that it does not name. */
 export const ALL_FIELDS = '*'

@@ -1,8 +1,8 @@
 /** Settles an order from what its placer has asked for, and what its filler has said. */
 import { textAt, valuesAt } from '../../clinical/json.ts'
-import { about, current, isSecondHand, latest, original, type Stated } from './claims.ts'
+import { about, current, isSecondHand, latest, original } from './claims.ts'
 import { typeOf } from './elements.ts'
-import type { Claim, Stamp } from './state.ts'
+import type { Claim, Stamp, Stated } from './state.ts'
 import { compareStamps } from './versions.ts'
 import type { Resource } from './view.ts'
 

@@ -3,13 +3,12 @@
  * old it is, and time decides only between equals. A type without a row has no owner.
  */
 import { textAt } from '../../clinical/json.ts'
-import { keeperStanding, withClaims, type Stated } from './claims.ts'
+import { keeperStanding, withClaims } from './claims.ts'
 import { typeOf } from './elements.ts'
 import { allergyClaims, diagnosisClaims, settleAllergy, settleDiagnosis } from './entries.ts'
-import type { Version } from './merge.ts'
 import { doseClaims, orderClaims, placerStanding, settleOrder } from './order-status.ts'
-import type { Claim, Stamp, State } from './state.ts'
-import { isFinal, newest, rankOf } from './versions.ts'
+import type { Claim, Stamp, State, Stated } from './state.ts'
+import { isFinal, newest, rankOf, type Version } from './versions.ts'
 import type { Resource } from './view.ts'
 
 interface Rule {

@@ -1,7 +1,6 @@
 /** What a record remembers of the messages that made it. It is kept in an extension of `meta`. */
 import { textAt } from '../../clinical/json.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
-import type { Hints, Role } from '../conversion.ts'
 import { asObject, asText, valuesAt } from '../fhir/json.ts'
 import { canonical } from './elements.ts'
 import type { Resource } from './view.ts'
@@ -9,6 +8,18 @@ import type { Resource } from './view.ts'
 export const UPDATE_URI = 'urn:stele:update'
 
 type Optional<T> = { [Key in keyof T]?: T[Key] | undefined }
+
+/**
+ * In what capacity a message speaks about a record. It follows from the message, not from its sender.
+ * - `action`: it does what only an owner does, such as stopping a drug or moving a patient.
+ * - `statement`: it describes the record, as both its owner and another sender may.
+ * - `notice`: the filler of an order reports a step of its own.
+ * - `copy`: it repeats or answers what another department said.
+ */
+export type Role = 'action' | 'statement' | 'notice' | 'copy'
+
+/** By fact. An empty list takes back what the sender said, and no list says nothing. */
+export type Stated = Readonly<Record<string, readonly string[] | undefined>>
 
 /** The status of a version, and its times in milliseconds. */
 export type Stamp = Optional<{
@@ -54,7 +65,7 @@ export type State = Optional<{
   setId: number
   keepsSetIds: boolean
   isProse: boolean
-  text: Hints['text']
+  text: string
   /** It came in an order or an ADT message, and no report has it. */
   isQuote: boolean
   /** The report was final, whatever it is now. */

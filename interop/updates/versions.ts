@@ -1,8 +1,20 @@
 /** Decides which of two versions is newer, by status and by the source's own times. */
 import { textAt } from '../../clinical/json.ts'
+import type { Hints } from '../conversion.ts'
 import { msOf, typeOf } from './elements.ts'
-import { stateOf, type Stamp } from './state.ts'
+import { stateOf, type Stamp, type State } from './state.ts'
 import type { Resource } from './view.ts'
+
+export interface Version {
+  readonly resource: Resource
+  readonly stamp: Stamp
+  readonly hints?: Hints
+  /** Its keys. */
+  readonly state?: State
+  readonly isSnapshot?: boolean
+  /** The record's id shows that this sender made it. */
+  isCreator?: boolean
+}
 
 export const RANK = { registered: 0, preliminary: 1, final: 2, corrected: 3, void: 4 } as const
 const RANKS = new Map<string, number>([
