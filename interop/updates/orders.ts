@@ -173,6 +173,9 @@ export async function settleMembers(
     const isNews = stored && (hints.cancels || !isEqual(cancelled, inferState(stored).cancelled))
     const all = distinct([...(isNews ? await membersOf(draft, stored) : []), ...incoming])
     withdraw(draft, all, isReport ? 'cancelled' : 'entered-in-error', cancelled)
+    // A forwarded cancellation has overtaken this one.
+    for (const each of all.filter((one) => stateOf(one)?.rival && rankOf(one) === RANK.void))
+      if (stampOf(each, 'status')?.by !== cancelled.by) draft.retire(each)
   }
   if (!isReport || !stored) return
   await listResults(draft, item, stored, members)

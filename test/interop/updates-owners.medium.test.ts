@@ -420,6 +420,12 @@ t.test(
   },
 )
 
+t.test('a forwarded cancellation that overtakes the real one leaves the report', async (t) => {
+  const forwarded = from('EHR', report(4, 'X', potassium('6', 'X')))
+  const chart = await chartAfter([MEASURED, forwarded, report(3, 'X')])
+  t.same(chartLines(chart, 'DiagnosticReport'), ['PANEL cancelled 1'])
+})
+
 // Inputs, and the records that commit 0b3c5777 made of them, without the original messages.
 const EARLIER = JSON.parse(readFileSync(new URL('updates-0b3c5777.json', import.meta.url), 'utf8'))
 
