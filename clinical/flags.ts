@@ -75,6 +75,12 @@ const isExcluded = (extension: unknown): boolean =>
   textAt(extension, 'url').endsWith('diagnosesicherheit') &&
   textAt(extension, 'valueCoding.code') === 'A'
 
+/** Pulse, breathing, temperature, pressures and body sizes, for which some systems send 0 when none was taken. */
+const RARELY_ZERO = /^(?:8867-4|9279-1|8310-5|8480-6|8462-4|2708-6|29463-7|8302-2|9843-4|39156-5)$/
+
+const isDoubtfulZero = ({ valueQuantity, code }: Json): boolean =>
+  objectOf(valueQuantity)['value'] === 0 && codesOf(code).some((each) => RARELY_ZERO.test(each))
+
 export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: ReadOptions): Flag[] {
   // That a prescription or plan is completed means that it is over.
   const type = json['resourceType'] as string
@@ -116,7 +122,9 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
     add('possible-duplicate', text.duplicate)
   if (type === 'DocumentReference' && textsAt(json, 'meta.tag.code').includes('PATRPT'))
     add('from-patient', text.fromPatient)
-  for (const part of [json, ...listOf(json['component']).map(objectOf)])
+  const parts = [json, ...listOf(json['component']).map(objectOf)]
+  if (parts.some(isDoubtfulZero)) add('zero', text.results.zero)
+  for (const part of parts)
     flags.push(...resultFlags(part, part === json ? '' : conceptOrCode(part['code']), convert))
   if (flags.length < 2) return flags
   const distinct = [...new Map(flags.map((flag) => [flag.words, flag])).values()]

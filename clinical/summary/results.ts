@@ -45,10 +45,12 @@ interface Context {
 }
 
 /** What laboratories write in the place of a value. */
-const NO_VALUE = /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?(?:$|;)/i
+const NO_VALUE =
+  /^(?:cancell?ed|pending|tnp|qns|(?:test )?not (?:done|performed))\.?(?:$|;)|^test cancell?ed\b/i
 export const holds = (each: RecordFacts): boolean =>
   each.value !== '' &&
   !NO_VALUE.test(each.value) &&
+  !/^cancell?ed$/i.test(each.title) &&
   !each.value.startsWith(text.noResult('')) &&
   !isVoid(each)
 export const rankOf = (each: RecordFacts): number =>

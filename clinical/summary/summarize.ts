@@ -1,13 +1,16 @@
 /** One reconciled summary of a patient's records. docs/clinicians/summary.md has the rules. */
+import { diedBeforeBirth } from '../death.ts'
 import { emergencyKindOf } from '../emergency-kind.ts'
 import type { ReadOptions } from '../flags.ts'
 import { isDeviceData, read, type RecordFacts } from '../facts.ts'
 import { compare, objectOf, textAt, valuesAt, type Json } from '../json.ts'
+import { dateWords } from '../values.ts'
+import { text } from '../words/words.ts'
 import { conflictOf, firstOfEach, sourceOf } from './lines.ts'
 import { isCited, Links, type Entry } from '../links.ts'
 import { addMedicines } from './medicines.ts'
 import { addLists } from './lists.ts'
-import { DIFFERS, patientOf } from '../patient.ts'
+import { detailsDiffer, DIFFERS, patientOf } from '../patient.ts'
 import { addResults } from './results.ts'
 import { isOfVisit } from './stated.ts'
 import type { Line, Summary } from './types.ts'
@@ -95,16 +98,24 @@ export function summaryOf({ readings, links }: ReadChart, options: ReadOptions):
     people.some((a) => people.some((b) => test(a, b))),
   )
   const isAlive = valuesAt(people, 'deceasedBoolean').includes(false)
-  if (differ || patient.sex.includes('/') || (isAlive && patient.deathDate !== null)) {
+  // The death may be recorded in a merged duplicate.
+  if (differ || detailsDiffer(people) || (isAlive && patient.deathDate !== null)) {
     const sides = patients.map((each) => ({ ...each, title: patientOf([each.json], nowMs).text }))
     summary.conflicts.push(conflictOf(differ ? 'identity' : 'details', sides[0]!, sides.slice(1)))
+  }
+  for (const each of patients.filter(({ json }) => diedBeforeBirth(json))) {
+    const died = text.summary.died(dateWords(textAt(each.json, 'deceasedDateTime')))
+    const born = text.summary.born(dateWords(textAt(each.json, 'birthDate')))
+    summary.conflicts.push(
+      conflictOf('details', { ...each, title: born }, [{ ...each, title: died }]),
+    )
   }
   const rest = addLists(all, links, nowMs, summary)
   const medicines = rest.filter(({ kind }) => kind === 'medicines')
   addMedicines(medicines, nowMs, summary)
   addResults(rest, links, summary, options)
   // A record that is in two lists ends, or is disputed, in both.
-  const keyOf = ({ text, records: [first] }: Line): string => `${text} ${first?.record}`
+  const keyOf = (line: Line): string => `${line.text} ${line.records[0]?.record}`
   const conflicts = firstOfEach(summary.conflicts, keyOf)
   return { ...summary, conflicts, past: firstOfEach(summary.past, keyOf) }
 }

@@ -27,6 +27,7 @@ export const IMPLANT: Topic = {
   // Stents, new valves and joints, and the fixation of bones.
   pcs: '0[2-6BF]7..[4-7D-G], 02R[FGHJ], 0[RS]R, 0[PQ][HS]..[46]',
   names: `implant(s|ed|able|e)?, (endo|bio)?prosthe(sis|tic), stents?, [a-z]*stimulator, loop recorder,
+    stimulation (device|lead|pulse generator),
     (hip|knee|shoulder|joint|valve) replacement, (hemi)?arthroplasty, tav[ir], internal fixation,
     replacement of( [a-z]+){0,2} (hip|knee|shoulder|valve), (mechanical|artificial)( [a-z]+)? valve,
     artificial (hip|knee|heart), (ventriculo ?[a-z]+|vp|csf|portosystemic) shunt, aneurysm (clip|coil),
@@ -61,7 +62,9 @@ export const OPERATION: Topic = {
   names: `[a-z]+(ectom(y|ia|ie)|otomy|ostomy|plasty|pexy|rrhaphy|desis), surgery, surgical procedure,
     operation, transplant(ation)?, amputation, resection, bypass, cabg, ca?esar[ei]an, c section,
     repair, excision, fusion, open reduction, reconstruction, anastomosis, laparoscop(y|ic), whipple,
-    thoracoscopic, fundoplication, tubal ligation, ablation, cataract extraction, cirugia`,
+    thoracoscopic, fundoplication, tubal ligation, ablation, cataract extraction, cirugia,
+    operations on, incision of (brain|cerebral|heart|lung), (closure|reversal|takedown) of stoma,
+    decompression, lysis of [a-z ]*adhesions, clipping of aneurysm, removal of both ovaries`,
   unless: `phlebotomy, episiotomy, diagnostic$, care, admission, assessment, planning, auxiliary,
     (pre|post) ?operative, dressing, laceration, discussion, discharge, transfer`,
 }

@@ -3,6 +3,7 @@
 export const results = {
   /** Chooses among the names in the table of tests. */
   language: 'en' as 'en' | 'es',
+  zero: '0 may mean not measured',
   otherPanel: 'Other results',
   groups: {
     laboratory: 'Other laboratory results',

@@ -2,6 +2,7 @@ import type * as en from '../chart-words.ts'
 
 export const results: typeof en.text.results = {
   language: 'es',
+  zero: '0 puede indicar que no se midió',
   otherPanel: 'Otros resultados',
   groups: {
     laboratory: 'Otros análisis',
