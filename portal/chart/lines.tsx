@@ -35,11 +35,13 @@ export function factParts(fact: Fact, everyday: boolean, value = ''): JSX.Elemen
   const { kind, records, remarks } = fact
   const name = nameOf(fact, everyday)
   const history = kind === 'medicines' && records.length > 1 ? text.history(records.length) : ''
+  const details = joined([...remarks, history], '; ')
   return (
     <>
       <bdi class="line-name">{name}</bdi> <Flags item={fact} />{' '}
       {value && <bdi class="line-detail">{value}</bdi>}
-      <small>{joined([...remarks, history], '; ')}</small>
+      {value && details && <span class="visually-hidden">; </span>}
+      <small>{details}</small>
     </>
   )
 }
