@@ -1,21 +1,28 @@
 // A seeded hospital. This folder imports nothing from the product, and its truth follows from what
 // happened to the patients, never from the messages or their order of arrival.
 import { SeededRandom } from '../../helpers/raft-random.ts'
+import { CLINICS } from './clinics.ts'
+import { LABORATORY } from './laboratory.ts'
+import { ORDERS } from './orders.ts'
 import { PLOTS } from './plots.ts'
+import { RADIOLOGY } from './radiology.ts'
 import { RESULTS } from './results.ts'
 import { Story } from './story.ts'
 import { WARDS } from './wards.ts'
 
-const EPISODES = { ...RESULTS, ...WARDS }
+const BASICS = { ...RESULTS, ...WARDS }
+const EPISODES = { ...BASICS, ...ORDERS, ...LABORATORY, ...RADIOLOGY, ...CLINICS }
+/** What even the shortest run has. */
+export const BASIC_EVENTS = [...Object.keys(PLOTS), ...Object.keys(BASICS)]
 export const EVENTS = [...Object.keys(PLOTS), ...Object.keys(EPISODES)]
 const STORY_MESSAGES_MAX = 75
 const OPEN_EPISODES_MAX = 3
 const LONG_STAYS = 3
 
-/** Deals every item once before any comes again. */
-function* deal(items, random) {
-  for (;;) {
-    const deck = [...items]
+/** Deals the basic episodes, and from then on every episode once before any comes again. */
+function* deal(random) {
+  for (let episodes = BASICS; ; episodes = EPISODES) {
+    const deck = Object.keys(episodes)
     while (deck.length > 0) yield deck.splice(random.below(deck.length), 1)[0]
   }
 }
@@ -48,15 +55,15 @@ function careOf(story, deck, length) {
   }
 }
 
-/** Whole stories, with at least `messages` messages and every kind of event. */
+/** Whole stories, with at least `messages` messages and every basic event. */
 export function simulate(seed, messages) {
   const random = new SeededRandom(seed)
-  const deck = deal(Object.keys(EPISODES), random)
+  const deck = deal(random)
   const plots = Object.keys(PLOTS)
   const length = Math.min(STORY_MESSAGES_MAX, Math.ceil(messages / plots.length / 2))
   const stories = []
   const seen = new Set()
-  for (let count = 0; count < messages || seen.size < EVENTS.length;) {
+  for (let count = 0; count < messages || !BASIC_EVENTS.every((each) => seen.has(each));) {
     const plot = plots[stories.length % plots.length]
     const story = new Story(stories.length + 1, random)
     // A story is sent in order, so a longer stay would keep one connection busy after the others.

@@ -1,6 +1,7 @@
 // What happens to a patient's identity. `care.give` fills a share of the story with episodes, and
 // leaves some of them unfinished until `care.finish` or the story's end.
 import { cx, fullPid, segment, shortPid } from './hl7.ts'
+import { Order } from './orders.ts'
 import { monitor, Report } from './results.ts'
 import { visitOf } from './wards.ts'
 
@@ -19,7 +20,7 @@ const misnamed = (message, details) => ({
 function merge(story, from, into) {
   from.mergedInto = into
   const event = story.random.pick(['A40', 'A34'])
-  return story.send(story.adt(into, event, segment('MRG', { 1: cx(from.number) })))
+  return story.announce(story.adt(into, event, segment('MRG', { 1: cx(from.number) })))
 }
 
 /** `decision` is what the clerk finds out. Only MLLP holds a message. */
@@ -44,9 +45,15 @@ export const PLOTS = {
   'first allergy'(story, care) {
     const patient = story.register()
     const happen = visitOf(story, patient)
-    story.send(happen('A01', 'AL1|1|DA|409137002^No known drug allergy^SCT'))
-    story.send(happen('A08', 'AL1|1|DA|11124^Vancomycin^RXNORM|MO|Flushing'))
-    patient.facts.set('allergy', 'allergy 11124 Flushing')
+    const none = { code: '409137002^No known drug allergy^SCT' }
+    const found = { code: '11124^Vancomycin^RXNORM', severity: 'MO', reaction: 'Flushing' }
+    patient.allergies.push('allergy')
+    for (const [event, allergy] of Object.entries({ A01: none, A08: found })) {
+      const { code, severity, reaction } = allergy
+      story.publish('allergy', allergy)
+      story.send(happen(event, segment('AL1', { 1: 1, 2: 'DA', 3: code, 4: severity, 5: reaction })))
+    }
+    patient.facts.set('allergy', 'allergy 11124 Flushing moderate')
     care.give(1, patient)
   },
   'death, then a short PID'(story, care) {
@@ -78,7 +85,7 @@ export const PLOTS = {
     const report = reported(story, patient)
     const late = new Report(story, patient).measure('F')
     Object.assign(patient, person)
-    story.send(happen('A08'))
+    story.announce(happen('A08'))
     story.send(report.correct())
     care.give(1, patient)
     story.send(late)
@@ -102,7 +109,7 @@ export const PLOTS = {
       { born: story.person().born },
     ]) {
       care.give(0.5, patient)
-      story.send(story.adt(Object.assign(patient, change), 'A31'))
+      story.announce(story.adt(Object.assign(patient, change), 'A31'))
     }
     reported(story, patient)
   },
@@ -113,7 +120,7 @@ export const PLOTS = {
     const old = { ...patient }
     patient.retired.push(old.number)
     patient.number = story.id('MAIN')
-    story.send(story.adt(patient, 'A47', segment('MRG', { 1: cx(old.number) })))
+    story.announce(story.adt(patient, 'A47', segment('MRG', { 1: cx(old.number) })))
     story.send(report.correct())
     care.give(0.5, patient)
     story.send(misnamed(report.correct(), old))
@@ -138,14 +145,38 @@ export const PLOTS = {
     const during = reported(story, namesake)
     const after = reported(story, namesake)
     const mistake = merge(story, namesake, first)
+    story.rest()
     story.send(during.correct())
     const own = reported(story, first)
+    // Once they are apart again, nothing could tell whose a message under the common number is.
+    story.rest()
     namesake.mergedInto = undefined
     story.send(story.adt(first, 'A37', fullPid(namesake).replace('PID|1', 'PID|2')))
+    story.rest()
     story.send(after.correct())
     story.send(own.correct())
     story.send(mistake)
     care.give(0.5, first, namesake)
+  },
+  'visit under the wrong patient'(story, care) {
+    const right = story.register()
+    const wrong = story.register()
+    // Whatever name is on the wristband, it all happens to the right patient.
+    const wristband = { ...wrong, facts: right.facts }
+    const happen = visitOf(story, wristband)
+    const { visit } = wristband
+    story.send(happen('A01', 'DG1|1||I21.4^Myocardial infarction^I10|||F'))
+    right.facts.set(happen, 'diagnosis I21.4 confirmed')
+    const report = new Report(story, wristband)
+    new Order(report).becomes('active').ask('NW')
+    story.send(report.measure('F'))
+    visit.movedTo = right
+    story.publish(wristband, { ...wrong })
+    story.announce(happen('A45', segment('MRG', { 1: cx(wrong.number), 5: `${visit.number}^^^MAIN^VN` })))
+    story.publish(wristband, { ...right })
+    story.send(report.correct())
+    story.send(happen('A03'))
+    care.give(1, right, wrong)
   },
   'doubt: the same patient'(story, care) {
     const patient = story.register()

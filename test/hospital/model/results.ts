@@ -31,10 +31,10 @@ export class Report {
   type = 'ORU^R01'
 
   constructor(story, patient, panel = story.random.pick([ELECTROLYTES, BLOOD_COUNT])) {
-    Object.assign(this, { story, patient, code: panel.code })
+    Object.assign(this, { story, patient, panel, code: panel.code, visit: patient.visit })
     this.filler = story.id('LAB')
     this.taken = story.tick()
-    this.results = panel.tests.map((test, i) => ({ ...test, position: i + 1 }))
+    this.results = panel.tests.map((test, i) => ({ position: i + 1, ...test }))
   }
 
   measure(status, results = this.results) {
@@ -76,12 +76,25 @@ export class Report {
   }
 
   issue(status, results) {
-    const { story, patient, taken, type } = this
+    const issued = this.story.tick()
     this.#record(status)
+    this.story.publish(this, { status, issued, results: structuredClone(this.results) })
+    return this.#write(this.application, { status, issued, results })
+  }
+
+  /** Another department repeats the report. That changes no truth. */
+  copyFrom(application) {
+    return this.#write(application, this.story.sender(application).copyOf(this))
+  }
+
+  #write(application, { status, issued, results }) {
+    const { story, patient, taken, type } = this
+    const sender = story.sender(application)
     return story.from(
-      this.application,
+      application,
       patient,
       type,
+      sender.pv1(this.visit),
       type === 'OUL^R22' && segment('SPM', { 1: 1, 2: this.filler, 4: 'BLD^Blood^HL70487' }),
       segment('OBR', {
         1: 1,
@@ -89,19 +102,20 @@ export class Report {
         3: `${this.filler}^LAB`,
         4: this.code,
         7: stamp(taken),
-        22: stamp(story.tick()),
+        22: stamp(issued),
         25: status,
       }),
-      ...results.map((each) => {
+      ...results.flatMap((each) => {
         const kind = { number: 'NM', string: 'ST' }[typeof each.value]
-        const value = { 2: kind, 5: each.value, 6: each.unit, 7: each.range?.join('-') }
-        return segment('OBX', {
+        const value = { 2: kind, 5: each.value, 6: sender.text(each.unit), 7: each.range?.join('-') }
+        const obx = segment('OBX', {
           1: each.position,
           3: each.code,
           ...value,
           11: each.status,
           14: stamp(taken),
         })
+        return [obx, each.note && segment('NTE', { 1: 1, 3: each.note })]
       }),
     )
   }
@@ -109,9 +123,11 @@ export class Report {
   #record(reportStatus) {
     const { facts } = this.patient
     for (const result of this.results.filter((each) => each.status)) {
-      const { code, status, value, unit, range } = result
-      const state = STATUS[status] ? [STATUS[status], value, unit, range?.join('-')] : ['withdrawn']
-      facts.set(result, `result ${codeOf(code)} ${iso(this.taken)} ${state.join(' ').trim()}`)
+      const { code, status, value, unit, range, note } = result
+      const state = STATUS[status] ? [STATUS[status], value, unit, range?.join('-'), note] : ['withdrawn']
+      // A local code may stand for many tests, so its name counts.
+      const test = code.endsWith('^L') ? code.split('^')[1] : codeOf(code)
+      facts.set(result, `result ${test} ${iso(this.taken)} ${state.join(' ').trim()}`)
     }
     if (this.code === VITALS.code) return
     const values = this.results.filter(({ status }) => STATUS[status]).map(({ value }) => value)
@@ -186,7 +202,7 @@ function* glucose(story, patient) {
     const entry = [{ resource, request: { method: 'PUT', url: `Observation/${id}` } }]
     const text = JSON.stringify({ resourceType: 'Bundle', type: 'transaction', entry })
     patient.facts.set(id, `result 2339-0 ${taken} ${status} ${value} mg/dL`)
-    yield story.send({ id: story.id('MSG'), route: 'fhir', text })
+    yield story.send({ id: story.id('MSG'), route: 'fhir', department: 'bedside', text })
   }
 }
 
@@ -212,7 +228,7 @@ export const RESULTS = {
   *'training message'(story, patient) {
     const report = new Report(story, patient)
     yield story.send(final(report))
-    report.patient = { ...patient, facts: new Map() }
+    report.patient = { ...(patient.mergedInto ?? patient), facts: new Map() }
     const message = report.measure('C')
     story.send({ ...message, text: message.text.replace('|P|2.5', '|T|2.5'), isTraining: true })
   },

@@ -2,19 +2,24 @@
 import { codeOf, iso, segment, stamp } from './hl7.ts'
 
 const ALLERGENS = ['1191^Aspirin', '5640^Ibuprofen', '2231^Cephalexin', '10180^Sulfamethoxazole']
+const SEVERITIES = { MI: 'mild', SV: 'severe' }
 const DRUGS = ['4603^Furosemide^RXNORM', '6918^Metoprolol^RXNORM', '161^Acetaminophen^RXNORM']
 const DIAGNOSES = ['J18.9^Pneumonia^I10', 'I50.9^Heart failure^I10', 'K35.8^Appendicitis^I10']
 
-/** Returns a function that lets an ADT event happen to one visit, and gives its message. */
+/** Begins the patient's next visit. The function lets an ADT event happen, and gives its message. */
 export function visitOf(story, patient) {
   const visit = { number: story.id('VISIT'), start: story.tick(), status: 'in-progress' }
   const beds = [story.id('WARD')]
+  patient.visit = visit
   const effects = {
     A02: () => beds.push(story.id('WARD')),
     A03: () => Object.assign(visit, { status: 'finished', end: story.tick() }),
+    A04: () => Object.assign(visit, { kind: 'E' }),
+    A06: () => Object.assign(visit, { kind: 'I', number: story.id('VISIT') }),
     A11: () => Object.assign(visit, { status: 'withdrawn' }),
     A12: () => beds.pop(),
     A13: () => Object.assign(visit, { status: 'in-progress', end: undefined }),
+    A45: () => (patient = visit.movedTo),
   }
   return (event, ...segments) => {
     effects[event]?.()
@@ -25,12 +30,16 @@ export function visitOf(story, patient) {
     const times = { 44: stamp(start), 45: event === 'A03' ? stamp(end) : '' }
     const pv1 = segment('PV1', {
       1: 1,
-      2: 'I',
+      2: visit.kind ?? 'I',
       3: beds.at(-1),
       19: `${number}^^^MAIN^VN`,
       ...times,
     })
-    return story.adt(patient, event, pv1, ...segments)
+    const named = (name) => segments.find((each) => each.startsWith(name))
+    visit.dg1 = named('DG1') ?? visit.dg1
+    story.publish(visit, { pv1, dg1: visit.dg1 })
+    const mrg = named('MRG')
+    return story.adt(patient, event, mrg, pv1, ...segments.filter((each) => each !== mrg))
   }
 }
 
@@ -41,22 +50,24 @@ const stay = (...events) =>
   }
 
 /** Each action is IAM-6: add, update or delete. */
-const allergy = (...actions) =>
+export const allergy = (...actions) =>
   function* (story, patient) {
     const id = story.id('ALG')
     const drug = ALLERGENS.find((each) => !story.allergens.has(each))
     story.allergens.add(drug)
     const code = drug ? `${drug}^RXNORM` : `${id}^Compound ${id}^L`
+    patient.allergies.push(id)
     for (const action of actions) {
-      const [severity, reaction] = action === 'A' ? ['MI', 'Rash'] : ['SV', 'Wheezing']
+      const [severity, reaction] = action === 'A' ? ['MI', 'Rash'] : ['SV', 'Hives & wheezing']
       if (action === 'D') patient.facts.delete(id)
-      else patient.facts.set(id, `allergy ${codeOf(code)} ${reaction}`)
+      else patient.facts.set(id, `allergy ${codeOf(code)} ${reaction} ${SEVERITIES[severity]}`)
+      story.publish(id, action === 'D' ? undefined : { code, severity, reaction })
       const iam = segment('IAM', {
         1: 1,
         2: 'DA',
         3: code,
         4: severity,
-        5: reaction,
+        5: story.sender('REG').text(reaction),
         6: action,
         7: id,
       })
