@@ -1,5 +1,6 @@
 // Puts a chart's FHIR resources into the words of the model's truth, and compares the two.
-import { AUTHORITIES } from './model/hl7.ts'
+import { AUTHORITIES, codeOf } from './model/hl7.ts'
+import { STUDY } from './model/radiology.ts'
 
 const time = (text) => text && new Date(text).toISOString()
 const code = (concept) => concept?.coding?.[0].code
@@ -9,9 +10,15 @@ const isWithdrawn = ({ status }) => ['cancelled', 'entered-in-error'].includes(s
 const state = (resource, ...rest) =>
   isWithdrawn(resource) ? ['withdrawn'] : [resource.status, ...rest]
 const numberOf = ({ identifier }, prefix) =>
-  identifier?.find(({ value }) => value.startsWith(prefix))?.value
+  identifier?.find(({ value, use }) => value.startsWith(prefix) && use !== 'old')?.value
 const current = (list = []) =>
   list.filter(({ use, period, status }) => use !== 'old' && status !== 'completed' && !period?.end)
+const nameOf = (concept) => concept.text ?? concept.coding[0].display
+const testOf = ({ code: concept }) =>
+  concept.coding?.[0].system === 'http://loinc.org' ? code(concept) : nameOf(concept)
+const idIn = (reference = '') => reference.split(/[:/]/).at(-1)
+const contentOf = ({ content }) => String(Buffer.from(content[0].attachment.data ?? '', 'base64'))
+const isOriginal = ({ type }) => type?.coding?.[0].system === 'urn:stele:hl7v2:message-type'
 
 /** Nothing for what the truth leaves open, such as how a monitor's readings are grouped. */
 const WORDS = {
@@ -27,23 +34,35 @@ const WORDS = {
   },
   Observation(result) {
     const ranges = result.referenceRange?.map(({ low, high }) => `${low?.value}-${high?.value}`)
-    const found = state(result, result.valueString, amount(result.valueQuantity), ranges)
-    return ['result', code(result.code), time(result.effectiveDateTime), found]
+    const notes = result.note?.map(({ text }) => text)
+    const found = state(result, result.valueString, amount(result.valueQuantity), ranges, notes)
+    return ['result', testOf(result), time(result.effectiveDateTime), found]
   },
-  DiagnosticReport(report, byReference) {
+  DiagnosticReport(report, byId) {
     if (numberOf(report, 'BED')) return []
+    if (numberOf(report, 'RAD')) {
+      const status = report.status.replace(/final|corrected|amended|appended/, 'signed')
+      return ['study', numberOf(report, 'RAD'), status]
+    }
     const results = (report.result ?? []).map(
-      ({ reference }) => byReference.get(reference) ?? { valueString: 'dangling' },
+      ({ reference }) => byId.get(idIn(reference)) ?? { valueString: 'dangling' },
     )
     const values = results.filter((each) => !isWithdrawn(each)).map(valueOf)
     return ['report', numberOf(report, 'LAB'), state(report), `[${values.sort()}]`]
   },
   ServiceRequest: (order) => ['order', numberOf(order, 'ORD'), code(order.code), order.status],
-  Condition: (each) => ['diagnosis', code(each.code), code(each.verificationStatus)],
+  Condition(each) {
+    const verdict = code(each.verificationStatus)
+    if (code(each.category?.[0]) !== 'problem-list-item') return ['diagnosis', code(each.code), verdict]
+    const status = verdict === 'entered-in-error' ? 'withdrawn' : code(each.clinicalStatus)
+    return ['problem', code(each.code), nameOf(each.code), status]
+  },
+  Appointment: (each) => ['appointment', numberOf(each, 'APPT'), each.status, time(each.start)],
   AllergyIntolerance(allergy) {
     if (code(allergy.clinicalStatus) !== 'active') return []
     const signs = allergy.reaction?.flatMap(({ manifestation }) => manifestation)
-    return ['allergy', code(allergy.code), signs?.map(({ text }) => text)]
+    const severities = allergy.reaction?.map(({ severity }) => severity)
+    return ['allergy', code(allergy.code), signs?.map(({ text }) => text), severities]
   },
   MedicationRequest(order) {
     const doses = order.dosageInstruction?.map((each) => amount(each.doseAndRate?.[0].doseQuantity))
@@ -66,7 +85,24 @@ const WORDS = {
     ]
   },
   Specimen: () => [],
-  DocumentReference: () => [],
+  DocumentReference(file, byId) {
+    if (isOriginal(file) || file.status !== 'current') return []
+    return ['file of', citerOf(file, byId), JSON.stringify(contentOf(file))]
+  },
+}
+
+/** The number of the study that cites this text or file. */
+function citerOf({ id }, byId) {
+  const cites = ({ result = [], presentedForm = [] }) =>
+    [...result, ...presentedForm].some(({ reference, url }) => idIn(reference ?? url) === id)
+  return numberOf(byId.values().find(cites) ?? {}, 'RAD') ?? 'no study'
+}
+
+/** A body must be one record. An addendum may be in that record, or in one of its own. */
+function textLines(text, byId) {
+  if (isWithdrawn(text)) return []
+  const parts = (text.valueString ?? '').replaceAll(/\s+/g, ' ').split(/ (?=ADDENDUM:)/)
+  return parts.map((part) => `text ${time(text.effectiveDateTime)} of ${citerOf(text, byId)} ${part}`)
 }
 
 function patientLines(patient) {
@@ -89,11 +125,12 @@ function patientLines(patient) {
 }
 
 export function linesOf(resources) {
-  const byReference = new Map(resources.map((each) => [`${each.resourceType}/${each.id}`, each]))
+  const byId = new Map(resources.map((each) => [each.id, each]))
   return resources.flatMap((resource) => {
     const type = resource.resourceType
     if (type === 'Patient') return patientLines(resource)
-    const words = WORDS[type]?.(resource, byReference) ?? [type]
+    if (type === 'Observation' && code(resource.code) === codeOf(STUDY)) return textLines(resource, byId)
+    const words = WORDS[type]?.(resource, byId) ?? [type]
     return (
       words
         .flat(3)
@@ -106,8 +143,7 @@ export function linesOf(resources) {
 /** The control ids of the messages that the chart keeps as originals. */
 export const originalsOf = (resources) =>
   resources
-    .filter(({ resourceType }) => resourceType === 'DocumentReference')
-    .map(({ content }) => String(Buffer.from(content[0].attachment.data, 'base64')).split('|')[9])
+    .filter(isOriginal).map((original) => contentOf(original).split('|')[9])
 
 /** Counts lines, so that a duplicate is a difference too. */
 export function differences(truth, found) {

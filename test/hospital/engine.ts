@@ -79,6 +79,36 @@ export class Connection {
   }
 }
 
+/** Gives each department its own connections: one, and its share of the rest of `count`. */
+export class Switchboard {
+  #lines = new Map()
+
+  constructor(net, port, messages, count) {
+    const departments = Map.groupBy(messages, ({ department }) => department)
+    const spare = Math.max(0, count - departments.size)
+    for (const [department, own] of departments) {
+      const length = 1 + Math.floor((spare * own.length) / messages.length)
+      const all = Array.from({ length }, () => new Connection(net, port))
+      this.#lines.set(department, { all, idle: [...all], waiting: [] })
+    }
+  }
+
+  async send(message) {
+    const { idle, waiting } = this.#lines.get(message.department)
+    const connection = idle.shift() ?? (await new Promise((resolve) => waiting.push(resolve)))
+    try {
+      return await connection.send(message)
+    } finally {
+      if (waiting.length > 0) waiting.shift()(connection)
+      else idle.push(connection)
+    }
+  }
+
+  close() {
+    for (const { all } of this.#lines.values()) for (const connection of all) connection.close()
+  }
+}
+
 /** Runs `work(item, lane)` on every item, one at a time in each lane. */
 export async function inLanes(lanes, items, work) {
   const queue = items.values()

@@ -6,7 +6,7 @@ import { startNode } from '../../cli/devnet/dev-network.ts'
 import { allReady } from '../../cli/devnet/ready.ts'
 import { callPortalSigned } from '../../client/gateway/call.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
-import { Connection, HOSPITAL, inLanes, PATIENCE_MS, persist } from './engine.ts'
+import { HOSPITAL, inLanes, PATIENCE_MS, persist, Switchboard } from './engine.ts'
 
 const kill = (child) => (child.process.kill('SIGKILL'), child.exited)
 
@@ -103,13 +103,12 @@ export async function review({ net, stories, counts, fault }) {
 
 /** `options.port` is the hospital's MLLP port. Only a sample network can take `kills`. */
 export async function feed(run, options) {
-  const connections = Array.from(
-    { length: options.connections },
-    () => new Connection(run.net, options.port),
-  )
+  const messages = run.stories.flatMap((story) => story.messages)
+  const switchboard = new Switchboard(run.net, options.port, messages, options.connections)
+  const lanes = Array.from({ length: options.connections }, () => switchboard)
   try {
-    await Promise.all([sendAll(run, connections), crashInTurn(run, options), review(run)])
+    await Promise.all([sendAll(run, lanes), crashInTurn(run, options), review(run)])
   } finally {
-    for (const connection of connections) connection.close()
+    switchboard.close()
   }
 }

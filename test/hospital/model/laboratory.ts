@@ -1,5 +1,6 @@
 // Episodes that show the laboratory's habits, and the ordering system's copies of its reports.
 import { iso, segment, stamp } from './hl7.ts'
+import { Order } from './orders.ts'
 import { Report } from './results.ts'
 
 const CELLS = {
@@ -26,6 +27,13 @@ export const LABORATORY = {
   'copy of a corrected result': forwarded('F', (report) => report.correct()),
   'copy of a withdrawn result': forwarded('F', (report) => report.withdrawOne()),
   'copy of a cancelled report': forwarded('F', (report) => report.cancel()),
+  *'result quoted in an order'(story, patient) {
+    const report = new Report(story, patient)
+    story.send(report.measure('F'))
+    if (story.random.chance(0.5)) yield story.send(report.correct())
+    const quotes = report.copyFrom('EHR').text.match(/^OBX.*/gm)
+    new Order(new Report(story, patient)).becomes('active').ask('NW', quotes)
+  },
   *'carets in units, and a comment'(story, patient) {
     const report = new Report(story, patient, CELLS)
     yield story.send(report.measure('F'))

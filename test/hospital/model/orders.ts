@@ -18,8 +18,9 @@ export class Order {
     return this
   }
 
-  ask(control) {
-    return this.#send('EHR', { 1: control })
+  /** `quotes` are the OBX segments of results that bear on the order. */
+  ask(control, quotes = []) {
+    return this.#send('EHR', { 1: control }, quotes)
   }
 
   /** A change of status (`SC`) always has ORC-5. */
@@ -29,7 +30,7 @@ export class Order {
     return this.#send(this.application, { 1: control, 3: this.filler, 5: hasState ? state : '' })
   }
 
-  #send(application, orc) {
+  #send(application, orc, quotes = []) {
     const { story, patient, visit, placer } = this
     const sender = story.sender(application)
     const segments = [
@@ -38,6 +39,7 @@ export class Order {
       segment('ORC', { ...orc, 2: placer, 7: this.timing, 9: stamp(story.tick()) }),
       segment('OBR', { 1: 1, 2: placer, 3: orc[3], 4: this.code }),
       sender.dg1(visit),
+...quotes,
     ]
     return story.send(story.from(application, patient, 'ORM^O01', ...segments))
   }
