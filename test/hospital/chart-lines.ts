@@ -22,7 +22,8 @@ const isOriginal = ({ type }) => type?.coding?.[0].system === 'urn:stele:hl7v2:m
 
 /** Nothing for what the truth leaves open, such as how a monitor's readings are grouped. */
 const WORDS = {
-  Encounter(visit) {
+  Encounter(visit, byId) {
+    if (isFirstPartOfStay(visit, byId)) return []
     const { period, location = [] } = visit
     const places = location.length > 1 ? current(location) : location
     const beds = places.map((each) => each.location.display)
@@ -53,16 +54,18 @@ const WORDS = {
   ServiceRequest: (order) => ['order', numberOf(order, 'ORD'), code(order.code), order.status],
   Condition(each) {
     const verdict = code(each.verificationStatus)
-    if (code(each.category?.[0]) !== 'problem-list-item') return ['diagnosis', code(each.code), verdict]
+    if (code(each.category?.[0]) !== 'problem-list-item')
+      return ['diagnosis', code(each.code), verdict]
     const status = verdict === 'entered-in-error' ? 'withdrawn' : code(each.clinicalStatus)
     return ['problem', code(each.code), nameOf(each.code), status]
   },
+  Procedure: (each) => ['procedure', code(each.code), state(each)],
   Appointment: (each) => ['appointment', numberOf(each, 'APPT'), each.status, time(each.start)],
   AllergyIntolerance(allergy) {
     if (code(allergy.clinicalStatus) !== 'active') return []
     const signs = allergy.reaction?.flatMap(({ manifestation }) => manifestation)
     const severities = allergy.reaction?.map(({ severity }) => severity)
-    return ['allergy', code(allergy.code), signs?.map(({ text }) => text), severities]
+    return ['allergy', code(allergy.code), signs?.map(({ text }) => text).sort(), severities]
   },
   MedicationRequest(order) {
     const doses = order.dosageInstruction?.map((each) => amount(each.doseAndRate?.[0].doseQuantity))
@@ -91,6 +94,12 @@ const WORDS = {
   },
 }
 
+/** The emergency visit that became a stay may keep a record of its own, which must have ended. */
+function isFirstPartOfStay({ class: kind, status, period }, byId) {
+  const isStay = (each) => each.class?.code === 'IMP' && each.period?.start === period?.start
+  return kind?.code === 'EMER' && status === 'finished' && byId.values().some(isStay)
+}
+
 /** The number of the study that cites this text or file. */
 function citerOf({ id }, byId) {
   const cites = ({ result = [], presentedForm = [] }) =>
@@ -102,7 +111,9 @@ function citerOf({ id }, byId) {
 function textLines(text, byId) {
   if (isWithdrawn(text)) return []
   const parts = (text.valueString ?? '').replaceAll(/\s+/g, ' ').split(/ (?=ADDENDUM:)/)
-  return parts.map((part) => `text ${time(text.effectiveDateTime)} of ${citerOf(text, byId)} ${part}`)
+  return parts.map(
+    (part) => `text ${time(text.effectiveDateTime)} of ${citerOf(text, byId)} ${part}`,
+  )
 }
 
 function patientLines(patient) {
@@ -129,7 +140,8 @@ export function linesOf(resources) {
   return resources.flatMap((resource) => {
     const type = resource.resourceType
     if (type === 'Patient') return patientLines(resource)
-    if (type === 'Observation' && code(resource.code) === codeOf(STUDY)) return textLines(resource, byId)
+    if (type === 'Observation' && code(resource.code) === codeOf(STUDY))
+      return textLines(resource, byId)
     const words = WORDS[type]?.(resource, byId) ?? [type]
     return (
       words
@@ -142,8 +154,7 @@ export function linesOf(resources) {
 
 /** The control ids of the messages that the chart keeps as originals. */
 export const originalsOf = (resources) =>
-  resources
-    .filter(isOriginal).map((original) => contentOf(original).split('|')[9])
+  resources.filter(isOriginal).map((original) => contentOf(original).split('|')[9])
 
 /** Counts lines, so that a duplicate is a difference too. */
 export function differences(truth, found) {

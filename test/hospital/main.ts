@@ -12,16 +12,16 @@ meanwhile. Another hospital then reads every chart under consent, and it is comp
 Usage: npm run sim:hospital -- [options]
 
   --seed N         Fixes the patients, messages and kills, but not the timing. Default: 1.
-  --messages N     Send at least this many, with every kind of event. Default: 300.
+  --messages N     Send at least this many, with every basic event. Default: 300.
   --kills N        SIGKILL the gateway, custodian, own node and another node in turn. Default: 4.
-  --connections N  MLLP connections, up to 32. Default: 28.
+  --connections N  MLLP connections, up to 32. Each department has at least one. Default: 28.
   --story 3,17     Play only these patients' stories, of the same --seed and --messages.
   --print          Print the messages and the true charts, and start nothing.
   --compare DIR    Send nothing, and compare the charts that a failed run left in DIR.
   --json           Print the result as one line of JSON. Progress goes to stderr.
   --without FIX    Take a fix out, to see the run fail:
 ${Object.entries(FIXES)
-  .map(([name, { bug }]) => `${' '.repeat(21)}${name.padEnd(16)}${bug}`)
+  .map(([name, { bug }]) => `${' '.repeat(21)}${name.padEnd(18)}${bug}`)
   .join('\n')}
 
 Exit code: 0 every chart is true, 1 a difference, 2 wrong options, 3 the run could not finish.`

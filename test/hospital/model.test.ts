@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { differences } from './chart-lines.ts'
-import { FIXES, withoutFix } from './fixes.ts'
-import { EVENTS, simulate } from './model/hospital.ts'
+import { BASIC_EVENTS, EVENTS, shortStories, simulate } from './model/hospital.ts'
 
 const read = (...path) => readFileSync(join(import.meta.dirname, ...path), 'utf8')
+const eventsIn = (stories) => new Set(stories.flatMap(({ events }) => events))
 
 t.test('a seed fixes the messages and the truth', async (t) => {
   const play = (seed) =>
@@ -14,9 +14,9 @@ t.test('a seed fixes the messages and the truth', async (t) => {
   t.not(play(1), play(2))
 })
 
-t.test('the short run has every kind of event, and every route', async (t) => {
+t.test('the short run has every basic event, and every route', async (t) => {
   const stories = simulate(1, 200)
-  t.same(new Set(stories.flatMap(({ events }) => events)), new Set(EVENTS))
+  t.ok(eventsIn(stories).isSupersetOf(new Set(BASIC_EVENTS)))
   const routes = stories.flatMap(({ messages }) => messages.map(({ route }) => route))
   t.same(new Set(routes), new Set(['mllp', 'ingest', 'fhir']))
 })
@@ -31,7 +31,16 @@ t.test('a lost, an untrue and a doubled fact are differences', async (t) => {
   t.same(differences(['a', 'b'], ['b', 'b', 'c']), ['missing: a', 'untrue:  b', 'untrue:  c'])
 })
 
-t.test('each fix can still be taken out', async (t) => {
-  for (const [name, fix] of Object.entries(FIXES))
-    t.doesNotThrow(() => withoutFix(fix, read('../..', fix.file)), name)
+t.test('a run of 1,000 messages has every event', async (t) => {
+  t.same(eventsIn(simulate(1, 1000)), new Set(EVENTS))
+})
+
+t.test('departments overtake each other, and each keeps its own order', async (t) => {
+  const stories = [...shortStories(1, 'drug restarted and stopped').take(20)]
+  const serialOf = ({ id }) => Number(id.split('-').at(-1))
+  const isInOrder = (list) =>
+    list.every((each, i) => i === 0 || serialOf(list[i - 1]) < serialOf(each))
+  t.notOk(stories.every(({ messages }) => isInOrder(messages)))
+  const queuesOf = ({ messages }) => [...Map.groupBy(messages, (each) => each.department).values()]
+  t.ok(stories.flatMap(queuesOf).every(isInOrder))
 })

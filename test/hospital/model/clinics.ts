@@ -72,13 +72,44 @@ export const CLINICS = {
   'deleted problem': problem('PC1', 'PC3'),
   'copy of an updated allergy': repeated(allergy('A', 'U')),
   'copy of a deleted allergy': repeated(allergy('A', 'D')),
+  *'reaction that only a department knows'(story, patient) {
+    const id = story.id('ALG')
+    const al1 = (reaction) => `AL1|1|DA|${id}^Contrast ${id}^L|MO|${reaction}`
+    yield story.send(story.adt(patient, 'A31', al1('Itching')))
+    patient.facts.set(id, `allergy ${id} Itching Swelling moderate`)
+    const order = new Order(new Report(story, patient)).becomes('active').ask('NW')
+    order.text = order.text.replace('\rORC', `\r${al1('Swelling')}\rORC`)
+  },
+  *'copy of a visit'(story, patient) {
+    const happen = visitOf(story, patient)
+    const { visit } = patient
+    const dg1 = (type) => segment('DG1', { 1: 1, 3: 'K80.2^Gallstones^I10', 6: type })
+    const pr1 = { 1: 1, 3: '47562^Cholecystectomy^C4', 5: stamp(story.tick()) }
+    yield story.send(happen('A01', dg1('W'), segment('PR1', pr1)))
+    yield story.send(happen('A02'))
+    yield story.send(happen('A08', dg1('F'), segment('PR1', { ...pr1, 20: 'D' })))
+    patient.facts.set(happen, ['diagnosis K80.2 confirmed', 'procedure 47562 withdrawn'])
+    const radiology = story.sender('RIS')
+    const copy = radiology.copyOf(visit)
+    const segments = [
+      segment('EVN', { 1: 'A08', 2: stamp(story.tick()) }),
+      radiology.pid(patient),
+      copy.pv1,
+      ...radiology.al1(patient),
+      copy.dg1,
+      copy.pr1,
+    ]
+    story.send(story.write('RIS', patient.site, 'ADT^A08', segments))
+  },
   *'emergency visit becomes a stay'(story, patient) {
     const happen = visitOf(story, patient)
     const { visit } = patient
     const report = new Report(story, patient)
     yield story.send(happen('A04'))
     const { number } = patient.mergedInto ?? patient
-    yield story.send(happen('A06', segment('MRG', { 1: cx(number), 5: `${visit.number}^^^MAIN^VN` })))
+    yield story.send(
+      happen('A06', segment('MRG', { 1: cx(number), 5: `${visit.number}^^^MAIN^VN` })),
+    )
     yield story.send(report.measure('F'))
     story.send(happen('A03'))
   },

@@ -15,7 +15,12 @@ const COPY_HABITS = {
  */
 export const DEPARTMENTS = {
   registration: { applications: ['REG'], delayHours: 4, staleHours: 0, habits: {} },
-  ordering: { applications: ['EHR'], delayHours: 6, staleHours: 8, habits: COPY_HABITS },
+  ordering: {
+    applications: ['EHR'],
+    delayHours: 6,
+    staleHours: 8,
+    habits: { ...COPY_HABITS, redatesCopies: EITHER },
+  },
   laboratory: {
     applications: ['LAB'],
     delayHours: 8,

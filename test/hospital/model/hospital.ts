@@ -14,7 +14,8 @@ const BASICS = { ...RESULTS, ...WARDS }
 const EPISODES = { ...BASICS, ...ORDERS, ...LABORATORY, ...RADIOLOGY, ...CLINICS }
 /** What even the shortest run has. */
 export const BASIC_EVENTS = [...Object.keys(PLOTS), ...Object.keys(BASICS)]
-export const EVENTS = [...Object.keys(PLOTS), ...Object.keys(EPISODES)]
+export const EPISODE_NAMES = Object.keys(EPISODES)
+export const EVENTS = [...Object.keys(PLOTS), ...EPISODE_NAMES]
 const STORY_MESSAGES_MAX = 75
 const OPEN_EPISODES_MAX = 3
 const LONG_STAYS = 3
@@ -52,6 +53,17 @@ function careOf(story, deck, length) {
     finish() {
       while (open.length > 0) advance()
     },
+  }
+}
+
+/** Endless stories of one episode each, with ever new habits and delays. */
+export function* shortStories(seed, episode) {
+  const random = new SeededRandom(seed)
+  for (let number = 1; ; number++) {
+    const story = new Story(number, random)
+    story.events.push(episode)
+    for (const _ of EPISODES[episode](story, story.register())) story.tick()
+    yield story
   }
 }
 

@@ -39,7 +39,7 @@ export class Order {
       segment('ORC', { ...orc, 2: placer, 7: this.timing, 9: stamp(story.tick()) }),
       segment('OBR', { 1: 1, 2: placer, 3: orc[3], 4: this.code }),
       sender.dg1(visit),
-...quotes,
+      ...quotes,
     ]
     return story.send(story.from(application, patient, 'ORM^O01', ...segments))
   }

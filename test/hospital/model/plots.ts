@@ -51,7 +51,9 @@ export const PLOTS = {
     for (const [event, allergy] of Object.entries({ A01: none, A08: found })) {
       const { code, severity, reaction } = allergy
       story.publish('allergy', allergy)
-      story.send(happen(event, segment('AL1', { 1: 1, 2: 'DA', 3: code, 4: severity, 5: reaction })))
+      story.send(
+        happen(event, segment('AL1', { 1: 1, 2: 'DA', 3: code, 4: severity, 5: reaction })),
+      )
     }
     patient.facts.set('allergy', 'allergy 11124 Flushing moderate')
     care.give(1, patient)
@@ -172,7 +174,9 @@ export const PLOTS = {
     story.send(report.measure('F'))
     visit.movedTo = right
     story.publish(wristband, { ...wrong })
-    story.announce(happen('A45', segment('MRG', { 1: cx(wrong.number), 5: `${visit.number}^^^MAIN^VN` })))
+    story.announce(
+      happen('A45', segment('MRG', { 1: cx(wrong.number), 5: `${visit.number}^^^MAIN^VN` })),
+    )
     story.publish(wristband, { ...right })
     story.send(report.correct())
     story.send(happen('A03'))

@@ -84,7 +84,10 @@ export class Report {
 
   /** Another department repeats the report. That changes no truth. */
   copyFrom(application) {
-    return this.#write(application, this.story.sender(application).copyOf(this))
+    const sender = this.story.sender(application)
+    const copy = sender.copyOf(this)
+    const issued = sender.habits.redatesCopies ? this.story.tick() : copy.issued
+    return this.#write(application, { ...copy, issued })
   }
 
   #write(application, { status, issued, results }) {
@@ -107,7 +110,12 @@ export class Report {
       }),
       ...results.flatMap((each) => {
         const kind = { number: 'NM', string: 'ST' }[typeof each.value]
-        const value = { 2: kind, 5: each.value, 6: sender.text(each.unit), 7: each.range?.join('-') }
+        const value = {
+          2: kind,
+          5: each.value,
+          6: sender.text(each.unit),
+          7: each.range?.join('-'),
+        }
         const obx = segment('OBX', {
           1: each.position,
           3: each.code,
@@ -124,7 +132,9 @@ export class Report {
     const { facts } = this.patient
     for (const result of this.results.filter((each) => each.status)) {
       const { code, status, value, unit, range, note } = result
-      const state = STATUS[status] ? [STATUS[status], value, unit, range?.join('-'), note] : ['withdrawn']
+      const state = STATUS[status]
+        ? [STATUS[status], value, unit, range?.join('-'), note]
+        : ['withdrawn']
       // A local code may stand for many tests, so its name counts.
       const test = code.endsWith('^L') ? code.split('^')[1] : codeOf(code)
       facts.set(result, `result ${test} ${iso(this.taken)} ${state.join(' ').trim()}`)

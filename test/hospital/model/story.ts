@@ -3,7 +3,10 @@ import { Department, departmentOf, DEPARTMENTS, HOUR } from './departments.ts'
 import { fullPid, iso, segment, stamp } from './hl7.ts'
 
 const FAMILIES = ['Achterberg', "O'Dwyer", 'Núñez', 'Kowalczyk', 'Tran', 'Smith-Baptiste', 'Haddad']
-const GIVEN = { F: ['Imke', 'Zoë', 'Priyadarshini', 'Odile'], M: ['Tobias', 'José', 'Kwame', 'Maximilian'] }
+const GIVEN = {
+  F: ['Imke', 'Zoë', 'Priyadarshini', 'Odile'],
+  M: ['Tobias', 'José', 'Kwame', 'Maximilian'],
+}
 /** Longer than any department's delay, or the age of its copies. */
 const QUIET_MS = 48 * HOUR
 
@@ -60,7 +63,14 @@ export class Story {
   }
 
   add(details, site = 'MAIN') {
-    const patient = { ...details, site, number: this.id(site), retired: [], allergies: [], facts: new Map() }
+    const patient = {
+      ...details,
+      site,
+      number: this.id(site),
+      retired: [],
+      allergies: [],
+      facts: new Map(),
+    }
     this.patients.push(patient)
     return patient
   }

@@ -37,7 +37,7 @@ export function visitOf(story, patient) {
     })
     const named = (name) => segments.find((each) => each.startsWith(name))
     visit.dg1 = named('DG1') ?? visit.dg1
-    story.publish(visit, { pv1, dg1: visit.dg1 })
+    story.publish(visit, { pv1, dg1: visit.dg1, pr1: named('PR1') })
     const mrg = named('MRG')
     return story.adt(patient, event, mrg, pv1, ...segments.filter((each) => each !== mrg))
   }
