@@ -33,7 +33,8 @@ const WORDS = {
       state(visit, beds, time(period?.start), time(period?.end) ?? 'open'),
     ]
   },
-  Observation(result) {
+  Observation(result, byId) {
+    if (result.status === 'entered-in-error' && !citerOf(result, byId)) return []
     const ranges = result.referenceRange?.map(({ low, high }) => `${low?.value}-${high?.value}`)
     const notes = result.note?.map(({ text }) => text)
     const found = state(result, result.valueString, amount(result.valueQuantity), ranges, notes)
@@ -90,7 +91,7 @@ const WORDS = {
   Specimen: () => [],
   DocumentReference(file, byId) {
     if (isOriginal(file) || file.status !== 'current') return []
-    return ['file of', citerOf(file, byId), JSON.stringify(contentOf(file))]
+    return ['file of', studyOf(file, byId), JSON.stringify(contentOf(file))]
   },
 }
 
@@ -100,19 +101,21 @@ function isFirstPartOfStay({ class: kind, status, period }, byId) {
   return kind?.code === 'EMER' && status === 'finished' && byId.values().some(isStay)
 }
 
-/** The number of the study that cites this text or file. */
+/** The report that cites this result or file. */
 function citerOf({ id }, byId) {
   const cites = ({ result = [], presentedForm = [] }) =>
     [...result, ...presentedForm].some(({ reference, url }) => idIn(reference ?? url) === id)
-  return numberOf(byId.values().find(cites) ?? {}, 'RAD') ?? 'no study'
+  return byId.values().find(cites)
 }
+
+const studyOf = (part, byId) => numberOf(citerOf(part, byId) ?? {}, 'RAD') ?? 'no study'
 
 /** A body must be one record. An addendum may be in that record, or in one of its own. */
 function textLines(text, byId) {
   if (isWithdrawn(text)) return []
   const parts = (text.valueString ?? '').replaceAll(/\s+/g, ' ').split(/ (?=ADDENDUM:)/)
   return parts.map(
-    (part) => `text ${time(text.effectiveDateTime)} of ${citerOf(text, byId)} ${part}`,
+    (part) => `text ${time(text.effectiveDateTime)} of ${studyOf(text, byId)} ${part}`,
   )
 }
 

@@ -77,6 +77,20 @@ export const FIXES = {
     find: 'refusedBy(control)',
     put: 'undefined',
   },
+  prescriber: {
+    bug: "the pharmacy's late answer undoes a change of dose",
+    episode: 'dose changed by its prescriber',
+    file: 'interop/updates/owners.ts',
+    find: 'rule.standing(each, claims)',
+    put: '0',
+  },
+  confirmation: {
+    bug: 'a late confirmation counts as a new request',
+    episode: 'drug held and restarted',
+    file: 'interop/updates/order-status.ts',
+    find: '!isEcho(each)',
+    put: 'true',
+  },
   'allergy-weakened': {
     bug: "the newest sender gives an allergy's severity",
     episode: 'copy of an updated allergy',

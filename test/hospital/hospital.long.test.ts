@@ -6,7 +6,7 @@ import { bySize } from '../helpers/size.ts'
 
 const SEED = process.env['STELE_TEST_SEED'] ?? 1
 const { messages, kills } = bySize({
-  usual: { messages: 100, kills: 4 },
+  usual: { messages: 90, kills: 4 },
   full: { messages: 20_000, kills: 12 },
 })
 

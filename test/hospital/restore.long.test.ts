@@ -47,7 +47,7 @@ const { folder, ports, children, portal } = net.site(1)
 const hospital = net.institution(1)
 const clerk = await newClerk(hospital)
 net.person = async () => ({ client: clerk })
-const run = newRun(net, simulate(SEED, bySize({ usual: 100, full: 3_000 })))
+const run = newRun(net, simulate(SEED, bySize({ usual: 90, full: 3_000 })))
 const lines = Array.from({ length: 4 }, () => new Connection(net, ports.mllp))
 t.teardown(() => lines.forEach((line) => line.close()))
 

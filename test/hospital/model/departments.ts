@@ -31,7 +31,7 @@ export const DEPARTMENTS = {
     applications: ['PHARMACY'],
     delayHours: 12,
     staleHours: 12,
-    habits: { ...COPY_HABITS, acceptance: ['OK', 'NW'], answersChanges: EITHER },
+    habits: { ...COPY_HABITS, acceptance: ['OK', 'NW'], answers: [/NW/, /NW|HD|DC/, /./] },
   },
   radiology: {
     applications: ['RIS'],

@@ -59,7 +59,7 @@ const prescription = (...acts) =>
   function* (story, patient) {
     const { random } = story
     const { visit } = patient
-    const { acceptance, answersChanges } = story.sender('PHARMACY').habits
+    const { acceptance, answers } = story.sender('PHARMACY').habits
     const id = story.id('RX')
     const filler = `${story.id('FILL')}^PHARMACY`
     const drug = random.pick(DRUGS)
@@ -86,7 +86,7 @@ const prescription = (...acts) =>
       if (act === 'XO') dose *= 2
       patient.facts.set(id, `medicine ${id} ${codeOf(drug)} ${ACTS[act].status} ${dose} mg`)
       yield send('EHR', 'OMP^O09', { 1: act }, segment('RXO', { 1: drug, 2: dose, 4: 'mg' }))
-      if (act === 'NW' || answersChanges) unanswered.push({ act, dose })
+      if (answers.test(act)) unanswered.push({ act, dose })
       while (unanswered.length > 0 && random.chance(0.4)) yield answer(unanswered.shift())
     }
     for (const each of unanswered) yield answer(each)
