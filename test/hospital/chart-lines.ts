@@ -1,4 +1,5 @@
 // Puts a chart's FHIR resources into the words of the model's truth, and compares the two.
+import { hash } from 'node:crypto'
 import { AUTHORITIES, codeOf } from './model/hl7.ts'
 import { STUDY } from './model/radiology.ts'
 
@@ -17,7 +18,7 @@ const nameOf = (concept) => concept.text ?? concept.coding[0].display
 const testOf = ({ code: concept }) =>
   concept.coding?.[0].system === 'http://loinc.org' ? code(concept) : nameOf(concept)
 const idIn = (reference = '') => reference.split(/[:/]/).at(-1)
-const contentOf = ({ content }) => String(Buffer.from(content[0].attachment.data ?? '', 'base64'))
+const contentOf = ({ content }) => Buffer.from(content[0].attachment.data ?? '', 'base64')
 const isOriginal = ({ type }) => type?.coding?.[0].system === 'urn:stele:hl7v2:message-type'
 
 /** Nothing for what the truth leaves open, such as how a monitor's readings are grouped. */
@@ -91,7 +92,7 @@ const WORDS = {
   Specimen: () => [],
   DocumentReference(file, byId) {
     if (isOriginal(file) || file.status !== 'current') return []
-    return ['file of', studyOf(file, byId), JSON.stringify(contentOf(file))]
+    return ['file of', studyOf(file, byId), hash('sha256', contentOf(file))]
   },
 }
 
@@ -157,7 +158,7 @@ export function linesOf(resources) {
 
 /** The control ids of the messages that the chart keeps as originals. */
 export const originalsOf = (resources) =>
-  resources.filter(isOriginal).map((original) => contentOf(original).split('|')[9])
+  resources.filter(isOriginal).map((original) => String(contentOf(original)).split('|')[9])
 
 /** Counts lines, so that a duplicate is a difference too. */
 export function differences(truth, found) {

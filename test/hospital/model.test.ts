@@ -23,7 +23,11 @@ t.test('the short run has every basic event, and every route', async (t) => {
 
 t.test('the model imports nothing from the product', async (t) => {
   const sources = readdirSync(join(import.meta.dirname, 'model')).map((name) => read('model', name))
-  t.same(sources.join().match(/(?<=from ')(?!\.\/)[^']+/g), ['../../helpers/raft-random.ts'])
+  t.same(sources.join().match(/(?<=from ')(?!\.\/)[^']+/g), [
+    '../../helpers/raft-random.ts',
+    'node:crypto',
+    '../../helpers/pdf.ts',
+  ])
 })
 
 t.test('a lost, an untrue and a doubled fact are differences', async (t) => {

@@ -41,7 +41,7 @@ export const DEPARTMENTS = {
       ...COPY_HABITS,
       lines: ['segments', 'counted', 'strings', 'repeats', 'breaks'],
       addendum: ['alone as B', 'alone as C', 'with the report'],
-      pieceCharacters: [40, 64, 1000],
+      pieceCharacters: [76, 250, 65_536],
       sendsOrderStatus: EITHER,
     },
   },

@@ -1,4 +1,6 @@
 // Episodes of radiology. The truth is what the radiologist wrote, however it is cut into segments.
+import { hash } from 'node:crypto'
+import { lines as pageOf, pdfOf } from '../../helpers/pdf.ts'
 import { iso, segment, stamp } from './hl7.ts'
 import { Order } from './orders.ts'
 
@@ -30,7 +32,7 @@ class Study {
   dictate(status, findings) {
     const lines = Array.from({ length: findings }, () => this.#finding())
     this.body = ['CT HEAD', ...lines, `IMPRESSION: ${this.#finding()}`]
-    if (this.hasFile) this.file = `%PDF-1.4\n% ${this.body.join(' ')}\n%%EOF`
+    if (this.hasFile) this.file = pdfOf([pageOf(...this.body)])
     return this.#issue(status, [...this.#wholeText(), ...this.#pieces()])
   }
 
@@ -59,7 +61,8 @@ class Study {
   #pieces() {
     if (!this.hasFile) return []
     const piece = new RegExp(`.{1,${this.sender.habits.pieceCharacters}}`, 'g')
-    return btoa(this.file)
+    return this.file
+      .toString('base64')
       .match(piece)
       .map((data, i) => ({ 2: 'ED', 3: 'PDF^Report^L', 4: i + 1, 5: `^AP^PDF^Base64^${data}` }))
   }
@@ -85,7 +88,7 @@ class Study {
 
   #record(status) {
     const texts = [this.body, ...this.addenda].map((lines) => lines.join(' '))
-    const files = this.hasFile ? [JSON.stringify(this.file)] : []
+    const files = this.hasFile ? [hash('sha256', this.file)] : []
     this.patient.facts.set(this, [
       `study ${this.filler} ${status === 'P' ? 'preliminary' : 'signed'}`,
       ...texts.map((text) => `text ${iso(this.taken)} of ${this.filler} ${text}`),
