@@ -170,8 +170,10 @@ export const PLOTS = {
     story.send(happen('A01', 'DG1|1||I21.4^Myocardial infarction^I10|||F'))
     right.facts.set(happen, 'diagnosis I21.4 confirmed')
     const report = new Report(story, wristband)
-    new Order(report).becomes('active').ask('NW')
+    const order = new Order(report)
+    order.ask('NW')
     story.send(report.measure('F'))
+    order.becomes('completed')
     visit.movedTo = right
     story.publish(wristband, { ...wrong })
     story.announce(
