@@ -10,6 +10,8 @@ const VERDICTS = [
   ['S', /^(?:S|VS|SUSC?|SENS|SYN-S|131196009|susceptible|sensi(?:tive|ble))$/i],
 ] as const
 export type Verdict = (typeof VERDICTS)[number][0]
+/** A value may be a whole report or a gene sequence, and the search for units is quadratic. */
+const VERDICT_LENGTH_MAX = 200
 
 const anyOf = (stems: string): RegExp => new RegExp(stems.replaceAll(/\s+/g, '|'), 'i')
 
@@ -37,7 +39,8 @@ const namesOf = ({ code }: Json): string =>
 
 /** The words may stand beside a concentration, as in ">=32 R". */
 export function verdictIn(value: unknown): Verdict | undefined {
-  const words = conceptWords(value).replaceAll(/[<>=≤≥]*\s*\d[\d./]*|\S*g\/m?l|[()]/gi, '')
+  const start = conceptWords(value).replaceAll(/\s+/g, ' ').slice(0, VERDICT_LENGTH_MAX)
+  const words = start.replaceAll(/[<>=≤≥]*\s*\d[\d./]*|\S*g\/m?l|[()]/gi, '')
   const spellings = [words.trim(), ...codesOf(value)]
   return VERDICTS.find(([, pattern]) => spellings.some((each) => pattern.test(each)))?.[0]
 }
