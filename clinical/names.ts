@@ -17,14 +17,20 @@ const PLAIN_LETTERS: Readonly<Record<string, string>> = {
   ς: 'σ',
 }
 
-/** Lower case without accents or apostrophes. Müller, Mueller and Muller become one spelling. */
-export function fold(name: string): string {
+function foldWithout(signs: RegExp, name: string): string {
   return name
     .normalize('NFKD')
     .toLowerCase()
-    .replaceAll(/[\p{M}'’ʼ]/gu, '')
+    .replaceAll(signs, '')
     .replaceAll(/\P{ASCII}/gu, (letter) => PLAIN_LETTERS[letter] ?? letter)
     .replaceAll(/(?<=[aou])e/g, '')
 }
 
+/** Lower case without accents or apostrophes. Müller, Mueller and Muller become one spelling. */
+export const fold = (name: string): string => foldWithout(/[\p{M}'’ʼ]/gu, name)
+
 export const wordsOf = (name: string): string[] => fold(name).match(/[\p{L}\p{N}]+/gu) ?? []
+
+/** For telling two people apart. It keeps the marks that are no accents, such as Hindi's vowels. */
+export const strictWordsOf = (name: string): string[] =>
+  foldWithout(/[\u0300-\u036f'’ʼ]/g, name).match(/[\p{L}\p{M}\p{N}]+/gu) ?? []

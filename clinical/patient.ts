@@ -1,7 +1,7 @@
 /** Whether Patient resources agree on who it is, and the heading that they give together. */
 import { deathOf } from './death.ts'
 import { distinct, joined, lookUp, objectOf, textAt, textsAt, valuesAt } from './json.ts'
-import { wordsOf } from './names.ts'
+import { strictWordsOf } from './names.ts'
 import type { PatientLine } from './summary/types.ts'
 import { dateWords, DAY_MS, personName, writtenMs } from './values.ts'
 import { text } from './words/words.ts'
@@ -9,7 +9,7 @@ import { text } from './words/words.ts'
 function namesOf(json: unknown): string[][] {
   const names = valuesAt(json, 'name').map((name) => {
     const parts = joined([...textsAt(name, 'given'), ...textsAt(name, 'family')])
-    return wordsOf(parts || joined(textAt(name, 'text').split(',').reverse()))
+    return strictWordsOf(parts || joined(textAt(name, 'text').split(',').reverse()))
   })
   return names.filter((words) => words.length > 0)
 }

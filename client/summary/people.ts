@@ -1,5 +1,5 @@
 /** Who a chart is about, by its own Patient resources. */
-import { wordsOf } from '../../clinical/names.ts'
+import { strictWordsOf } from '../../clinical/names.ts'
 import type { ChartResource } from '../charts/types.ts'
 import { listOf, resourceOf, textOf } from '../../clinical/json.ts'
 import { nameWords, personName } from '../../clinical/values.ts'
@@ -38,7 +38,7 @@ export function differsFrom(person: Person, note: Pick<Person, 'name' | 'birthDa
   const a = person.birthDate
   const b = note.birthDate
   if (!a.startsWith(b) && !b.startsWith(a)) return true
-  const words = wordsOf(note.name)
-  const fits = (name: string): boolean => words.every((word) => wordsOf(name).includes(word))
+  const words = strictWordsOf(note.name)
+  const fits = (name: string): boolean => words.every((word) => strictWordsOf(name).includes(word))
   return person.names.length > 0 && !person.names.some(fits)
 }
