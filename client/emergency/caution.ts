@@ -7,7 +7,7 @@ export const EMERGENCY_CAUTION =
 
 /** Also shown with every summary. */
 export const SUMMARY_CAUTION =
-  'Results other than cultures open with the full chart. So do documents and visits, so an order or diagnosis here may belong to a visit that has ended.'
+  'Results other than cultures open with the full chart. So do documents and visits, so an order or diagnosis here may belong to a visit that has ended. A pregnancy is usually restricted, and then hidden at both steps unless the patient allows it.'
 
 export const OLDER_CAUTION =
   'Older (format 1) records open only with the full chart, even allergies, medication and code status.'

@@ -51,6 +51,7 @@ const BY_NAME: readonly (readonly [RegExp, string])[] = [
   [/(?:^|[^a-z])cpt(?:$|[^a-z])|hcpcs|^(?:c4|hpc)$/, 'cpt'],
   // FHIR's address for ICD-10-PCS does not say PCS. Its B2 is the imaging of a heart, not HIV.
   [/icd[-_ ]?10[-_ ]?pcs|^cms\.gov\/medicare\/coding\/icd10$|^i10p$/, 'icd-10-pcs'],
+  [/procedure[-_ ]icd[-_ ]?10$/, 'icd-10-pcs'],
   [/(?:icd|cim|cie|cid)[-_ ]?10(?!\d)|^i10c?$|who\.int\/icd\/release\/10/, 'icd-10'],
   [/(?:icd|cim|cie|cid)[-_ ]?11(?!\d)|^i11$|who\.int\/icd/, 'icd-11'],
   [/icd[-_ ]?9.{0,8}(?:proc|pcs|vol)|^i9cp$/, 'icd-9-procedures'],

@@ -179,7 +179,10 @@ export const WORDS: BySensitivity = {
     nuchal translucency, fundal height, stage of labo*, phase of labo*, onset of labo*,
     normal labor, normal labour, precipitate labo*, stimulation of labo*, vacuum delivery,
     vacuum extraction, ventouse, cephalic delivery, vertex delivery, delivery normal,
-    uterus after delivery, single live birth, amniotomy, dystocia, estriol e 3 unconjugated,
+    livebirth*, birth of newborn, parto normal, parto vaginal, parto prematuro, por cesarea,
+    operacion cesarea, estimated due date, expected due date,
+    estimated delivery date, expected delivery date, expected date of delivery,
+    uterus after delivery, live birth, amniotomy, dystocia, estriol e 3 unconjugated,
     unconjugated estriol, G1P0*, G1P1*, G2P0*, G2P1*, G2P2*, G3P0*, G3P1*, G3P2*, G3P3*, G4P0*,
     G4P1*, G4P2*, G4P3*, G4P4*, G5P0*, G5P1*, G5P2*, G5P3*, G5P4*, G5P5*`,
   SDV: `
