@@ -34,7 +34,9 @@ function Shortened({
 /** A date, a doubt or a dispute must not be lost on the way to the heading. */
 function markedName({ name, flags, remarks }: Fact): string {
   const doubts = flags.filter(({ tone }) => tone !== 'info').map(({ words }) => words)
-  const marks = joined([...doubts, ...remarks], '; ')
+  // Other names would push the next entry out of view.
+  const kept = remarks.filter((each) => !each.startsWith(chartWords.summary.aliases([])))
+  const marks = joined([...doubts, ...kept], '; ')
   return marks ? `${name} (${marks})` : name
 }
 

@@ -137,6 +137,7 @@ export function Request(props: {
   const change = useChange()
   const [step, setStep] = useState<Step>('about')
   const steps = draft.kind === 'file' ? [] : STEPS
+  const previous = steps[steps.indexOf(step) - 1]
   const next = steps[steps.indexOf(step) + 1]
   async function ask<T>(call: (...to: Parameters<typeof countCohort>) => Promise<T>): Promise<T> {
     const problem = problemOf(draft, STUDY_FILE_CHARACTERS_MAX)
@@ -151,7 +152,7 @@ export function Request(props: {
   return (
     <Page
       title={step === 'about' ? words.title : `${words.title}: ${words.steps[step]}`}
-      back={props.onBack}
+      back={previous ? () => setStep(previous) : props.onBack}
     >
       <div class="actions" role="group" aria-label={words.stepList}>
         {steps.map((each, at) => (

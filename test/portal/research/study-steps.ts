@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteersOf } from '../../../cli/demo/volunteers.ts'
-import { testOfLoinc } from '../../../clinical/terminology/tests.ts'
 import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
 
 const VOLUNTEERS = 4
@@ -48,7 +47,7 @@ async function buildSurvival(t, page) {
   await see(page, 'finds the ingredient')
   await index.getByLabel('Kind of event').selectOption('Result')
   await index.getByLabel('Which one').selectOption('The last')
-  await index.getByLabel('Test by name').selectOption(testOfLoinc('4548-4').name.en)
+  await index.getByLabel('Test by name').selectOption('HbA1c (Long-term blood sugar)')
 
   await button(page, 'Add an exclusion').click()
   await group(page, 'Exclusion 1').getByLabel('Kind of event').selectOption('Any of (or)')
