@@ -163,6 +163,9 @@ t.test(
     const register = new PrometheusRegister({ processMetrics: false })
     await statistics.start(register, 0)
     statistics.count({ sender: 'Lab', type: 'ORU^R01' }, {}, 20 * MINUTE_MS)
+    const warning = { code: 'MESSAGE_PARTLY_CHARTED', positions: ['OBX-5.3'] }
+    statistics.count({ sender: 'Lab', type: 'ORU^R01' }, { warning }, 20 * MINUTE_MS)
+    t.match(statistics.list().at(-1).notCharted, { 'OBX-5.3': { count: 1 } })
     await statistics.publish(40 * MINUTE_MS)
     t.notMatch(await register.text(), /unknown|silent\{.*\} 1/)
     await statistics.publish(51 * MINUTE_MS)

@@ -124,6 +124,10 @@ t.test('all of a visit moves, and nothing of the wrong patient', LONG, async (t)
       segment('TXA', { 2: 'DS', 12: 'L1' }),
       obx('TX', 'Medlar letter'),
     ),
+    message('SIU^S12', nora, pv1('V7')).replace(
+      '\r',
+      '\rSCH|A1|A1|||||Medlar clinic||||^^30^202503200900\r',
+    ),
     message('DFT^P03', nora, pv1('V7'), 'FT1|1|Medlar charge'),
   )
   const visit = (await chartOf(nora, 'Encounter')).find((it) => it.identifier[0].value === 'V7')
@@ -162,7 +166,13 @@ t.test('all of a visit moves, and nothing of the wrong patient', LONG, async (t)
       `Quill|Penicillin|${nora.number.slice(0, 36)}|${nora.id.slice(0, 32)}|"reference":"urn`,
     ),
   )
-  for (const words of ['Medlar letter', 'Medlar charge', 'DG1|1', 'ServiceRequest'])
+  for (const words of [
+    'Medlar letter',
+    'Medlar charge',
+    'DG1|1',
+    '"Appointment"',
+    'ServiceRequest',
+  ])
     t.match(text, words)
 
   const moved = (await chartOf(tom, 'Observation')).find((it) => it.valueQuantity.value === 6.8)
@@ -220,11 +230,28 @@ t.test('a late correction without PV1 does not undo an erasure after the move', 
 t.test('a move joins what came ahead of it, and a resend finishes it', LONG, async (t) => {
   const [nora, tom] = await twoPatients()
   await asFile(admission(nora, 'V7'), result(nora, 'V7', 'K1', 1), result(nora, 'V7', 'K2', 2))
+  const warfarin = (type, person, control) =>
+    message(
+      type,
+      person,
+      pv1('V7'),
+      `ORC|${control}|W1`,
+      type === 'OMP^O09' ? 'RXO|W^Warfarin^L' : 'RXE||W^Warfarin^L',
+    )
+  await asFile(
+    warfarin('OMP^O09', nora, 'NW'),
+    warfarin('OMP^O09', nora, 'DC'),
+    warfarin('RDE^O11', tom, 'OK'),
+  )
   await asFile(admission(tom, 'V7'), result(tom, 'V7', 'K1', 3, 'C'))
   const sent = move(nora, tom, 'V7')
   await ingest(sent)
   const lines = ['DV7', 'K1=3', 'K2=2', 'V7', 'report of 1', 'report of 1']
   t.same(await linesOf(tom), lines)
+  t.same(
+    (await chartOf(tom, 'MedicationRequest')).map(({ status }) => status),
+    ['stopped'],
+  )
   // Undoing the withdrawal leaves what a crash before it would.
   const config = loadCustodianConfig(`${folderOf(1)}/custodian.yaml`)
   const governanceKey = await readGovernanceKey(`${folderOf(1)}/governance.json`, undefined, config)

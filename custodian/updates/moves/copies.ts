@@ -146,10 +146,15 @@ async function findTwin(
 /** The copy counts as one more message about its twin, with the time at which it was written. */
 function joined(twin: Resource | undefined, copy: Resource): Resource {
   if (twin === undefined || isFixed(copy)) return copy
-  const { written, facts } = inferState(copy)
+  const { written, facts, claims = [] } = inferState(copy)
   const stamp = stampOf(copy, 'value') ?? stampOf(copy, 'status') ?? written?.[0]?.[0] ?? {}
   const hints = facts ? { facts: facts as Record<string, boolean> } : {}
-  const merged = mergeVersion(twin, { resource: copy, stamp, hints })
+  const state = inferState(twin)
+  const informed =
+    claims.length > 0
+      ? withState(twin, { ...state, claims: [...(state.claims ?? []), ...claims] })
+      : twin
+  const merged = mergeVersion(informed, { resource: copy, stamp, hints })
   const results = new Set([twin, copy].flatMap((each) => valuesAt(each, 'result.reference')))
   return results.size === 0
     ? merged
