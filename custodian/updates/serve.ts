@@ -17,8 +17,8 @@ import {
   UNKNOWN_LABELLER,
 } from '../../institution/updates/messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from '../../institution/updates/messages.ts'
-import { applyConversionsAfterMoves, applyMessageAfterMoves } from './moves/late-messages.ts'
-import { moveVisit } from './moves/move-visit.ts'
+import { applyConversionsAfterMoves, applyMessageAfterMoves } from './late-messages.ts'
+import { moveVisit } from './move-visit.ts'
 import { settle } from './settle.ts'
 
 /** What they return goes to the writer. */

@@ -1,9 +1,9 @@
 /** Divides a stored HL7 v2 message into what it says of the person and what it says of the visit. */
-import { textAt } from '../../../clinical/json.ts'
-import { valuesAt } from '../../../interop/fhir/json.ts'
-import { typeOf } from '../../../interop/updates/elements.ts'
-import type { Resource } from '../../../interop/updates/view.ts'
-import { uuidOf } from '../../../interop/uuid.ts'
+import { textAt } from '../../clinical/json.ts'
+import { valuesAt } from '../../interop/fhir/json.ts'
+import { typeOf } from '../../interop/updates/elements.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { uuidOf } from '../../interop/uuid.ts'
 
 const OF_PERSON = /^(?:PID|PD1|PDA|NK1|MRG|GT1|IN[123]|DB1|AL1|IA[MR]|Z(?:P[DI]|IN|GT))/
 /** These say more about the segment before them. */

@@ -8,23 +8,23 @@
  * Each step is safe to repeat, and the message is acknowledged only after the last. So a crash can
  * leave the visit in both charts until the resend, but never in neither.
  */
-import { textAt } from '../../../clinical/json.ts'
-import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
-import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
-import { newest } from '../../../institution/charts/tagged-chart.ts'
-import { retry } from '../../../institution/core/retry.ts'
-import { valuesAt } from '../../../interop/fhir/json.ts'
-import type { Identifier } from '../../../interop/fhir/search.ts'
-import { typeOf } from '../../../interop/updates/elements.ts'
-import type { Resource } from '../../../interop/updates/view.ts'
-import { toHex } from '../../../primitives/bytes.ts'
-import { newestOf } from '../../../primitives/calls/chart-log.ts'
-import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
-import { linkedFold, madeFrom } from '../../../primitives/calls/record-links.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
-import { applyUpdates, openChart, type Update } from '../apply-updates.ts'
-import { draftCopies, type Copies } from './copies.ts'
-import { excerptOf, isMessage, isOfPerson } from './originals.ts'
+import { textAt } from '../../clinical/json.ts'
+import { withdrawRecords } from '../../client/actions/withdraw-records.ts'
+import { otherAccounts } from '../../institution/charts/merged-charts.ts'
+import { newest } from '../../institution/charts/tagged-chart.ts'
+import { retry } from '../../institution/core/retry.ts'
+import { valuesAt } from '../../interop/fhir/json.ts'
+import type { Identifier } from '../../interop/fhir/search.ts'
+import { typeOf } from '../../interop/updates/elements.ts'
+import type { Resource } from '../../interop/updates/view.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { newestOf } from '../../primitives/calls/chart-log.ts'
+import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
+import { linkedFold, madeFrom } from '../../primitives/calls/record-links.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { applyUpdates, openChart, type Update } from './apply-updates.ts'
+import { draftCopies, type Copies } from './move-copies.ts'
+import { excerptOf, isMessage, isOfPerson } from './move-excerpts.ts'
 import { VisitRecords, visitsNamedIn, type Stored } from './visit-records.ts'
 import {
   findNewHome,
@@ -33,7 +33,7 @@ import {
   noteMoves,
   visitName,
   type MoveNote,
-} from './whereabouts.ts'
+} from './move-notes.ts'
 
 const WARNINGS = {
   same: 'both numbers belong to one patient, so nothing was moved',

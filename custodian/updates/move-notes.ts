@@ -3,17 +3,13 @@
  * and erasures cover it. The file's format is released, so the note is a link whose `other` is
  * "visit VISIT ACCOUNT MESSAGE". Merges compare `other` with accounts, and so never see it.
  */
-import { textAt } from '../../../clinical/json.ts'
-import {
-  NO_IDENTITY,
-  notesOf,
-  withNotes,
-} from '../../../custodian-api/patients/patient-identity.ts'
-import { mergedAccounts } from '../../../client/actions/merges.ts'
-import type { ImportRun } from '../../../institution/writes/import-run.ts'
-import { digestOf } from '../../../interop/updates/state.ts'
-import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { KeyedLock } from '../../../storage/keyed-lock.ts'
+import { textAt } from '../../clinical/json.ts'
+import { NO_IDENTITY, notesOf, withNotes } from '../../custodian-api/patients/patient-identity.ts'
+import { mergedAccounts } from '../../client/actions/merges.ts'
+import type { ImportRun } from '../../institution/writes/import-run.ts'
+import { digestOf } from '../../interop/updates/state.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
 
 type Parts = ImportRun['parts']
 
