@@ -2,7 +2,12 @@
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import { wordsOf } from '../../clinical/names.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { holds, isUnnamed, mainNumber } from '../../custodian-api/patients/patient-matching.ts'
+import {
+  hasSameName,
+  holds,
+  isUnnamed,
+  mainNumber,
+} from '../../custodian-api/patients/patient-matching.ts'
 import type { Candidate } from '../../custodian-api/patients/patient-matching.ts'
 import { isShortFor } from '../../custodian-api/patients/similar-names.ts'
 import type { Conversion } from '../../interop/conversion.ts'
@@ -52,7 +57,7 @@ export async function withFullName(
 /** Whether another patient who was born that day, such as her twin, has a name that begins so. */
 async function fitsAnother(
   { client, door: custodian }: Parts,
-  { account }: Candidate,
+  { account, identity }: Candidate,
   short: string,
   born: string,
 ): Promise<boolean> {
@@ -63,7 +68,10 @@ async function fitsAnother(
   })
   // A custodian of an earlier release cannot tell.
   if (found === undefined) return true
-  if (found.length < 2) return false
+  // A duplicate or a namesake has her full name too, so the cut hides no difference.
+  const patients = await Promise.all(found.map((each) => custodian.patient(each)))
+  const others = patients.filter((each) => !hasSameName(each.identity, identity))
+  if (others.length === 0) return false
   const own = (await mergedAccounts(client, account)).accounts.map(toHex)
-  return found.some((each) => !own.includes(toHex(each)))
+  return others.some((each) => !own.includes(toHex(each.account)))
 }

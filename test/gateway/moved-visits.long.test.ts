@@ -313,6 +313,7 @@ t.test('after any moves, resends and late messages, one chart has the visit', LO
 
 t.test("a name that was cut short is charted, unless it may be her twin's", LONG, async (t) => {
   const full = await register('Featherstone^Christiane^Mae')
+  await register(full.name)
   const short = { ...full, name: 'FEATHERS^CHRISTIA' }
   await overMllp(result(short, '', 'K1', 1))
   await ingest(admission(short, 'V1'))
@@ -326,7 +327,7 @@ t.test("a name that was cut short is charted, unless it may be her twin's", LONG
   await register('Featherstone^Christiana')
   t.equal(await statusFor({}), 409)
 
-  const first = await register('MARSH^KATHERIN')
-  await ingest(admission({ ...first, name: 'Marsh^Katherine' }, 'V1'))
+  const first = await register('TARN^KATHERIN')
+  await ingest(admission({ ...first, name: 'Tarn^Katherine' }, 'V1'))
   t.same((await chartOf(first, 'Patient'))[0].name[0].given, ['Katherine'])
 })
