@@ -12,6 +12,7 @@ import { CustodianKeys, openMasterKey } from './master-key.ts'
 
 export interface KeyReader {
   readonly sections: Pick<KeyStore, 'get'>
+  readonly packs: Pick<CustodianKeys['packs'], 'getIntact'>
   /** Every account whose tag key the custodian keeps. */
   subjects(): AsyncIterable<Uint8Array>
 }

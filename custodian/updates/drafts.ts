@@ -140,7 +140,7 @@ function originOf(resource: Resource, { known }: WorkingView): Known | undefined
 }
 
 /** The rules quote a parent of the same `subject`, which may yet lie in another account. */
-function withoutForeignName(
+export function withoutForeignName(
   resource: Resource,
   chartOf: (name: string) => CurrentChart | undefined,
 ): Resource {
@@ -154,11 +154,11 @@ function withoutForeignName(
 /** The patient of a converted Appointment is its first participant. */
 const actorOf = (resource: Resource): unknown =>
   resource['resourceType'] === 'Appointment' && valuesAt(resource, 'participant.actor')[0]
-const subjectOf = (resource: Resource): unknown =>
+export const subjectOf = (resource: Resource): unknown =>
   asObject(resource['subject'] ?? resource['patient'] ?? actorOf(resource))?.['reference']
 
 /** Each sender has its own id for the patient, and the chart has one Patient. */
-function withSubject(resource: Resource, reference: unknown): Resource {
+export function withSubject(resource: Resource, reference: unknown): Resource {
   if (subjectOf(resource) === undefined) return resource
   if (actorOf(resource)) {
     const [patient, ...others] = valuesAt(resource, 'participant')

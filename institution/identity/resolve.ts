@@ -192,7 +192,7 @@ export async function resolvePatient(
 const isDoubt = (result: object | 'new'): result is Doubted => result !== 'new' && 'doubt' in result
 
 /** Until the settings name a registration system, it is whoever sends ADT. */
-function isRegistration(senders: Senders, { sender, type }: Conversion): boolean {
+export function isRegistration(senders: Senders, { sender, type }: Conversion): boolean {
   return sender.registration ?? (type === 'ADT' && !senders.some((each) => each.registration))
 }
 

@@ -38,8 +38,11 @@ type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal 
 /** A network without directives, or another institution's patient, for whom the ledger will decide. */
 const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
 
-async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
-  const { client } = parts
+/** Those in force, with those of merged accounts. */
+export async function directivesOf(
+  { client }: Asker,
+  subject: Uint8Array,
+): Promise<(DirectiveTerms & { owner: string })[]> {
   const patient = toHex(subject)
   let inherited: readonly { patient: string; terms: string }[] = []
   const own = await retry(client, () =>
@@ -53,13 +56,18 @@ async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
     if (!UNLISTED.includes(errorCode(error) ?? '')) throw error
     return []
   })
-  const listed = own
+  return own
     .flatMap(({ status, keepsLimits, terms }) =>
       status === 'active' || keepsLimits ? [{ patient, terms }] : [],
     )
     .concat(inherited)
     .map((each) => ({ owner: each.patient, ...decode(directiveTerms, fromHex(each.terms)) }))
-    .filter(({ rules }) => rules.some(({ actions }) => actions.includes('collect')))
+}
+
+async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
+  const listed = (await directivesOf(parts, subject)).filter(({ rules }) =>
+    rules.some(({ actions }) => actions.includes('collect')),
+  )
   return [...groupBy(listed, ({ owner }) => owner)].map(([owner, directives]) => ({
     owner: fromHex(owner),
     isRefused: refusalOf(parts, directives),

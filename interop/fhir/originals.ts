@@ -6,7 +6,7 @@ import { readCoding } from './codings.ts'
 import { codePaths } from './fields.ts'
 import { asObject, asText, valuesAt, type JsonObject } from './json.ts'
 
-const MESSAGE_TYPE_SYSTEM = 'urn:stele:hl7v2:message-type'
+export const MESSAGE_TYPE_SYSTEM = 'urn:stele:hl7v2:message-type'
 const ORIGINAL_MEDIA = /hl7-v2|^(?:application|text)\/(?:[\w.-]+\+)?xml\b/
 
 /** These have no meaning of their own in a chart. They go with the records that cite them. */

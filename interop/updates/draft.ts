@@ -6,7 +6,7 @@ import { asObject, valuesAt } from '../fhir/json.ts'
 import { uuidOf } from '../uuid.ts'
 import { canonical, idOf, isEqual, numbersOf, timeOf, typeOf } from './elements.ts'
 import { mergeVersion } from './merge.ts'
-import { UPDATE_URI, type Stamp, type State } from './state.ts'
+import { stateOf, UPDATE_URI, type Stamp, type State } from './state.ts'
 import type { Version } from './versions.ts'
 import type { ChartView, Resource, Update } from './view.ts'
 
@@ -96,7 +96,7 @@ export class ChartDraft {
   }
 
   isFree(resource: Resource): boolean {
-    return !this.taken.has(idOf(resource))
+    return !this.taken.has(idOf(resource)) && !stateOf(resource)?.isSuperseded
   }
 
   current(resource: Resource): Resource {

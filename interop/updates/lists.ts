@@ -18,7 +18,7 @@ const UNLISTED = new Map<string, Resource>([
   ['Procedure', { status: 'entered-in-error' }],
 ])
 
-const factsOf = (json: Resource) => ({
+export const factsOf = (json: Resource) => ({
   json,
   // A sender may leave the code NKA beside the name of a real allergen.
   concept: {

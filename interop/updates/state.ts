@@ -76,6 +76,8 @@ export type State = Optional<{
   keepsTime: boolean
   /** It was first stored without a state, as its results may still be. */
   isInherited: boolean
+  /** Its originals no longer give it, so no message continues it. */
+  isSuperseded: boolean
 }>
 
 const isFlat = (value: unknown): boolean =>

@@ -45,6 +45,7 @@ import { putFhir } from './put-fhir.ts'
 import { registerReopen } from './reopen.ts'
 import { registerRelabel } from './relabel.ts'
 import { registerRepack } from './repack.ts'
+import { registerReread } from './reread.ts'
 import { registerWithdraw } from './withdraw.ts'
 import { accountId, patientId } from '../../support/references.ts'
 
@@ -125,6 +126,7 @@ Examples:
   registerErase(record)
   registerRepack(record)
   registerRelabel(record)
+  registerReread(record)
 }
 
 /** Commander would keep the last value and drop the others. */

@@ -44,6 +44,7 @@ const GROUPS = [
     'ihe',
     'us-core',
     'feed-cases',
+    'reread',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
   [
     'people',

@@ -1,0 +1,58 @@
+/** Converts a stored original again, with the settings that its sender had. */
+import type { Authorship } from '../../../client/packs/descriptor.ts'
+import { textAt, textsAt } from '../../../clinical/json.ts'
+import { resourcesOf } from '../../../institution/identity/claim.ts'
+import { convertCcda } from '../../../interop/ccda/convert.ts'
+import type { Conversion } from '../../../interop/conversion.ts'
+import { convertMessage } from '../../../interop/hl7v2/convert.ts'
+import type { Senders } from '../../../interop/senders.ts'
+import { isEqual, msOf } from '../../../interop/updates/elements.ts'
+import { originOf } from '../../../interop/updates/keys.ts'
+import type { Resource } from '../../../interop/updates/view.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import type { LeftReason } from './corrections.ts'
+
+export interface Settings {
+  readonly senders: Senders
+  /** The id of each gateway client by its name. A stored version has only the name. */
+  readonly clients: ReadonlyMap<string, string>
+}
+
+export function convertAgain(
+  original: Resource,
+  { writer = '', writerAccount }: Authorship,
+  { senders, clients }: Settings,
+): Conversion | LeftReason {
+  const isExcerpt = textsAt(original, 'meta.tag.system').includes('urn:stele:moved')
+  if (isExcerpt || original['status'] !== 'current') return 'incomplete'
+  const bytes = Buffer.from(textAt(original, 'content.attachment.data'), 'base64')
+  // It was accepted once, whatever its processing id.
+  const convert = (client: string | undefined): Conversion =>
+    originOf(original) === 'document'
+      ? convertCcda(bytes, senders, { client })
+      : convertMessage(bytes, senders, { client, isCheck: true }).conversions[0]!
+  try {
+    const conversion = convert(clients.get(writer))
+    // A file has no client.
+    const possible =
+      writerAccount && !clients.has(writer) ? senders.map(({ client }) => client) : []
+    for (const client of new Set(possible.filter(Boolean)))
+      if (!isEqual(effectOf(convert(client)), effectOf(conversion))) return 'client'
+
+    // These show another time zone, and a code that the sender's table has lost.
+    const today = resourcesOf(conversion).at(-1)
+    const codes = new Set(textsAt(today, 'context.event.coding.code'))
+    const hasCodes = textsAt(original, 'context.event.coding.code').every((code) => codes.has(code))
+    const hasTime = msOf(textAt(today, 'date')) === msOf(textAt(original, 'date'))
+    return hasCodes && hasTime ? conversion : 'settings'
+  } catch (error) {
+    if (/^(?:HL7|CCDA)_/.test(errorCode(error) ?? '')) return 'incomplete'
+    throw error
+  }
+}
+
+const effectOf = ({ bundle, hints = new Map(), sender }: Conversion): unknown[] => [
+  Buffer.from(bundle).toString(),
+  [...hints],
+  sender.snapshots,
+]

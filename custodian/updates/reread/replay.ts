@@ -1,0 +1,128 @@
+/** Applies a patient's originals to an empty chart in memory, and gives the result the stored ids. */
+import { valuesAt } from '../../../clinical/json.ts'
+import type { Conversion } from '../../../interop/conversion.ts'
+import { parseWithDecimals } from '../../../interop/fhir/decimals.ts'
+import { applyUpdate } from '../../../interop/updates/apply.ts'
+import { citedIds, codeOf, idOf, numbersOf } from '../../../interop/updates/elements.ts'
+import { timeOf, typeOf, valueOf } from '../../../interop/updates/elements.ts'
+import { keysOf, stillHasKey } from '../../../interop/updates/keys.ts'
+import { digestOf } from '../../../interop/updates/state.ts'
+import type { ChartView, Resource } from '../../../interop/updates/view.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { subjectOf, withSubject } from '../drafts.ts'
+
+export interface Original {
+  readonly resource: Resource
+  readonly conversion: Conversion
+  /** Its own account first, then the merged ones that it reached when it arrived. */
+  readonly accounts: string[]
+}
+
+export interface Replay {
+  /** By id, each with the original that began it. */
+  readonly made: Map<string, { readonly resource: Resource; readonly first: Original }>
+  /** The ids of the records that each original gives today. */
+  readonly lists: Map<Original, string[]>
+}
+
+export const listOf = (original: Resource): string[] =>
+  ['context.related', 'context.encounter'].flatMap((path) => citedIds(original, path))
+
+/** What shows that two records of one original are the same, strongest first. */
+const LIKENESSES: readonly ((resource: Resource) => unknown)[] = [
+  idOf,
+  (each) => [numbersOf(each), codeOf(each), timeOf(each), valueOf(each)],
+  (each) => [numbersOf(each), codeOf(each)],
+  (each) => numbersOf(each)[0] ?? codeOf(each),
+]
+const ID_OR_DIGEST = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\b\d{16,25}\b/g
+
+/** `stored` has the current records by id. */
+export async function replay(
+  originals: readonly Original[],
+  stored: ReadonlyMap<string, Resource>,
+): Promise<Replay> {
+  const { made, lists }: Replay = { made: new Map(), lists: new Map() }
+  const index = new Map<string, Set<string>>()
+  for (const original of originals) {
+    const visible = (ids: Iterable<string> = []): Resource[] =>
+      [...ids]
+        .flatMap((id) => made.get(id) ?? [])
+        .filter(({ first }) => original.accounts.includes(first.accounts[0]!))
+        .map(({ resource }) => resource)
+    const view: ChartView = {
+      get: async (reference) => visible(reference.split('/').slice(1))[0],
+      all: async (type) => visible(index.get(type)),
+      find: async (type, key, limit = Infinity) =>
+        visible(index.get(`${type} ${key}`))
+          .slice(-limit)
+          .filter((each) => stillHasKey(each, key)),
+    }
+    const { resources, unchanged } = await applyUpdate(original.conversion, view)
+    const bundle: unknown = JSON.parse(Buffer.from(original.conversion.bundle).toString())
+    const own = valuesAt(bundle, 'entry.resource.id').at(-1)
+    lists.set(original, listOf([...resources, ...unchanged].find(({ id }) => id === own)!))
+    for (const each of resources.filter(({ id }) => id !== own)) {
+      const resource = parseWithDecimals(JSON.stringify(each)) as Resource
+      const id = idOf(resource)
+      const type = typeOf(resource)
+      made.set(id, { first: original, ...made.get(id), resource })
+      for (const term of [type, ...keysOf(resource).map((key) => `${type} ${key}`)]) {
+        index.get(term)?.delete(id)
+        index.set(term, (index.get(term) ?? new Set<string>()).add(id))
+      }
+    }
+  }
+  return renamed({ made, lists }, stored)
+}
+
+/** An id can depend on the content, as in C-CDA, or on what else the chart had at the time. */
+function storedIds({ made, lists }: Replay, stored: ReadonlyMap<string, Resource>) {
+  const ids = new Map<string, string>()
+  const taken = new Set<string>()
+  for (const likeness of LIKENESSES) {
+    const keyOf = (each: Resource): string => JSON.stringify([typeOf(each), likeness(each)])
+    for (const [original, list] of lists) {
+      const free = [...new Set(listOf(original.resource))].filter((id) => !taken.has(id))
+      const candidates = groupBy(
+        free.flatMap<Resource>((id) => stored.get(id) ?? []),
+        keyOf,
+      )
+      for (const id of list) {
+        const same = !ids.has(id) && candidates.get(keyOf(made.get(id)!.resource))?.shift()
+        if (!same) continue
+        ids.set(id, idOf(same))
+        taken.add(idOf(same))
+      }
+    }
+  }
+  // A further record must not have the id of one that another original has made.
+  const listed = new Set([...lists.values()].flat())
+  const used = new Set([...lists.keys()].flatMap(({ resource }) => listOf(resource)))
+  for (const id of listed)
+    if (!ids.has(id) && used.has(id) && stored.has(id))
+      ids.set(id, digestOf(id).slice(-8) + id.slice(8))
+  return ids
+}
+
+function renamed(replayed: Replay, stored: ReadonlyMap<string, Resource>): Replay {
+  const names = new Map<string, string>()
+  for (const [from, to] of storedIds(replayed, stored)) {
+    if (from === to) continue
+    names.set(from, to)
+    // The state of a result names its report and its rival in this way.
+    for (const prefix of ['', 'rival ']) names.set(digestOf(prefix + from), digestOf(prefix + to))
+  }
+  const rename = (name: string): string => names.get(name) ?? name
+  const made: Replay['made'] = new Map()
+  for (const [id, { resource, first }] of replayed.made) {
+    if (typeOf(resource) === 'Patient') continue
+    const text = JSON.stringify(resource).replaceAll(ID_OR_DIGEST, rename)
+    const subject = subjectOf(stored.get(rename(id)) ?? first.resource)
+    made.set(rename(id), {
+      first,
+      resource: withSubject(parseWithDecimals(text) as Resource, subject),
+    })
+  }
+  return { made, lists: new Map([...replayed.lists].map(([each, ids]) => [each, ids.map(rename)])) }
+}

@@ -1,0 +1,58 @@
+/** Carries out an A45 that an earlier release kept only as a document. */
+import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
+import { recordNumbersOf } from '../../../institution/identity/claim.ts'
+import { findSources } from '../../../institution/identity/move-sources.ts'
+import { isRegistration } from '../../../institution/identity/resolve.ts'
+import { moveVisits } from '../../../institution/updates/move-visits.ts'
+import type { Conversion } from '../../../interop/conversion.ts'
+import { optionsOf } from '../../../interop/labels/labeller.ts'
+import { typeOf } from '../../../interop/updates/elements.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { VisitRecords } from '../moves/visit-records.ts'
+import { findNewHome, isSameVisit, readMoves, visitName } from '../moves/whereabouts.ts'
+import { statusOf } from './corrections.ts'
+import { rereadPatient, type Rereading } from './reread.ts'
+
+/** With the accounts that its visits leave. Undefined if the feed would hold it for review. */
+export async function confirmMove(
+  { parts, subject }: Rereading,
+  conversion: Conversion,
+): Promise<Conversion | undefined> {
+  const accounts = [subject, ...(await otherAccounts(parts, subject))].map(toHex)
+  const named = await parts.door.findAccounts(recordNumbersOf(conversion))
+  const mayMove =
+    isRegistration(parts.senders, conversion) &&
+    named.some((each) => accounts.includes(toHex(each)))
+  const moves = await findSources(parts, conversion.moves!, mayMove)
+  if (typeof moves === 'string') return undefined
+  return {
+    ...conversion,
+    moves: moves.filter(({ account }) => !accounts.includes(toHex(account!))),
+  }
+}
+
+/** Returns each of its moves that is not done yet. `job.subject` is the right patient. */
+export async function finishMoves(job: Rereading, conversion: Conversion) {
+  const { parts, labeller, isPreview } = job
+  const found = []
+  for (const move of conversion.moves!) {
+    const from = move.account!
+    const name = visitName(move.visit)
+    const { records } = await rereadPatient({ ...job, subject: from, isPreview: true })
+    const { members } = new VisitRecords([...records.values()], move.visit!)
+    const isBegun = (await readMoves(parts, [from])).some(
+      ({ message, visit }) => message === conversion.digest && isSameVisit(visit, name),
+    )
+    if (isBegun && (members.size === 0 || !(await findNewHome(parts, from, name)))) continue
+    // Staff used to cancel such a visit and send it again. Moving would bring the cancellation along.
+    const isCancelled = [...members].some(
+      ({ resource }) =>
+        typeOf(resource) === 'Encounter' && /cancelled|error/.test(statusOf(resource)),
+    )
+    const asker = { ...job, labelling: optionsOf(labeller) }
+    const warnings =
+      isPreview || isCancelled ? [] : await moveVisits(asker, { ...conversion, moves: [move] })
+    found.push({ from: toHex(from), records: members.size, isCancelled, warnings })
+  }
+  return found
+}

@@ -1,0 +1,153 @@
+/** Opens a patient's records and originals, and finds the records that those do not fully explain. */
+import type { Authorship } from '../../../client/packs/descriptor.ts'
+import { textAt } from '../../../clinical/json.ts'
+import { everTagged } from '../../../institution/charts/log-index.ts'
+import { instanceOf, taggerOf, typeAndCodes } from '../../../institution/charts/resource-entry.ts'
+import { keyed, newest } from '../../../institution/charts/tagged-chart.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import { isOriginal } from '../../../institution/tombstones/fingerprints.ts'
+import { directivesOf } from '../../../institution/writes/collection.ts'
+import { MESSAGE_TYPE_SYSTEM } from '../../../interop/fhir/originals.ts'
+import { codeOf, idOf, msOf, typeOf } from '../../../interop/updates/elements.ts'
+import { isFixed, originOf } from '../../../interop/updates/keys.ts'
+import { stateOf } from '../../../interop/updates/state.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import type { ChartEntry } from '../../../primitives/calls/chart-log.ts'
+import { hasTag } from '../../../primitives/calls/record-links.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { readEntries, type ReadParts } from '../../keys/read-entries.ts'
+import type { CurrentChart } from '../current-chart.ts'
+import type { Stored } from '../moves/visit-records.ts'
+import { nameOf } from '../working-view.ts'
+import type { LeftReason } from './corrections.ts'
+import { convertAgain, type Settings } from './originals.ts'
+import { listOf, type Original } from './replay.ts'
+
+/** Marks the versions that a rereading wrote. They come without an original. */
+export const REREAD = keyed('reread')
+/** A message reaches merged accounts first, and its original follows within this time. */
+const FOLLOWS_WITHIN_MS = 60_000n
+/** These once made no record, so only its tag shows that one is gone. It may have been a cancellation. */
+const ONCE_UNCHARTED = new Map([
+  ['SIU', 'S12 S13 S14 S15 S16 S17 S26'],
+  ['PPR', 'PC1 PC2 PC3'],
+])
+
+export type RereadParts = Pick<Institution, 'client' | 'door' | 'member'> & ReadParts & Settings
+export type Arrived = Original & Stored & { readonly by: Authorship }
+
+const importOf = ({ pack }: ChartEntry): string => toHex(pack.import)
+const accountOf = ({ chart }: Stored): string => toHex(chart.scope.subject)
+const storedMs = ({ chart, entry }: Stored, version = entry.history[0]!): bigint =>
+  chart.stored.log.rows[version.position]!.timeMs
+const sentMs = ({ resource }: Stored): number =>
+  msOf(textAt(resource, 'date', 'content.attachment.creation')) ?? 0
+
+/** A pack hides the order of its entries, so the messages of one import go by their own times. */
+export function byArrival(a: Stored, b: Stored): number {
+  const one = a.entry.history[0]!
+  const other = b.entry.history[0]!
+  if (importOf(one) === importOf(other)) return sentMs(a) - sentMs(b)
+  return Number(storedMs(a) - storedMs(b)) || one.position - other.position
+}
+
+export async function readPatient(parts: RereadParts, charts: readonly CurrentChart[]) {
+  const records = new Map<string, Stored>()
+  const held = new Map<string, LeftReason>()
+  const originals: Arrived[] = []
+  for (const chart of charts) {
+    const found = await chart.read(newest([chart.stored.log.chart.entries], Infinity))
+    const firsts = new Map<ChartEntry, Stored>()
+    for (const each of found.map((current) => ({ ...current, chart }))) {
+      const id = originOf(each.resource) ? idOf(each.resource) : toHex(each.record)
+      if (records.has(id) && !isFixed(each.resource)) held.set(id, 'unclear')
+      records.set(id, each)
+      if (isOriginal(each.resource)) firsts.set(each.entry.history[0]!, each)
+    }
+    for await (const { entry, descriptor: by } of readEntries(parts, [...firsts.keys()])) {
+      const original = firsts.get(entry)!
+      const { resource } = original
+      const conversion = convertAgain(resource, by, parts)
+      if (typeof conversion === 'string')
+        for (const id of [idOf(resource), ...listOf(resource)]) held.set(id, conversion)
+      else originals.push({ ...original, by, conversion, accounts: [accountOf(original)] })
+    }
+  }
+  originals.sort((a, b) => byArrival(a, b) || idOf(a.resource).localeCompare(idOf(b.resource)))
+  for (const { resource, accounts } of originals) {
+    const reached = listOf(resource)
+      .flatMap((id) => records.get(id) ?? [])
+      .map(accountOf)
+    accounts.push(...reached.filter((each) => each !== accounts[0]))
+  }
+
+  const findGap = gapFinder(originals)
+  const refused = await refusedTags(parts, charts[0]!.scope.subject)
+  for (const [id, each] of records) {
+    if (held.has(id) || !originOf(each.resource)) continue
+    const gap = isFixed(each.resource) ? undefined : findGap(each)
+    const why = gap ?? (isRefused(each, refused) && 'refused')
+    if (why) held.set(id, why)
+  }
+  for (const [type, events] of ONCE_UNCHARTED) {
+    const own = originals.filter(({ conversion }) => conversion.type === type)
+    const codes = events
+      .split(' ')
+      .map((event) => ({ system: MESSAGE_TYPE_SYSTEM, code: `${type}^${event}` }))
+    const ever = charts.flatMap(({ stored, scope }) =>
+      typeAndCodes(type, codes)
+        .slice(1)
+        .flatMap((code) => everTagged(stored.log, scope.tags.tagOf(code))),
+    )
+    const isWhole = ever.every(({ history }) => own.some(({ entry }) => entry.history === history))
+    for (const { resource } of own)
+      if (!isWhole && listOf(resource).length === 0) held.set(idOf(resource), 'incomplete')
+  }
+  return { records, originals, held }
+}
+
+/** Every version of a record must have come with an original that is replayed. */
+function gapFinder(originals: readonly Arrived[]): (record: Stored) => LeftReason | undefined {
+  const imports = groupBy(originals, ({ entry }) => importOf(entry.history[0]!))
+  const times = new Set(originals.flatMap((each) => [sentMs(each), msOf(each.conversion.recorded)]))
+  return (record) => {
+    const { chart, entry, resource } = record
+    if (entry.history.some(({ state }) => state !== 'live')) return 'closed'
+    for (const version of entry.history) {
+      if (imports.has(importOf(version)) || hasTag(version, chart.scope.tags.tagOf(REREAD)))
+        continue
+      if (!chart.isMerged(version) && version.version > 1) return 'edited'
+      const atMs = storedMs(record, version)
+      const next = originals.find((each) => each.chart !== chart && storedMs(each) >= atMs)
+      if (!next || storedMs(next) - atMs > FOLLOWS_WITHIN_MS) return 'incomplete'
+      next.accounts.push(accountOf(record))
+    }
+    // One import may have had many messages, of which one is gone.
+    const { written = [], claims = [] } = stateOf(resource) ?? {}
+    const stamps = [...written.map(([stamp]) => stamp), ...claims]
+    const writtenAt = [
+      msOf(textAt(resource, 'meta.lastUpdated')),
+      ...stamps.map(({ sent, recorded }) => sent ?? recorded),
+    ]
+    return entry.original || writtenAt.some((ms) => ms && !times.has(ms)) ? 'incomplete' : undefined
+  }
+}
+
+async function refusedTags(parts: RereadParts, subject: Uint8Array): Promise<Set<string>> {
+  const rules = (await directivesOf(parts, subject)).flatMap((each) => each.rules)
+  const filters = rules.flatMap((rule) => (rule.effect === 'deny' ? rule.filters : []))
+  return new Set(filters.flatMap(({ tags }) => tags.map(toHex)))
+}
+
+/** A refusal by id or by code would not follow the content into another record. */
+function isRefused({ chart, record, resource }: Stored, refused: ReadonlySet<string>): boolean {
+  if (refused.size === 0) return false
+  const type = typeOf(resource)
+  const coding = { system: textAt(resource, 'code.coding.system'), code: codeOf(resource) }
+  const names = [nameOf(resource), `${type}/${toHex(record)}`, `urn:uuid:${idOf(resource)}`].map(
+    instanceOf,
+  )
+  return [...names, ...typeAndCodes(type, [coding]).slice(1)]
+    .map(taggerOf(chart.scope.tags))
+    .some((tag) => refused.has(toHex(tag)))
+}

@@ -1,0 +1,273 @@
+// `stele record reread` on charts that hold the versions of release 0.3.0.
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import t from 'tap'
+import { withdrawRecords } from '../../client/actions/all.ts'
+import { eraseRecords } from '../../client/actions/erase.ts'
+import { getChartLog } from '../../client/actions/get-chart-log.ts'
+import { setDirective } from '../../client/actions/directives.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
+import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
+import { openKeyReader } from '../../custodian/stores/read-keys.ts'
+import { openChart } from '../../custodian/updates/apply-updates.ts'
+import { plan } from '../../custodian/updates/drafts.ts'
+import { rereadPatient } from '../../custodian/updates/reread/reread.ts'
+import { IMPORTER } from '../../institution/charts/record-lookup.ts'
+import { levelOf } from '../../institution/charts/stored-chart.ts'
+import { keyTagsOf } from '../../institution/charts/tagged-chart.ts'
+import { resolvePatient } from '../../institution/identity/resolve.ts'
+import { storeUpdate } from '../../institution/ingest/store-update.ts'
+import { inCustodian } from '../../institution/updates/in-custodian.ts'
+import { ImportRun } from '../../institution/writes/import-run.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { flagsOf } from '../../primitives/calls/chart-log.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
+import { CROSSING_CASES, isMet } from '../helpers/crossing-cases.ts'
+import { newNumber, pid, resultOf } from '../helpers/feed.ts'
+import { enrolPatient } from '../helpers/gateway-patient.ts'
+import { msh, segment } from '../helpers/hl7v2.ts'
+import { releasedFeed } from '../helpers/reread.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+
+t.setTimeout(0)
+const LONG = { timeout: 600_000 }
+const net = await startSampleNetwork(t, { members: 2 })
+const hospital = net.institution(1)
+const configFile = join(net.folderOf(1), 'custodian.yaml')
+const config = loadCustodianConfig(configFile)
+const { packs } = await openKeyReader(config, readFileSync(config.passphraseFile, 'utf8').trim())
+const line = new CommandLine(net.folderOf(1))
+t.teardown(() => line.stop())
+
+const labeller = createLabeller()
+const convert = (text) => convertMessage(Buffer.from(text)).conversions[0]
+const runOf = (parts = hospital) => new ImportRun(parts, { source: IMPORTER, indexSoon: false })
+const newPatient = () => enrolPatient(net, 1, null)
+const command = (...args) =>
+  line.run('record', 'reread', '--config', configFile, '--rpc', net.network.nodes[0].rpc, ...args)
+const entriesOf = async (subject) => (await getChartLog(hospital.client, subject)).chart.entries
+const reasons = ({ left }) => [...new Set(left.map(({ reason }) => reason))].sort()
+
+/** Without an `account`, each message goes to the patient whom it names. Returns the last one's. */
+async function storeReleased(name, account, labels = labeller) {
+  const patients = new Map()
+  let subject
+  for (const { input, resources } of releasedFeed(name)) {
+    subject = account ?? (await resolvePatient(hospital, convert(input))).account
+    if (resources[0].resourceType === 'Patient') patients.set(toHex(subject), resources.shift())
+    const all = [patients.get(toHex(subject)), ...resources]
+    const drafts = plan(all, ({ id }) => `urn:uuid:${id}`, `urn:uuid:${all[0].id}`, labels)
+    const run = runOf()
+    await run.storePacks(
+      (await openChart(run, subject)).route,
+      drafts.map((each, at) => ({ ...each, moreTags: keyTagsOf(all[at]), isChange: true })),
+    )
+  }
+  return subject
+}
+
+/** `beforePack` runs ahead of each pack that it stores. */
+function reread(subject, beforePack = () => {}) {
+  const keepPack = async (keys) => (await beforePack(), hospital.door.keepPack(keys))
+  const get = (door, name) => (name === 'keepPack' ? keepPack : door[name].bind(door))
+  const door = new Proxy(hospital.door, { get })
+  const parts = {
+    ...hospital,
+    door,
+    packs,
+    clients: new Map(),
+    signal: new AbortController().signal,
+  }
+  return rereadPatient({ parts, run: runOf(parts), subject, labeller, isPreview: false })
+}
+
+async function chartOf(subject, type = '') {
+  const { json } = await net.fhir(1, 'GET', `Patient/${toHex(subject)}/$everything?_count=1000`)
+  return json.entry.map(({ resource }) => resource).filter((it) => it.resourceType.startsWith(type))
+}
+const resultWith = async (subject, value) =>
+  (await chartOf(subject)).find((each) => each.valueQuantity?.value === value)
+const isRight = (name, chart) =>
+  CROSSING_CASES.find((each) => each.name === name).expectations.every((it) => isMet(it, chart))
+
+t.test('the command lists the changes, stores them, and then finds none', LONG, async (t) => {
+  const names = [
+    'standing-order-cancelled',
+    'cancel-refused',
+    'stopped-drug-returns',
+    'addendum-alone',
+    'shorter-correction',
+  ]
+  const subjects = await Promise.all(names.map((name) => storeReleased(name)))
+  for (const [at, subject] of subjects.entries()) {
+    t.match(await command('--subject', toHex(subject)), {
+      code: 0,
+      stdout: /update/,
+      stderr: /add --yes/,
+    })
+    const before = await chartOf(subject)
+    t.notOk(isRight(names[at], before))
+    t.match(await command('--subject', toHex(subject), '--yes'), { code: 0, stderr: /Stored/ })
+    const after = await chartOf(subject)
+    t.ok(isRight(names[at], after), names[at])
+    t.ok(before.every(({ id }) => after.some((each) => each.id === id)))
+    const { stderr } = await command('--subject', toHex(subject), '--yes', '--json')
+    t.has(JSON.parse(stderr), { patients: 1, changes: 0, left: 0 })
+  }
+  t.match(await command('--all', '--sender', 'LAB'), { code: 2, stderr: /give one of/ })
+})
+
+t.test('a stored A45 moves its visit, once', LONG, async (t) => {
+  const subject = await storeReleased('visit-moved')
+  const moves = async (...flags) =>
+    JSON.parse((await command('--subject', toHex(subject), '--json', ...flags)).stderr).moves
+  t.same([await moves(), await moves('--yes'), await moves('--yes')], [1, 1, 0])
+  t.equal((await resultWith(subject, 6.8)).valueQuantity.code, 'mmol/L')
+})
+
+t.test('what was edited, withdrawn, erased or refused is left alone', LONG, async (t) => {
+  const refuse = (client, tags, rule) =>
+    setDirective(client, compileDirective({ effect: 'deny', ...rule }, tags, Date.now()))
+  const ways = [
+    [
+      'edited',
+      (_, half) =>
+        net.fhir(1, 'PUT', `Observation/${half.id}`, {
+          ...half,
+          valueQuantity: { ...half.valueQuantity, value: 19 },
+        }),
+    ],
+    [
+      'closed',
+      ({ subject }, { id }) =>
+        withdrawRecords(hospital.client, {
+          subject,
+          records: [fromHex(id)],
+          reason: 'entered-in-error',
+        }),
+    ],
+    ['closed|incomplete', ({ client }, { id }) => eraseRecords(client, [fromHex(id)])],
+    [
+      'refused',
+      ({ client, tags }) =>
+        refuse(client, tags, { codes: [{ system: 'http://loinc.org', code: '8462-4' }] }),
+    ],
+    [
+      'closed',
+      ({ client, tags }) => refuse(client, tags, { actions: ['collect'], types: ['Observation'] }),
+    ],
+  ]
+  await Promise.all(
+    ways.map(async ([reason, close]) => {
+      const patient = await newPatient()
+      const subject = await storeReleased('vital-signs', patient.subject)
+      await close(patient, await resultWith(subject, 91))
+      const result = await reread(subject)
+      t.same(result.changes, [], reason)
+      t.match(reasons(result).join(), new RegExp(`^(${reason})$`))
+    }),
+  )
+})
+
+t.test('no level falls, and an original closes with its added record', LONG, async (t) => {
+  const { subject } = await newPatient()
+  for (const name of ['document', 'problem-list'])
+    await storeReleased(name, subject, createLabeller({ minimum: 'V' }))
+  const { length } = await entriesOf(subject)
+  await reread(subject)
+  const isClinical = (entry) => !isInternal(flagsOf(entry))
+  t.same((await entriesOf(subject)).slice(length).filter(isClinical).map(levelOf), ['V', 'V', 'V'])
+
+  const [{ id }] = await chartOf(subject, 'Condition')
+  t.equal((await chartOf(subject, 'DocumentReference')).length, 2)
+  const original = (await chartOf(subject, 'DocumentReference')).find(
+    ({ meta }) => meta.versionId === '2',
+  )
+  await withdrawRecords(hospital.client, {
+    subject,
+    records: [fromHex(id)],
+    reason: 'entered-in-error',
+  })
+  t.same((await reread(subject)).changes, [])
+  t.equal((await chartOf(subject, 'DocumentReference')).length, 1)
+  t.not((await net.fhir(1, 'GET', `DocumentReference/${original.id}/_history/1`)).status, 200)
+})
+
+t.test('an appointment is not charted if a message about it is gone', LONG, async (t) => {
+  const subject = await storeReleased('appointment', (await newPatient()).subject)
+  const { id } = (await chartOf(subject, 'Document')).find(
+    ({ type }) => type.coding[0].code === 'SIU^S13',
+  )
+  await withdrawRecords(hospital.client, {
+    subject,
+    records: [fromHex(id)],
+    reason: 'entered-in-error',
+  })
+  const result = await reread(subject)
+  t.same([result.changes, reasons(result)], [[], ['incomplete']])
+})
+
+t.test('it survives a failure, and a message that comes between', LONG, async (t) => {
+  const subject = await storeReleased('shorter-correction', (await newPatient()).subject)
+  await t.rejects(
+    reread(subject, () => assert.fail('crash')),
+    /crash/,
+  )
+  const { input } = releasedFeed('shorter-correction').at(-1)
+  const later = convert(input.replaceAll('2025030311', '2025030312').replace('6 mm', '9 mm'))
+  let sent
+  await reread(
+    subject,
+    () => (sent ??= storeUpdate(hospital, subject, later, { labeller, by: {} })),
+  )
+  const valid = (await chartOf(subject, 'Observation')).filter(
+    (it) => it.status !== 'entered-in-error',
+  )
+  t.same(
+    valid.map(({ valueString }) => /\d mm/.exec(valueString)[0]),
+    ['9 mm'],
+  )
+  t.same((await reread(subject)).changes, [])
+})
+
+t.test('merged accounts are corrected, and each keeps its own records', LONG, async (t) => {
+  await storeReleased('allergy-echo')
+  const former = releasedFeed('allergy-echo')[0]
+    .input.split('\r')
+    .find((it) => it.startsWith('PID'))
+  const survivor = pid(newNumber(), 'Quill^Nora', '19700412')
+  const adt = (event, ...rest) => [msh(`ADT^${event}`), survivor, ...rest].join('\r')
+  const messages = [
+    resultOf(former, 11),
+    adt('A28', 'AL1|1|DA|^Penicillin||Rash'),
+    adt('A40', `MRG|${former.split('|')[3]}`),
+    resultOf(survivor, 12, { order: 'order-11', status: 'C' }),
+  ]
+  const sent = await net.fhir(1, 'POST', '$ingest', messages.join('\r'), {
+    'content-type': 'x-application/hl7-v2+er7',
+  })
+  t.equal(sent.status, 200)
+  const { account } = await resolvePatient(hospital, convert(messages[3]))
+  const { changes, left } = await reread(account)
+  t.same(
+    [changes.map(({ action, type }) => `${action} ${type}`), left],
+    [['update AllergyIntolerance'], []],
+  )
+  t.match(JSON.stringify(await chartOf(account, 'Allergy')), /anaphylaxis/i)
+})
+
+t.test('it does not guess the order of two messages of one file and time', LONG, async (t) => {
+  const head = [msh('ADT^A08'), pid(newNumber(), 'Quill^Nora', '19700412')].join('\r')
+  const file = ['East', 'West'].map((ward) =>
+    convert(`${head}\r${segment('PV1', { 2: 'I', 3: ward, 19: 'V1' })}`),
+  )
+  for (const messages of [file, file.toReversed()]) {
+    const { subject } = await newPatient()
+    await inCustodian({ run: runOf(), subject }, 'applyConversions', messages)
+    t.same((await reread(subject)).changes, [])
+  }
+})
