@@ -1,6 +1,9 @@
 /** Opens the current resources of one account. It finds them by its log, which is never late. */
+import { textAt } from '../../clinical/json.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
-import { codingIn, isFixed, originOf } from '../../interop/updates/keys.ts'
+import { dateFacets } from '../../interop/fhir/facets.ts'
+import { recordDate } from '../../interop/fhir/fields.ts'
+import { codingIn, DOCUMENTS_KEY, isFixed, originOf } from '../../interop/updates/keys.ts'
 import { citeAsBefore, resume } from '../../interop/updates/resume.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
@@ -19,6 +22,8 @@ import {
 import { readBodies, type BodyParts } from './bodies.ts'
 
 const READ_AT_ONCE = 512
+/** So many of one day's documents are opened to recognize a resend. */
+const COMPARED_DOCUMENTS_MAX = 32
 
 export interface Current {
   readonly record: Uint8Array
@@ -59,6 +64,18 @@ export class CurrentChart extends TaggedChart {
     if (!this.#scans.has(type)) this.#scans.set(type, this.#untagged(type))
     const older = (await this.#scans.get(type)!).byTag.get(bytesToText(this.tagOf(meaning)))
     return newest([this.tagged(meaning), older ?? []], limit)
+  }
+
+  /** The live C-CDA original with the same bytes. Another release may have given it another id. */
+  async sameDocument(original: Resource): Promise<Resource | undefined> {
+    if (originOf(original) !== 'document') return undefined
+    const date = recordDate('DocumentReference', original)
+    const entries = (await this.withKey('DocumentReference', DOCUMENTS_KEY, Infinity))
+      .filter((entry) => date === undefined || this.has(entry, dateFacets(date)[0]!))
+      .slice(-COMPARED_DOCUMENTS_MAX)
+    const dataOf = (each: Resource): string => textAt(each, 'content.attachment.data')
+    const found = await this.read(entries)
+    return found.find(({ resource }) => dataOf(resource) === dataOf(original))?.resource
   }
 
   /**

@@ -7,7 +7,8 @@ import { packLevel } from '../../interop/fhir/spread.ts'
 import { WarningList } from '../../interop/fhir/warnings.ts'
 import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
-import { canonical, citedIds } from '../../interop/updates/elements.ts'
+import { canonical, citedIds, codeOf } from '../../interop/updates/elements.ts'
+import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
 import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
@@ -52,6 +53,8 @@ export async function draftUpdate(
   for (const chart of restores ? [] : view.charts) {
     const inFormatOne = chart.stored.byName(chart.scope, stableName(original)).original
     if (inFormatOne !== undefined || (await chart.wasStored(original))) return undefined
+    const same = await chart.sameDocument(sent.at(-1)!)
+    if (same && nameOf(same) !== original && !chart.rewindFor(nameOf(same))) return undefined
   }
   await view.prefetch(sent.filter((each) => !isPatient(each)).map(nameOf))
   const [patient = sentPatient] = await view.all('Patient')
@@ -95,6 +98,9 @@ export async function draftUpdate(
     .concat(planned.filter(({ resourceType }) => resourceType !== 'Patient'))
     .reduce((bits, each) => bits | packLevel(each), packLevel(labeller.judgeLabels(sentPatient)))
 
+  const retired = resources
+    .filter(({ status }) => status === 'entered-in-error')
+    .flatMap((each) => view.known.get(nameOf(each)) ?? [])
   const changed = resources.map((resource, at) => {
     const name = nameOf(resource)
     const known = view.known.get(nameOf(resource))
@@ -105,7 +111,8 @@ export async function draftUpdate(
     const stable = own.owner === 'nobody' ? own.name : stableName(name)
     const fits = !record || equalBytes(chart.stored.byName(chart.scope, stable).record, record)
     const taken = last ? packLevel(last) : entry ? chart.levelOf(entry) : chart.levelUnder(stable)
-    const floor = taken | (conversion.floors?.get(own.resourceType) ?? 0)
+    const floor =
+      taken | levelOfParts(resource, retired) | (conversion.floors?.get(own.resourceType) ?? 0)
     // The importer puts the versions of a record in the order of this time.
     const changedMs = Math.max(own.changedMs ?? 0, before?.changedMs ?? 0)
     const draft: ResourceDraft = {
@@ -123,6 +130,16 @@ export async function draftUpdate(
   linkDrafts(changed, planned, view)
   const fresh = planned.filter((_, at) => originOf(all[at]!, view)?.entry === undefined)
   return { changed, planned, fresh, warnings: update.warnings }
+}
+
+/** A whole text or a blood pressure is as closed as the lines or halves that give way to it. */
+function levelOfParts(whole: Resource, retired: readonly Known[]): number {
+  if (stateOf(whole)?.text !== 'whole' && codeOf(whole) !== PANEL) return 0
+  const codes = [whole, ...halvesOf(whole)].map(codeOf)
+  return retired
+    .filter(({ resource }) => codes.includes(codeOf(resource)))
+    .map(({ draft, chart, entry }) => (draft ? packLevel(draft) : chart.levelOf(entry!)))
+    .reduce((bits, each) => bits | each, 0)
 }
 
 /**

@@ -3,9 +3,14 @@
  * They read only the chart's log, so an undo lifts a tombstone and a recovery has nothing to restore.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { textAt } from '../../clinical/json.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { coarseClass } from '../../interop/fhir/classes.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
+import { mainCodings } from '../../interop/fhir/fields.ts'
+import { codeOf } from '../../interop/updates/elements.ts'
+import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
+import { originOf } from '../../interop/updates/keys.ts'
 import { bytesToText, equalBytes } from '../../primitives/bytes.ts'
 import {
   flagsOf,
@@ -131,12 +136,22 @@ export class ClosedRecords implements Tombstones {
   /** For records of release 0.3.0 and earlier. This is a guess, which `meta.lastUpdated` can overrule. */
   #alikeWithoutFingerprints(arrival: Arrival): ChartEntry[] {
     const { type, json, codes, date, updated, isConverted } = arrival
-    if (type === 'Binary' || isOriginal(json)) return []
+    if (type === 'Binary') return []
+    if (isOriginal(json)) return this.#alikeDocuments(arrival)
     const mayOverrule = !isConverted || (codes.length === 0 && date === undefined)
     return this.#unprintedOf(type).filter(
       (entry) =>
         this.#isAlike(entry, arrival) &&
         !(mayOverrule && ageOf(updated, this.#closedMs(entry)) === 'after'),
+    )
+  }
+
+  /** A message has one id in every release, but that of a C-CDA document changes with its converter. */
+  #alikeDocuments(arrival: Arrival): ChartEntry[] {
+    if (originOf(arrival.json) !== 'document') return []
+    const created = textAt(arrival.json, 'content.attachment.creation')
+    return this.#unprintedOf(arrival.type).filter(
+      (entry) => this.#isAlike(entry, arrival) && ageOf(created, this.#closedMs(entry)) !== 'after',
     )
   }
 
@@ -162,8 +177,11 @@ export class ClosedRecords implements Tombstones {
     )
   }
 
-  #hasCode(entry: ChartEntry, { type, codes }: Arrival): boolean {
-    const codeTags = typeAndCodes(type, codes).slice(1).map(this.#tagOf)
+  #hasCode(entry: ChartEntry, { type, codes, json }: Arrival): boolean {
+    // Release 0.3.0 stored each half of a blood pressure under its own code.
+    const halves = codeOf(json) === PANEL ? halvesOf(json) : []
+    const all = [...codes, ...halves.flatMap((half) => mainCodings(type, half))]
+    const codeTags = typeAndCodes(type, all).slice(1).map(this.#tagOf)
     return codeTags.length === 0 || codeTags.some((tag) => hasTag(entry, tag))
   }
 

@@ -1,0 +1,122 @@
+// What release 0.3.0 stored stays closed, although today's converters give it another shape or id.
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import t from 'tap'
+import { readChart, readRows } from '../../contracts/charts/read.ts'
+import { CurrentChart } from '../../custodian/updates/current-chart.ts'
+import { draftUpdate, plan } from '../../custodian/updates/drafts.ts'
+import { WorkingView } from '../../custodian/updates/working-view.ts'
+import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry.ts'
+import { keyTagsOf } from '../../institution/charts/tagged-chart.ts'
+import { resourcesOf } from '../../institution/identity/claim.ts'
+import { arrivalOf } from '../../institution/tombstones/arrival.ts'
+import { ClosedRecords } from '../../institution/tombstones/rules.ts'
+import { convertCcda } from '../../interop/ccda/convert.ts'
+import { mainCodings } from '../../interop/fhir/fields.ts'
+import { convertMessage } from '../../interop/hl7v2/convert.ts'
+import { createLabeller } from '../../interop/labels/labeller.ts'
+import { equalBytes } from '../../primitives/bytes.ts'
+import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { createTagDictionary } from '../../privacy/tags.ts'
+import { ConsentWorld } from '../helpers/consent-world.ts'
+import { pressure, prose, report } from '../helpers/departments.ts'
+
+const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8')
+const tags = createTagDictionary(new Uint8Array(32).fill(3))
+const labeller = createLabeller()
+const urnOf = ({ id }) => `urn:uuid:${id}`
+const message = (text) => convertMessage(Buffer.from(text)).conversions[0]
+const document = (day, title = 'Summary') => {
+  const text = read('../cases/real-charts/ccda-open-order.xml')
+  return convertCcda(Buffer.from(text.replace('20261105', day).replace('Summary', title)))
+}
+
+const RESULTS = JSON.parse(read('../interop/updates-0b3c5777.json')).resources
+const isDocument = ({ resourceType }) => resourceType === 'DocumentReference'
+const DOCUMENT = resourcesOf(document('20200105')).map((each) =>
+  isDocument(each) ? { ...each, id: `00000000${each.id.slice(8)}` } : each,
+)
+
+/** A ledger whose entries have no fingerprints. */
+class Released extends ConsentWorld {
+  constructor(resources, isRestricted = (_resource) => false) {
+    super()
+    this.resources = resources
+    const patient = resources.find(({ resourceType }) => resourceType === 'Patient')
+    const entries = plan(resources, urnOf, urnOf(patient), labeller).map((each, at) => {
+      const confidentiality = isRestricted(resources[at]) ? 'R' : 'N'
+      const draft = { ...each, confidentiality, moreTags: keyTagsOf(resources[at]) }
+      const entry = resourceEntry(draft, { tagOf: taggerOf(tags), resolve: () => undefined })
+      return { ...entry, record: this.recordId(each.id) }
+    })
+    assert.equal(this.store(entries), 'OK')
+  }
+
+  labels(...given) {
+    return { ...super.labels(...given), kinds: ['type', 'code', 'day', 'instance'] }
+  }
+
+  get log() {
+    const { reader, revision, patient } = this
+    const rows = readRows(reader, patient.account, 0, revision)
+    return { head: { revision }, rows, chart: readChart(reader, patient.account) }
+  }
+
+  /** Returns a function that tells why a resource now stays out. */
+  erase(isErased) {
+    const records = this.resources.filter(isErased).map(({ id }) => this.recordId(id))
+    const args = { subject: this.patient.account, records: records.sort(Buffer.compare) }
+    assert.equal(this.send(this.patient, 'charts', 'erase', args).code, 'OK')
+    const closed = new ClosedRecords(this.log, tags)
+    return (json) => closed.bars(arrivalOf(json, mainCodings(json.resourceType, json)))
+  }
+
+  draft(conversion) {
+    const { log, patient, resources } = this
+    const stored = { log, byName: (_scope, name) => ({ record: this.recordId(name), packed: [] }) }
+    const chart = new CurrentChart({}, stored, { subject: patient.account, tags })
+    chart.read = async (entries) =>
+      entries.map((entry) => {
+        const record = recordIdOf(log.chart, entry)
+        const resource = resources.find(({ id }) => equalBytes(this.recordId(id), record))
+        return { record, entry, resource, fullUrl: urnOf(resource) }
+      })
+    return draftUpdate(conversion, new WorkingView([chart]), labeller)
+  }
+}
+
+t.test('a document that is stored under another id is a resend', async (t) => {
+  const chart = new Released(DOCUMENT)
+  t.ok((await chart.draft(document('20200105'))) === undefined, 'the same bytes')
+  t.ok(await chart.draft(document('20200105', 'Transfer')), 'another one of that day')
+})
+
+t.test('a document that was erased under another id stays out', async (t) => {
+  const bars = new Released(DOCUMENT).erase(isDocument)
+  t.equal(bars(resourcesOf(document('20200105')).at(-1)), 'erased')
+  t.equal(bars(resourcesOf(document('20200106')).at(-1)), undefined)
+})
+
+t.test('two erased halves do not return as a panel', async (t) => {
+  const bars = new Released(RESULTS).erase((each) => each.valueQuantity?.value >= 80)
+  const sent = resourcesOf(message(report(8, 'F', ...pressure('F', '190', '80'))))
+  const panel = sent.find((each) => each.component)
+  t.equal(bars(panel), 'erased')
+  t.equal(bars({ ...panel, effectiveDateTime: '2024-03-05' }), undefined)
+})
+
+t.test('a whole text or pressure is as closed as each of its parts', async (t) => {
+  const sent = message(report(8, 'C', ...prose('C', 'A', 'cyst.'), ...pressure('C', '190', '80')))
+  for (const [part, levels] of [
+    ['No', ['R', 'N']],
+    ['cyst.', ['R', 'N']],
+    [190, ['N', 'R']],
+    [80, ['N', 'R']],
+  ]) {
+    const isPart = (each) => (each.valueString ?? each.valueQuantity?.value) === part
+    const { changed } = await new Released(RESULTS, isPart).draft(sent)
+    const text = changed.find(({ resource }) => resource.valueString === 'A\ncyst.')
+    const panel = changed.find(({ resource }) => resource.component)
+    t.same([text.draft.confidentiality, panel.draft.confidentiality], levels, String(part))
+  }
+})
