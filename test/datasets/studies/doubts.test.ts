@@ -77,7 +77,7 @@ t.test("laboratories' spellings of a unit need no warning", async (t) => {
     result('2024-01-01', 0, '', { valueQuantity: undefined, valueString })
   t.strictSame(
     ['7,2 %', '53 mmol/mol', '>14%', '7 to 8 %'].map((each) => cell(text(each))),
-    ['7.2', '7.0', 'comparator', 'unit'],
+    ['7.2', '7.0', 'comparator', 'not-a-number'],
   )
 })
 
