@@ -105,6 +105,8 @@ export interface ConvertOptions {
   readonly client?: string | undefined
   /** Nothing will be stored, so a processing id that is not accepted gives only a warning. */
   readonly isCheck?: boolean | undefined
+  /** An HL7 v2 message gives only its Patient and its original. */
+  readonly asDocument?: boolean | undefined
 }
 
 /** Counts characters that a conversion makes, and throws once there are too many. */

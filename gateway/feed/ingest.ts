@@ -71,7 +71,10 @@ async function* acceptAll(
       : [current]) {
       if (readHeader(bytes)?.type === 'ACK') continue
       current = { ...originOf(context, caller.grant, bytes), line }
-      messages.push({ ...current, parts: await partsOf(context, bytes, current.client) })
+      messages.push({
+        ...current,
+        parts: await partsOf(context, bytes, current.client, caller.scopes),
+      })
       requireScopes(caller.scopes, messages.at(-1)!.parts)
     }
     if (messages.length === 0) throw noPatient('the message names no patient')

@@ -4,7 +4,7 @@ import type { HeldDecision, MessageHeading } from '../../client/portal/feed.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import { errorCode } from '../../primitives/error.ts'
-import type { Grant } from '../auth/caller.ts'
+import type { Caller, Grant } from '../auth/caller.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { isErased } from '../core/erased.ts'
 import { notFound, Refusal, refusalOf } from '../core/refusal.ts'
@@ -108,13 +108,12 @@ export class ReviewQueue {
     throw notFound('this message has left the queue, or waits behind another')
   }
 
-  async open({
-    id,
-    client,
-    part: [at, count],
-  }: Held): Promise<{ message: Uint8Array; part: Conversion }> {
+  async open(
+    { id, client, part: [at, count] }: Held,
+    scopes?: Caller['scopes'],
+  ): Promise<{ message: Uint8Array; part: Conversion }> {
     const message = await this.#store.message(id)
-    const parts = await (await import('./steps.ts')).partsOf(this.#context, message, client)
+    const parts = await (await import('./steps.ts')).partsOf(this.#context, message, client, scopes)
     if (parts.length === count) return { message, part: parts[at]! }
     throw new Refusal(422, 'GATEWAY_NO_PATIENT', 'its patients are not those that it was held with')
   }
@@ -259,7 +258,10 @@ export class ReviewQueue {
     if (isInDoubt(held)) return
     if (!decision || decision.choice === 'retry') await this.#requireKnown(held)
     const scopes = await remainingScopes(this.#context, grant, by.writerAccount!)
-    const [{ part }, { chartPart }] = await Promise.all([this.open(held), import('./steps.ts')])
+    const [{ part }, { chartPart }] = await Promise.all([
+      this.open(held, scopes),
+      import('./steps.ts'),
+    ])
     requireScopes(scopes, [part])
     const result = await chartPart(this.#context, part, { by, grant, scopes, decision })
     if (result === 'erased' || !('doubt' in result)) return this.#remove(held)

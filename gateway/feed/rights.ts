@@ -12,13 +12,23 @@ import { forbidden } from '../core/refusal.ts'
 
 type Bundle = { readonly entry?: readonly { readonly resource: { resourceType: string } }[] }
 
-export function requireScopes(scopes: Caller['scopes'], parts: readonly Conversion[]): void {
-  if (scopes.allows('*', 'c')) return
+/** The first type of resource that the scopes do not allow to create. */
+export function barredType(
+  scopes: Caller['scopes'],
+  parts: readonly Conversion[],
+): string | undefined {
+  if (scopes.allows('*', 'c')) return undefined
   for (const { bundle } of parts) {
     const { entry = [] } = JSON.parse(new TextDecoder().decode(bundle)) as Bundle
     const barred = entry.find(({ resource }) => !scopes.allows(resource.resourceType, 'c'))
-    if (barred) throw forbidden(`the token lacks the scope ${barred.resource.resourceType}.c`)
+    if (barred) return barred.resource.resourceType
   }
+  return undefined
+}
+
+export function requireScopes(scopes: Caller['scopes'], parts: readonly Conversion[]): void {
+  const type = barredType(scopes, parts)
+  if (type) throw forbidden(`the token lacks the scope ${type}.c`)
 }
 
 /** The scopes that a sender had and still has. Throws if it has been shut out since. */

@@ -16,6 +16,7 @@ import { labellerOf } from '../core/labeller.ts'
 import { chartLock, enrolmentLocks, withLocks } from '../core/locks.ts'
 import { recordMerge } from '../core/merges.ts'
 import { resolveFor } from '../fhir/write/mismatches.ts'
+import { barredType } from './rights.ts'
 
 export interface Doubt {
   readonly reason: string
@@ -29,15 +30,24 @@ interface Author extends Pick<Caller, 'grant' | 'scopes'> {
   readonly decision?: HeldDecision | undefined
 }
 
+/** Release 0.3.0 stored these as documents, so their senders may have the scopes for no more. */
+const ONCE_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
+
 /** One part for each patient. */
 export async function partsOf(
   { institution: { senders } }: GatewayContext,
   bytes: Uint8Array,
   client: string | undefined,
+  scopes: Caller['scopes'] | undefined,
   isHl7v2 = !looksLikeCcda(bytes.subarray(0, 16 * 1024)),
 ): Promise<readonly Conversion[]> {
-  if (isHl7v2 || looksLikeHl7v2(bytes))
-    return convertMessage(bytes, senders, { client }).conversions
+  if (isHl7v2 || looksLikeHl7v2(bytes)) {
+    const { header, conversions } = convertMessage(bytes, senders, { client })
+    const isBarred = scopes && ONCE_DOCUMENTS.test(header.type) && barredType(scopes, conversions)
+    return isBarred
+      ? convertMessage(bytes, senders, { client, asDocument: true }).conversions
+      : conversions
+  }
   return [(await import('../../interop/ccda/convert.ts')).convertCcda(bytes, senders, { client })]
 }
 

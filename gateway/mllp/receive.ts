@@ -79,9 +79,9 @@ async function store(
   message: Omit<Incoming, 'parts'>,
 ): Promise<Outcome['notice']> {
   const { accept, partsOf } = (pipeline ??= await import('../feed/pipeline.ts'))
-  const parts = await partsOf(context, message.bytes, message.client, true)
-  const incoming = { ...message, parts }
   const caller = await callerOf(context, grant)
+  const parts = await partsOf(context, message.bytes, message.client, caller.scopes, true)
+  const incoming = { ...message, parts }
   requireScopes(caller.scopes, parts)
   let warning: Outcome['notice']
   for await (const { notice } of accept(context, caller, incoming, 'hold'))

@@ -57,7 +57,7 @@ const SKIPPED_ACK: Conversion = {
 export function convertMessage(
   input: Uint8Array,
   senders?: Senders,
-  { client, isCheck = false }: ConvertOptions = {},
+  { client, isCheck = false, asDocument = false }: ConvertOptions = {},
 ): ConvertedMessage {
   checkLimit('messageBytesMax', input.length)
   const [source, second] = splitMessages(input)
@@ -69,7 +69,10 @@ export function convertMessage(
   const [head, ...groups] = cutBefore(segments, ({ name }) => name === 'PID')
   const byPatient = groupBy(groups.length > 0 ? groups : [[]], ([pid]) => patientKey(pid, sender))
   if (byPatient.size === 1) {
-    return { header, conversions: [convertPatient(message, segments, source.bytes, charset)] }
+    return {
+      header,
+      conversions: [convertPatient(message, segments, source.bytes, charset, asDocument)],
+    }
   }
   checkLimit('patientCountMax', byPatient.size)
   // No chart may hold another patient's data, so each gets its own part as the original.
@@ -86,7 +89,7 @@ export function convertMessage(
   const conversions = [...byPatient.values()].map((own) => {
     const part = [...envelope, ...own.flat()]
     const original = Buffer.from(part.map((segment) => segment.source).join('\r'))
-    return convertPatient({ ...message, warnings }, part, original, 'utf-8')
+    return convertPatient({ ...message, warnings }, part, original, 'utf-8', asDocument)
   })
   return { header, conversions }
 }
@@ -131,11 +134,12 @@ function convertPatient(
   segments: readonly Segment[],
   original: Uint8Array,
   charset: string,
+  asDocument: boolean,
 ): Conversion {
   const { header, sender } = message
   const chart = new Chart(message, segments)
   const moves = isMove(chart)
-  const map = moves ? undefined : MAPPINGS.get(header.type)
+  const map = moves || asDocument ? undefined : MAPPINGS.get(header.type)
   const patient = addPatient(chart, message)
   // Only ADT describes a visit in full. Other messages cite it, so that they do not replace it.
   if (map !== undefined && map !== mapAdmission)
