@@ -2,7 +2,7 @@
 import { lookUp } from './json.ts'
 import { codes } from './words/phrases.ts'
 
-/** Only categories whose name is true of every code within them. */
+/** Single codes, and categories whose name is true of every code within them. */
 const ICD_10 = codes(`B20 HIV disease, C18 Colon cancer, C34 Cancer of bronchus or lung,
   C50 Breast cancer, C61 Prostate cancer, D50 Iron deficiency anaemia, D57 Sickle-cell disorder,
   D66 Haemophilia A, E03 Hypothyroidism, E05 Thyrotoxicosis, E10 Type 1 diabetes mellitus,
@@ -16,7 +16,11 @@ const ICD_10 = codes(`B20 HIV disease, C18 Colon cancer, C34 Cancer of bronchus 
   K21 Gastro-oesophageal reflux disease, K50 Crohn’s disease, K51 Ulcerative colitis,
   K74 Fibrosis or cirrhosis of liver, L40 Psoriasis, M05 Rheumatoid arthritis, M10 Gout,
   M17 Osteoarthritis of knee, M81 Osteoporosis, N17 Acute kidney failure,
-  N18 Chronic kidney disease`)
+  N18 Chronic kidney disease, Z880 Allergy to penicillin, Z881 Allergy to another antibiotic,
+  Z882 Allergy to sulfonamides, Z884 Allergy to an anaesthetic, Z885 Allergy to a narcotic,
+  Z886 Allergy to an analgesic, Z91040 Allergy to latex, Z91041 Allergy to contrast dye,
+  Z950 Pacemaker or other cardiac device, Z952 Prosthetic heart valve, Z955 Coronary implant,
+  Z95810 Implanted defibrillator, Z95811 Heart assist device`)
 
 const NAMES = {
   'http://www.nlm.nih.gov/research/umls/rxnorm': codes(`161 Acetaminophen, 519 Allopurinol,
@@ -57,5 +61,5 @@ const NAMES = {
 
 export const codeName = (system: string, code: string): string | undefined =>
   /\/icd-10(?:-[acg]m)?$/.test(system)
-    ? lookUp(ICD_10, code.slice(0, 3))
+    ? (lookUp(ICD_10, code.replace('.', '')) ?? lookUp(ICD_10, code.slice(0, 3)))
     : lookUp(lookUp(NAMES, system) ?? {}, code)

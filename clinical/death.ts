@@ -2,10 +2,11 @@
 import { objectOf, textAt } from './json.ts'
 
 /** The first or last day of a database's calendar, which senders write for "none". */
-const NO_DATE = /^(?:0001|1753-01-01|1800-01-01|1840-12-31|1899-12-3[01]|1900-01-01|2999|9999)/
+const NO_DATE =
+  /^(?:0001|17530101|18000101|18401231|1899123[01]|19000101|19700101T00:00:00|2999|9999)/
 const DAY_MS = 86_400_000
 
-export const isFillerDate = (date: string): boolean => NO_DATE.test(date)
+export const isFillerDate = (date: string): boolean => NO_DATE.test(date.replaceAll('-', ''))
 
 /** Whether the date of death lies before the birth. A time in UTC may be a day early. */
 export function diedBeforeBirth(patient: unknown): boolean {

@@ -4,7 +4,7 @@ import { textAt, textsAt, valuesAt, type Json } from './json.ts'
 import { ALERT, ALLERGY, DIRECTIVE, DUE_DATE, FULL_CODE } from './terminology/conditions.ts'
 import { GRAVE_ILLNESS, HISTORY, IN_PREGNANCY, LIMITED_CODE } from './terminology/conditions.ts'
 import { MENTION, PREGNANCY_END, PREGNANCY_STATUS } from './terminology/conditions.ts'
-import { PREGNANT, RESUSCITATION } from './terminology/conditions.ts'
+import { PREGNANT, RESUSCITATION, TRANSFUSION } from './terminology/conditions.ts'
 import { EQUIPMENT, IMPLANT, NOT_IMPLANTED, OPERATED } from './terminology/procedures.ts'
 import { OPERATION, SINGLE_IMPLANTS } from './terminology/procedures.ts'
 import { isAbout, termsOf, type Terms, type Topic } from './terminology/topics.ts'
@@ -74,7 +74,8 @@ function isDirective(consent: Json): boolean {
   const concepts = ['scope', 'category', 'provision.code'].flatMap((at) => valuesAt(consent, at))
   const terms = termsOf(concepts, consent['policyRule'])
   const codes = textsAt(concepts, 'coding.code')
-  const isRefusal = textAt(consent, 'provision.type') === 'deny' && isAbout(RESUSCITATION, terms)
+  const isRefusal =
+    textAt(consent, 'provision.type') === 'deny' && isAny(terms, RESUSCITATION, TRANSFUSION)
   // A consent to share records may name the directives among them.
   if (codes.includes('patient-privacy') || codes.includes('research')) return codes.includes('dnr')
   return codes.some((code) => DIRECTIVE_CODE.test(code)) || isCodeStatus(terms) || isRefusal

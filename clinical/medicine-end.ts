@@ -20,7 +20,7 @@ interface Dose {
 
 const words = text.dosage
 const OPEN = /^(?:active|unknown|on-hold|in-progress)$/
-const STAY = /\b(?:imp|acute|nonac|ss|obsenc|emer|inpatient|emergency)\b/i
+const STAY = /\b(?:imp|acute|nonac|ss|obsenc|emer|inpatient|emergency)\b|^[ie](?: |$)/i
 const FOR_HOME = /discharge|community|outpatient|patient ?specified|home/i
 const BY_VEIN = /\b(?:iv|ivpb|intravenous(?:ly)?|infusion|drip|47625008|c38276)\b/i
 /** From this length, "for 30 days" is often the supply of a medicine that goes on. */

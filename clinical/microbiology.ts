@@ -6,8 +6,8 @@ const VERDICTS = [
   ['R', /^(?:R|RES|SYN-R|30714006|r[eé]sist[ae]nte?\b.*)$/i],
   ['NS', /^(?:NS|no[nt][- ]?susceptible)$/i],
   ['SDD', /^(?:SDD|susceptible\W+dose\W+dependent)$/i],
-  ['I', /^(?:I|MS|264841006|intermedi(?:ate|o)|susceptible\W+increased exposure)$/i],
-  ['S', /^(?:S|VS|SUSC?|SENS|SYN-S|131196009|susceptible|sensi(?:tive|ble))$/i],
+  ['I', /^(?:I|MS|264841006|interm[eé]di(?:ate|o|är|aire?)|susceptible\W+increased exposure)$/i],
+  ['S', /^(?:S|VS|SUSC?|SENS|SYN-S|131196009|susceptible|sensi(?:tive?|ble|bel))$/i],
 ] as const
 export type Verdict = (typeof VERDICTS)[number][0]
 /** A value may be a whole report or a gene sequence, and the search for units is quadratic. */
@@ -27,7 +27,7 @@ export const TESTED = /suscept|antibiogra|sensitivities|\bMIC\b/i
 const OF_PATIENT = anyOf(String.raw`\bA[bg]\b antibod antigen \bIg[GMA] immun \bRPR reagin \bHIV
   hepatitis \bHB[sc] rubella measles varicella protein insulin aspirin clopidogrel warfarin cancer`)
 const CULTURE =
-  /(?<!agri)cultures?\b|\bcult\b|cultivo|\bcx\b|organism|isolate\b|(?:bacteria|fungus).+identified/i
+  /(?<!agri)cultures?\b|\bcult\b|cultivo|kultur\b|\berreger\b|\bcx\b|organism|isolate\b|(?:bacteria|fungus).+identified/i
 const BESIDE_CULTURE = /count|comment|status|source|site|specimen type|stain|indicated|reflex|date/i
 const CULTURE_CODES = new Set(
   `600-7 606-4 611-4 624-7 625-4 626-2 630-4 634-6 635-3 580-1 6462-6 6463-4 11475-1 17928-3 17934-1

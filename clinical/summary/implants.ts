@@ -11,7 +11,7 @@ import { text } from '../words/words.ts'
 import { nameOf } from './lines.ts'
 import { disputes, lineOf, reconcile, type Rules } from './reconcile.ts'
 import { ended, isLapsed, isOfVisit, isType, isVoid, whenStated } from './stated.ts'
-import type { Summary } from './types.ts'
+import type { Fact, Summary } from './types.ts'
 
 /** The words of a name that do not say which implant it is. */
 const ACTION =
@@ -105,4 +105,6 @@ export function addImplants(
     ]
     summary.implants.push(lineOf({ ...thing, lead, current }, '', remarks))
   }
+  const isDoubtful = ({ remarks }: Fact): boolean => remarks.includes(text.lists.maybeImplanted)
+  summary.implants.sort((a, b) => compare(isDoubtful(a), isDoubtful(b)))
 }

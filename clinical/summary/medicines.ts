@@ -127,14 +127,14 @@ export function addMedicines(
   const orders = new Links(readings, ({ json }) => json?.['resourceType'] === 'MedicationRequest')
   const named = readings.map((one) => withNotes(withName(one, orders), nowMs))
   const products = sameMedicines(markEarlierLists(named))
-  const ofDrug = new Map(products.map(({ records, related }) => [records[0], related]))
+  const productOf = new Map(products.map((each) => [each.records[0], each]))
   const medicines = reconcile(readings, nowMs, summary, {
     group: () => products.map(({ records }) => records),
-    related: ([first]) => ofDrug.get(first!)!,
+    related: ([first]) => productOf.get(first)!.alike,
     disputes: disputesMedicine,
   }).map(withoutEarlierLists)
   const taken = medicines.filter(({ lead }) => !isEarlier(lead))
-  for (const same of groupBy(taken, ({ all }) => ofDrug.get(all[0]!)).values()) {
+  for (const same of groupBy(taken, ({ all }) => productOf.get(all[0])!.related).values()) {
     const [one, ...others] = same.map(({ lead }) => lead)
     if (others.length > 0) summary.conflicts.push(conflictOf('products', one!, others))
   }

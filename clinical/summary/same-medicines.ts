@@ -13,6 +13,8 @@ export interface Product<T> {
   readonly records: T[]
   /** The records of its drug, in any brand or strength. The products of one drug share this list. */
   readonly related: T[]
+  /** Those, and the records that name its drug among unknown words, such as a maker's name. */
+  readonly alike: T[]
 }
 
 /** What one way of naming and coding a medicine proves. */
@@ -32,6 +34,8 @@ const PLACEHOLDER =
   /^(?:(?:unknown|other|unspecified|misc\w*|non ?formulary|medications?|medicines?|drugs?|or|medicament) ?)+$/
 const CLASS_NAME =
   /^(?:insulin|vitamin|antibiotic|inhaler|eye drop|supplement|iv therapy|iv fluid|tpn)s?$/
+/** Words that make a known drug a part of another product. */
+const MIXTURE = /\b(?:and|with|plus|mix|co|comp|duo|hct|pm|dm?|cold|flu|sinus|fab)\b|\+/i
 const WRITTEN_ROUTE =
   /\b(?:(?:each|both|left|right|affected|the) (?:eye|ear|nostril)s?|topically|by mouth|orally|tablets?|mg)\b/gi
 
@@ -115,7 +119,16 @@ export function sameMedicines<T extends RecordFacts>(readings: readonly T[]): Pr
   for (const [one, own] of identities) identities.set(one, own && (joins.get(own.key) ?? own))
   const drugKey = (one: T): string | T => identities.get(one)?.drugKey ?? one
   const byDrug = groupBy(readings, drugKey)
+  function mentionKey(one: T): string | T {
+    const { drug, mentions, site } = identities.get(one) ?? {}
+    return mentions && (drug || !MIXTURE.test(one.title)) ? `${mentions}|${site}` : one
+  }
+  const byMention = groupBy(readings, mentionKey)
   return [...groupBy(readings, (one) => identities.get(one)?.key ?? one).values()].map(
-    (records) => ({ records, related: byDrug.get(drugKey(records[0]!))! }),
+    (records) => {
+      const related = byDrug.get(drugKey(records[0]!))!
+      const alike = [...new Set([...related, ...byMention.get(mentionKey(records[0]!))!])]
+      return { records, related, alike }
+    },
   )
 }

@@ -30,7 +30,8 @@ export const LIMITED_CODE: Topic = {
   icd9: 'V4986',
   names: `dnr, dnar, dni, dnacpr, dnrcc, no cpr, (limited|partial) code, allow natural death,
     (do not|not for|no)( attempt(ed)?)?( cardiopulmonary)? (resuscitat(e|ion)|cpr), do not intubate,
-    comfort (measures|care) only, no (reanimar|reanimacion|resucitar), keine reanimation`,
+    comfort (measures|care) only, no (reanimar|reanimacion|resucitar), keine reanimation,
+    nicht reanimieren, niet reanimeren, ne pas reanimer, nao reanimar`,
 }
 /** Says nothing of what was decided: the record's value does. */
 export const DIRECTIVE: Topic = {
@@ -43,13 +44,16 @@ export const RESUSCITATION: Topic = {
   names: 'cpr, resuscitation, resuscitate, intubation',
   unless: 'fluid',
 }
+export const TRANSFUSION: Topic = { names: '[a-z]*transfusions?, blood products?' }
 
 /** Conditions that are alerts, though nobody wrote a Flag. */
 export const ALERT: Topic = {
   snomed: '718447001, 405501007',
-  icd10: 'T883, T884',
+  icd10: 'D7582, T883, T884',
   icd9: '99586',
-  names: `difficult (airway|intubation), malignant hyperthermia, (pseudo)?cholinesterase deficiency`,
+  names: `(difficult|failed) (airway|intubation), (via aerea|intubacion) dificil, schwieriger atemweg,
+    malign(ant|e) hyperthermi[ae], h[iy]perth?ermi[ae] malign[ae], (pseudo)?cholinesterase deficiency,
+    heparin induced thrombocytopenia, (drug|inhibitor) (induced|aggravated) angioo?edema`,
 }
 
 export const PREGNANT: Topic = {
@@ -95,9 +99,9 @@ export const GRAVE_ILLNESS: Topic = {
   names: `cancer, [a-z]*(carcinoma|sarcoma|blastoma), malignant (neoplas[a-z]+|tumou?r), lymphoma,
     hodgkins?, leuka?emia, melanoma, myeloma, (myocardial|cerebral) infarction, n?stemi, heart attack,
     stroke, cerebrovascular accident, transient ischa?emic attack, cardiac arrest, aneurysm, dvt,
-    pulmonary embol(ism|us), (vein|venous) thrombo(sis|embolism), endocarditis, tuberculosis,
+    pulmonary embol(ism|us), (vein|venous) thrombo(sis|embolism), endo[ck]arditis, tuberculosis,
     ([a-z]*cerebral|intracranial|subarachnoid|subdural|gastrointestinal|gi) (ha?emorrhage|bleed(ing)?),
-    heparin induced thrombocytopenia, anaphyla(xis|ctic), stevens johnson, hepatitis [bc], meningitis,
+    anaphyla(xis|ctic), stevens johnson, hepatitis [bc], meningitis,
     epilepsy, heart failure, ketoacidosis, pancreatitis, septic shock, (pre)?eclampsia, infarto, ictus,
     ${ALERT.names}`,
   unless: 'suspected, risk, exposure, heat, without heart failure',

@@ -2,7 +2,7 @@
 
 /** Where a local form acts. The first that fits counts, so an eye ointment is not for the skin. */
 export const SITES = {
-  eye: 'eye eyes ophthalmic ophth opth intravitreal colirio oftalmico 54485002 c38287',
+  eye: 'eye eyes ophthalmic ophth opth intravitreal colirio collyre augentropfen oftalmico 54485002 c38287',
   ear: 'ear ears otic auricular 10547007 c38192',
   nose: 'nasal intranasal nostril nostrils 46713006 c38284',
   lungs: `inhaled inhaler inhalation inhalant inh ih neb nebulizer nebuliser nebulization hfa mdi
@@ -12,7 +12,7 @@ export const SITES = {
   bowel: 'enema',
   rinse: 'flush lock dwell irrigation',
   skin: `topical topically cutaneous tp cream ointment oint lotion gel jelly foam shampoo soap crema
-    pomada topico 6064005 c38304`,
+    pomada salbe topico 6064005 c38304`,
 }
 
 /** Forms that act on the whole body. Products of different forms stay on separate lines. */
@@ -47,7 +47,8 @@ export const PLAIN_WORDS = `tablet tablets tab tabs tabletten tabletas filmtable
   metered dose dry actuat actuation prefilled auto system medicated pf usp human porcine micronized
   macrocrystals low strength adult starter pack product containing only precisely conventional
   in for as de per each once twice daily weekly bid tid qid prn mg mcg ml hr
-  act base buffered tbl tabl`
+  act base buffered tbl tabl comprime comprimes pellicule gelule kapseln hartkapseln compresse efg
+  recubiertos clinical drug apo teva sandoz mylan accord ratiopharm hexal stada henning cinfa`
 
 /** They promise a further ingredient. */
 export const JOINING_WORDS = 'and with plus y con'

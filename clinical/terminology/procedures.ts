@@ -15,7 +15,7 @@ export const SINGLE_IMPLANTS: readonly Topic[] = [
     icd9: 'V4501, V5331',
     names: 'pacemaker, marcapasos, [a-z]*schrittmacher, crt p',
   },
-  { icd10: 'Z95811', icd9: 'V4321', names: 'lvad, (ventricular|heart) assist' },
+  { icd10: 'Z95811', icd9: 'V4321', names: 'lvad, heartmate, (ventricular|heart) assist' },
   { pcs: '06H0.D', names: '(ivc|vena caval?) filter' },
   { icd10: 'Z975', icd9: 'V4551', names: 'iud, intrauterine (contraceptive )?(device|system)' },
 ]
@@ -26,12 +26,13 @@ export const IMPLANT: Topic = {
   icd9: 'V422, V43[1-6], V450, V452',
   // Stents, new valves and joints, and the fixation of bones.
   pcs: '0[2-6BF]7..[4-7D-G], 02R[FGHJ], 0[RS]R, 0[PQ][HS]..[46]',
-  names: `implant(s|ed|able|e)?, (endo|bio)?prosthe(sis|tic), stents?, [a-z]*stimulator, loop recorder,
+  names: `implant(s|ed|able|e|aa?t)?, (endo|bio)?prosthe(sis|tic), stents?, [a-z]*stimulator, loop recorder,
     stimulation (device|lead|pulse generator),
     (hip|knee|shoulder|joint|valve) replacement, (hemi)?arthroplasty, tav[ir], internal fixation,
     replacement of( [a-z]+){0,2} (hip|knee|shoulder|valve), (mechanical|artificial)( [a-z]+)? valve,
     artificial (hip|knee|heart), (ventriculo ?[a-z]+|vp|csf|portosystemic) shunt, aneurysm (clip|coil),
-    port ?a ?cath, (venous|access) port, (intrathecal|baclofen) pump, intraocular lens`,
+    port ?a ?cath, (venous|access) port, (intrathecal|baclofen) pump, intraocular lens,
+    (mechanical|tissue|s p) [am]vr, [a-z]*(endo|klappen)prothese, [a-z]*klappenersatz, protesis valvular`,
 }
 /** Said of an implant's name, these make it something else. */
 export const NOT_IMPLANTED: Topic = {
@@ -43,7 +44,8 @@ export const EQUIPMENT: Topic = {
   names: `[a-z]*chair, walk(er|ing), rollator, cane, crutch(es)?, bed, commode, scooter, brace, splint,
     [a-z]*meter, monitor(ing)?, sensor, [a-z]*watch, [a-z]*phone, fitbit, tracker, scales?, cuff, app,
     software, analy[sz]er, machine, [a-z]*scope, nebuli[sz]er, inhaler, humidifier, ventilator, oxygen,
-    [a-z]{1,2}pap, airway pressure, mask, hearing aids?, [a-z]*glasses, dentures?, dental, strips?, home`,
+    [a-z]{1,2}pap, airway pressure, mask, hearing aids?, [a-z]*glasses, dentures?, dental, strips?, home,
+    rolstoel, rollstuhl, silla de ruedas, fauteuil roulant, [a-z]*bril(le)?`,
 }
 /** Shows that there is an implant, and is neither its name nor an operation. */
 export const UPKEEP: Topic = {
@@ -59,7 +61,7 @@ export const OPERATION: Topic = {
   snomed: '387713003, 234319005, 80146002, 38102005, 232717009, 236886002, 11466000, 70536003',
   // Open or by keyhole, and not only for a diagnosis.
   pcs: '0.[^J].[04F].[^X], 10D00',
-  names: `[a-z]+(ectom(y|ia|ie)|otomy|ostomy|plasty|pexy|rrhaphy|desis), surgery, surgical procedure,
+  names: `[a-z]+(e[ck]tom(y|ia|ie)|otomy|ostomy|plasty|pexy|rrhaphy|desis), surgery, surgical procedure,
     operation, transplant(ation)?, amputation, resection, bypass, cabg, ca?esar[ei]an, c section,
     repair, excision, fusion, open reduction, reconstruction, anastomosis, laparoscop(y|ic), whipple,
     thoracoscopic, fundoplication, tubal ligation, ablation, cataract extraction, cirugia,

@@ -17,6 +17,7 @@ const AMBIGUOUS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 /** Applied in turn to the whole unit, without its spaces. */
 const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/[µμΜ]|\bmc(?=g|l|mol|i?u)|\bmicro/gi, 'u'],
+  [/^mval\b/i, 'meq'],
   [/^MDC_DIM_/, ''],
   [/^([munp]mol(?=l$)|meq(?=l$)|m?g(?=dl$)|ml(?=min$))/i, '$1/'],
   [/^([munp])M$/, '$1mol/L'],
@@ -24,7 +25,7 @@ const REWRITES: readonly (readonly [RegExp, string])[] = [
   [/^[x×*]?10\((\d\d?)\)/i, '10*$1'],
   [/(?<=m)[*^](?=[23])/gi, ''],
   [/\/(?:mm3|cu\.?mm|cmm)$/i, '/uL'],
-  [/^(?:k|th|thou|thous|thousands?|x1000)(?=\/ul$)/i, '10*3'],
+  [/^(?:k|tsd|th|thou|thous|thousands?|x1000)(?=\/ul$)/i, '10*3'],
   [/^(?:m|mill?|mio|millions?)(?=\/ul$)/i, '10*6'],
   [/^(?:cells|#|beats|breaths|br|insp|1)(?=\/)/i, ''],
   [/^giga(?:\/l|\.l-1)$/i, '10*9/L'],

@@ -1,4 +1,5 @@
 /** Maps medications and immunizations, taken or intended. */
+import { isFillerDate } from '../../clinical/death.ts'
 import {
   amountChoice,
   concept,
@@ -61,6 +62,8 @@ const OBSERVED_STATUSES = {
   392521001: 'completed',
   discontinued: 'stopped',
   stopped: 'stopped',
+  'not taking': 'stopped',
+  'not-taking': 'stopped',
   410546004: 'stopped',
 }
 /** The sections that list what a patient takes: her medications, and those at discharge. */
@@ -106,7 +109,8 @@ function currentStatus(scope: Scope, activity: Element, row: Row | undefined): s
   const stated = statusIn(scope, activity, statuses) ?? 'unknown'
   if (!['completed', 'active', 'unknown'].includes(stated)) return stated
   const course = courseOf(activity)
-  const end = attribute(course, 'high', 'value')?.slice(0, 8)
+  const high = attribute(course, 'high', 'value')?.slice(0, 8)
+  const end = high && isFillerDate(high) ? undefined : high
   const shown = lookUp(OBSERVED_STATUSES, row?.status)
   const observed = observedStatus(scope, activity)
   // "Ordered" beside an end that only the table has is the order's status, not the course's.

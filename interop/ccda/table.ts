@@ -20,7 +20,7 @@ const STATUS_COLUMN = /^(?:(?:problem|allergy|medication|condition|clinical) )?s
 const INSTRUCTION_COLUMN = /^(?:sig|instructions?|directions?)$/i
 const END_COLUMN = /^(?:stop|end) ?(?:date)?$/i
 const LABELLED_STATUS = /\bstatus ?[:-] ?(no longer active|on hold|\w+)/i
-const BARE_STATUS = /^(?:active|inactive|discontinued)$/i
+const BARE_STATUS = /^(?:active|inactive|discontinued|not.taking)$/i
 /** The search by name reads every row for every entry. */
 const SEARCHED_ROWS_MAX = 300
 

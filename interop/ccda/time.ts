@@ -1,4 +1,5 @@
 /** Converts HL7 v3 timestamps and intervals, keeping their precision. */
+import { isFillerDate } from '../../clinical/death.ts'
 import { offsetIn } from '../time-zone.ts'
 import type { Fields } from './output.ts'
 import type { Scope } from './scope.ts'
@@ -58,6 +59,7 @@ export function periodOf(scope: Scope, element: Element | undefined): Period {
     dateTime(scope, element) ??
     dateTime(scope, first(element, 'center'))
   const end = dateTime(scope, first(element, 'high'))
+  if (end !== undefined && isFillerDate(end)) return { start }
   if (start === undefined || end === undefined) return { start, end }
   // FHIR cannot order a day and a time within it, so both take the lower precision.
   const length = Math.min(start.length, end.length)

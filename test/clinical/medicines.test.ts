@@ -279,3 +279,16 @@ t.test('wordings', async (t) => {
   )
   t.equal(plainDrugName('predniSONE 5 MG Oral Tablet [Rayos]'), 'Prednisone 5 mg tablet (Rayos)')
 })
+
+t.test('a stop finds its drug among unknown words, which still join no lines', async (t) => {
+  const stop = order('warfarin', { status: 'stopped', statusReason: { text: 'Bleeding' } })
+  for (const name of ['Coumadin 5mg (Acme Ltd)', 'Taro-Warfarin', 'Warfarine, comprimé sécable']) {
+    t.match(summaryOf(order(name), stop).conflicts, [{ text: /Bleeding/ }], name)
+    t.equal(summaryOf(order(name), order('warfarin')).medicines.length, 2, name)
+  }
+  t.equal(summaryOf(order('Apo-Warfarin 5 mg'), order('Coumadin 5 mg')).medicines.length, 1)
+})
+
+t.test("HL7 v2's class for an inpatient is a stay", async (t) => {
+  t.equal(fateOf({ ...stay, class: { code: 'I' } }, order('Heparin infusion', inStay())), 'past')
+})

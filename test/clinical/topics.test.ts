@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
 import { emergencyKindOf } from '../../clinical/emergency-kind.ts'
+import { summarize } from '../../clinical/summary/summarize.ts'
 import * as conditions from '../../clinical/terminology/conditions.ts'
 import * as procedures from '../../clinical/terminology/procedures.ts'
 import { isAbout, termsOf } from '../../clinical/terminology/topics.ts'
@@ -57,4 +58,42 @@ t.test('no published implant is taken for equipment', { skip }, async (t) => {
   )
   t.ok(implants.length > 0)
   t.strictSame(missed, [])
+})
+
+t.test("other senders' wordings reach their lists", async (t) => {
+  const summaryOf = (json) =>
+    summarize([{ json, source: 'City', record: '1' }], { nowMs: Date.parse('2026-12-28') })
+  const named = (text, resourceType = 'Condition') => ({ resourceType, code: { text } })
+  const coding = [{ system: 'http://hl7.org/fhir/sid/icd-10-cm', code: 'Z88.2' }]
+  const provision = { type: 'deny', code: [{ text: 'Blood transfusion' }] }
+  const shows = (json, list, text) => t.match(summaryOf(json)[list], [{ text }], text)
+  shows(named('Heparin-induced thrombocytopenia'), 'alerts', 'Heparin')
+  shows(named('Niet reanimeren'), 'codeStatus', 'Niet')
+  shows(named('s/p mechanical AVR'), 'implants', 'AVR')
+  shows(named('Splenektomie', 'Procedure'), 'operations', 'Splenektomie')
+  shows(
+    { ...named('Meropenem', 'Observation'), valueString: 'sensibel' },
+    'cultures',
+    'Susceptible',
+  )
+  shows({ resourceType: 'Condition', code: { coding } }, 'allergies', 'sulfonamides')
+  shows({ resourceType: 'Consent', status: 'active', provision }, 'codeStatus', 'No Blood')
+  const { patient } = summaryOf({
+    resourceType: 'Patient',
+    deceasedDateTime: '1970-01-01T00:00:00Z',
+  })
+  t.notMatch(patient.text, 'DIED')
+})
+
+t.test('a pacemaker stands above a device of unknown kind', async (t) => {
+  const entries = ['Acme 3', 'Rollstuhl', 'Pacemaker'].map((text) => ({
+    json: { resourceType: 'Device', patient: {}, type: { text } },
+    source: 'City',
+    record: text,
+  }))
+  const { implants } = summarize(entries, { nowMs: Date.parse('2026-12-28') })
+  t.strictSame(
+    implants.map(({ name }) => name),
+    ['Pacemaker', 'Acme 3'],
+  )
 })

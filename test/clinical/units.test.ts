@@ -133,3 +133,7 @@ t.test('concentrations convert as arithmetic says, in any case of letters', asyn
   const property = fc.property(unit, unit, analyte, fc.integer({ min: 1, max: 999 }), holds)
   t.doesNotThrow(() => fc.assert(property, { seed: 60, numRuns: 1000 }))
 })
+
+t.test('German spellings', async (t) => {
+  t.strictSame([ucumCode('Tsd/µl'), ucumCode('mval/l')], ['10*3/uL', 'meq/L'])
+})

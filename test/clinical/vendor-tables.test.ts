@@ -203,3 +203,14 @@ t.test('a susceptibility stands with its organism in each layout', async (t) => 
     t.strictSame(found, truth, layout)
   }
 })
+
+t.test('a filler date ends no medicine, and "Not-Taking" does', async (t) => {
+  const xml = readFileSync(
+    new URL('../cases/real-charts/ccda-open-order.xml', import.meta.url),
+    'utf8',
+  )
+  const filled = xml.replace('<high nullFlavor="UNK"/>', '<high value="18991230"/>')
+  for (const each of [filled, filled.replace(/<low .*?>/, '')])
+    t.equal(summaryOf(each).medicines.length, 1)
+  t.match(summaryOf(xml.replace('>Active<', '>Not-Taking<')).past, [{ text: /Stopped/ }])
+})
