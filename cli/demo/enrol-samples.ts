@@ -132,7 +132,8 @@ async function setUp(
       await checkAccount(institution.client, wallet, relation)
       if (person.kind !== 'patient') return introduce(institution, account, person)
       const file = join(folder, `${INSTITUTIONS[member - 1]!.slug}.fhir.json`)
-      writeFileSync(file, sampleBundle(person, relation))
+      // A second attempt keeps the first one's file, and so imports the same ids and dates.
+      await writeDurably(file, sampleBundle(person, relation, Date.now()))
       await withImportPlan([file], { labeller: await labellerOf({}) }, (plan) =>
         importFhir(institution, plan, { subject: account, source: SOURCE }),
       )

@@ -1,6 +1,6 @@
 /** Configures and starts the gateways of a development network. */
 import { randomBytes } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -12,6 +12,7 @@ import { loadConfig } from '../../node/config/config.ts'
 import { startChild, type Child } from '../devnet/children.ts'
 import { freePorts, mustBeFree } from '../devnet/free-ports.ts'
 import { approveDevClients } from './approve-clients.ts'
+import { deliverFeed, UNSENT_FEED } from './sample-feed.ts'
 
 export interface DevGateway {
   readonly member: number
@@ -103,6 +104,10 @@ export async function startDevGateway(folder: string, signal?: AbortSignal): Pro
   // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
   const key = await gatewayKeyOf(settings, read('passphrase'), KEYSTORE_TEST_COST)
   await approveDevClients(settings, key, isNewKey)
+  if (existsSync(join(folder, UNSENT_FEED))) {
+    await deliverFeed(read(UNSENT_FEED), settings, read('passphrase'))
+    rmSync(join(folder, UNSENT_FEED))
+  }
   const args = ['gateway', '--config', config, '--json']
   const child = await startChild('gateway', args, folder, { signal, tied: true })
   const { member, portal, fhir } = child.ready as Pick<DevGateway, 'member' | 'portal' | 'fhir'>

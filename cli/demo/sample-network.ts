@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { SOCKET_PATH_MAX } from '../../custodian/server/socket-server.ts'
-import { replaceFile } from '../../host/durable-file.ts'
+import { replaceFile, writeDurably } from '../../host/durable-file.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { buildPortalIfChanged } from '../../host/portal-build.ts'
 import { takeLock } from '../../host/lock.ts'
@@ -18,6 +18,7 @@ import { mustBeFree } from '../devnet/free-ports.ts'
 import { allReady } from '../devnet/ready.ts'
 import type { EnrolledPerson } from './enrol-samples.ts'
 import { INSTITUTIONS } from './people.ts'
+import { sampleFeed, UNSENT_FEED } from './sample-feed.ts'
 import { configureGateways, startDevGateway, type DevGateway } from './sample-gateways.ts'
 import { startCustodian } from './start-custodian.ts'
 
@@ -35,6 +36,8 @@ export interface SampleOptions {
   readonly consensus?: { readonly tickMs: number; readonly electionTicks: number }
   /** May change the members' configuration files before anything starts. */
   readonly configure?: ((folders: readonly string[]) => Promise<void>) | undefined
+  /** Gives the staff of a new network a held message and a likely duplicate. */
+  readonly hasFeed?: boolean
   readonly signal: AbortSignal
   readonly onProgress: (text: string) => void
   readonly onWarning: (text: string) => void
@@ -67,6 +70,7 @@ export class SampleNetwork {
     members = NAMES.length,
     consensus,
     configure,
+    hasFeed = false,
     signal,
     onProgress,
     onWarning,
@@ -116,6 +120,8 @@ export class SampleNetwork {
     }
     const enrolled = enrolledSamples(directory)
     if (enrolled === undefined) onProgress('enrolling sample people and importing their records')
+    if (enrolled === undefined && hasFeed)
+      await writeDurably(join(folders[0]!, UNSENT_FEED), sampleFeed(Date.now()))
     this.people = enrolled ?? (await untilAborted(enrolSamples(directory, members), signal))
 
     onProgress('starting their gateways')

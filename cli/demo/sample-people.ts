@@ -1,10 +1,11 @@
 /** The made-up people of `stele up`, and their synthetic records. */
 import { generatePatientBundle } from '../../interop/fhir/generator.ts'
-import { utf8Bytes } from '../../primitives/bytes.ts'
 import type { Attribute } from '../../primitives/calls/attributes.ts'
+import { anaAtCityHospital, anaAtStBrigid } from './ana.ts'
 import { GENERATED } from './import-plan.ts'
 import { CLINICIAN, institutionOf, RESEARCHER, STRANGER } from './people.ts'
 import type { Professional } from './people.ts'
+import { concept, hl7, SampleChart } from './sample-chart.ts'
 
 interface Named {
   /** The short name, for `--as`. */
@@ -18,7 +19,7 @@ export interface SamplePatient extends Named {
   readonly kind: 'patient'
   readonly birthDate: string
   readonly gender: 'female' | 'male'
-  /** For each member, the number of the generated history that it holds. */
+  /** For each member, the number of the history that it holds. */
   readonly histories: readonly number[]
 }
 
@@ -83,36 +84,40 @@ export const SAMPLE_PEOPLE: readonly SamplePerson[] = [
   },
 ]
 
-/** A generated FHIR bundle about this patient, as the member of `relation` holds it. */
-export function sampleBundle(patient: SamplePatient, relation: number): Uint8Array {
-  const generated = generatePatientBundle(GENERATED.seed, patient.histories[relation]!)
-  const bundle = JSON.parse(new TextDecoder().decode(generated)) as {
-    entry: { fullUrl?: string; request?: object; resource: { resourceType: string; id: string } }[]
-  }
+/** By the number of the history. The others are generated. */
+const WRITTEN_HISTORIES = [anaAtCityHospital, anaAtStBrigid]
+
+/** A FHIR bundle about this patient, as the member of `relation` holds it at `nowMs`. */
+export function sampleBundle(patient: SamplePatient, relation: number, nowMs: number): string {
+  const history = patient.histories[relation]!
+  const text = new TextDecoder().decode(generatePatientBundle(GENERATED.seed, history))
+  const bundle = JSON.parse(text) as { entry: { resource: { id: string } }[] }
+  // The first is the Patient. A written history keeps its id, which programs may know.
+  const [first, ...generated] = bundle.entry
+  const { id } = first!.resource
   const [given, family] = patient.fullName.split(' ')
-  const entry = bundle.entry.find(({ resource }) => resource.resourceType === 'Patient')!
-  const details = {
-    identifier: [
-      { system: 'urn:example:mrn', value: `MRN-${1001 + patient.histories[relation]!}` },
-    ],
+  const person = {
+    resourceType: 'Patient',
+    id,
+    identifier: [{ system: 'urn:example:mrn', value: `MRN-${1001 + history}` }],
     name: [{ use: 'official', family, given: [given] }],
     gender: patient.gender,
     birthDate: patient.birthDate,
   }
-  entry.resource = { resourceType: 'Patient', id: entry.resource.id, ...details }
-  // The generator makes no allergies, and an emergency summary should have one to show.
-  const allergy = {
-    resourceType: 'AllergyIntolerance',
-    id: `allergy-${patient.name}`,
-    patient: { reference: entry.fullUrl },
-    criticality: 'high',
-    code: {
-      coding: [
-        { system: 'http://snomed.info/sct', code: '91936005', display: 'Allergy to penicillin' },
-      ],
-    },
+  const chart = new SampleChart(id, nowMs)
+  const write = WRITTEN_HISTORIES[history]
+  write?.(chart)
+  // Every emergency summary should have an allergy to show.
+  if (relation === 0) {
+    chart.add('AllergyIntolerance', {
+      id: `allergy-${patient.name}`,
+      patient: chart.patient,
+      clinicalStatus: hl7('allergyintolerance-clinical', 'active'),
+      criticality: 'high',
+      code: concept('snomed', ['91936005', 'Allergy to penicillin']),
+      reaction: [{ manifestation: [concept('snomed', ['39579001', 'Anaphylaxis'])] }],
+    })
   }
-  const request = { method: 'POST', url: allergy.resourceType }
-  if (relation === 0) bundle.entry.push({ resource: allergy, request })
-  return utf8Bytes(`${JSON.stringify(bundle, null, 2)}\n`)
+  const entry = [{ ...first, resource: person }, ...(write ? [] : generated), ...chart.entries]
+  return `${JSON.stringify({ ...bundle, entry }, null, 2)}\n`
 }

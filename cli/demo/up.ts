@@ -34,7 +34,7 @@ export async function runUp({
   let context: SavedContext | undefined
   try {
     const onProgress = json ? () => {} : say
-    await network.start({ portBase, signal, onProgress, onWarning: warn })
+    await network.start({ portBase, hasFeed: true, signal, onProgress, onWarning: warn })
     if (features) {
       onProgress('switching on the optional features')
       const { switchOnFeatures } = await import('./features.ts')

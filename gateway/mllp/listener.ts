@@ -18,7 +18,7 @@ const CONNECTIONS_MAX = 32
 /** Without a complete frame, so a trickle of bytes does not keep a connection either. */
 const IDLE_MS_MAX = 600_000
 
-export function senderGrant({ clients }: GatewayConfig, mllp: MllpConfig): Grant {
+export function senderGrant({ clients }: GatewayConfig, mllp: Pick<MllpConfig, 'client'>): Grant {
   const client = clients.find(({ id }) => id === mllp.client)
   if (client === undefined) throw invalidConfig('mllp.client', 'must be an id in `clients`')
   return { profile: profileOf(client), scope: client.scopes }

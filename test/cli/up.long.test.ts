@@ -1,12 +1,24 @@
 // Runs `stele up` as a user does: killed during its setup, started again, used by name, stopped.
 import { once } from 'node:events'
-import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
+import { UNSENT_FEED } from '../../cli/demo/sample-feed.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { readContexts } from '../../cli/support/context-file.ts'
+import { chainFromGenesis, createClient, http } from '../../client/index.ts'
+import * as portal from '../../client/portal/index.ts'
+import { readGenesis } from '../../host/genesis-file.ts'
+import { openWallet } from '../../keystore/wallet-store.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually } from '../helpers/dev.ts'
@@ -68,6 +80,25 @@ t.test(
       const again = ['record', 'put', '--fhir', join(data, 'people/ana/city-hospital.fhir.json')]
       t.match(await cli.run(...again), { code: 0, stderr: /using context dev as city-hospital/ })
       t.equal((await json('record', 'list')).length, records.length)
+    })
+
+    await t.test('the records office has one held message and one likely duplicate', async (t) => {
+      const adler = ready.people.find(({ name }) => name === 'adler')
+      const wallet = await openWallet(
+        adler.wallet,
+        readFileSync(adler.passphraseFile, 'utf8').trim(),
+      )
+      const chain = chainFromGenesis(readGenesis(ready.genesis))
+      const transport = http(ready.nodes[0].rpc)
+      t.teardown(() => transport.close())
+      const client = createClient({ chain, transport, account: wallet.account(0) })
+      const at = { member: 1, portal: ready.portal }
+      t.match((await portal.listHeldMessages(client, at)).items, {
+        length: 1,
+        0: { state: 'doubt' },
+      })
+      t.equal((await portal.suggestDuplicatePatients(client, at)).items.length, 1)
+      t.notOk(existsSync(join(data, 'city-hospital', UNSENT_FEED)), 'a restart has nothing to send')
     })
 
     await t.test('an institution finds its patients through the custodian', async (t) => {

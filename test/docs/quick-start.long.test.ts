@@ -93,7 +93,7 @@ t.test('the quick start prints what its page shows', SLOW, async (t) => {
 
   const own = await run(['stele chart --as ana'])
   t.match(own, { code: 0, output: /depressive/ }, 'Ana sees her restricted diagnosis')
-  t.notMatch(output, /depressive/, 'Dr Rao does not')
+  t.notMatch(output, /depressive|sertraline|immunodef|dolutegravir|lamivudine/i, 'Dr Rao does not')
   const again = await run([steps[1]!])
   t.not(again.code, 0, 'the chart is closed after the revocation', again)
   t.notMatch(again.output, 'Observation')

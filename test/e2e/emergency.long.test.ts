@@ -92,8 +92,10 @@ t.test(
             type,
           ),
       ),
-      [],
+      Array(4).fill('Observation'),
+      'of her results, only the organism and its three susceptibilities',
     )
+    t.match(again.summary.cultures, [{ name: 'Escherichia coli', susceptibilities: { length: 3 } }])
     t.match(await stele('emergency', 'status', '--as', 'rao'), /summary +3 h 5\d min +due by/)
     const notices = await stele('notices', '--as', 'ana')
     for (const hospital of ['city-hospital', 'st-brigid'])

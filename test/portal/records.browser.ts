@@ -318,7 +318,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await button(doctor, 'Open the summary').click()
     await see(doctor, 'may belong to different people: ')
     await tab(doctor, 'All records')
-    t.match(await shown(doctor), 'Acute bronchitis')
+    t.match(await shown(doctor), 'Complete heart block')
     await doctor.getByLabel('Ben Okafor').check()
     await heading(doctor, 'Ben Okafor').waitFor()
     t.notMatch(await card(doctor, 'Other').innerText(), 'Silva')
