@@ -2,7 +2,7 @@
  * Ana's made-up history. City Hospital has doubled her levothyroxine, and St Brigid has since
  * renewed the old dose. Dates count back from the network's first start, and nothing current runs out.
  */
-import { concept, hl7, type SampleChart, type Term, type Test } from './sample-chart.ts'
+import { concept, type SampleChart, type Term, type Test } from './sample-chart.ts'
 
 const HEIGHT_CM = 168
 const HEMOGLOBIN: Test = ['718-7', 'Hemoglobin', 'g/dL', [12, 15.5]]
@@ -10,6 +10,8 @@ const TSH: Test = ['3016-3', 'Thyrotropin', 'm[IU]/L', [0.4, 4]]
 const CREATININE: Test = ['2160-0', 'Creatinine', 'mg/dL', [0.6, 1.1]]
 const LABORATORY: Term = ['11502-2', 'Laboratory report']
 const LEVOTHYROXINE: Term = ['10582', 'Levothyroxine']
+const RESISTANT: Term = ['30714006', 'Resistant']
+const SUSCEPTIBLE: Term = ['131196009', 'Susceptible']
 const CARDIOLOGIST = 'Dr Maeve Quinlan'
 const LETTER = `Dear colleague,
 
@@ -80,14 +82,14 @@ export function anaAtStBrigid(chart: SampleChart): void {
   chart.prescribe(['68244', 'Lamivudine'], daily(300, 'mg'), hiv)
   const cystitis = chart.diagnose(['68226007', 'Acute cystitis'], chart.daysAgo(123))
   chart.prescribe(['7454', 'Nitrofurantoin'], daily(100, 'mg', 2), cystitis, 'completed')
-  const tested = (drug: Term, verdict: string): object =>
-    chart.observe(drug, { interpretation: [hl7('v3-ObservationInterpretation', verdict)] })
+  const tested = (drug: Term, verdict: Term): object =>
+    chart.observe(drug, { valueCodeableConcept: concept('snomed', verdict) })
   chart.observe(['630-4', 'Urine culture'], {
     valueCodeableConcept: concept('snomed', ['112283007', 'Escherichia coli']),
     hasMember: [
-      tested(['18864-9', 'Ampicillin'], 'R'),
-      tested(['18906-8', 'Ciprofloxacin'], 'S'),
-      tested(['18955-5', 'Nitrofurantoin'], 'S'),
+      tested(['18864-9', 'Ampicillin'], RESISTANT),
+      tested(['18906-8', 'Ciprofloxacin'], SUSCEPTIBLE),
+      tested(['18955-5', 'Nitrofurantoin'], SUSCEPTIBLE),
     ],
   })
 

@@ -18,7 +18,7 @@ export function sampleFeed(nowMs: number): string {
   const header = (sender: string, type: string, id: number): string =>
     `MSH|^~\\&|${sender}|City Hospital|||${at}||${type}|${id}|P|2.5.1`
   const rosa = (number: string, given: string, born = '19710419'): string =>
-    `PID|1||${number}^^^&urn:example:mrn&URI^MR||Duarte^${given}||${born}|F|||8 Mill Lane^^Ashford||555-0142`
+    `PID|1||${number}^^^City^MR||Duarte^${given}||${born}|F|||8 Mill Lane^^Ashford||555-0142`
   return [
     'BHS|^~\\&',
     header('Admissions', 'ADT^A28', 7001),
@@ -45,11 +45,14 @@ export async function deliverFeed(
   const grant = senderGrant(config, { client: 'development' })
   const { context, stop } = await startGateway(config, { passphrase, logger: silentLogger })
   const frame = { bytes: utf8Bytes(batch), isTooLarge: false }
-  const answers = await Array.fromAsync(receive(context, grant, frame)).finally(stop)
-  const answer = answers
-    .map((each) => new TextDecoder().decode(each))
-    .find((each) => !each.includes('\rMSA|AA|'))
-  if (answer === undefined) return
-  const message = 'the gateway refused a sample message; the next start sends it again'
-  throw new SteleError({ code: 'CHILD_FAILED', message, details: { answer } })
+  try {
+    for await (const bytes of receive(context, grant, frame)) {
+      const answer = new TextDecoder().decode(bytes)
+      if (answer.includes('\rMSA|AA|')) continue
+      const message = 'the gateway refused a sample message; the next start sends it again'
+      throw new SteleError({ code: 'CHILD_FAILED', message, details: { answer } })
+    }
+  } finally {
+    await stop()
+  }
 }
