@@ -19,7 +19,7 @@ for (let step = 0; step < 12; step++) {
     for (const days of [0, 100, 2000]) {
       const summary = summarize(records, { nowMs: createdMs + days * DAY_MS })
       t.match(summary, {
-        conflicts: { length: 1, 0: { kind: 'dosage', text: /hospital 1.*hospital 0/ } },
+        conflicts: { length: 1, 0: { kind: /^dosage$/, text: /hospital 1.*hospital 0/ } },
         implants: [{ name: /pacemaker/ }],
         cultures: [{ name: 'Escherichia coli', susceptibilities: { length: 3 } }],
       })
