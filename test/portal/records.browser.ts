@@ -123,7 +123,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
       await tab(patient, 'All records')
       t.match(
         await card(patient, 'Allergies').innerText(),
-        /Allergy to penicillin\s+Anaphylaxis\s+High risk\s+City Hospital/,
+        /Allergy to penicillin\s+Anaphylaxis\s+Active\s+High risk\s+City Hospital/,
       )
       t.match(
         await card(patient, 'Conditions').innerText(),
