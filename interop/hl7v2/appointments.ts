@@ -14,9 +14,9 @@ const statusByCode = table({
   pending: 'PENDING',
   waitlist: 'WAITLIST',
   booked: 'BOOKED OVERBOOK SCHEDULED SCH RESCHEDULED CONFIRMED',
-  arrived: 'STARTED ARRIVED CHECKEDIN',
-  fulfilled: 'COMPLETE COMPLETED',
-  cancelled: 'CANCELLED CANCELED DC DISCONTINUED',
+  arrived: 'STARTED ARR ARRIVED CHECKEDIN',
+  fulfilled: 'COMP COMPLETE COMPLETED',
+  cancelled: 'CAN CANCELLED CANCELED DC DISCONTINUED',
   'entered-in-error': 'DELETED',
   noshow: 'NOSHOW DNA',
 })

@@ -37,6 +37,8 @@ export interface Heading {
   /** OBR-26, and the number of the order that has that result. */
   readonly parent?: Value
   readonly parentOrder?: Identifier | undefined
+  /** OBR-29 names another order. */
+  readonly isChild?: boolean
 }
 
 const status = table({
@@ -315,7 +317,7 @@ const isSusceptibility = (obx: Segment): boolean =>
 /** A susceptibility names its organism in OBR-26, or shares its OBX-4, or else follows it. */
 function sourceOf(
   obx: Segment,
-  { parent, parentOrder: identifier }: Heading,
+  { parent, parentOrder: identifier, isChild }: Heading,
   organism: Segment | undefined,
 ): Pick<Hints, 'source'> & { display?: string } {
   if (parent && (parent(1) || parent(2) || parent(3))) {
@@ -326,7 +328,7 @@ function sourceOf(
   if (!parent || !isSusceptibility(obx)) return {}
   const subId = obx.get(4).split('.')[0]
   if (subId) return { display: `Result group ${subId}`, source: { identifier, code: '', subId } }
-  if (!organism) return {}
+  if (!organism) return isChild ? { source: { identifier, code: '' } } : {}
   const setId = Number.parseInt(organism.get(1)) || undefined
   return { source: { identifier, code: organism.get(3), subId: organism.get(4), setId } }
 }

@@ -167,7 +167,8 @@ function voiceOf(chart: Chart, order: readonly Segment[], control: string, state
   const isWithdrawn = control === 'OC' && obr?.get(25) === 'X' && obr.get(3) !== ''
   // A report says itself which results it withdraws.
   const isReport = obr !== undefined && /^(?:ORU|OUL)$/i.test(type)
-  const abandoned = !isReport && (isWithdrawn ? 'final' : abandonedBy(control))
+  const withdrawn = isWithdrawn && `final ${chart.times.dateTime(obr, 7) ?? ''}`.trim()
+  const abandoned = !isReport && (withdrawn || abandonedBy(control))
   const refused = refusedBy(control)
   const claims = {
     ...(NEW.test(control) && { placed: [] }),

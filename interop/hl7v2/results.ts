@@ -94,6 +94,7 @@ function addReport(chart: Chart, segments: readonly Segment[], orc: Segment | un
     service,
     specimen: { ...(specimens.length === 1 && specimens[0]), display: specimenSource(obr) },
     parent: obr.first(26),
+    isChild: obr.raw(29) !== '',
     parentOrder: parentNumber(obr, facility) ?? filler ?? placer,
   }
   const { results: result, files, isPartial } = addObservations(chart, results, heading)

@@ -9,9 +9,14 @@ import type { Resource } from './view.ts'
 /** A department quotes one of the last results of a test. */
 const RECENT_MAX = 64
 
+/** A copy may write 80 as 80.0. */
+const amountOf = (result: Resource): string => JSON.stringify(JSON.parse(valueOf(result) || '[]'))
+
 /** A day or no time at all may have several readings, which only their values tell apart. */
 const isSameReading = (a: Resource, b: Resource): boolean =>
-  isSameTime(a, b) && !namesAnother(a, b) && (timeOf(a).includes('T') || valueOf(a) === valueOf(b))
+  isSameTime(a, b) &&
+  !namesAnother(a, b) &&
+  (timeOf(a).includes('T') || amountOf(a) === amountOf(b))
 
 /** The record that a new quote only repeats, perhaps as it was before a correction. */
 export async function findQuoted(draft: ChartDraft, item: Item): Promise<Resource | undefined> {
@@ -21,7 +26,7 @@ export async function findQuoted(draft: ChartDraft, item: Item): Promise<Resourc
   return (await draft.find('Observation', keys, RECENT_MAX)).find(
     (each) =>
       isSameReading(resource, each) &&
-      (!stateOf(each)?.isQuote || valueOf(each) === valueOf(resource)),
+      (!stateOf(each)?.isQuote || amountOf(each) === amountOf(resource)),
   )
 }
 

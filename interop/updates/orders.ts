@@ -102,9 +102,14 @@ async function cancelReports(
     cancel(draft, [report, ...(await membersOf(draft, report))], stamp, upTo)
 }
 
-/** Cancels a report and its members, as far as they have got no further than the status `upTo`. */
-function cancel(draft: ChartDraft, records: readonly Resource[], at: Stamp, upTo: string): void {
-  if (upTo === 'final') {
+/**
+ * Cancels a report and its members, as far as they have got no further than the status in `reach`.
+ * A time after that status names a specimen, and spares the finished ones that were taken before it.
+ */
+function cancel(draft: ChartDraft, records: readonly Resource[], at: Stamp, reach: string): void {
+  const [upTo, since = ''] = reach.split(' ')
+  const isEarlier = Date.parse(timeOf(records[0]!)) < Date.parse(since)
+  if (upTo === 'final' && !isEarlier) {
     withdraw(draft, records, 'cancelled', at)
     return draft.amend(records[0]!, {}, at, { cancels: true })
   }

@@ -45,7 +45,7 @@ export async function linkParents(draft: ChartDraft, items: readonly Item[]): Pr
       return (
         groups.has(state?.group) &&
         (setId === undefined || setId === state?.setId) &&
-        subIds.includes(state?.subId ?? '') &&
+        (subId === undefined || subIds.includes(state?.subId ?? '')) &&
         each['status'] !== 'entered-in-error'
       )
     })
@@ -82,7 +82,10 @@ export async function withdrawChildren(draft: ChartDraft, items: readonly Item[]
       // The results of an earlier release do not name their report.
       ...(await draft.find('DiagnosticReport', changed.flatMap(numberKeys), REPORTS_MAX)),
     ]
-    for (const report of distinct(reports).filter((each) => stateOf(each)?.subId)) {
+    const isChild = (report: Resource): boolean =>
+      Boolean(stateOf(report)?.subId) ||
+      (ids.includes(idOf(report)) && !citedIds(report, 'result').includes(idOf(parent)))
+    for (const report of distinct(reports).filter(isChild)) {
       const results = await draft.now('Observation', citedIds(draft.current(report), 'result'))
       if (results.length > 0 && results.every(isVoid)) withdraw(draft, [report], 'cancelled', stamp)
     }

@@ -1,17 +1,34 @@
 /** The newest text of a report replaces all earlier ones, however their lines were split. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { distinct, type ChartDraft, type Item } from './draft.ts'
+import { distinct, isMarked, type ChartDraft, type Item } from './draft.ts'
 import { codeOf, idOf, isSameTime, sectionOf, timeOf, wordsOf } from './elements.ts'
 import { timeKey } from './keys.ts'
 import { stampOf } from './merge.ts'
 import { mayNameAnother, nameKey, namesAnother } from './names.ts'
 import { halfKeys } from './pressures.ts'
+import { restates } from './restatement.ts'
 import { stateOf, type Stamp } from './state.ts'
-import { compareStamps, newest, RANK, rankOf } from './versions.ts'
+import { compareStamps, isFinal, newest, RANK, rankOf } from './versions.ts'
 import type { Resource } from './view.ts'
 
 const issueOf = (text: Resource): Stamp =>
   stampOf(text, rankOf(text) === RANK.void ? 'status' : 'value') ?? stampOf(text, 'status') ?? {}
+
+/** The signed texts that the incoming one may only add to, or that may only add to it. */
+function textsBeside(sent: readonly Item[], stored: readonly Resource[]): Resource[] {
+  const { resource, state, stamp, isSnapshot } = sent[0]!
+  const own = sent.map((each) => wordsOf(each.resource)).join('\n')
+  const signed = stored.filter((each) => isFinal(rankOf(each)) && stateOf(each)?.text !== 'excerpt')
+  const isSigned = isFinal(stamp.rank) || stored.some((each) => wordsOf(each) === own)
+  if (state.text !== 'whole' || isSnapshot || !isSigned) return []
+  const issues = groupBy(signed, (each) => issueOf(each).sent)
+  return [...issues.values()].flatMap((lines) => {
+    const other = lines.map(wordsOf).join('\n')
+    const order = compareStamps(stamp, issueOf(lines[0]!))
+    const [newer, older] = order > 0 ? [own, other] : [other, own]
+    return order === 0 || restates(newer, older, sectionOf(resource) !== '') ? [] : lines
+  })
+}
 
 /** The incoming texts of each code, section and time, and the stored texts and lines beside them. */
 async function kindsOf(draft: ChartDraft, items: readonly Item[], inherited: readonly Resource[]) {
@@ -19,7 +36,7 @@ async function kindsOf(draft: ChartDraft, items: readonly Item[], inherited: rea
     items.filter(({ state }) => state.text && state.text !== 'addendum' && !state.rival),
     ({ resource }) => [codeOf, nameKey, sectionOf, timeOf].map((read) => read(resource)).join(),
   )
-  const found: { sent: Item[]; texts: Resource[]; addenda: Resource[] }[] = []
+  const found: { sent: Item[]; texts: Resource[]; beside: Resource[]; addenda: Resource[] }[] = []
   for (const sent of kinds.values()) {
     const { resource, stored = resource, state } = sent[0]!
     const keys = [resource, stored].map((each) => timeKey(state.group!, each))
@@ -33,7 +50,9 @@ async function kindsOf(draft: ChartDraft, items: readonly Item[], inherited: rea
         !mayNameAnother(each, resource),
     )
     const inSection = (name: string): Resource[] => all.filter((each) => sectionOf(each) === name)
-    found.push({ sent, texts: inSection(sectionOf(resource)), addenda: inSection('ADT') })
+    const beside = textsBeside(sent, inSection(sectionOf(resource)))
+    const texts = inSection(sectionOf(resource)).filter((each) => !beside.includes(each))
+    found.push({ sent, texts, beside, addenda: inSection('ADT') })
   }
   return found
 }
@@ -44,7 +63,13 @@ export async function pairTexts(
   items: readonly Item[],
   inherited: readonly Resource[],
 ): Promise<void> {
-  for (const { sent, texts } of await kindsOf(draft, items, inherited)) {
+  for (const { sent, texts, beside } of await kindsOf(draft, items, inherited)) {
+    for (const item of beside.length > 0 ? sent : []) {
+      item.doubts = beside
+      if (!item.stored || !beside.map(idOf).includes(idOf(item.stored))) continue
+      draft.taken.delete(idOf(item.stored))
+      item.stored = undefined
+    }
     for (const item of sent.filter(({ stored }) => !stored)) {
       const others = texts.filter((each) => draft.isFree(each) && stateOf(each)?.text !== 'excerpt')
       if (item.state.text === 'whole') item.stored = others[0]
@@ -76,6 +101,8 @@ export async function dropOlderTexts(
     for (const each of addenda) if (draft.isFree(each) && isRepeated(each)) draft.retire(each)
     for (const each of all.filter((one) => !kept.includes(one) && rankOf(one) !== RANK.void)) {
       if (compareStamps(issueOf(each), last) > 0) continue
+      // A late version does not settle a doubt between two others.
+      if (isMarked(each) && compareStamps(sent[0]!.stamp, last) < 0) continue
       // What came by itself may be about another specimen.
       const isOwnPart = stateOf(each)?.text === 'excerpt' && rankOf(each) !== RANK.corrected
       if (!isOwnPart || isRepeated(each)) draft.retire(each)

@@ -24,7 +24,8 @@ import {
   senderOf,
   withPid,
 } from '../helpers/departments.ts'
-import { at, order, oru, result } from '../helpers/feed-messages.ts'
+import { at, order, oru, result, sent } from '../helpers/feed-messages.ts'
+import { segment } from '../helpers/hl7v2.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 import { bySize } from '../helpers/size.ts'
 
@@ -47,6 +48,9 @@ const ALLERGIC = update(1, al1('SV', 'Shock'))
 const MEASURED = report(2, 'F', potassium('6'))
 const ORGANISM = result('aureus', 'F', { 3: 'ORG', 4: '1' })
 const CHILD = [order('F', { 3: 'F2', 4: 'MIC', 26: 'ORG^1', 29: '^F1' }), result('16')]
+const text = (hour, status, words) => report(hour, status, ...prose(status, ...words.split('\n')))
+const BIOPSY = 'Left breast:\nInvasive ductal carcinoma.'
+const SEQUEL = 'HER2 is negative. The diagnosis is unchanged.'
 
 /** These hold also if an interface engine gives every message its own name. */
 const BY_CONTENT: Story[] = [
@@ -112,7 +116,9 @@ const BY_CONTENT: Story[] = [
   ],
   [
     'an undated weight',
-    ['70', '70', '72'].map((value, hour) => update(hour, result(value, 'F', { 3: '29463-7^^LN' }))),
+    ['70', '70', '70.0', '72'].map((value, hour) =>
+      update(hour, result(value, 'F', { 3: '29463-7^^LN' })),
+    ),
     results('70 final', '72 final'),
   ],
   [
@@ -205,6 +211,45 @@ const BY_CONTENT: Story[] = [
       report(4, 'C', ...prose('C', 'Mass. One.')),
     ],
     results('Mass. One. corrected', 'One. entered-in-error'),
+  ],
+  ...[SEQUEL, 'Ki-67 is 20%.', 'Left breast:\nHER2 is negative.'].flatMap((words) => {
+    const inputs = [text(2, 'F', BIOPSY), text(3, 'C', words)]
+    return [inputs, inputs.toReversed(), [...inputs, text(1, 'P', 'Pending.'), inputs[0]]].map(
+      (arrivals): Story => [
+        'a correction that may be an addition',
+        arrivals,
+        results(...[`${BIOPSY} final ?`, `${words} corrected ?`].sort()),
+      ],
+    )
+  }),
+  [
+    'such an addition is withdrawn',
+    [text(2, 'F', BIOPSY), text(3, 'C', SEQUEL), text(4, 'W', SEQUEL)],
+    results(`${SEQUEL} entered-in-error ?`, `${BIOPSY} final ?`),
+  ],
+  ...['Left breast:\nCyst.', 'DIAGNOSIS: Cyst.', `${BIOPSY} ${SEQUEL}`].map((words): Story => [
+    'a correction that restates its report',
+    [text(2, 'F', BIOPSY), text(3, 'C', words)],
+    results(`${words} corrected`),
+  ]),
+  ...['final', 'cancelled'].map((status): Story => [
+    'the laboratory gives up the next specimen, or this one',
+    [
+      MEASURED,
+      from(
+        'LAB',
+        sent('ORM^O01', 3, 'ORC|OC|P1', order('X', { 7: at(status === 'final' ? 9 : 1) })),
+      ),
+    ],
+    results(`6 ${status}`),
+  ]),
+  [
+    'a child report without OBR-26',
+    [
+      report(2, 'F', ORGANISM, CHILD[0].replace('ORG^1', ''), result('16', 'F', { 8: 'R' })),
+      report(3, 'X'),
+    ],
+    { DiagnosticReport: ['MIC cancelled 1', 'PANEL cancelled 1'] },
   ],
   [
     'half a pressure',
@@ -424,6 +469,12 @@ t.test('a forwarded cancellation that overtakes the real one leaves the report',
   const forwarded = from('EHR', report(4, 'X', potassium('6', 'X')))
   const chart = await chartAfter([MEASURED, forwarded, report(3, 'X')])
   t.same(chartLines(chart, 'DiagnosticReport'), ['PANEL cancelled 1'])
+})
+
+t.test('a scheduler may shorten the status of an appointment', async (t) => {
+  const sch = segment('SCH', { 1: 'A1', 11: `^^30^${at(2)}`, 25: 'Comp' })
+  const chart = await chartAfter([sent('SIU^S14', 3, sch)])
+  t.equal(chart.list('Appointment')[0].status, 'fulfilled')
 })
 
 // Inputs, and the records that commit 0b3c5777 made of them, without the original messages.
