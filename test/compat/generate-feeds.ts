@@ -23,7 +23,7 @@ for (const { name, messages } of [...CROSSING_CASES, document]) {
   feeds[name] = []
   for (const message of messages) {
     // Other tests send the same cases to the same network.
-    const input = message.replaceAll('RIVERSIDE', 'OLDTOWN')
+    const input = message.replaceAll('^^^RIVERSIDE', '-old^^^OLDTOWN')
     const chart = (charts[name === 'document' ? name : patientOf(input)] ??= new MemoryChart())
     const { resources } = await chart.send(input)
     feeds[name].push({ input, versions: resources.map((each) => JSON.stringify(each)) })
