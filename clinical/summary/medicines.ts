@@ -1,6 +1,6 @@
 /** The list of current medicines. docs/clinicians/medicines.md has the rules. */
 import { groupBy } from '../../primitives/group-by.ts'
-import { dosagesOf, lastDayOf } from '../course.ts'
+import { dosagesOf, lastDayOf, startOf } from '../course.ts'
 import { dosageKey } from '../dosage.ts'
 import { hasFlag, valueOf, type RecordFacts } from '../facts.ts'
 import { compare, distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
@@ -101,6 +101,7 @@ function medicineOf(thing: Thing, summary: Summary): Medicine {
   // Orders of one day and place, such as a regular dose and one when needed, belong together.
   const differ = !isEarlier(lead) && distinct(doses.map(placeOf)).length > 1
   if (differ) summary.conflicts.push(conflictOf('dosage', doses[0]!, doses.slice(1)))
+  const date = lead.date || startOf(lead.json!)
   const last = lastDayOf(lead.json!)
   const strengths = firstOfEach([lead, ...current], ({ strength = '' }) => strength).map((each) =>
     each === lead
@@ -110,7 +111,7 @@ function medicineOf(thing: Thing, summary: Summary): Medicine {
   const fact = lineOf(thing, lead.value || text.dosage.none, [
     ...strengths.map((each) => each ?? ''),
     ...valuesAt(lead.json, 'statusReason').map(conceptOrCode),
-    lead.date && words.dated(dateWords(lead.date)),
+    date && words.dated(dateWords(date)),
     last && text.upTo(dateWords(last)),
     ...distinct([lead, ...current].flatMap(noteWords)),
     ...doses.filter((each) => each !== lead).map((each) => words.also(recordWords(each))),
@@ -134,7 +135,12 @@ export function addMedicines(
     disputes: disputesMedicine,
   }).map(withoutEarlierLists)
   const taken = medicines.filter(({ lead }) => !isEarlier(lead))
-  for (const same of groupBy(taken, ({ all }) => productOf.get(all[0])!.related).values()) {
+  const drugKey = ({ all }: Thing): unknown => {
+    const { alike, related } = productOf.get(all[0])!
+    const known = alike.find((each) => productOf.has(each) && drugOf(each.concept, each.title))
+    return known ? productOf.get(known)!.related : related
+  }
+  for (const same of groupBy(taken, drugKey).values()) {
     const [one, ...others] = same.map(({ lead }) => lead)
     if (others.length > 0) summary.conflicts.push(conflictOf('products', one!, others))
   }

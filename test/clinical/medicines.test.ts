@@ -292,3 +292,16 @@ t.test('a stop finds its drug among unknown words, which still join no lines', a
 t.test("HL7 v2's class for an inpatient is a stay", async (t) => {
   t.equal(fateOf({ ...stay, class: { code: 'I' } }, order('Heparin infusion', inStay())), 'past')
 })
+
+t.test("a maker's name does not hide that a drug is taken twice", async (t) => {
+  t.match(summaryOf(order('Apo-Warfarin 2 mg'), order('Coumadin 5 mg')).conflicts, [
+    { kind: 'products' },
+  ])
+  t.strictSame(summaryOf(order('Tylenol PM'), order('Tylenol')).conflicts, [])
+})
+
+t.test('a prescription without a date of its own shows its start', async (t) => {
+  const dosageInstruction = [{ timing: { repeat: { boundsPeriod: { start: '2007-08-14' } } } }]
+  const [line] = summaryOf(order('Lipitor', { authoredOn: undefined, dosageInstruction })).medicines
+  t.match(line.text, /14 Aug 2007/)
+})
