@@ -1,6 +1,10 @@
 /** Prepares an HL7 v2 message in an attachment for the word search. */
 import { createUnescape, delimitersOf } from '../hl7v2/encoding.ts'
 
+const PDF_PIECE = /(?<=pdf\^base64\^)[a-z\d+/=]+(?=\||$)/i
+/** "%PDF" in base64. */
+const PDF_START = 'JVBER'
+
 /**
  * The RXA segments of a vaccination record, and the other text. The segment names PID and ARV go,
  * because they are also medical abbreviations. Undefined if the text is not HL7 v2.
@@ -12,7 +16,7 @@ export function readHl7v2(text: string): { vaccines: string; rest: string } | un
   const vaccines: string[] = []
   const rest: string[] = []
   let isVaccination = false
-  for (const line of text.split(/[\r\n]+/)) {
+  for (const line of withWholePdfs(text.split(/[\r\n]+/))) {
     const fields = line.trim().split(delimiters.field, 9)
     const name = fields[0]!
     if (name === 'MSH') isVaccination = fields[8]?.startsWith('VXU') === true
@@ -26,4 +30,23 @@ export function readHl7v2(text: string): { vaccines: string; rest: string } | un
     return [...new Set([written, unescape(written)])].join('\n')
   }
   return { vaccines: bothWays(vaccines), rest: bothWays(rest) }
+}
+
+/** Moves a PDF's later pieces to its first. Pieces that do not end as a PDF stay, and are unreadable. */
+function withWholePdfs(segments: readonly string[]): string[] {
+  const files: { at: number; data: string }[][] = []
+  for (const [at, segment] of segments.entries()) {
+    const data = segment.startsWith('OBX') ? PDF_PIECE.exec(segment)?.[0] : undefined
+    if (data?.startsWith(PDF_START)) files.push([])
+    if (data) files.at(-1)?.push({ at, data })
+  }
+  const joined = [...segments]
+  for (const pieces of files.filter(({ length }) => length > 1)) {
+    const whole = pieces.map(({ data }) => data).join('')
+    const content = Buffer.from(whole, 'base64').toString('latin1').trimEnd()
+    if (/=[^=]/.test(whole) || !content.endsWith('%%EOF') || content.includes('%PDF-', 1)) continue
+    for (const [i, { at }] of pieces.entries())
+      joined[at] = segments[at]!.replace(PDF_PIECE, i === 0 ? whole : '')
+  }
+  return joined
 }

@@ -36,6 +36,20 @@ t.test('the text decides, wherever it stands', async (t) => {
   t.match(judge(pdfOf([lines('A history of substance', 'abuse.')])), /^[RV],/, 'a wrapped phrase')
 })
 
+t.test('a PDF in pieces is read whole in its HL7 v2 message', async (t) => {
+  const piecesOf = (bytes) => bytes.toString('base64').match(/.{1,250}/g)
+  const sent = (...files) => {
+    const segments = files.flat().map((data) => `OBX||ED|PDF||^AP^PDF^Base64^${data}|\rZBX|1`)
+    const message = ['MSH|^~\\&|RIS||||||ORU^R01', ...segments].join('\r')
+    return judge(Buffer.from(message), 'x-application/hl7-v2+er7')
+  }
+  const knee = piecesOf(pdfOf([KNEE]))
+  t.equal(sent(knee), 'N')
+  t.match(sent(knee, piecesOf(pdfOf([HIV]))), 'HIV')
+  t.equal(sent(knee.slice(0, 2)), 'R', 'the end is missing')
+  t.equal(sent(knee, piecesOf(Buffer.alloc(300, 1))), 'R', 'another file follows')
+})
+
 t.test('what cannot be read in full is closed', async (t) => {
   const key = createHash('sha256').digest('hex')
   for (const [name, pdf] of Object.entries({
