@@ -21,7 +21,7 @@ import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
 import type { Incoming, Outcome } from '../feed/pipeline.ts'
-import { requireScopes } from '../feed/rights.ts'
+import { barredType, requireScopes } from '../feed/rights.ts'
 import { originOf, SenderStatistics } from '../feed/statistics.ts'
 import { asRefusal } from '../fhir/write/refusals.ts'
 import { acknowledgementsOf, type Failure } from './acknowledge.ts'
@@ -79,8 +79,12 @@ async function store(
   message: Omit<Incoming, 'parts'>,
 ): Promise<Outcome['notice']> {
   const { accept, partsOf } = (pipeline ??= await import('../feed/pipeline.ts'))
+  // A malformed message is refused for good, also while its sender cannot be looked up.
+  const whole = await partsOf(context, message.bytes, message.client, undefined, true)
   const caller = await callerOf(context, grant)
-  const parts = await partsOf(context, message.bytes, message.client, caller.scopes, true)
+  const parts = barredType(caller.scopes, whole)
+    ? await partsOf(context, message.bytes, message.client, caller.scopes, true)
+    : whole
   const incoming = { ...message, parts }
   requireScopes(caller.scopes, parts)
   let warning: Outcome['notice']
