@@ -8,6 +8,7 @@ const SNOMED = { 55561003: 'active', 73425007: 'inactive', 413322009: 'resolved'
 const DECISIVE = /^(?:entered-in-error|refuted|not-\w+|cancelled|(?:in)?active|resolved|remission)$/
 /** R4 has no element for a prescription's period of use, so national profiles add one. */
 const PERIOD = /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period)$/i
+const TYPE = /PrescriptionType/
 const DAYS = { d: 1, day: 1, days: 1, wk: 7, week: 7, weeks: 7, mo: 30 }
 /** An end that is only implied counts after this long, because of late starts and refills. */
 const SUPPLY_MS = 366 * DAY_MS
@@ -55,11 +56,20 @@ export const courseDays = (json: Json): number =>
     return sum + daysIn(valuesAt(dosage, 'timing.repeat.boundsDuration')[0])
   }, 0)
 
+/** How often its course is supplied. NaN if it goes on, as a British repeat prescription does. */
+export function fillsOf(json: Json): number {
+  const types = valuesAt(json, 'extension').filter((each) => TYPE.test(textAt(each, 'url')))
+  const kinds = [json['courseOfTherapyType'], ...valuesAt(types, 'valueCodeableConcept')]
+  const said = kinds.flatMap((each) => [...codesOf(each), conceptWords(each)]).join()
+  if (/continuous|seasonal|repeat/i.test(said)) return NaN
+  return 1 + (Number(valuesAt(json, 'dispenseRequest.numberOfRepeatsAllowed')[0]) || 0)
+}
+
 function medicineEnd(json: Json, nowMs: number): string | undefined {
   const last = lastDayOf(json)
   if (last) return hasPassed(last, nowMs) ? last : undefined
   if (hasPassed(expiryOf(json), nowMs - SUPPLY_MS)) return expiryOf(json)
-  const days = courseDays(json)
+  const days = courseDays(json) * fillsOf(json)
   const end = instantOf(startOf(json) || textOf(json['authoredOn'])) + days * DAY_MS
   const isOver = days > 0 && end > 0 && end + SUPPLY_MS < nowMs
   return isOver ? new Date(end).toISOString().slice(0, 10) : undefined

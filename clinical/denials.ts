@@ -5,7 +5,8 @@ import { codesOf, folded } from './values.ts'
 
 /** By what they deny. They match whole texts: "NKDA except latex" is an allergy. */
 const DENIALS = Object.entries({
-  medication: /^(?:409137002|nk[dm]a|no (?:known )?(?:drug|medication|medicine) allerg(?:y|ies))$/,
+  medication:
+    /^(?:409137002|nk[dm]a|(?:nkda )?(?:no|nil) (?:known )?(?:drug|medication|medicine) allerg(?:y|ies))$/,
   food: /^(?:429625007|nkfa|no (?:known )?food allerg(?:y|ies))$/,
   environment: /^(?:428607008|nkea|no (?:known )?environmental allerg(?:y|ies))$/,
   latex: /^(?:1003774007|716184000|no (?:known )?latex allergy)$/,
@@ -14,14 +15,14 @@ const DENIALS = Object.entries({
       'keine (?:bekannten )?allergien(?: bekannt)?|(?:sin|no) alergias(?: conocidas)?|' +
       '(?:pas d|aucune )allergies?(?: connues?)?|geen (?:bekende )?allergieen(?: bekend)?|' +
       '(?:no|denies) (?:known |current |active )*' +
-      '(?:allerg(?:y|ies)|medications?|problems(?: or disability)?)(?: known)?)$',
+      '(?:allerg(?:y|ies)(?: or adverse reactions)?|medications?|problems(?: or disability)?)(?: known)?)$',
   ),
   nothing: /^(?:no (?:\w+ info|information(?: about .*)?)|not on file|1631000175102)$/,
 })
 
 /** An allergy on the problem list has no category, so its name must do. */
 const NO_DRUG =
-  /^(?:allergy to )?(?:food|(?:pea)?nut|egg|milk|(?:shell)?fish|seafood|pollen|latex|environmental)s?(?: allergy)?$/i
+  /^(?:allergy to )?(?:food|(?:pea|tree )?nut|egg|(?:cow'?s )?milk(?: protein)?|wheat|soya?|sesame|cat|dog|(?:house )?dust(?: mite)?|(?:bee|wasp)(?: venom| sting)?|(?:shell)?fish|seafood|pollen|latex|environmental)s?(?: allergy)?$/i
 
 /** What a statement such as "no known drug allergy" denies. Undefined for any other record. */
 export function deniedBy({

@@ -1,6 +1,6 @@
 /** Says of one resource which of the summary's lists for an emergency it bears on. */
 import { isDeviceData } from './facts.ts'
-import { textAt, textsAt, valuesAt, type Json } from './json.ts'
+import { objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
 import { ALERT, ALLERGY, DIRECTIVE, DUE_DATE, FULL_CODE } from './terminology/conditions.ts'
 import { GRAVE_ILLNESS, HISTORY, IN_PREGNANCY, LIMITED_CODE } from './terminology/conditions.ts'
 import { MENTION, PREGNANCY_END, PREGNANCY_STATUS } from './terminology/conditions.ts'
@@ -81,6 +81,24 @@ function isDirective(consent: Json): boolean {
   return codes.some((code) => DIRECTIVE_CODE.test(code)) || isCodeStatus(terms) || isRefusal
 }
 
+/** What a care plan decides about resuscitation, each in the shape of an activity's detail. */
+export function plannedDirectives(plan: Json): Json[] {
+  if (plan['resourceType'] !== 'CarePlan') return []
+  const texts = ['title', 'description'].flatMap((key) => textAt(plan, key).split(/\. |\n/))
+  const own = [...valuesAt(plan, 'category'), ...texts.map((text) => ({ text }))]
+  return [
+    ...own.map((code): Json => ({ code })),
+    ...valuesAt(plan, 'activity.detail').map(objectOf),
+  ]
+    .filter((each) => !/cancelled|stopped|error/.test(textAt(each, 'status')))
+    .map(({ description, code = { text: description }, doNotPerform }) => ({ code, doNotPerform }))
+    .filter(({ code, doNotPerform }) => {
+      const terms = termsOf(code)
+      const isRefusal = doNotPerform === true && isAbout(RESUSCITATION, terms)
+      return (isRefusal || isAny(terms, LIMITED_CODE, FULL_CODE)) && !isAbout(MENTION, terms)
+    })
+}
+
 /**
  * The status plays no part, because a record that ends something must be seen with it: a delivery
  * is of the kind `pregnancy`. `allergy` is an allergy that was recorded as a Condition.
@@ -98,6 +116,8 @@ export function emergencyKindOf(json: Json): EmergencyKind | undefined {
       return 'vaccination'
     case 'Flag':
       return isCodeStatus(termsOf(json['code'], json['category'])) ? 'code-status' : 'alert'
+    case 'CarePlan':
+      return plannedDirectives(json).length > 0 ? 'code-status' : undefined
     case 'Consent':
       return isDirective(json) ? 'code-status' : undefined
     case 'ServiceRequest': {

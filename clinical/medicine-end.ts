@@ -1,5 +1,5 @@
 /** When a medicine without a last day is over: with its hospital stay, or when its course runs out. */
-import { daysIn, dosagesOf, expiryOf, lastDayOf, startOf, statusOf } from './course.ts'
+import { daysIn, dosagesOf, expiryOf, fillsOf, lastDayOf, startOf, statusOf } from './course.ts'
 import type { Flag } from './flags.ts'
 import { lookUp, objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
 import { codesOf, conceptWords, dateWords, DAY_MS, hasPassed, instantOf } from './values.ts'
@@ -20,7 +20,8 @@ interface Dose {
 
 const words = text.dosage
 const OPEN = /^(?:active|unknown|on-hold|in-progress)$/
-const STAY = /\b(?:imp|acute|nonac|ss|obsenc|emer|inpatient|emergency)\b|^[ie](?: |$)/i
+const STAY =
+  /\b(?:imp|acute|nonac|ss|obsenc|emer|inpatient|emergency|admission|observation)\b|^[ie](?: |$)/i
 const FOR_HOME = /discharge|community|outpatient|patient ?specified|home/i
 const BY_VEIN = /\b(?:iv|ivpb|intravenous(?:ly)?|infusion|drip|47625008|c38276)\b/i
 /** From this length, "for 30 days" is often the supply of a medicine that goes on. */
@@ -29,26 +30,47 @@ const SUPPLY_DAYS = 28
 const LATE_START_MS = 30 * DAY_MS
 const COURSE_DAYS_MAX = 3660
 const UNIT_DAYS = { h: 1 / 24, d: 1, wk: 7, mo: 30 }
-const NUMBERS = 'zero one two three four five six seven eight nine ten'.split(' ')
+const NUMBERS =
+  'zero one two three four five six seven eight nine ten eleven twelve thirteen fourteen'.split(' ')
 const LENGTH =
-  /(?:\bfor |\bdurante |\bpor |(?:\bx|×) ?)(\d+|[a-z]+) ?(d(?:ays?|[ií]as?)?|weeks?|semanas?)\b/g
+  /(?:\bfor |\bdurante |\bpor |(?:\bx|×) ?)(\d+|[a-z]+) ?(d(?:ays?|[ií]as?)?|weeks?|wks?|semanas?)\b/g
 const ONE_DOSE =
-  /\b(?:single dose|one[- ]time (?:only|dose)|once only|(?:for |x ?)(?:1|one) dose|dosis [uú]nica)\b|\bonce\.?$/
+  /\b(?:single dose|one[- ]time (?:only|dose)|once only|(?:for |x ?)(?:1|one) dose|dosis [uú]nica)\b|\b(?:once|stat)\.?$/
 const RECURS =
-  /\b(?:daily|day|week\w*|month\w*|year\w*|annual\w*|every|each|morning|night\w*|bedtime|at once|cada|d[ií]a|q\w{1,3})\b/
+  /\b(?:daily|\w*days?|od|om|bi?d|tds|tid|mane|nocte|evening|week\w*|month\w*|year\w*|annual\w*|every|each|morning|night\w*|bedtime|at once|cada|d[ií]a|q\w{1,3})\b/
 /** Words after which a length is not that of the whole treatment, or does not count from the order. */
 const UNCERTAIN = new RegExp(
   String.raw`\b(?:prn|needed|required|if|when|case|onset|flares?|outbreaks?|repeat\w*|cycles?|off|hold|` +
     String.raw`patch|wear|leave|remove|replace|renew\w*|ongoing|indefinite\w*|maintenance|` +
+    String.raw`supply|dispense|dosette|check|monitor|review|omit|withhold|skip|pause|avoid|not|double|extra|` +
+    String.raw`titrat\w+|initially|resume|long.term|life.?long|rescue|stand.?by|booked|planned|scheduled|` +
     String.raw`stop|until|continu\w+|thereafter|follow\w+|increas\w+|decreas\w+|reduc\w+|prior|start\w*|` +
-    String.raw`(?:before|after)(?! meals| food)|month\w*|(?:every|each|per|a) (?:\d+ days|(?:\d+ )?weeks?)|si|ciclos?|mes)\b`,
+    String.raw`(?:before|after)(?! meals| food| breakfast| dinner)|month\w*|(?:every|each|per|a) (?:\d+ days|(?:\d+ )?weeks?)|si|ciclos?|mes)\b`,
 )
+/** Applied in turn, these bring other ways of writing a course into the form that `LENGTH` reads. */
+const REWRITES: readonly (readonly [RegExp, string])[] = [
+  // A row of a document's table goes on with the supply, the prescriber and dates.
+  [/ quantity: \d+ refills: 0\b(?!.*comments).*/g, ''],
+  [/, # ?\d+ [^,]*, 0 refill\(s\)(?:, pharmacy: .*)?$/g, ''],
+  [/,? (?:(?:and )?then stop|until (?:finished|gone))\.?$/g, ''],
+  [/(?<=\d) \([a-z]+\)/g, ''],
+  // British prescribers write 5/7 for five days, and 2/52 for two weeks.
+  [/(?<=\d)\/7(?![\d/])/g, ' days'],
+  [/(?<=\d)\/52\b/g, ' weeks'],
+  [/\bfor \d+ ?(?:-|to) ?(?=\d)/g, 'for '],
+  [/\bfor a week\b/g, 'for 1 week'],
+  [/\b(?:on day (?:1|one)|on the first day|today)(?=,? then)/g, 'for 1 day'],
+  [/\b(\d+)[ -]day course\b/g, 'for $1 days'],
+]
+/** These are taken for years, so a few days of them are often a first supply. */
+const LONG_TERM =
+  /(?:pril|sartan|[oi]lol|vastatin|dipine|xaban|gliflozin)\b|warfarin|dabigatran|clopidogrel|ticagrelor|digoxin|insulin|metformin|thyroxine|levetiracetam|lamotrigine|lithium|clozapine|methadone/i
 /** One dose of these is kept at hand for an emergency. */
 const RESCUE =
-  /epi(?:nephrine|pen)|adrenalin|auvi|nalox|narcan|glucag|nitrogly|baqsimi|diastat|inhal|albuterol|salbutamol|triptan/i
+  /epi(?:nephrine|pen)|adrenalin|auvi|nalox|narcan|glucag|nitrogly|baqsimi|gvoke|valtoco|nayzilam|jext|diastat|inhal|albuterol|salbutamol|triptan/i
 /** One dose of these acts for weeks or months. */
 const LONG_ACTING =
-  /platin|rubicin|taxel|decanoate|prolia|reclast|mirena|nexplanon|implant|intrauterine|depo|mab\b|zoledron|leupro|gestrel|medroxy/i
+  /platin|rubicin|taxel|decanoate|prolia|reclast|mirena|nexplanon|implant|intrauterine|depo|mab\b|zoledron|leupro|gestrel|medroxy|sustenna|maintena|palmitate|zoladex|relin|lupron|vivitrol|sublocade/i
 
 const FLUIDS =
   /flush|intake|gastric|water|^(?:[\d.]+% )?(?:dextrose|sodium chloride|nacl|lactated|solution)/i
@@ -98,19 +120,15 @@ export function isSpentDose({ json = {}, title, visit, ms }: Dose, nowMs: number
 
 /** The days that an instruction gives, if each of its steps states one length. Otherwise NaN. */
 function writtenDays(instruction: string): number {
-  const steps = instruction
-    // A row of a document's table goes on with the supply, the prescriber and dates.
-    .replace(/ quantity: \d+ refills: 0\b(?!.*comments).*/, '')
-
-    .replace(/,? (?:and )?then stop\.?$/, '')
-    .split(/\b(?:then|luego|despu[eé]s)\b/)
+  const plain = REWRITES.reduce((all, rule) => all.replace(...rule), instruction)
+  const steps = plain.split(/\b(?:then|luego|despu[eé]s)\b/)
   return steps.reduce((sum, step) => {
     const [length, second] = step.matchAll(LENGTH)
     if (UNCERTAIN.test(step) || second) return NaN
     if (!length) return ONE_DOSE.test(step) && !RECURS.test(step) ? sum + 1 : NaN
     const [whole, count = '', unit = ''] = length
     // A further dose after the length is a step without an end.
-    if (/\d|daily/.test(step.slice(length.index + whole.length))) return NaN
+    if (/\d|daily|week/.test(step.slice(length.index + whole.length))) return NaN
     const number = NUMBERS.includes(count) ? NUMBERS.indexOf(count) : Number(count)
     return sum + number * (unit.startsWith('d') ? 1 : 7)
   }, 0)
@@ -142,8 +160,7 @@ function courseEnd(
   name: string,
   nowMs: number,
 ): { day: string; isOver: boolean } | undefined {
-  if (/continuous|seasonal/.test(allWords([json['courseOfTherapyType']]))) return undefined
-  const fills = 1 + (Number(valuesAt(json, 'dispenseRequest.numberOfRepeatsAllowed')[0]) || 0)
+  const fills = fillsOf(json)
   const days = fills * dosagesOf(json).reduce((sum, each) => sum + stepDays(each), 0)
   if (!(days > 0 && days < COURSE_DAYS_MAX)) return undefined
   if (days === fills && (RESCUE.test(name) || LONG_ACTING.test(name))) return undefined
@@ -155,8 +172,9 @@ function courseEnd(
   if (start.length < 10 || !Number.isFinite(endMs) || endMs + 2 * DAY_MS > nowMs) return undefined
   // What a document's own table calls active is only marked.
   const isCalledActive = textsAt(dosagesOf(json), 'text').some((each) => /\bActive\b/.test(each))
-  const isOver =
-    !isCalledActive && fills === 1 && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
+  const isScheduled = days > 1 || RECURS.test(allWords(dosagesOf(json)).toLowerCase())
+  const mayGoOn = isCalledActive || fills > 1 || (isScheduled && LONG_TERM.test(name))
+  const isOver = !mayGoOn && days < SUPPLY_DAYS && endMs + LATE_START_MS < nowMs
   return { day: new Date(endMs).toISOString().slice(0, 10), isOver }
 }
 

@@ -1,5 +1,6 @@
 /** Orders and directives about resuscitation. None replaces another: all are shown, newest first. */
 import { groupBy } from '../../primitives/group-by.ts'
+import { plannedDirectives } from '../emergency-kind.ts'
 import { hasFlag, type RecordFacts } from '../facts.ts'
 import { distinct, joined, textAt, textsAt, valuesAt } from '../json.ts'
 import { DIRECTIVE, FULL_CODE, LIMITED_CODE, RESUSCITATION } from '../terminology/conditions.ts'
@@ -18,7 +19,8 @@ interface Directive extends RecordFacts {
 
 const words = text.lists
 const CONTENTS = ['code', 'orderDetail', 'provision.code', 'provision.provision.code']
-const RESCINDED = /\b(?:revoked|rescinded|reversed|cancell?ed|discontinued)\b/i
+const RESCINDED =
+  /\b(?:revoked|rescinded|reversed|cancell?ed|discontinued)\b|^not? dn(?:a?r|acpr)(?: order)?(?: in place)?$/i
 
 const isResuscitation = (concept: unknown): boolean => isAbout(RESUSCITATION, termsOf(concept))
 
@@ -39,6 +41,7 @@ function refusedBy(reading: RecordFacts): unknown[] {
   const { json } = reading
   const rules = [...valuesAt(json, 'provision'), ...valuesAt(json, 'provision.provision')]
   const denied = rules.filter((rule) => textAt(rule, 'type') === 'deny')
+  denied.push(...plannedDirectives(json!).filter((each) => each['doNotPerform']))
   const named = valuesAt(hasFlag(reading, 'do-not-perform') ? json : denied, 'code')
   const implied = denied[0] && !named[0] ? valuesAt(json, 'category').filter(isResuscitation) : []
   return [...named, ...implied].filter((each) => decisionIn(each) !== 'limited')
@@ -52,7 +55,10 @@ function directiveOf(reading: RecordFacts): Directive {
     paths.flatMap((path) => valuesAt(json, path)).filter((each) => !refused.includes(each))
   const kinds = at(['category', 'policyRule'])
   const kind = kinds.find(decisionIn) ?? kinds.find((each) => isAbout(DIRECTIVE, termsOf(each)))
-  const concepts = [kind, ...at(CONTENTS)]
+  const planned = plannedDirectives(json).filter(
+    (each) => !each['doNotPerform'] || decisionIn(each['code']) === 'limited',
+  )
+  const concepts = [kind, ...at(CONTENTS), ...valuesAt(planned, 'code')]
   const answer = json['valueCodeableConcept'] ?? json['valueString']
   const refusals = refused.map((each) => words.refused(conceptWords(each) || codeWords(each)))
   const parts = distinct([...concepts.map(wordsOf), wordsOf(answer) || value, ...refusals])

@@ -13,7 +13,7 @@ const KEPT = new RegExp(`^(?:${SHOWN.split(/\s+/).join('|')})$`)
 const DROPPED = /^(?:_.*|id|reference|identifier|assigner|performer|note)$/
 /** Those that the summary reads. */
 const EXTENSIONS =
-  /(?:effectiveDosePeriod|PeriodOfUse|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details)$/i
+  /(?:effectiveDosePeriod|PeriodOfUse|PrescriptionType(?:-1)?|TimeInterval\.Period|data-absent-reason|diagnosesicherheit|dilution-details)$/i
 const DEPTH_MAX = 16
 export const UNKNOWN = {
   extension: [

@@ -1,5 +1,5 @@
 /** Writes each record as a resource of an International Patient Summary. */
-import { emergencyKindOf } from '../emergency-kind.ts'
+import { emergencyKindOf, plannedDirectives } from '../emergency-kind.ts'
 import { hasFlag, ownTitle, type RecordFacts } from '../facts.ts'
 import { isObject, listOf, objectOf, textAt, valuesAt, type Json } from '../json.ts'
 import { cleaned, shownOf, UNKNOWN } from './ips-copy.ts'
@@ -216,6 +216,14 @@ export function ipsResource(reading: RecordFacts, target: Target): Json {
       return { status: 'active', ...common, code }
     case 'ServiceRequest':
       return { status: 'unknown', intent: 'order', ...common, note }
+    case 'CarePlan': {
+      const activity = plannedDirectives(json).map((each) => ({
+        detail: cleaned({ ...each, status: 'unknown' }),
+      }))
+      // Its other categories and activities may tell of an illness that is left out.
+      const plan = { intent: 'plan', ...common, category: undefined }
+      return { ...plan, created: json['created'], activity, note }
+    }
     case 'Procedure':
       return { status: 'unknown', ...common, code, ...dated('performed') }
     case 'DeviceUseStatement':

@@ -20,7 +20,7 @@ import { sameMedicines } from './same-medicines.ts'
 const words = text.summary
 /** Reasons for a stop that say nothing against the drug. They match whole texts. */
 const ROUTINE =
-  /^(?:(?:re-?order\w*|renew\w*|refill\w*|duplicate|expired|complete\w*|finished|discharge\w*|transfer\w*|dos(?:e|age)|adjust\w*|change\w*|formulary|order|prescription|therapy|treatment|course|patient|of|at) ?)+$/i
+  /^(?:(?:re-?order\w*|renew\w*|refill\w*|duplicate|expired|complete\w*|finished|discharge\w*|transfer\w*|dos(?:e|age)|adjust\w*|increase\w*|re-?issue\w*|re-?authori[sz]\w*|change\w*|formulary|order|prescription|therapy|treatment|course|patient|of|at) ?)+$/i
 const HARM = /bleed|ha?emorrh|advers|allerg|anaphyl|angio|reaction|side.effect|toleran|toxic|rash/i
 
 const isStatement = ({ json }: RecordFacts): boolean =>

@@ -8,6 +8,7 @@ import type { Fact } from './types.ts'
 
 const ENDS = {
   Flag: 'period.end',
+  CarePlan: 'period.end',
   Consent: 'provision.period.end',
   ServiceRequest: 'occurrencePeriod.end',
   DeviceUseStatement: 'timingPeriod.end',

@@ -4,7 +4,8 @@ import type { Topic } from './topics.ts'
 /** Mentions a thing without saying that the patient has it. */
 export const MENTION: Topic = {
   names: `family (history|hx), fhx?, antecedentes? familiar(es)?, screening, counsell?ing, education,
-    referral, awaiting, candidate, evaluation, consultation, fear of, ^no (history|evidence)`,
+    referral, awaiting, candidate, evaluation, consultation, fear of, ^no (history|evidence),
+    ^(on )?waiting list, ^considering, ^discuss(ion (about|of))?, ^pre ?op(erative)? [a-z]+ for`,
 }
 
 export const ALLERGY: Topic = {
@@ -13,11 +14,14 @@ export const ALLERGY: Topic = {
   icd10: 'Z88, Z910, T780, T886',
   icd9: 'V14, V150, 9956, 99527',
   names: `allerg(y|ies), allergic( reaction)? to, [a-z]*allergie, alergias?, alergic[oa] a, nkd?a,
-    (hypersensitivity|intolerance) to, (drug|penicillin|aspirin|latex) (hyper)?sensitivity,
-    (drug|medication|statin|aspirin|nsaid|inhibitor) intolerance,
+    (hypersensitivity|intolerance) to,
+    (drug|penicillin|aspirin|latex|nsaid|contrast( media)?) ((hyper)?sensitivity|anaphylaxis),
+    adverse (drug )?reaction (to|caused by), adverse reaction$, alpha gal syndrome,
+    (drug|medication|statin|aspirin|nsaid|inhibitor|metformin|codeine|opioid) intolerance,
     anaphyla(xis|ctic [a-z]+) (due to|caused by|to|after|from)`,
   unless: `^(allergic )?(rhinitis|rinitis|conjunctivitis|asthma), seasonal, hay fever,
-    allergy (test|testing|shots?), to (cold|heat|exercise|light)`,
+    allergy (skin )?(test|testing|shots?), to (cold|heat|exercise|light), ^not allergic,
+    ^(seen in )?allergy clinic, allergy de ?label+ed$, ^no adverse`,
 }
 
 export const FULL_CODE: Topic = {
@@ -29,15 +33,19 @@ export const LIMITED_CODE: Topic = {
   icd10: 'Z66',
   icd9: 'V4986',
   names: `dnr, dnar, dni, dnacpr, dnrcc, no cpr, (limited|partial) code, allow natural death,
-    (do not|not for|no)( attempt(ed)?)?( cardiopulmonary)? (resuscitat(e|ion)|cpr), do not intubate,
+    (do not|not for|no)( attempt(ed)?)?( cardiopulmonary)? (resus|resuscitat(e|ion)|cpr), do not intubate,
+    cpr (attempts )?not recommended,
     comfort (measures|care) only, no (reanimar|reanimacion|resucitar), keine reanimation,
     nicht reanimieren, niet reanimeren, ne pas reanimer, nao reanimar`,
+  unless:
+    '^discuss(ion (about|of))? dn[a-z]+( with [a-z]+)?$, ^dn[a-z]+ discussion$, ^family history, no cpr (given|performed)',
 }
 /** Says nothing of what was decided: the record's value does. */
 export const DIRECTIVE: Topic = {
   snomed: '304251008',
   loinc: '75320-2, 75278-2, 42348-3, 81329-5',
-  names: `(code|resuscitation|cpr) status, advanced? (care )?directives?, living will, [pm]olst`,
+  names: `(code|resuscitation|cpr) status, advanced? (care )?directives?, living will, [pm]olst,
+    advance decision to refuse`,
 }
 export const RESUSCITATION: Topic = {
   snomed: '89666000, 439569004',
@@ -63,7 +71,8 @@ export const PREGNANT: Topic = {
   icd9: 'V22, V23',
   names: `pregnant, ^((normal|high risk|twin|intrauterine|early|current) )*pregnancy( confirmed)?$,
     ^pregnancy [0-9]+ weeks, weeks (of )?gestation, ^embarazo$, embarazada, ^schwangerschaft$`,
-  unless: 'not, non, no, history, trying, partner, newborn, infant, born',
+  unless:
+    'not, non, no, history, trying, (get|become) pregnant, wife, partner, newborn, infant, born',
 }
 /** Illnesses that only a pregnant patient has. */
 export const IN_PREGNANCY: Topic = {

@@ -32,7 +32,7 @@ bisoprolol 19484: Zebeta, Concor, Cardicor; carvedilol 20352: Coreg; nebivolol 3
 propranolol 8787: Inderal; labetalol 6185: Trandate; nadolol 7226: Corgard; esmolol 49737: Brevibloc
 amlodipine 17767: Norvasc, Istin; nifedipine 7417: Procardia, Adalat; felodipine 4316: Plendil
 nicardipine 7396: Cardene; nimodipine 7426: Nimotop; lercanidipine 135056: Zanidip
-diltiazem 3443: Cardizem, Tiazac (er), Cartia XT (er); verapamil 11170: Calan, Isoptin, Verelan (er)
+diltiazem 3443: Cardizem, Tildiem, Adizem, Tiazac (er), Cartia XT (er); verapamil 11170: Calan, Isoptin, Verelan (er)
 furosemide 4603: frusemide, Lasix, Seguril; torsemide 38413: torasemide, Demadex
 bumetanide 1808: Bumex; hydrochlorothiazide 5487: hctz, Microzide; chlorothiazide 2396: Diuril
 chlorthalidone 2409: Thalitone; indapamide 5764: Lozol; metolazone 6916: Zaroxolyn
@@ -41,7 +41,7 @@ spironolactone 9997: Aldactone; eplerenone 298869: Inspra; finerenone: Kerendia
 amiloride 644: Midamor; triamterene 10763: Dyrenium; tolvaptan 358257: Samsca
 hydralazine 5470: Apresoline; minoxidil 6984: Loniten, Rogaine (topical); methyldopa 6876: Aldomet
 clonidine 2599: Catapres; doxazosin 49276: Cardura; prazosin 8629: Minipress; terazosin 37798: Hytrin
-nitroglycerin 4917: glyceryl trinitrate, Nitrostat, Nitrolingual, Nitro-Dur (patch)
+nitroglycerin 4917: glyceryl trinitrate, gtn, Nitrostat, Nitrolingual, Nitro-Dur (patch)
 isosorbide mononitrate: Imdur (er); isosorbide dinitrate 6058: Isordil; nitroprusside 7476
 ranolazine 35829: Ranexa; ivabradine 1649480: Corlanor, Procoralan; sacubitril 1656328
 amiodarone 703: Cordarone, Pacerone; dronedarone 233698: Multaq; sotalol 9947: Betapace
@@ -62,12 +62,12 @@ amlodipine + benazepril: Lotrel; amlodipine + valsartan: Exforge; amlodipine + a
 ezetimibe + simvastatin: Vytorin; aspirin + dipyridamole: Aggrenox
 
 # Diabetes
-insulin glargine 274783: glargine, Lantus, Basaglar, Semglee, Toujeo (concentrated)
+insulin glargine 274783: glargine, Lantus, Abasaglar, Basaglar, Semglee, Toujeo (concentrated)
 insulin detemir 139825: detemir, Levemir; insulin degludec 1670007: degludec, Tresiba
-insulin lispro 86009: lispro, Humalog, Admelog; insulin glulisine 400008: glulisine, Apidra
+insulin lispro 86009: lispro, Humalog, Admelog, Lyumjev; insulin glulisine 400008: glulisine, Apidra
 insulin aspart 51428: aspart, Novolog, NovoRapid, Fiasp
 insulin regular 253182: regular insulin, insulin human regular, Humulin R, Novolin R, Actrapid
-insulin isophane 1605101: isophane insulin, insulin nph, nph insulin, Humulin N, Novolin N, Insulatard
+insulin isophane 1605101: isophane insulin, insulin nph, nph insulin, Humulin N, Novolin N, Humulin I, Insulatard
 insulin aspart protamine 352385; insulin aspart + insulin aspart protamine: Novolog Mix, NovoMix
 insulin lispro protamine 314684; insulin lispro + insulin lispro protamine: Humalog Mix
 metformin 6809: Glucophage, Glumetza (er), Fortamet (er), Dianben; pioglitazone 33738: Actos
@@ -78,11 +78,11 @@ alogliptin 1368001: Nesina; vildagliptin 596554: Galvus; canagliflozin 1373458: 
 empagliflozin 1545653: Jardiance; dapagliflozin 1488564: Farxiga, Forxiga
 semaglutide 1991302: Ozempic, Wegovy, Rybelsus; liraglutide 475968: Victoza, Saxenda
 dulaglutide 1551291: Trulicity; exenatide 60548: Byetta, Bydureon (er)
-tirzepatide 2601723: Mounjaro, Zepbound; glucagon 4832: GlucaGen; glucose 4850: dextrose
-metformin + sitagliptin: Janumet; empagliflozin + metformin: Synjardy
+tirzepatide 2601723: Mounjaro, Zepbound; glucagon 4832: GlucaGen, Gvoke; glucose 4850: dextrose
+metformin + sitagliptin: Janumet; empagliflozin + metformin: Synjardy; dapagliflozin + metformin: Xigduo
 
 # Hormones, bones and the urinary tract
-levothyroxine 10582: l-thyroxine, thyroxine, Synthroid, Levoxyl, Levothroid, Unithroid, Euthyrox, Eutirox
+levothyroxine 10582: l-thyroxine, thyroxine, Synthroid, Tirosint, Eltroxin, Levoxyl, Levothroid, Unithroid, Euthyrox, Eutirox
 liothyronine 10814: Cytomel; methimazole 6835: thiamazole, Tapazole; carbimazole 2020
 propylthiouracil 8794; prednisone 8640: Deltasone; prednisolone 8638: Orapred, Pred Forte (eye)
 methylprednisolone 6902: Medrol, Solu-Medrol (injection); dexamethasone 3264: Decadron
@@ -109,11 +109,11 @@ ibuprofen 5640: Advil, Motrin, Nurofen, Brufen; naproxen 7258: Aleve, Naprosyn, 
 diclofenac 3355: Voltaren, Voltarol; meloxicam 41493: Mobic; celecoxib 140587: Celebrex
 ketorolac 35827: Toradol, Acular (eye); indomethacin 5781: Indocin; etodolac 24605; nabumetone 31448
 ketoprofen 6142; piroxicam 8356: Feldene; etoricoxib 307296: Arcoxia; dipyrone 3523: metamizole, Nolotil
-morphine 7052: MS Contin (er), Kadian (er), Oramorph; oxycodone 7804: OxyContin (er), Roxicodone
+morphine 7052: MS Contin (er), Kadian (er), Oramorph, Zomorph (er), MST Continus (er), Sevredol; oxycodone 7804: OxyContin (er), Roxicodone, OxyNorm, Longtec (er), Shortec
 hydromorphone 3423: Dilaudid; hydrocodone 5489: Hysingla (er); oxymorphone 7814: Opana
 fentanyl 4337: Duragesic (patch), Sublimaze (injection); remifentanil 73032; sufentanil 56795
 tramadol 10689: Ultram; tapentadol 787390: Nucynta; codeine 2670; dihydrocodeine 23088
-methadone 6813: Dolophine, Methadose; buprenorphine 1819: Subutex, Butrans (patch)
+methadone 6813: Dolophine, Methadose; buprenorphine 1819: Subutex, Butrans (patch), Belbuca
 meperidine 6754: pethidine, Demerol; naloxone 7242: Narcan; naltrexone 7243: Revia, Vivitrol (injection)
 acetaminophen + oxycodone: Percocet, Endocet; acetaminophen + hydrocodone: Norco, Vicodin, Lortab
 acetaminophen + codeine: co-codamol, Tylenol 2, Tylenol 3, Tylenol 4
@@ -129,13 +129,13 @@ succinylcholine 10154: suxamethonium; rocuronium 68139; vecuronium 71535; cisatr
 neostigmine 7315; sugammadex 1726988: Bridion; glycopyrrolate: glycopyrronium, Robinul
 
 # Mind and nerves
-sertraline 36437: Zoloft; fluoxetine 4493: Prozac; paroxetine 32937: Paxil, Seroxat
+sertraline 36437: Zoloft, Lustral; fluoxetine 4493: Prozac; paroxetine 32937: Paxil, Seroxat
 citalopram 2556: Celexa, Cipramil; escitalopram 321988: Lexapro, Cipralex; fluvoxamine 42355: Luvox
 venlafaxine 39786: Effexor; desvenlafaxine 734064: Pristiq; duloxetine 72625: Cymbalta
 bupropion 42347: Wellbutrin, Zyban; mirtazapine 15996: Remeron; trazodone 10737: Desyrel
 amitriptyline 704: Elavil; nortriptyline 7531: Pamelor; imipramine 5691: Tofranil; doxepin 3638
 clomipramine 2597: Anafranil; vortioxetine 1455099: Trintellix; phenelzine 8123: Nardil
-lithium 6448: lithium carbonate, lithium citrate, Lithobid (er), Priadel (er)
+lithium 6448: lithium carbonate, lithium citrate, Lithobid (er), Camcolit, Priadel (er)
 quetiapine 51272: Seroquel; olanzapine 61381: Zyprexa; risperidone 35636: Risperdal
 aripiprazole 89013: Abilify; ziprasidone 115698: Geodon; clozapine 2626: Clozaril, Leponex
 lurasidone 1040028: Latuda; paliperidone 679314: Invega; haloperidol 5093: Haldol
@@ -160,6 +160,8 @@ benserazide 1374; benserazide + levodopa: co-beneldopa, Madopar; entacapone 6030
 pramipexole 746741: Mirapex; ropinirole 72302: Requip; rasagiline 134748: Azilect; selegiline 9639
 amantadine 620: Symmetrel; benztropine 1424: benzatropine, Cogentin; pyridostigmine 9000: Mestinon
 donepezil 135447: Aricept; memantine 6719: Namenda; rivastigmine 183379: Exelon; galantamine 4637
+cariprazine: Vraylar; brexpiprazole: Rexulti; vilazodone: Viibryd; dexmethylphenidate: Focalin
+rimegepant: Nurtec; ubrogepant: Ubrelvy; brivaracetam: Briviact; suvorexant: Belsomra
 
 # Infections
 amoxicillin 723: Amoxil; ampicillin 733; piperacillin 8339; nafcillin 7233; oxacillin 7773
@@ -196,16 +198,16 @@ bictegravir + emtricitabine + tenofovir alafenamide: Biktarvy; nirmatrelvir + ri
 abacavir + dolutegravir + lamivudine: Triumeq; atovaquone 60212: Mepron; ivermectin 6069; albendazole 430
 
 # Cancer and immunity
-methotrexate 6851: Trexall, Otrexup (injection); azathioprine 1256: Imuran; leflunomide 27169: Arava
+methotrexate 6851: Trexall, Metoject (injection), Otrexup (injection); azathioprine 1256: Imuran; leflunomide 27169: Arava
 hydroxychloroquine 5521: hidroxicloroquina, Plaquenil; sulfasalazine 9524: Azulfidine, Salazopyrin
-tacrolimus 42316: Prograf, Advagraf (er), Envarsus (er), Protopic (topical); sirolimus 35302: Rapamune
+tacrolimus 42316: Prograf, Adoport, Advagraf (er), Envarsus (er), Protopic (topical); sirolimus 35302: Rapamune
 cyclosporine 3008: Neoral, Sandimmune, Restasis (eye); everolimus 141704: Afinitor
 mycophenolate: mycophenolic acid, CellCept (mofetil), Myfortic; tofacitinib 1357536: Xeljanz
 adalimumab 327361: Humira; etanercept 214555: Enbrel; infliximab 191831: Remicade
 rituximab 121191: Rituxan, MabThera; tocilizumab 612865: Actemra; ustekinumab 847083: Stelara
 dupilumab 1876376: Dupixent; omalizumab 302379: Xolair; secukinumab 1599788: Cosentyx
 tamoxifen 10324: Nolvadex; anastrozole 84857: Arimidex; letrozole 72965: Femara
-exemestane 258494: Aromasin; bicalutamide 83008: Casodex; leuprolide 42375: leuprorelin, Lupron
+exemestane 258494: Aromasin; bicalutamide 83008: Casodex; leuprolide 42375: leuprorelin, Lupron, Eligard
 abiraterone 1100072: Zytiga; enzalutamide 1307298: Xtandi; palbociclib 1601374: Ibrance
 cyclophosphamide 3002: Cytoxan; cisplatin 2555; carboplatin 40048; oxaliplatin 32592
 paclitaxel 56946: Taxol; docetaxel 72962: Taxotere; doxorubicin 3639; vincristine 11202
@@ -213,10 +215,11 @@ fluorouracil 4492; capecitabine 194000: Xeloda; gemcitabine 12574: Gemzar; merca
 hydroxyurea 5552: hydroxycarbamide, Hydrea; lenalidomide 342369: Revlimid; leucovorin 6313: folinic acid
 imatinib 282388: Gleevec, Glivec; ibrutinib 1442981: Imbruvica; venetoclax 1747556: Venclexta
 trastuzumab 224905: Herceptin; pembrolizumab 1547545: Keytruda; nivolumab 1597876: Opdivo
+goserelin: Zoladex; apremilast: Otezla; upadacitinib: Rinvoq; vedolizumab: Entyvio
 
 # Stomach and bowel
 omeprazole 7646: Prilosec, Losec; esomeprazole 283742: Nexium; pantoprazole 40790: Protonix
-lansoprazole 17128: Prevacid; dexlansoprazole 816346: Dexilant; rabeprazole 114979: Aciphex
+lansoprazole 17128: Prevacid, Zoton; dexlansoprazole 816346: Dexilant; rabeprazole 114979: Aciphex
 famotidine 4278: Pepcid; ranitidine 9143; cimetidine 2541: Tagamet; sucralfate 10156: Carafate
 ondansetron 26225: Zofran; metoclopramide 6915: Reglan, Primperan; domperidone 3626: Motilium
 prochlorperazine 8704: Compazine; promethazine 8745: Phenergan; meclizine 6676: meclozine, Antivert
@@ -225,7 +228,7 @@ docusate 82003: Colace; sennosides 36387: senna, Senokot; bisacodyl 1596; lactul
 polyethylene glycol 3350 221147: macrogol 3350, peg 3350, Miralax; psyllium 8928: ispaghula
 linaclotide 1307404: Linzess; loperamide 6468: Imodium; simethicone 9796; misoprostol 42331: Cytotec
 diphenoxylate 3500; atropine + diphenoxylate: Lomotil; ursodiol: ursodeoxycholic acid, Actigall
-mesalamine 52582: mesalazine, Asacol, Pentasa, Lialda
+mesalamine 52582: mesalazine, Asacol, Pentasa, Lialda, Octasa
 
 # Airways and allergy
 cetirizine 20610: Zyrtec; levocetirizine 356887: Xyzal; loratadine 28889: Claritin
@@ -234,16 +237,16 @@ hydroxyzine 5553: Atarax, Vistaril; chlorpheniramine 2400: chlorphenamine; azela
 montelukast 88249: Singulair; theophylline 10438; roflumilast 1091836: Daliresp; acetylcysteine 197
 guaifenesin 5032: Mucinex; dextromethorphan 3289; benzonatate 18993: Tessalon; pseudoephedrine 8896
 fluticasone 41126: Flovent (inhaled), Flixotide (inhaled), Flonase (nasal)
-budesonide 19831: Pulmicort (inhaled), Rhinocort (nasal), Entocort; beclomethasone 1347: Qvar (inhaled)
+budesonide 19831: Pulmicort (inhaled), Rhinocort (nasal), Entocort; beclomethasone 1347: Qvar (inhaled), Clenil (inhaled)
 mometasone 108118: Asmanex (inhaled), Nasonex (nasal), Elocon (topical); oxymetazoline 7812: Mucinex Nasal (nasal)
 
 # Bronchodilators (inhaled)
-albuterol 435: salbutamol, Ventolin, ProAir, Proventil; levalbuterol 237159: levosalbutamol, Xopenex
+albuterol 435: salbutamol, Ventolin, Salamol, ProAir, Proventil; levalbuterol 237159: levosalbutamol, Xopenex
 ipratropium 7213: Atrovent; tiotropium 69120: Spiriva; umeclidinium 1487514: Incruse
 salmeterol 36117: Serevent; formoterol 25255: Foradil; vilanterol 1424884
-fluticasone + salmeterol: Advair, Seretide, Wixela; budesonide + formoterol: Symbicort
+fluticasone + salmeterol: Advair, Seretide, Wixela; budesonide + formoterol: Symbicort, DuoResp
 fluticasone + vilanterol: Breo, Relvar; fluticasone + umeclidinium + vilanterol: Trelegy
-albuterol + ipratropium: Combivent, DuoNeb; umeclidinium + vilanterol: Anoro
+albuterol + ipratropium: Combivent, DuoNeb; umeclidinium + vilanterol: Anoro; beclomethasone + formoterol: Fostair
 
 # Glaucoma (eye)
 latanoprost 43611: Xalatan; bimatoprost 283810: Lumigan; travoprost 283809: Travatan

@@ -7,13 +7,14 @@ export const SINGLE_IMPLANTS: readonly Topic[] = [
     snomed: '72506001, 443325000',
     icd10: 'Z95810, Z4502',
     icd9: 'V4502, V5332',
-    names: 'defibrillator, desfibrilador, aicd, crt d, ^icd$, icd (in|implant[a-z]*|placement)',
+    names: `defibrillator, desfibrilador, aicd, crt d, ^icd$, icd (in|implant[a-z]*|placement),
+      (biventricular|chamber|subcutaneous|s p) icd`,
   },
   {
     snomed: '14106009, 441509002, 307280005',
     icd10: 'Z950, Z4501',
     icd9: 'V4501, V5331',
-    names: 'pacemaker, marcapasos, [a-z]*schrittmacher, crt p',
+    names: 'pacemaker, marcapasos, [a-z]*schrittmacher, crt p, ppm in (situ|place), s p ppm',
   },
   { icd10: 'Z95811', icd9: 'V4321', names: 'lvad, heartmate, (ventricular|heart) assist' },
   { pcs: '06H0.D', names: '(ivc|vena caval?) filter' },
@@ -32,13 +33,16 @@ export const IMPLANT: Topic = {
     replacement of( [a-z]+){0,2} (hip|knee|shoulder|valve), (mechanical|artificial)( [a-z]+)? valve,
     artificial (hip|knee|heart), (ventriculo ?[a-z]+|vp|csf|portosystemic) shunt, aneurysm (clip|coil),
     port ?a ?cath, (venous|access) port, (intrathecal|baclofen) pump, intraocular lens,
+    watchman device, mitraclip,
     (mechanical|tissue|s p) [am]vr, [a-z]*(endo|klappen)prothese, [a-z]*klappenersatz, protesis valvular`,
 }
 /** Said of an implant's name, these make it something else. */
 export const NOT_IMPLANTED: Topic = {
   names: `external(?! iliac), wearable, temporary, transcutaneous, wandering, (limb|leg|arm) prosthesis,
     prosthetic (limb|leg|arm), ^no, needs?, declined, refused, planned, programmer,
-    causing abnormal, cause of abnormal, device implant and( or)? graft, graft implant`,
+    causing abnormal, cause of abnormal, device implant and( or)? graft, graft implant, without stent,
+    (peritoneal|endometriotic|tumou?r) implants?, ectopic( atrial)? pacemaker,
+    ^[a-z]+ recommended$`,
 }
 export const EQUIPMENT: Topic = {
   names: `[a-z]*chair, walk(er|ing), rollator, cane, crutch(es)?, bed, commode, scooter, brace, splint,

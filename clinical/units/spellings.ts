@@ -16,6 +16,9 @@ const AMBIGUOUS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 
 /** Applied in turn to the whole unit, without its spaces. */
 const REWRITES: readonly (readonly [RegExp, string])[] = [
+  [/\(s\)/gi, ''],
+  [/int(?:l|ernational)?[._]?units?/i, 'IU'],
+  [/(?<=l)\(?(FEU|DDU)\)?$/i, '{$1}'],
   [/[µμΜ]|\bmc(?=g|l|mol|i?u)|\bmicro/gi, 'u'],
   [/^mval\b/i, 'meq'],
   [/^MDC_DIM_/, ''],

@@ -15,7 +15,7 @@ export const RELATED_TYPES: readonly string[] =
 /** The types to which an earlier release may have given another flag. */
 export const JUDGED_TYPES: readonly string[] = [
   ...RELATED_TYPES,
-  ...'Condition Consent Flag Immunization ServiceRequest'.split(' '),
+  ...'CarePlan Condition Consent Flag Immunization ServiceRequest'.split(' '),
 ]
 
 /** A specimen that opened without its restricted culture would give that culture away. */

@@ -107,11 +107,13 @@ function observedStatus(scope: Scope, activity: Element): string | undefined {
 function currentStatus(scope: Scope, activity: Element, row: Row | undefined): string {
   const statuses = isEvent(activity) ? STATEMENT_STATUSES : REQUEST_STATUSES
   const stated = statusIn(scope, activity, statuses) ?? 'unknown'
+  const shown = lookUp(OBSERVED_STATUSES, row?.status)
+  // To some systems, `new` is a medicine that was newly prescribed.
+  if (/^(?:draft|intended)$/.test(stated) && shown === 'active' && isListed(scope)) return shown
   if (!['completed', 'active', 'unknown'].includes(stated)) return stated
   const course = courseOf(activity)
   const high = attribute(course, 'high', 'value')?.slice(0, 8)
   const end = high && isFillerDate(high) ? undefined : high
-  const shown = lookUp(OBSERVED_STATUSES, row?.status)
   const observed = observedStatus(scope, activity)
   // "Ordered" beside an end that only the table has is the order's status, not the course's.
   if (observed === undefined && end === undefined && row?.hasEnd && row.status === 'ordered')

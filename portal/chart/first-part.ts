@@ -8,7 +8,7 @@ const LARGE = 500
 const PAUSE_MS = 1000
 /** No results: the report that withdrew one, or a later value, may be on a later page. */
 const LISTED =
-  /^(?:Patient|AllergyIntolerance|Condition|Medication\w*|Flag|Consent|ServiceRequest|Device\w*|Encounter|Procedure|Immunization)$/
+  /^(?:Patient|AllergyIntolerance|Condition|Medication\w*|Flag|Consent|CarePlan|ServiceRequest|Device\w*|Encounter|Procedure|Immunization)$/
 
 /** Runs `read`, and calls `onPart` between its pages. It is never called after `read` has ended. */
 export async function withFirstPart<T>(

@@ -302,6 +302,30 @@ cases('a pregnancy runs out, or is ended', [
   [{}, answer('Pregnancy status', 'Not pregnant'), answer('Are you pregnant?', 'Unknown')],
 ])
 
+const plan = (more) => ({ resourceType: 'CarePlan', status: 'active', created: '2026', ...more })
+const noCpr = { code: { text: 'CPR' }, doNotPerform: true }
+cases('a care plan gives only what it decides about resuscitation', [
+  [{ codeStatus: /^DNACPR; dated 2026$/ }, plan({ description: 'Lives alone. DNACPR' })],
+  [
+    { codeStatus: /CPR/, conflicts: /status/ },
+    plan({ activity: [{ detail: noCpr }] }),
+    flag('Full code'),
+  ],
+  [{}, plan({ title: 'Discuss DNR', activity: [{ detail: { ...noCpr, status: 'cancelled' } }] })],
+])
+
+cases('the words of a problem say whether the patient has the thing', [
+  [{ allergies: /Codeine/ }, problem('Codeine adverse reaction')],
+  [{ implants: /PPM/, problems: /PPM/ }, problem('PPM in situ')],
+  ...[
+    'DNR discussion',
+    'On waiting list for knee replacement',
+    'Peritoneal implants',
+    'Not allergic to penicillin',
+    'Unable to get pregnant',
+  ].map((name) => [{ problems: name }, problem(name)]),
+])
+
 const dose = (occurrenceDateTime, status = 'completed') => ({
   resourceType: 'Immunization',
   status,

@@ -184,6 +184,11 @@ t.test('a course runs out only if its length is beyond doubt', async (t) => {
       'cada 8 horas durante 7 días',
       '150 mg as a single dose',
       '1 g IV once',
+      'tds for 5/7',
+      'bd for 2/52',
+      '1 g stat',
+      'TID, X 7 days, # 21 cap, 0 Refill(s)',
+      '2 on day 1, then 1 daily for 4 days',
       { timing: { repeat: { count: 1 } } },
       { timing: { repeat: { count: 21, ...thrice } } },
       { timing: { code: { text: 'ONCE' } } },
@@ -201,6 +206,10 @@ t.test('a course runs out only if its length is beyond doubt', async (t) => {
       'single dose before dental work',
       '1 x daily',
       'hold for 2 days',
+      'daily, omit for 2 days',
+      'daily for 5 days/week',
+      'daily, INR for 5/7/2026',
+      'mane as a single dose',
     ],
   }
   for (const [want, steps] of Object.entries(expected))
@@ -213,6 +222,10 @@ t.test('a course runs out only if its length is beyond doubt', async (t) => {
   t.equal(fate('for 7 days', { authoredOn: '2026-12-10' }), 'due-to-end')
   t.equal(fate('for 7 days', { dispenseRequest: { numberOfRepeatsAllowed: 2 } }), 'due-to-end')
   t.equal(fate('0.3 mg once', {}, 'EpiPen'), 'current')
+  t.equal(fate('daily for 14 days', {}, 'Ramipril'), 'due-to-end')
+  const quarter = { timing: { repeat: { boundsDuration: { value: 90, code: 'd' } } } }
+  const refilled = { authoredOn: '2025-09-01', dispenseRequest: { numberOfRepeatsAllowed: 5 } }
+  t.equal(fate(quarter, refilled), 'current')
 })
 
 t.test('the home medicines of an earlier visit are marked, and come last', async (t) => {

@@ -137,3 +137,9 @@ t.test('concentrations convert as arithmetic says, in any case of letters', asyn
 t.test('German spellings', async (t) => {
   t.strictSame([ucumCode('Tsd/µl'), ucumCode('mval/l')], ['10*3/uL', 'meq/L'])
 })
+
+t.test("Cerner's units, and the scales of D-dimer", async (t) => {
+  t.equal(convert(2, 'mcIntlUnit/mL', 'munit(s)/L', loinc('3016-3')), 2)
+  t.equal(convert(1, 'ug/mL FEU', 'ng/mL FEU'), 1000)
+  t.equal(convert(1, 'ug/mL FEU', 'ng/mL DDU'), undefined)
+})

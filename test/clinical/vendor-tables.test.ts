@@ -124,6 +124,17 @@ t.test("an open entry that says `completed` follows its row's status", async (t)
   t.doesNotThrow(() => fc.assert(property, { seed: 60, numRuns: 100 }))
 })
 
+t.test('a new medicine is current if its row is active', async (t) => {
+  const entry = `<substanceAdministration moodCode="INT"><statusCode code="new"/><consumable>
+    <manufacturedProduct><manufacturedMaterial><name>Digoxin</name></manufacturedMaterial>
+    </manufacturedProduct></consumable></substanceAdministration>`
+  const countFor = (status) => {
+    const text = `<text><list><item>Digoxin. Status: ${status}</item></list></text>`
+    return summaryOf(ccda(section('10160-0', [entry], text))).medicines.length
+  }
+  t.strictSame(['Active', 'Pending'].map(countFor), [1, 0])
+})
+
 t.test('a completed concern does not end what the table calls active', async (t) => {
   const entry = `<act>${template(3)}<statusCode code="completed"/><entryRelationship><observation>
     ${template(4)}<value code="195967001" displayName="Asthma" ${SNOMED}/></observation></entryRelationship></act>`

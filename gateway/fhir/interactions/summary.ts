@@ -15,7 +15,7 @@ const TYPES = `Patient AllergyIntolerance Condition Medication MedicationRequest
   MedicationDispense MedicationAdministration Observation DiagnosticReport`.split(/\s+/)
 /** A token without one of these still gets a summary, which says what it lacks. */
 const FURTHER_TYPES = `Consent Flag ServiceRequest Device DeviceUseStatement Procedure Immunization
-  Encounter Specimen`.split(/\s+/)
+  CarePlan Encounter Specimen`.split(/\s+/)
 /** They are all in memory at once. Device readings do not count. */
 const RECORDS_MAX = 250_000
 
