@@ -42,7 +42,9 @@ const CARRIERS =
 /** The longest known phrases of a name, or else its first word. */
 function ingredientsOf(name, known) {
   const words = wordsOf(
-    name.replace(/vitamin d-?3/i, 'cholecalciferol').replace(/insulin - regular/i, '$& human'),
+    name
+      .replace(/vitamin d-?3/i, 'cholecalciferol')
+      .replace(/insulin (?:-|human) regular/i, 'insulin regular human'),
   )
   const found = new Set()
   for (let at = 0; at < words.length; at++) {
