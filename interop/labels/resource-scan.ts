@@ -56,6 +56,7 @@ const LABEL_KEYS = new Set(['security', 'securityLabel', 'confidentiality'])
 const GENETIC_TYPES = new Set(['MolecularSequence', 'GenomicStudy'])
 const ICD_10_IN_TEXT = /(?<![\w.-])[A-Z]\d\d\.\d[\dA-Z]{0,3}(?![\w-]|\.\d)/g
 const NOTE_TYPE = /^(?:DocumentReference|Binary|Composition|ClinicalImpression|Communication)$/
+const UUID = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b/g
 const DATE_TIME = /^\d{4}-[\d:.+TZ-]+$/
 const ICD_10_CATEGORY = /^[A-Z]\d\d$/
 
@@ -160,6 +161,9 @@ export class ResourceScan {
   #visitString(text: string, element: Element): void {
     const { key, path, owner } = element
     if (DATE_TIME.test(text)) return
+    // The update rules keep ids there, and one that begins with "cd4" says nothing of HIV.
+    if (path === 'meta.extension.valueString' && !PERSON_TYPES.has(owner.type))
+      return this.#judgeText(text.replaceAll(UUID, ' '), path, owner)
     if (key.endsWith('Base64Binary'))
       return this.#judgeContent(decodeBase64(text, ''), '', path, owner)
     if (path === 'code.text' && ICD_10_CATEGORY.test(text))

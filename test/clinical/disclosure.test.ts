@@ -56,3 +56,12 @@ t.test('a long value is judged by its start', async (t) => {
   t.ok(isOpen('Meropenem', `Resistant. ${'Ask the laboratory. '.repeat(100)}`))
   t.ok(isOpen('Meropenem', `>=32${' '.repeat(500)}R`))
 })
+
+t.test("an id in a record's update state closes nothing, and words there still do", async (t) => {
+  const levelOf = (valueString) =>
+    createLabeller({}).judge('Observation', {
+      meta: { extension: [{ url: 'urn:stele:update', valueString }] },
+    }).confidentiality
+  t.equal(levelOf('{"report":"cd4d406c-6cfc-5685-85b7-a7887ac1377f"}'), 'N')
+  t.equal(levelOf('{"report":"CD4 count"}'), 'V')
+})
