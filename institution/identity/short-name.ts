@@ -1,7 +1,7 @@
 /** Recognises a patient whose name a sender has cut short, and keeps her full name. */
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import { wordsOf } from '../../clinical/names.ts'
-import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { notesOf, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import {
   hasSameName,
   holds,
@@ -22,6 +22,8 @@ interface Sent {
   readonly conversion: Conversion
 }
 
+const isDay = (date: string): boolean => date.length === 'YYYY-MM-DD'.length
+
 /** Changes nothing unless the record number and the full birth date agree. */
 export async function withFullName(
   parts: Parts,
@@ -30,9 +32,15 @@ export async function withFullName(
 ): Promise<Sent> {
   const { claim, conversion } = sent
   const [name = ''] = claim.names
-  const born = claim.birthDates.find((date) => date.length === 'YYYY-MM-DD'.length)
+  const born = claim.birthDates.find(isDay)
   const holder = candidates.find(({ identity }) => holds(identity, mainNumber(claim)))
-  if (!born || !holder?.identity.birthDates.includes(born) || isUnnamed(claim)) return sent
+  if (!born || !holder || isUnnamed(claim)) return sent
+  // A department's copy may still have the date that registration has corrected.
+  const dates = [
+    ...holder.identity.birthDates,
+    ...notesOf(holder.identity).formerBirthDates,
+  ].filter(isDay)
+  if (!dates.includes(born)) return sent
 
   const { names } = holder.identity
   const fuller = names.find((each) => isShortFor(name, each))
@@ -44,7 +52,7 @@ export async function withFullName(
   if (wordsOf(name)[0] !== wordsOf(stored)[0]) {
     const sexes = [details?.sex, patientOf(conversion)['gender']]
     if (sexes.includes('male') && sexes.includes('female')) return sent
-    if (await fitsAnother(parts, holder, fuller ? name : stored, born)) return sent
+    if (await fitsAnother(parts, holder, fuller ? name : stored, dates)) return sent
   }
   if (!fuller) return { conversion, claim: { ...claim, names: [...claim.names, stored] } }
   return {
@@ -59,12 +67,12 @@ async function fitsAnother(
   { client, door: custodian }: Parts,
   { account, identity }: Candidate,
   short: string,
-  born: string,
+  dates: readonly string[],
 ): Promise<boolean> {
   const words = wordsOf(short)
   const found = await custodian.findByName({
     names: [[{ words: [words[0]!, words.at(-1)!], isInside: false }]],
-    born: [[{ from: born, to: born }]],
+    born: [dates.map((born) => ({ from: born, to: born }))],
   })
   // A custodian of an earlier release cannot tell.
   if (found === undefined) return true

@@ -330,4 +330,9 @@ t.test("a name that was cut short is charted, unless it may be her twin's", LONG
   const first = await register('TARN^KATHERIN')
   await ingest(admission({ ...first, name: 'Tarn^Katherine' }, 'V1'))
   t.same((await chartOf(first, 'Patient'))[0].name[0].given, ['Katherine'])
+
+  const mistyped = await register('Vasquez^Maximiliane')
+  await ingest(admission({ ...mistyped, born: '19790326' }, 'V1').replaceAll('A01', 'A08'))
+  const stale = result({ ...mistyped, name: 'Vasquez^Maximili' }, '', 'K3', 3)
+  t.equal((await post(stale)).status, 200, 'with the birth date from before a correction')
 })
