@@ -50,6 +50,9 @@ export function anaAtCityHospital(chart: SampleChart): void {
   weigh(chart, 69)
   chart.report(LABORATORY, chart.measure(HEMOGLOBIN, 13.1), chart.measure(TSH, 3.1))
 
+  // examples/claims/ana.837 bills this visit, by its day and its id.
+  chart.visitOn('2025-08-24', 'Outpatient visit', '8a262b2e-ec44-45c3-81e3-1a591a53d5ae')
+
   chart.visit(45, 'Check-up')
   weigh(chart, 72)
   chart.report(LABORATORY, chart.measure(HEMOGLOBIN, 12.8), chart.measure(TSH, 9.4))

@@ -40,8 +40,7 @@ export class SampleChart {
     return dayText(this.#nowMs - days * DAY_MS)
   }
 
-  add(resourceType: string, fields: object): Reference {
-    const id = randomUUID()
+  add(resourceType: string, fields: object, id: string = randomUUID()): Reference {
     const fullUrl = `urn:uuid:${id}`
     const request = { method: 'POST', url: resourceType }
     this.entries.push({ fullUrl, resource: { resourceType, id, ...fields }, request })
@@ -54,14 +53,19 @@ export class SampleChart {
 
   /** What is added from now on belongs to this visit. */
   visit(daysAgo: number, text: string): void {
-    this.day = this.daysAgo(daysAgo)
-    this.#encounter = this.add('Encounter', {
+    this.visitOn(this.daysAgo(daysAgo), text)
+  }
+
+  visitOn(day: string, text: string, id?: string): void {
+    this.day = day
+    const fields = {
       status: 'finished',
       class: { system: SYSTEM.actCode, code: 'AMB' },
       type: [{ text }],
       subject: this.patient,
       period: { start: this.day, end: this.day },
-    })
+    }
+    this.#encounter = this.add('Encounter', fields, id)
   }
 
   diagnose(term: Term, healedOn?: string): Reference {
