@@ -271,7 +271,7 @@ await t.test(
   LONG,
   async (t) => {
     const [age, , hba1c] = TABLE.columns
-    const columns = [age, { ...hba1c, unit: 'percent' }]
+    const columns = [age, { ...hba1c, unit: 'kg' }]
     const study = {
       ...TABLE,
       name: 'reworded',
