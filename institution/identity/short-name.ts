@@ -48,8 +48,13 @@ export async function withFullName(
   const stored = fuller ?? names.slice(0, 1).find((each) => isShortFor(each, name))
   if (stored === undefined || name === names[0]) return sent
 
+  const differsAt = (at: number): boolean => wordsOf(name).at(at) !== wordsOf(stored).at(at)
+  // Results often lack or add a middle name, which holds nothing and must not cost a read of the chart.
+  const mayReplace = fuller !== undefined && conversion.type === 'ADT'
+  if (!differsAt(0) && !differsAt(-1) && !mayReplace) return sent
+
   const details = await parts.door.contactDetails(holder.account)
-  if (wordsOf(name)[0] !== wordsOf(stored)[0]) {
+  if (differsAt(0)) {
     const sexes = [details?.sex, patientOf(conversion)['gender']]
     if (sexes.includes('male') && sexes.includes('female')) return sent
     if (await fitsAnother(parts, holder, fuller ? name : stored, dates)) return sent
