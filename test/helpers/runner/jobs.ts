@@ -39,10 +39,11 @@ const GROUPS = [
     'hospitals',
     'updates',
     'updates-fhir',
-    'moved-visits',
     'patient-index',
     'ihe',
+    // Its searches without a patient need a network of at most 100 charts.
     'us-core',
+    'moved-visits',
     'feed-cases',
     'reread',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
