@@ -41,7 +41,8 @@ export function disputesMedicine(other: RecordFacts, lead: RecordFacts, nowMs: n
   if (reasons.some((each) => !ROUTINE.test(each)))
     return other.source !== lead.source || !lastDayOf(other.json!) || disputes(other, lead, nowMs)
   // A ward stops all its orders in the end, which says nothing about what is taken at home.
-  const [use, leadUse] = [other, lead].map(({ json, title, visit }) => wardUse(json!, title, visit))
+  const use = wardUse(other.json!, other.title, other.visit)
+  const leadUse = wardUse(lead.json!, lead.title, lead.visit)
   const mayBeWard = use === 'maybe' || (!other.visit && 'encounter' in other.json!)
   const isHomeList = isStatement(lead) && hasFlag(lead, 'unknown') && 'context' in lead.json!
   if (leadUse === 'no' && (use === 'yes' || (mayBeWard && isHomeList))) return false

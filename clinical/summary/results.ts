@@ -70,10 +70,12 @@ function isRival(one: RecordFacts, lead: RecordFacts, family: Family): boolean {
   const terms = termsOf(one.concept)
   if (terms[0] && !termsOf(lead.concept).some((term) => terms.includes(term))) return false
   // A number without its unit may be the same height in inches.
-  const [own, its] = [one, lead].map(({ json }) => json!['valueQuantity'])
+  const own = one.json!['valueQuantity']
+  const its = lead.json!['valueQuantity']
   if (own && its && !unitKey(own) !== !unitKey(its)) return false
   if (one.source !== lead.source) return true
-  const [a, b] = [one, lead].map((each) => family.specimen(each)?.json)
+  const a = family.specimen(one)?.json
+  const b = family.specimen(lead)?.json
   if (a && b && a !== b) return false
   // One report may repeat a code for the lines of a text, or for each organism's count.
   const report = family.parents(one).find((each) => family.parents(lead).includes(each))
@@ -128,7 +130,8 @@ export function rangeOf({ json }: RecordFacts): string {
 
 /** Whether a result in another unit differs from `lead` only by rounding. */
 function isRounded(each: RecordFacts, lead: RecordFacts, convert?: Convert): boolean {
-  const [a, b] = [each, lead].map((one) => measureOf(one, lead, convert))
+  const a = measureOf(each, lead, convert)
+  const b = measureOf(lead, lead, convert)
   if (!a || !b || a.comparator || b.comparator || unitKey(quantityOf(each.json!)) === b.unit)
     return false
   return a.value.toPrecision(CONVERTED_DIGITS) === b.value.toPrecision(CONVERTED_DIGITS)

@@ -44,7 +44,8 @@ export async function loadUnits(): Promise<Convert> {
   function convert(value: number, from: string, to: string, test: Test | undefined): number {
     const [source, sourceFactor] = commonForm(from, test)
     const [target, targetFactor] = commonForm(to, test)
-    const [a, b] = [source, target].map(forLibrary) as [string, string]
+    const a = forLibrary(source)
+    const b = forLibrary(target)
     if (test?.scale === 'hba1c') {
       if (a === 'mmol/mol' && b === '%') return value * NGSP.slope + NGSP.intercept
       if (a === '%' && b === 'mmol/mol') return (value - NGSP.intercept) / NGSP.slope
