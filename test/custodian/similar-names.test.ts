@@ -6,6 +6,7 @@ import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { isShortFor } from '../../custodian-api/patients/similar-names.ts'
 import { findLikelyDuplicates } from '../../custodian/patients/likely-duplicates.ts'
 import { PatientStore } from '../../custodian/patients/patient-store.ts'
+import { withFullName } from '../../institution/identity/short-name.ts'
 import { SeededRandom } from '../../interop/fhir/seeded-random.ts'
 import { toHex } from '../../primitives/bytes.ts'
 
@@ -79,4 +80,25 @@ t.test('the planted duplicates are suggested, and no twin or erased patient', as
   t.same(pairs.map(nameOf), planted.map(nameOf).reverse(), 'the youngest come first')
   t.equal(next, null)
   for (const store of patients.stores) store.stop()
+})
+
+t.test('a cut name is accepted beside a duplicate, but never beside a twin', async (t) => {
+  const identityOf = (value, ...names) =>
+    toIdentity({ identifiers: [{ system: 'urn:mrn', value }], names, birthDates: ['1979-03-25'] })
+  const holder = { account: bytes32('holder'), identity: identityOf('1', 'Christiane Mae Stone') }
+  const bundle = Buffer.from('{"entry":[{"resource":{"resourceType":"Patient"}}]}')
+  const sent = { claim: identityOf('1', 'CHRISTIA STONE'), conversion: { type: 'ORU', bundle } }
+  const client = { callSigned: async () => ({}) }
+  async function isAcceptedBeside(...names) {
+    const other = { account: bytes32('other'), identity: identityOf('2', ...names) }
+    const door = {
+      contactDetails: async () => undefined,
+      findByName: async () => [holder.account, other.account],
+      patient: async (account) => (account === holder.account ? holder : other),
+    }
+    return (await withFullName({ client, door }, sent, [holder])) !== sent
+  }
+  t.ok(await isAcceptedBeside('Christiane Stone'))
+  t.notOk(await isAcceptedBeside('Christiana Stone'))
+  t.notOk(await isAcceptedBeside('Christiana Stone', 'Christiane Stone'), 'once mixed up with her')
 })
