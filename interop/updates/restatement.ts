@@ -18,7 +18,7 @@ export function restates(newer: string, older: string, isSection: boolean): bool
   const old = new Set(wordsOf(older))
   const added = [...words].filter((word) => !old.has(word))
   const keptCount = words.size - added.length
-  if (added.length === 0 || keptCount >= old.size * NEARLY_ALL) return true
+  if (words.size === 0 || keptCount >= old.size * NEARLY_ALL) return true
   // A corrected report often says who was told of it, and still has each of its headings.
   const headings = older.match(HEADINGS) ?? []
   const hasHeadings = headings.length > 1 && headings.every((each) => newer.includes(each))

@@ -50,6 +50,7 @@ const ORGANISM = result('aureus', 'F', { 3: 'ORG', 4: '1' })
 const CHILD = [order('F', { 3: 'F2', 4: 'MIC', 26: 'ORG^1', 29: '^F1' }), result('16')]
 const text = (hour, status, words) => report(hour, status, ...prose(status, ...words.split('\n')))
 const BIOPSY = 'Left breast:\nInvasive ductal carcinoma.'
+const STAGED = `${BIOPSY}\nThe margin is negative. Sentinel node to follow.`
 const SEQUEL = 'HER2 is negative. The diagnosis is unchanged.'
 
 /** These hold also if an interface engine gives every message its own name. */
@@ -222,6 +223,11 @@ const BY_CONTENT: Story[] = [
       ],
     )
   }),
+  [
+    'an addition that has only words of its report',
+    [text(2, 'F', STAGED), text(3, 'C', 'Sentinel node\nis negative.')],
+    results(`${STAGED} final ?`, 'Sentinel node\nis negative. corrected ?'),
+  ],
   [
     'such an addition is withdrawn',
     [text(2, 'F', BIOPSY), text(3, 'C', SEQUEL), text(4, 'W', SEQUEL)],
