@@ -7,6 +7,7 @@ import { packLevel } from '../../interop/fhir/spread.ts'
 import { WarningList } from '../../interop/fhir/warnings.ts'
 import { forSentText, type Labeller } from '../../interop/labels/labeller.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
+import { isMarked } from '../../interop/updates/draft.ts'
 import { canonical, citedIds, codeOf } from '../../interop/updates/elements.ts'
 import { halvesOf, PANEL } from '../../interop/updates/halves.ts'
 import { digestOf, stateOf } from '../../interop/updates/state.ts'
@@ -101,6 +102,9 @@ export async function draftUpdate(
   const retired = resources
     .filter(({ status }) => status === 'entered-in-error')
     .flatMap((each) => view.known.get(nameOf(each)) ?? [])
+  const marked = [...update.resources, ...update.unchanged]
+    .filter(isMarked)
+    .flatMap((each) => view.known.get(nameOf(each)) ?? [])
   const changed = resources.map((resource, at) => {
     const name = nameOf(resource)
     const known = view.known.get(nameOf(resource))
@@ -111,8 +115,9 @@ export async function draftUpdate(
     const stable = own.owner === 'nobody' ? own.name : stableName(name)
     const fits = !record || equalBytes(chart.stored.byName(chart.scope, stable).record, record)
     const taken = last ? packLevel(last) : entry ? chart.levelOf(entry) : chart.levelUnder(stable)
+    const parts = !known && isMarked(resource) ? [...retired, ...marked] : retired
     const floor =
-      taken | levelOfParts(resource, retired) | (conversion.floors?.get(own.resourceType) ?? 0)
+      taken | levelOfParts(resource, parts) | (conversion.floors?.get(own.resourceType) ?? 0)
     // The importer puts the versions of a record in the order of this time.
     const changedMs = Math.max(own.changedMs ?? 0, before?.changedMs ?? 0)
     const draft: ResourceDraft = {
@@ -132,11 +137,14 @@ export async function draftUpdate(
   return { changed, planned, fresh, warnings: update.warnings }
 }
 
-/** A whole text or a blood pressure is as closed as the lines or halves that give way to it. */
-function levelOfParts(whole: Resource, retired: readonly Known[]): number {
+/**
+ * A whole text or a blood pressure is as closed as the lines or halves that give way to it, and as
+ * the records of which it may be a version.
+ */
+function levelOfParts(whole: Resource, parts: readonly Known[]): number {
   if (stateOf(whole)?.text !== 'whole' && codeOf(whole) !== PANEL) return 0
   const codes = [whole, ...halvesOf(whole)].map(codeOf)
-  return retired
+  return parts
     .filter(({ resource }) => codes.includes(codeOf(resource)))
     .map(({ draft, chart, entry }) => (draft ? packLevel(draft) : chart.levelOf(entry!)))
     .reduce((bits, each) => bits | each, 0)

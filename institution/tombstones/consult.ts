@@ -2,10 +2,11 @@
 import { followChartLog } from '../../client/charts/log-cache.ts'
 import { splitNotes, type PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import type { TombstoneRequest } from '../../custodian-api/messages/tombstones.ts'
-import type { JsonObject } from '../../interop/fhir/json.ts'
+import { valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import type { KnownResource } from '../../interop/fhir/record.ts'
 import { localName } from '../../interop/fhir/references.ts'
+import { originOf } from '../../interop/updates/keys.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
@@ -108,12 +109,14 @@ export async function findBarred(
   const former = await formerTombstones(chart, resources[0]!.resource as Moved)
   if (tombstones.length === 0 && !former) return barred
   const accessories: KnownResource[] = []
+  const devices: KnownResource[] = []
   const binaries = resources.filter(({ resource }) => resource.resourceType === 'Binary')
   for (const known of resources) {
     const { record, packed, original } = chart.find(scope, known)
     if ((packed.at(-1) ?? original)?.state === 'live') continue
     const resource: KnownResource['resource'] & Moved & { sentUpdated?: string } = known.resource
     if (isAccessory(resource.resourceType)) accessories.push(known)
+    if (resource.resourceType === 'Device') devices.push(known)
     if (isReusable(resource.resourceType)) continue
     const arrival = arrivalOf(parseResource(resource), resource.codes, resource.sentUpdated)
     const files = (): Fingerprints[] => citedFiles(arrival.json, binaries)
@@ -123,6 +126,7 @@ export async function findBarred(
       tombstones.map((each) => each.bars(asked, record)).find(Boolean) ?? former?.bars(asked)
     if (closure !== undefined) barred.set(known, closure)
   }
+  if (barred.size > 0 && devices.length > 0) barImplants(devices, barred)
   if (barred.size > 0 && accessories.length > 0) barOrphans(resources, accessories, barred)
   return barred
 }
@@ -148,6 +152,26 @@ function citedFiles(json: JsonObject, binaries: readonly KnownResource[]): Finge
   return binaries
     .filter((binary) => citedAs(binary).some((name) => cited.has(name)))
     .map(({ resource }) => fingerprintsOf(parseResource(resource), []))
+}
+
+/**
+ * The Device that a C-CDA's procedure gives stays out with that procedure, whose `usedCode` is its
+ * type. Unlike a supplied device, it is `active` or `inactive`.
+ */
+function barImplants(devices: readonly KnownResource[], barred: Map<KnownResource, Closure>): void {
+  const closures = new Map<string, Closure>()
+  for (const [{ resource }, closure] of barred) {
+    if (resource.resourceType !== 'Procedure') continue
+    for (const type of valuesAt(parseResource(resource), 'usedCode'))
+      closures.set(JSON.stringify(type), closure)
+  }
+  for (const device of devices.filter((each) => !barred.has(each))) {
+    const json = parseResource(device.resource)
+    const isImplant =
+      originOf(json) === 'document' && /^(?:in)?active$/.test(String(json['status']))
+    const closure = isImplant && closures.get(JSON.stringify(json['type']))
+    if (closure) barred.set(device, closure)
+  }
 }
 
 /** A drug or a file stays out if all that cites it does. */

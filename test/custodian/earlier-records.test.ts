@@ -10,6 +10,7 @@ import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry
 import { keyTagsOf } from '../../institution/charts/tagged-chart.ts'
 import { resourcesOf } from '../../institution/identity/claim.ts'
 import { arrivalOf } from '../../institution/tombstones/arrival.ts'
+import { findBarred } from '../../institution/tombstones/consult.ts'
 import { ClosedRecords } from '../../institution/tombstones/rules.ts'
 import { convertCcda } from '../../interop/ccda/convert.ts'
 import { mainCodings } from '../../interop/fhir/fields.ts'
@@ -20,6 +21,7 @@ import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import { ConsentWorld } from '../helpers/consent-world.ts'
 import { pressure, prose, report } from '../helpers/departments.ts'
+import { MemoryChart } from '../helpers/memory-chart.ts'
 
 const read = (path) => readFileSync(new URL(path, import.meta.url), 'utf8')
 const tags = createTagDictionary(new Uint8Array(32).fill(3))
@@ -71,6 +73,16 @@ class Released extends ConsentWorld {
     return (json) => closed.bars(arrivalOf(json, mainCodings(json.resourceType, json)))
   }
 
+  /** The types of the resources that the tombstones keep out, if all of them are new. */
+  async barredOf(resources) {
+    const client = { nowMs: () => 0, signer: () => ({ id: new Uint8Array(32) }) }
+    const chart = { log: this.log, parts: { client, door: {} }, find: () => ({ packed: [] }) }
+    const patient = resources.find(({ resourceType }) => resourceType === 'Patient')
+    const sent = plan(resources, urnOf, urnOf(patient), labeller).map((resource) => ({ resource }))
+    const barred = await findBarred(chart, { subject: this.patient.account, tags }, sent)
+    return [...barred.keys()].map(({ resource }) => resource.resourceType).sort()
+  }
+
   draft(conversion) {
     const { log, patient, resources } = this
     const stored = { log, byName: (_scope, name) => ({ record: this.recordId(name), packed: [] }) }
@@ -119,4 +131,41 @@ t.test('a whole text or pressure is as closed as each of its parts', async (t) =
     const panel = changed.find(({ resource }) => resource.component)
     t.same([text.draft.confidentiality, panel.draft.confidentiality], levels, String(part))
   }
+})
+
+t.test('the Device of an erased implant procedure stays out with it', async (t) => {
+  const coded = (code) => `<code code="${code}" codeSystem="2.16.840.1.113883.6.96"/>`
+  const entry = (name, code, device) => `<entry><${name} moodCode="EVN">${coded(code)}
+    <statusCode code="completed"/><effectiveTime value="20190304"/><participant typeCode="DEV">
+    <participantRole><playingDevice>${coded(device)}</playingDevice></participantRole>
+    </participant></${name}></entry>`
+  const listing = (...entries) => {
+    const section = `<section><code code="46264-8"/>${entries.join('')}</section>`
+    const text = read('../cases/real-charts/ccda-open-order.xml')
+    return resourcesOf(convertCcda(Buffer.from(text.replace(/<section>.*<\/section>/s, section))))
+  }
+  const pacemaker = entry('procedure', '307280005', '14106009')
+  const chart = new Released(listing(pacemaker).filter((each) => each.resourceType !== 'Device'))
+  chart.erase(({ resourceType }) => resourceType === 'Procedure')
+  t.same(await chart.barredOf(listing(pacemaker)), ['Device', 'Procedure'])
+  const others = [entry('procedure', '52734007', '304120007'), entry('supply', '1', '14106009')]
+  t.same(
+    await chart.barredOf(listing(pacemaker, ...others)),
+    ['Device', 'Procedure'],
+    'another implant and a supplied device go in',
+  )
+})
+
+t.test('a text that stays beside a report is as closed as that report', async (t) => {
+  const isText = (each) => 'valueString' in each
+  const signed = new MemoryChart()
+  await signed.send(report(2, 'F', ...prose('F', 'Left breast:', 'Invasive carcinoma.')))
+  const stored = [...signed.records.values()].map(({ text }) => JSON.parse(text))
+  const sent = message(report(3, 'C', ...prose('C', 'The carcinoma is', 'HER2 positive.')))
+  const { changed } = await new Released(stored, isText).draft(sent)
+  const texts = changed.filter(({ resource }) => isText(resource))
+  t.same(
+    texts.map(({ draft }) => draft.confidentiality),
+    ['R', 'R'],
+  )
 })
