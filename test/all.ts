@@ -7,9 +7,11 @@ import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../cli/find-program.js'
 import { librariesBundle } from './helpers/bundles/bundle.ts'
-import { HEAP_FLAGS } from './helpers/runner/heap.ts'
-import { filesOf, fitsSpareLane, jobsOf, ROOT, strayFiles } from './helpers/runner/jobs.ts'
+import { HEAP_FLAGS, MALLOC_SETTINGS } from './helpers/runner/heap.ts'
+import { filesOf, fitsMemory, fitsSpareLane, jobsOf } from './helpers/runner/jobs.ts'
+import { ROOT, strayFiles } from './helpers/runner/jobs.ts'
 import { reservePorts } from './helpers/runner/ports.ts'
+import { newScratchFolder } from './helpers/runner/scratch.ts'
 import { hangLimitMsOf, readTimes, removedFiles } from './helpers/runner/times.ts'
 import { secondsOf, timesFileOf, unmeasured } from './helpers/runner/times.ts'
 
@@ -21,9 +23,12 @@ const LANES = Number(process.env['TAP_JOBS'] ?? 2)
 const SLOWEST_SHOWN = 10
 /** Holds what the processes of this run prepare once for all of them. */
 const RUN_FOLDER = mkdtempSync(join(tmpdir(), 'stele-run-'))
-process.once('exit', () => rmSync(RUN_FOLDER, { recursive: true, force: true }))
+/** The scratch folders of the processes that run now. */
+const scratches = new Set()
+const remove = (folder) => rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+process.once('exit', () => [RUN_FOLDER, ...scratches].forEach(remove))
 
-function run(files: readonly string[], index: number, ports: string): Promise<unknown> {
+async function run(files: readonly string[], index: number, ports: string): Promise<void> {
   const name = files.length === 1 ? files[0]! : `${files[0]} and ${files.length - 1} more`
   const node = [
     process.execPath,
@@ -31,8 +36,12 @@ function run(files: readonly string[], index: number, ports: string): Promise<un
     `--import=${join(ROOT, 'test/helpers/without-domains.ts')}`,
   ]
   const limits = files.map(hangLimitMsOf)
+  const scratch = fitsMemory(files) ? newScratchFolder() : undefined
+  if (scratch !== undefined) scratches.add(scratch)
   const env = {
+    GLIBC_TUNABLES: MALLOC_SETTINGS,
     ...process.env,
+    ...(scratch !== undefined && { TMPDIR: scratch, STELE_TEST_SCRATCH: scratch }),
     NODE_COMPILE_CACHE: join(ROOT, 'node_modules/.cache/compiled'),
     STELE_DEV_PORTS: ports,
     STELE_TEST_LIMITS_MS: limits.join(),
@@ -42,7 +51,8 @@ function run(files: readonly string[], index: number, ports: string): Promise<un
   // `env -u`: tap adds its hooks to the environment of every process it starts.
   const args = ['-u', 'NODE_OPTIONS', ...node, 'test/helpers/several.ts', TIER + index, ...files]
   const options = { cwd: ROOT, env, buffered: true, timeout: limits[0], at: null, stack: '' }
-  return t.spawn('env', args, options, name)
+  await t.spawn('env', args, options, name)
+  if (scratches.delete(scratch)) remove(scratch)
 }
 
 t.jobs = LANES + 1

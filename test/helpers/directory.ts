@@ -1,3 +1,5 @@
+import { mkdtempSync } from 'node:fs'
+import { join } from 'node:path'
 import type { Test } from 'tap'
 
 /**
@@ -5,6 +7,9 @@ import type { Test } from 'tap'
  * before the first teardown, while the nodes of the test still write into it.
  */
 export function testDirectory(t: Pick<Test, 'teardown' | 'testdir'>): string {
+  // The runner removes its scratch folder when this process has ended.
+  const scratch = process.env['STELE_TEST_SCRATCH']
+  if (scratch !== undefined) return mkdtempSync(join(scratch, 'test-'))
   t.teardown(() => undefined)
   return t.testdir()
 }

@@ -114,6 +114,9 @@ const WITHOUT_NETWORK = [
   /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,
 ]
 
+/** The slower files that need a real disk, or that show how the product works on one. */
+const ON_DISK = /^test\/(?:deploy|docs|outages|package|s3|storage|node\/backup\/schedule)[/.]/
+
 const SOURCES = globSync('test/**/*.{ts,tsx,js,mjs,mts}', { cwd: ROOT }).sort()
 const textOf = (file) => readFileSync(join(ROOT, file), 'utf8')
 const tierOf = (file) => Object.keys(ENDINGS).find((tier) => file.endsWith(ENDINGS[tier]))
@@ -139,6 +142,10 @@ export function filesOf(name) {
 /** The short tier never pauses for long, so a further lane would gain nothing there. */
 export const fitsSpareLane = (job) =>
   job.every((file) => tierOf(file) !== 'short' && WITHOUT_NETWORK.some((path) => path.test(file)))
+
+/** The short tier stays on the disk, and has the unit tests of every store. */
+export const fitsMemory = (job) =>
+  job.every((file) => tierOf(file) !== 'short' && !ON_DISK.test(file))
 
 /** Files of one pool may share a process. The medium tier has a pool for each folder. */
 function poolOf(file) {
