@@ -71,12 +71,13 @@ async function storeReleased(name, account, labels = labeller) {
 }
 
 /** `beforePack` runs ahead of each pack that it stores. */
-function reread(subject, beforePack = () => {}) {
+function reread(subject, beforePack = () => {}, client = hospital.client) {
   const keepPack = async (keys) => (await beforePack(), hospital.door.keepPack(keys))
   const get = (door, name) => (name === 'keepPack' ? keepPack : door[name].bind(door))
   const door = new Proxy(hospital.door, { get })
   const parts = {
     ...hospital,
+    client,
     door,
     packs,
     clients: new Map(),
@@ -195,6 +196,26 @@ t.test('no level falls, and an original closes with its added record', LONG, asy
   t.same((await reread(subject)).changes, [])
   t.equal((await chartOf(subject, 'DocumentReference')).length, 1)
   t.not((await net.fhir(1, 'GET', `DocumentReference/${original.id}/_history/1`)).status, 200)
+})
+
+t.test('records are joined only once the parts can close with the whole', LONG, async (t) => {
+  const { subject } = await newPatient()
+  await storeReleased('shorter-correction', subject)
+  const call = async (method, ...rest) => {
+    const result = await hospital.client.call(method, ...rest)
+    return method === 'node_info' ? { ...result, protocol: 3 } : result
+  }
+  const early = await reread(subject, undefined, { ...hospital.client, call })
+  t.same([early.changes, reasons(early)], [[], ['protocol']])
+
+  await reread(subject)
+  const { id } = (await chartOf(subject, 'Observation')).find((it) => it.status === 'corrected')
+  await withdrawRecords(hospital.client, {
+    subject,
+    records: [fromHex(id)],
+    reason: 'entered-in-error',
+  })
+  t.same(await chartOf(subject, 'Observation'), [])
 })
 
 t.test('an appointment is not charted if a message about it is gone', LONG, async (t) => {

@@ -20,6 +20,7 @@ export const LEFT_REASONS = {
   settings: "its sender's settings are not those with which it was stored",
   client: 'its settings depend on the client that delivered it; see --client',
   unclear: 'it depends on the order of messages with one time, or on a merge',
+  protocol: 'records would be superseded, which needs protocol 4; repeat after the switch',
 } as const
 export type LeftReason = keyof typeof LEFT_REASONS
 

@@ -2,6 +2,7 @@
  * Corrects one patient's records from her stored originals (ADR 0121). It remembers nothing, and
  * stores only against the revision that it has read, so it can be repeated and can run beside a feed.
  */
+import { hasLinks } from '../../../client/links/has-links.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { everTagged } from '../../../institution/charts/log-index.ts'
 import { otherAccounts } from '../../../institution/charts/merged-charts.ts'
@@ -89,6 +90,12 @@ async function draftPatient(job: Rereading, view: WorkingView) {
     const barred = await findUnstorable(job, drafted)
     for (const id of barred) unexplained.set(id, 'closed')
     if (barred.some((id) => !held.has(id))) continue
+    // Without its link, a superseded part would stay open when the whole is erased.
+    const parts = [...corrections].filter(([, { action }]) => action === 'supersede')
+    if (parts.length > 0 && !(await hasLinks(job.parts.client))) {
+      for (const [id] of parts) unexplained.set(id, 'protocol')
+      continue
+    }
 
     const describe = (id: string) => ({
       type: typeOf(stored.get(id) ?? made.get(id)!.resource),
