@@ -8,6 +8,18 @@ import './home.ts'
 
 const ROOT = resolve(import.meta.dirname, '../..')
 
+/** For the environment of processes whose nodes may beat slowly. */
+export const SLOW_HEARTBEAT = {
+  STELE_NODE_FLAGS: `${process.env['STELE_NODE_FLAGS']} --import=${import.meta.resolve('./slow-heartbeat.js')}`,
+}
+
+/** Applies it to each process that this one starts until `t` ends. */
+export function useSlowHeartbeat(t: Test): void {
+  const { STELE_NODE_FLAGS } = process.env
+  Object.assign(process.env, SLOW_HEARTBEAT)
+  t.teardown(() => void Object.assign(process.env, { STELE_NODE_FLAGS }))
+}
+
 export function startUp(t: Test, args: string[], env: NodeJS.ProcessEnv, throughNpm = false) {
   const { NODE_OPTIONS: _preloads, ...inherited } = process.env
   const [file, ...first] = throughNpm

@@ -15,8 +15,8 @@ import { join, resolve } from 'node:path'
 import { build } from 'esbuild'
 import t from 'tap'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
-import '../helpers/home.ts'
 import { bySize } from '../helpers/size.ts'
+import { SLOW_HEARTBEAT } from '../helpers/up.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
 import { runIn } from './run-in.ts'
@@ -31,7 +31,7 @@ t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 
 // Without what `npm run` and tap add: the checkout's Node 24 must not stand in for the user's.
 const env = Object.fromEntries(
-  Object.entries(process.env).filter(
+  Object.entries({ ...process.env, ...SLOW_HEARTBEAT }).filter(
     ([name]) => !/^(?:NODE_OPTIONS|npm_config_(?:local_)?prefix)$/.test(name),
   ),
 )
@@ -152,15 +152,10 @@ t.test('installed from a tarball', async (t) => {
     const examples = ['first-consent.ts', 'first-record.ts']
     for (const name of examples)
       copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
-    await tsc(
-      project,
-      '--module',
-      'preserve',
-      '--moduleResolution',
-      'bundler',
-      '--noEmit',
-      ...examples,
-    )
+    const forBundler = ['--module', 'preserve', '--moduleResolution', 'bundler', '--noEmit']
+    // The second run checks the declarations themselves, under the stricter rules.
+    const skipped = bySize({ usual: ['--skipLibCheck'], full: [] })
+    await tsc(project, ...forBundler, ...skipped, ...examples)
     await tsc(project, '--module', 'nodenext', ...examples)
 
     for (const node of ['node', join(project, 'node_modules/.bin/node')]) {
