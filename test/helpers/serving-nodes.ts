@@ -1,21 +1,24 @@
 // Whole nodes with their vaults and RPC servers in this process, so that a test can reach inside them.
-import { readFileSync } from 'node:fs'
+// They also cost less than processes, because they load and optimize their code once.
+import { randomInt } from 'node:crypto'
+import { appendFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createNetwork } from '../../cli/devnet/create-network.ts'
-import { freePorts } from '../../cli/devnet/free-ports.ts'
+import { inspect } from 'node:util'
+import { MEMBER_NAMES, startNode } from '../../cli/devnet/dev-network.ts'
 import { readKeys } from '../../keystore/keys.ts'
-import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { ChartService } from '../../node/charts/chart-service.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { NodeProcess } from '../../node/node-process.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { holderKeys } from '../../privacy/packs/share-messages.ts'
-import { until } from './cluster.ts'
+import { LEAN, until } from './cluster.ts'
+import { callRpc, eventually } from './dev.ts'
+import { createQuietNetwork } from './quiet-network.ts'
 
 const NAMES = ['hospital-a', 'clinic-b', 'lab-c', 'institute-d']
 /** The nodes share one event loop, so a burst of work must not look like a lost leader. */
-const consensus = { tickMs: 100, electionTicks: 30 }
+const consensus = { tickMs: 300, electionTicks: 10 }
 
 // A node keeps its chart service to itself.
 const services = []
@@ -25,66 +28,95 @@ ChartService.prototype.open = function () {
   return open.call(this)
 }
 
-/** Fits `startChartNetwork`. */
+/** Writes every level to the node's log, and redacts nothing. */
+export function fileLogger(folder) {
+  const write = (fields, phrase) =>
+    appendFileSync(join(folder, 'node.log'), `${phrase} ${inspect(fields, { depth: 8 })}\n`)
+  return { debug: write, info: write, warn: write, error: write }
+}
+
+async function startHere({ member, name, config, folder, passphraseFile }, genesis, logger, clock) {
+  const passphrase = readFileSync(passphraseFile, 'utf8').trim()
+  const keys = await readKeys(join(folder, 'node.json'), 'node', passphrase)
+  const settings = { config: { ...loadConfig(config), ...LEAN, consensus }, genesis, keys }
+  const fatal = (error) =>
+    process.nextTick(() => {
+      throw error
+    })
+  const running = new NodeProcess(settings, logger, fatal, undefined, clock)
+  const { rpc, metrics } = await running.start()
+  const { publicKey } = holderKeys(keys.attestation)
+  const charts = services.findLast(({ holder }) => equalBytes(holder.announcement.key, publicKey))
+  const { parts } = running.node
+  const stop = () => running.stop()
+  return { id: member, name, rpc, metrics, folder, passphrase, keys, parts, charts, stop }
+}
+
+/** Fits `startChartNetwork`. The nodes at the indexes `apart` are processes, and can be killed. */
 export async function startServingNodes(
   directory,
   count,
-  { names = NAMES, loggerOf = () => silentLogger, clockOf = () => undefined, ...options } = {},
+  {
+    names = NAMES,
+    apart = [],
+    loggerOf = () => silentLogger,
+    clockOf = () => undefined,
+    ...plan
+  } = {},
 ) {
-  const ports = await freePorts(3 * count)
-  const files = await createNetwork({
-    network: 'test',
-    kind: 'development',
-    directory,
-    timeMs: Date.now(),
-    cost: KEYSTORE_TEST_COST,
-    members: names.slice(0, count).map((name, i) => {
-      const [p2p, rpc, admin] = ports.slice(3 * i)
-      return { name, node: { host: '127.0.0.1', p2p, rpc, admin } }
-    }),
-    ...options,
-  })
-  const nodes = await Promise.all(
-    files.members.map(async ({ config: path, folder, passphraseFile }, i) => {
-      const passphrase = readFileSync(passphraseFile, 'utf8').trim()
-      const keys = await readKeys(join(folder, 'node.json'), 'node', passphrase)
-      const settings = { config: { ...loadConfig(path), consensus }, genesis: files.genesis, keys }
-      const fatal = (error) =>
-        process.nextTick(() => {
-          throw error
-        })
-      const running = new NodeProcess(settings, loggerOf(folder), fatal, undefined, clockOf(i))
-      const { rpc, metrics } = await running.start()
-      const { publicKey } = holderKeys(keys.attestation)
-      const charts = services.find(({ holder }) => equalBytes(holder.announcement.key, publicKey))
-      const { parts } = running.node
-      return {
-        id: i + 1,
-        rpc,
-        metrics,
-        folder,
-        passphrase,
-        keys,
-        parts,
-        charts,
-        stop: () => running.stop(),
-      }
-    }),
-  )
-  await until(() => nodes.every(({ parts }) => parts.network.raft.reachable().length >= count - 1))
-  await until(() => nodes.every(({ parts }) => parts.driver.status.leader !== 0))
+  const { members, genesis } = await createQuietNetwork(directory, count, { names, ...plan })
+  const running = new Set()
+  const nodes = []
+  async function start(i) {
+    const { member, name, folder } = members[i]
+    nodes[i] = apart.includes(i)
+      ? await startNode(member, name, directory)
+      : await startHere(members[i], genesis, loggerOf(folder), clockOf(i))
+    running.add(i)
+  }
+  const live = () => [...running].map((i) => nodes[i])
+  const here = () => live().flatMap(({ parts }) => parts ?? [])
+  const processes = () => live().filter(({ child }) => child !== undefined)
+
+  await Promise.all(members.map((_, i) => start(i)))
+  await until(() => here().every(({ network }) => network.raft.reachable().length >= count - 1))
+  const isLed = () => here().every(({ driver }) => driver.status.leader !== 0)
+  // This spares the first election timeout. If it fails, that timeout still brings a leader.
+  if (!isLed()) here()[randomInt(here().length)].driver.campaign()
+  await until(isLed)
+
   return {
     genesis: join(directory, 'genesis.json'),
     nodes,
-    /** Resolves when every block that a node has committed is final on all of them. */
+    /** Sends SIGKILL to a node that runs apart, and resolves when it is gone. */
+    async kill(i) {
+      running.delete(i)
+      nodes[i].child.process.kill('SIGKILL')
+      await nodes[i].child.exited
+    },
+    /** Stops a node of this process. */
+    async stopNode(i) {
+      running.delete(i)
+      await nodes[i].stop()
+    },
+    restart: start,
+    /** Resolves when every block that a running node has committed is final on all of them. */
     async catchUp() {
-      const newest = Math.max(...nodes.map(({ parts }) => parts.store.height))
-      await until(() => nodes.every(({ parts }) => parts.store.finalHeight >= newest))
+      const heads = () => Promise.all(processes().map(({ rpc }) => callRpc(rpc, 'chain_head')))
+      const committed = (await eventually(heads, () => true)).map((each) => each.committed.height)
+      const newest = Math.max(...committed, ...here().map(({ store }) => store.height))
+      await until(() => here().every(({ store }) => store.finalHeight >= newest))
+      await eventually(heads, (all) => all.every(({ final }) => final.height >= newest))
     },
     async stop() {
+      await Promise.all(processes().map(({ child }) => child.stop()))
       // No successor is left, and a leader would wait a whole election timeout for one.
-      for (const { parts } of nodes) parts.driver.stop()
-      await Promise.all(nodes.map((node) => node.stop()))
+      for (const { driver } of here()) driver.stop()
+      await Promise.all(live().map((node) => node.stop?.()))
     },
   }
 }
+
+/** The same with the members' names of `stele dev`, as the `start` of a scene. */
+export const servingNodes = (options) => (directory, count) =>
+  startServingNodes(directory, count, { names: MEMBER_NAMES, ...options })
