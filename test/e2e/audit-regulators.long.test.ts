@@ -1,4 +1,4 @@
-// Exports, proofs, alerts and explanations on a network of node processes, through the commands.
+// Exports, proofs, alerts and explanations on three nodes, through the commands.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -33,12 +33,14 @@ import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
 const PASSPHRASE = 'correct horse battery staple'
 const folder = testDirectory(t)
-const { cluster, chain, institutions, clientOf, enrol, grant } = await startChartNetwork(t, 3)
+const network = await startChartNetwork(t, 3, servingNodes({ apart: [0] }))
+const { cluster, chain, institutions, clientOf, enrol, grant } = network
 const commands = new CommandLine(folder, { STELE_PASSPHRASE: PASSPHRASE, NO_COLOR: '1' })
 t.teardown(() => commands.stop())
 

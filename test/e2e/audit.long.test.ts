@@ -1,4 +1,4 @@
-// Staff directories and the audit trail on four node processes, through the SDK and the commands.
+// Staff directories and the audit trail on four nodes, through the SDK and the commands.
 import { randomBytes } from 'node:crypto'
 import { copyFileSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -45,12 +45,14 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { skipDelay } from '../helpers/erasure.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { fileLogger, servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
 const PASSPHRASE = 'correct horse battery staple'
 const folder = testDirectory(t)
-const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t)
+const start = servingNodes({ loggerOf: fileLogger })
+const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t, 4, start)
 const [hospital, clinic] = institutions
 const commands = new CommandLine(folder, { STELE_PASSPHRASE: PASSPHRASE, NO_COLOR: '1' })
 t.teardown(() => commands.stop())
@@ -206,7 +208,7 @@ await t.test('changes at the same time all stay, also on nodes that lost them', 
   const people = await Promise.all([1, 2, 3, 4].map(() => enrol(2, 'researcher')))
   // If the fourth node leads, a node that lacks the enrolments would not get them until an election.
   await cluster.catchUp()
-  await cluster.kill(3)
+  await cluster.stopNode(3)
   await Promise.all(
     people.map(({ id }, i) =>
       publishDirectory(clinic, { add: [{ account: id, name: `Kim ${i}` }] }),

@@ -1,4 +1,4 @@
-// Reading charts on four node processes and one custodian, through the SDK and the command line.
+// Reading charts on four nodes and one custodian, through the SDK and the command line.
 import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -47,10 +47,12 @@ import { observation, storeResources } from '../helpers/chart-resources.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
-const { cluster, chain, institutions, clientOf, enrol, grant } = await startChartNetwork(t)
+const network = await startChartNetwork(t, 4, servingNodes())
+const { cluster, chain, institutions, clientOf, enrol, grant } = network
 const [hospital] = institutions
 const [first] = cluster.nodes
 const folder = dirname(cluster.genesis)
@@ -596,7 +598,7 @@ t.test('notes outlive a node, and end everywhere with their consent', async (t) 
   }
   await eventually(endSoon, Boolean)
 
-  await cluster.kill(0)
+  await cluster.stopNode(0)
   await revokeConsent(revoked.client, revoked.consent)
   await sendAndWait(erased.client, {
     contract: 'charts',

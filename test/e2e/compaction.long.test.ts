@@ -1,4 +1,4 @@
-// Compaction on four node processes and a custodian. The search of the disks has every real key.
+// Compaction on four nodes and a custodian. The search of the disks has every real key.
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
@@ -36,13 +36,15 @@ import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { eventually, startProcesses } from '../helpers/dev.ts'
+import { eventually } from '../helpers/dev.ts'
 import { watchRemnants } from '../helpers/remnants.ts'
+import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(590_000)
 
 const folder = join(shortFolder(t), 'network')
-const start = (_directory, count) => startProcesses(folder, count, { permitMsMax: 20_000 })
+const start = (_directory, count) =>
+  startServingNodes(folder, count, { apart: [0], parameters: { permitMsMax: 20_000 } })
 const { cluster, institutions, enrol } = await startChartNetwork(t, 4, start)
 let [hospital] = institutions
 const { signal } = new AbortController()

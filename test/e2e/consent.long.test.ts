@@ -1,4 +1,4 @@
-// The commands for refusals, exceptions and FHIR Consents, on three node processes and one custodian.
+// The commands for refusals, exceptions and FHIR Consents, on two nodes and one custodian.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -12,15 +12,18 @@ import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { DETAILS } from '../helpers/chart-network.ts'
-import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
+import { testDirectory } from '../helpers/directory.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 
 t.setTimeout(290_000)
 
-const { directory, network, hospital, run } = await startImportScene(t, { members: 2 })
+const contexts = join(testDirectory(t), 'contexts.json')
+const env = { STELE_PASSPHRASE: 'secret', STELE_CONTEXTS: contexts }
+const scene = await startImportScene(t, { members: 2, env })
+const { directory, network, hospital, run, shell: line } = scene
 const { chain, transport } = hospital.client
 const { folder } = network.nodes[1]
 const second = await openInstitution(
@@ -28,11 +31,6 @@ const second = await openInstitution(
   readFileSync(join(folder, 'passphrase'), 'utf8').trim(),
 )
 t.teardown(() => second.close())
-const line = new CommandLine(directory, {
-  STELE_PASSPHRASE: 'secret',
-  STELE_CONTEXTS: join(directory, 'contexts.json'),
-})
-t.teardown(() => line.stop())
 const nodes = ['--genesis', network.genesis, '--rpc', ...network.nodes.map(({ rpc }) => rpc)]
 
 let people = 0

@@ -1,7 +1,8 @@
-// Erasure on four node processes and two custodians. The search of the disks has every real key.
+// Erasure on four nodes and two custodians. The search of the disks has every real key.
 import { randomBytes } from 'node:crypto'
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import {
@@ -51,11 +52,13 @@ import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 import { objectsIn } from '../vault/object-files.ts'
 
 t.setTimeout(590_000)
 
-const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t)
+const start = servingNodes({ apart: [3] })
+const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t, 4, start)
 const [hospital, clinic] = institutions
 const folder = dirname(cluster.genesis)
 const random = (length) => new Uint8Array(randomBytes(length))
@@ -351,7 +354,7 @@ t.test('the other entries of the pack and the other old record still open', asyn
 })
 
 t.test('a custodian started from an older copy serves nothing until it has erased', async (t) => {
-  await Promise.all([own.kill(), cluster.kill(0)])
+  await Promise.all([own.kill(), cluster.stopNode(0)])
   rmSync(own.dataDir, { recursive: true })
   copy(backup, own.dataDir)
   t.same(await search(secret.record), ['custodian 1'], 'the copy has the key')
@@ -419,10 +422,12 @@ t.test('the operator key destroys no key before the delay has passed', async (t)
   const { state, dueMs } = await getErasureStatus(patient, erasures[0].id)
   t.equal(state, 'waiting')
   t.notOk((await chartOf(patient)).includes(toHex(entry.record)), 'the record is closed at once')
-  await eventually(
-    () => search(entry.record),
-    (places) => places.length < EVERYWHERE.length,
-  )
+  async function searchAgain() {
+    // A search joins every share, so it is repeated seldom while the end of the delay is far off.
+    if (Date.now() + 3_000 < dueMs) await sleep(1_500)
+    return search(entry.record)
+  }
+  await eventually(searchAgain, (places) => places.length < EVERYWHERE.length)
   t.ok(Date.now() >= dueMs, 'no key went earlier')
   t.match(await getErasureStatus(patient, erasures[0].id, { waitMs: 90_000 }), { complete: true })
   t.same(await search(entry.record), [])

@@ -1,4 +1,4 @@
-// Guardians, recovery and representatives on a network of three nodes, through the commands. A step
+// Guardians, recovery and representatives on a network of two nodes, through the commands. A step
 // that must come before the end of a delay uses a delay of days.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -27,12 +27,12 @@ t.setTimeout(290_000)
 const PASSPHRASE = 'correct horse battery staple'
 const WRONG = '0000-0000-0000-0000-0000-0000'
 const folder = shortFolder(t)
-const network = await startServingNodes(join(folder, 'network'), 3, { names: MEMBER_NAMES })
+const network = await startServingNodes(join(folder, 'network'), 2, { names: MEMBER_NAMES })
 t.teardown(() => network.stop())
 const urls = network.nodes.map(({ rpc }) => rpc)
 
 const hospitals = await Promise.all(
-  network.nodes.slice(0, 2).map(async (node) => {
+  network.nodes.map(async (node) => {
     const config = join(node.folder, 'custodian.yaml')
     const args = ['custodian', '--config', config, '--json']
     const custodian = await startChild('custodian', args, node.folder)
@@ -49,7 +49,7 @@ const commands = new CommandLine(folder, { NO_COLOR: '1' })
 t.teardown(() => commands.stop())
 writeFileSync(join(folder, 'pass'), PASSPHRASE, { mode: 0o600 })
 
-/** The nodes of the patients' hospitals come last, so requests for tag keys must be relayed. */
+/** The first hospital's node comes last, so requests for its tag keys must be relayed. */
 const holderOf = (name) => ({
   as: [
     ...['--wallet', name, '--passphrase-file', 'pass', '--genesis', network.genesis],
@@ -57,7 +57,7 @@ const holderOf = (name) => ({
   ],
 })
 async function run(who, ...args) {
-  // People ask the third node, which may not have heard yet of a suspension or of its end.
+  // People ask the second node, which may not have heard yet of a suspension or of its end.
   await network.catchUp()
   return commands.run(...args, ...who.as)
 }

@@ -28,6 +28,7 @@ import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
 import { DETAILS } from '../helpers/chart-network.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { SCRIPT_FLAGS } from '../helpers/home.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
 import { bySize } from '../helpers/size.ts'
 
@@ -482,7 +483,7 @@ t.test('an import goes on from its pending pack after kill -9 of the importer', 
   const file = bundle(...resources)
   const script = join(import.meta.dirname, '../helpers/dying-importer.ts')
   const [, signal] = await once(
-    spawn(process.execPath, [script, scene.config, ana.id, file], {
+    spawn(process.execPath, [...SCRIPT_FLAGS, script, scene.config, ana.id, file], {
       stdio: ['ignore', 'ignore', 'inherit'],
     }),
     'exit',

@@ -1,4 +1,4 @@
-// Packs and key shares on four node processes, through the SDK, with no custodian running.
+// Packs and key shares on four nodes, through the SDK, with no custodian running.
 import { randomBytes } from 'node:crypto'
 import t from 'tap'
 import {
@@ -22,6 +22,7 @@ import { sealDetails } from '../../privacy/audit-details.ts'
 import { shareAnswer } from '../../privacy/packs/share-messages.ts'
 import { createSealKeyPair } from '../../privacy/seal.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
@@ -31,7 +32,7 @@ const {
   institutions: [hospital],
   enrol,
   grant,
-} = await startChartNetwork(t)
+} = await startChartNetwork(t, 4, servingNodes())
 const [patient, doctor] = await Promise.all([
   enrol(1, 'patient'),
   enrol(2, 'clinician'),
@@ -181,12 +182,12 @@ t.test('after a revocation a final permit gets neither ciphertext nor enough sha
 t.test(
   'with one node down charts are stored and read; with two the error counts the members',
   async (t) => {
-    await cluster.kill(3)
+    await cluster.stopNode(3)
     const later = entryOf('Observation', random(10))
     await store([later])
     t.same((await read(doctor)).found, expected([...observations, later]))
     const decision = await requestChart(doctor.client, asked)
-    await cluster.kill(2)
+    await cluster.stopNode(2)
     await t.rejects(openChartPage(doctor.client, decision, { keyWaitMs: 0 }), {
       code: 'CLIENT_SHARES_TOO_FEW',
       details: {

@@ -1,9 +1,10 @@
-// Finding a patient, and identity checks across two hospitals, on a network of real processes.
+// Finding a patient, and identity checks across two hospitals, on three nodes.
 import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
+import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
 import * as stele from '../../client/index.ts'
 import { listNotices } from '../../client/emergency/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
@@ -14,7 +15,8 @@ import { saveWallet } from '../../keystore/wallet-store.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { eventually, startProcesses } from '../helpers/dev.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 const SSN = 'http://hl7.org/fhir/sid/us-ssn'
@@ -24,7 +26,7 @@ const PASSPHRASE = 'correct horse battery staple'
 const details = { who: 'Dr Rao', device: 'ward 3', reason: 'referral' }
 
 const directory = shortFolder(t)
-const network = await startProcesses(join(directory, 'n'), 3)
+const network = await startServingNodes(join(directory, 'n'), 3, { names: MEMBER_NAMES })
 t.teardown(() => network.stop())
 const shell = new CommandLine(directory, { STELE_PASSPHRASE: PASSPHRASE })
 t.teardown(() => shell.stop())
@@ -188,7 +190,7 @@ t.test('a death elsewhere stops an enrolment, and an outage defers the check', a
   t.match(review, { reason: 'deceased-elsewhere', account: null })
 
   // Two of three nodes can commit, but a search needs all three.
-  await network.kill(2)
+  await network.stopNode(2)
   t.match(await mal.enrol('--identifier', ssn('ben')), STOPPED)
   t.match(await kim.enrol('--identifier', ssn('cem')), { code: 0, stderr: /not yet checked/ })
   await network.restart(2)

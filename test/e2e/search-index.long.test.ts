@@ -33,10 +33,9 @@ import { Segment, termInput, tokenOf } from '../../privacy/search/segment.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
-import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
-const scene = await startImportScene(t, { members: 3, start: startServingNodes })
+const scene = await startImportScene(t, { members: 2 })
 const { client, door } = scene.hospital
 const config = loadCustodianConfig(scene.config)
 const passphrase = readFileSync(join(scene.network.nodes[0].folder, 'passphrase'), 'utf8').trim()
@@ -186,8 +185,8 @@ t.test('a holder that lost its shares gets new ones, and the segments stay', asy
   )
   rmSync(join(folder, files), { recursive: true })
   const after = await eventually(published, ({ dealing }) => dealing.number > before.dealing.number)
-  t.same([after.holders, after.segments], [[1, 2, 3], before.segments])
-  t.same((await client.callSigned('index_state', { survey: true })).holding, [1, 2, 3])
+  t.same([after.holders, after.segments], [[1, 2], before.segments])
+  t.same((await client.callSigned('index_state', { survey: true })).holding, [1, 2])
   await t.rejects(ana.client.callSigned('index_state', {}), { code: 'RPC_FORBIDDEN' })
 })
 

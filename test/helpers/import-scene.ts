@@ -2,20 +2,23 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startChild } from '../../cli/devnet/children.ts'
+import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
 import * as stele from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from './command-lines.ts'
 import { shortFolder } from './custodian-door.ts'
-import { startProcesses } from './dev.ts'
+import { startServingNodes } from './serving-nodes.ts'
 
 const DETAILS = { who: 'Dr Rao', device: 'ward 3', reason: 'follow-up' }
 
-/** Every node executes every write, so ask for no more members than the test needs. */
-export async function startImportScene(t, { members = 1, start = startProcesses } = {}) {
+/** Every node executes every write, so ask for no more members than the test needs. `env` is the shell's. */
+export async function startImportScene(t, { members = 1, env } = {}) {
   const directory = shortFolder(t)
-  const network = await start(join(directory, 'network'), members)
+  const network = await startServingNodes(join(directory, 'network'), members, {
+    names: MEMBER_NAMES,
+  })
   t.teardown(() => network.stop())
   const { folder } = network.nodes[0]
   const config = join(folder, 'custodian.yaml')
@@ -26,7 +29,7 @@ export async function startImportScene(t, { members = 1, start = startProcesses 
   const passphrase = readFileSync(join(folder, 'passphrase'), 'utf8').trim()
   const hospital = await openInstitution(loadCustodianConfig(config), passphrase)
   t.teardown(() => hospital.close())
-  const shell = new CommandLine(directory)
+  const shell = new CommandLine(directory, env)
   t.teardown(() => shell.stop())
   const { chain, transport } = hospital.client
 
