@@ -7,14 +7,29 @@ import { fuzz } from './command.ts'
 import { FIXES } from './fixes.ts'
 import { edited, instrument } from './instrument.ts'
 
-// This process has every fix, and replays the steps of each finding.
-instrument()
+const USES_SAVED_STEPS = bySize({ usual: true, full: false })
+
+// This fix acts as its file loads, so the command replays its steps.
+const UNSWITCHED = ['unjudged-table']
+const SWITCHED = Object.keys(FIXES).filter(
+  (name) => FIXES[name].keep !== undefined && !UNSWITCHED.includes(name),
+)
+
+/** With these edits, the fix is out while `globalThis.takenOut` is its name. */
+const switchesOf = (name) =>
+  FIXES[name].edits.map(({ file, find, put }) => ({
+    file,
+    find,
+    put: `(globalThis.takenOut === '${name}' ? (${put}) : ${find})`,
+  }))
+
+// This process otherwise has every fix, and replays the steps of each finding.
+instrument(SWITCHED.flatMap(switchesOf))
 const { planOf, play } = await import('./run.ts')
+const { search } = await import('./search.ts')
 const { Tally } = await import('./tally.ts')
 
 t.setTimeout(900_000)
-
-const USES_SAVED_STEPS = bySize({ usual: true, full: false })
 
 // A search takes ten seconds, and others of the same check run at the usual size.
 const UNSEARCHED = bySize({
@@ -41,10 +56,22 @@ async function findingWithout(name, ...flags) {
   return status === 1 ? JSON.parse(stdout).finding : undefined
 }
 
+/** Plays the saved steps without their fix. A process would take longer to load than to play them. */
+function replayWithout(name) {
+  const { seed, keep } = FIXES[name]
+  if (UNSWITCHED.includes(name)) return findingWithout(name, '--keep', keep.join())
+  globalThis.takenOut = name
+  try {
+    return search({ seed, keep, without: name }).finding
+  } finally {
+    delete globalThis.takenOut
+  }
+}
+
 async function findBug(t, name) {
   const { check, seed, keep } = FIXES[name]
   if (USES_SAVED_STEPS && keep !== undefined) {
-    const replayed = await findingWithout(name, '--keep', keep.join())
+    const replayed = await replayWithout(name)
     if (replayed?.check === check) return replayed
   }
   const shrinking = UNSHRUNK.includes(name) ? ['--no-shrink'] : []

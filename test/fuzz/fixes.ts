@@ -2,7 +2,8 @@
 //
 // `check` is the check that must then fail. `seed` is where the test starts to search, and `keep`
 // lists the steps of that seed to which the finding shrinks. If the generators change, the test
-// searches again, and prints the seed and the steps to put here.
+// searches again, and prints the seed and the steps to put here. A fix with `keep` replaces whole
+// expressions, so that the test can switch it off while it runs.
 import { FAIRNESS_FIXES } from './fairness-fixes.ts'
 import { SUPPLY_FIXES } from './supply-fixes.ts'
 
@@ -59,8 +60,8 @@ export const FIXES = {
     edits: [
       {
         file: 'contracts/emergency/version-2.ts',
-        find: "if (args.outcome !== 'unjustified') return",
-        put: 'return',
+        find: "args.outcome !== 'unjustified'",
+        put: 'true',
       },
     ],
   },
