@@ -41,7 +41,7 @@ const PASSPHRASE = 'plum ladder quiet ocean'
 
 let net, openDevice
 t.test('the network starts', LONG, async () => {
-  net = await startSampleNetwork(t)
+  net = await startSampleNetwork(t, { members: 2 })
   openDevice = await startBrowser(t)
 })
 
@@ -156,7 +156,7 @@ t.test('the rules of invitations', LONG, async (t) => {
 })
 
 t.test('a patient joins, adds a hospital and a device, and recovers', LONG, async (t) => {
-  const [first, second] = await Promise.all([invite(1, newPatient()), invite(3, newPatient())])
+  const [first, second] = await Promise.all([invite(1, newPatient()), invite(2, newPatient())])
   const phone = await openDevice(at(1).portal)
   await addPasskeyDevice(phone)
   // Like a password manager that says nothing about its secret until the passkey is used.
@@ -219,8 +219,8 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
   await unlockWithPasskey(phone)
   await identify(phone, BORN)
   await press(phone, 'Yes, add it')
-  await see(phone, 'St Brigid Hospital is now part of your account')
-  const child = await invite(3, { ...newPatient(), birthDate: '2020-01-01' })
+  await see(phone, 'Lakeside Clinic is now part of your account')
+  const child = await invite(2, { ...newPatient(), birthDate: '2020-01-01' })
   await goTo(phone, '/account')
   await phone.getByRole('link', { name: 'Add a hospital' }).click()
   await phone.getByLabel('Invitation link').fill(child.link)
@@ -241,16 +241,16 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
   await goTo(laptop, '/account')
   await laptop
     .getByRole('listitem')
-    .filter({ hasText: 'St Brigid' })
+    .filter({ hasText: 'Lakeside' })
     .getByText('code works here')
     .waitFor()
   await checkScreen(t, laptop, 'account')
-  for (const member of [1, 3]) {
+  for (const member of [1, 2]) {
     const withOld = sdk.recoverWallet(clientOf(), at(member), oldCode)
     await t.rejects(withOld, { code: 'WALLET_COPY_UNKNOWN' }, 'the other device keeps the new code')
   }
 
-  const fresh = await openDevice(at(3).portal)
+  const fresh = await openDevice(at(2).portal)
   await fresh.getByRole('link', { name: 'I have a recovery code' }).click()
   await fresh.getByLabel('Recovery code').fill(code.slice(1))
   await press(fresh, 'Continue')
@@ -364,6 +364,7 @@ t.test('staff join, and are locked out when idle', LONG, async (t) => {
   await page.clock.setSystemTime((await page.evaluate(() => Date.now())) + 600_000)
   await see(page, 'Welcome back')
   t.equal(await page.getByText('Dr Ode').count(), 0)
+  await page.context().close()
 })
 
 t.test("a thief's wallet copy ends with his key, and the patient reviews", LONG, async (t) => {

@@ -11,7 +11,7 @@ import { eventually } from '../../helpers/dev.ts'
 import { addPasskeyDevice, press, unlockWithPasskey } from '../../helpers/portal-join.ts'
 
 const HOLDER = { name: 'Ines Quiroga', birthDate: '1975-09-30' }
-const MEMBERS = [1, 3]
+const MEMBERS = [1, 2]
 const UNKNOWN = { code: 'WALLET_COPY_UNKNOWN' }
 
 export async function shutOutSteps(t, net, openDevice) {
@@ -78,7 +78,7 @@ export async function shutOutSteps(t, net, openDevice) {
 
   async function restore(code, { isCutOff }) {
     const page = await openDevice(`${at(1).portal}/#/recover`)
-    if (isCutOff) await page.route(`${at(3).portal}/api/**`, (route) => route.abort())
+    if (isCutOff) await page.route(`${at(2).portal}/api/**`, (route) => route.abort())
     await addPasskeyDevice(page)
     await page.getByLabel('Recovery code').fill(code)
     await press(page, 'Continue')
@@ -107,7 +107,7 @@ export async function shutOutSteps(t, net, openDevice) {
 
   await laptop.route('**/api/putWalletCopy', (route) => route.abort())
   await press(laptop, CONFIRM)
-  await see(laptop, 'are not shut out at City Hospital and St Brigid Hospital yet')
+  await see(laptop, 'are not shut out at City Hospital and Lakeside Clinic yet')
   await t.resolves(recover(1, oldCode), 'while no hospital has the new copy, the old code works')
   await t.resolves(getAccountRow(first.client), 'and so do its keys')
 
@@ -149,7 +149,7 @@ export async function shutOutSteps(t, net, openDevice) {
   await see(tablet, 'Your sharing and your refusals still hold')
   await t.rejects(getAccountRow(clientOf(between.account(1))), { code: 'RPC_UNAUTHENTICATED' })
 
-  const copy = await recover(3, lastCode)
+  const copy = await recover(2, lastCode)
   t.strictSame([copy.devices.length, copy.rotating], [1, {}])
   const wallet = stele.importWallet(copy.wallet)
   for (const { index } of wallet.relations) {
