@@ -4,6 +4,7 @@ import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { chromium, errors } from 'playwright-core'
+import { shared } from './shared.ts'
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 export const PHONE = { width: 360, height: 740 }
@@ -81,14 +82,21 @@ function explainTimeouts(sample, pageOf) {
   }
 }
 
+/** The files of a group share the browser, and each closes its own profiles. */
+const launch = shared(async (t) => {
+  const browser = await chromium.launch({ executablePath: chromiumPath(), args: FLAGS })
+  t.teardown(() => browser.close())
+  return browser
+})
+
 /** Returns a function that opens a page on a new device: a browser profile of its own. */
 export async function startBrowser(t) {
-  const browser = await chromium.launch({ executablePath: chromiumPath(), args: FLAGS })
+  const browser = await launch(t)
   t.teardown(async () => {
     const pages = t.passing() ? [] : browser.contexts().flatMap((context) => context.pages())
     for (const page of pages)
       console.error(`${page.url()} showed:\n${await page.locator('body').innerText()}`, page.faults)
-    await browser.close()
+    await Promise.all(browser.contexts().map((context) => context.close()))
   })
   return async function openDevice(url, viewport = PHONE, options = {}) {
     const context = await browser.newContext({ viewport, reducedMotion: 'reduce', ...options })

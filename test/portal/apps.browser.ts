@@ -78,6 +78,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await see(page, 'descifra estos registros para Lab Diary')
     await press(page, 'No permitir')
     t.match(await outcomeOn(page), 'access_denied')
+    await page.context().close()
   })
 
   await t.test('she stops a sharing as a representative, and while suspended', LONG, async (t) => {
@@ -130,6 +131,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await checkScreen(t, page, 'kept-limits')
     await press(page, /^Remove the limits/)
     await see(page, 'The limits are removed')
+    await page.context().close()
   })
 
   await t.test('a clinician picks a patient, or launches from a chart', LONG, async (t) => {
@@ -155,6 +157,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await signInAs(tab, 'Dr Rao')
     await press(tab, 'Allow')
     t.equal(await outcomeOn(tab), 'Done for Dr Rao: Sodium 2')
+    await Promise.all([page, desk].map((each) => each.context().close()))
   })
 
   await approvalRules(t, net)
