@@ -10,7 +10,7 @@ t.setTimeout(0)
 const NAME = 'Eva Lind'
 const BORN = '1990-04-12'
 const SYSTEM = 'urn:example:mrn'
-const NUMBER = '4711'
+const NUMBER = '5823'
 
 const follow = (page, name) => page.getByRole('link', { name }).first().click()
 const arrive = (page, name) => page.getByRole('heading', { name }).waitFor()
