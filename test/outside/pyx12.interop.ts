@@ -7,15 +7,16 @@ import { write835 } from '../../interop/claims/write-835.ts'
 import { example, FACTS, PAYMENT, PLAN, WRITER_CASES } from '../helpers/claim-files.ts'
 import { pythonWithPyx12 } from './python.ts'
 
-/** Maps each file's name to the errors that pyx12 finds in it. */
+/** Maps each file's name to the errors that pyx12 finds in it. Its slow XML maps are parsed once. */
 const VALIDATE = `
-import io, json, logging, sys
-import pyx12.params, pyx12.x12n_document
+import functools, io, json, logging, sys
+import pyx12.map_if, pyx12.params, pyx12.x12n_document
+pyx12.map_if.load_map_file = functools.cache(pyx12.map_if.load_map_file)
+params = pyx12.params.params()
 def faults(text):
     log = io.StringIO()
     logging.basicConfig(stream=log, level=logging.ERROR, force=True)
-    valid = pyx12.x12n_document.x12n_document(
-        pyx12.params.params(), io.StringIO(text), None, None)
+    valid = pyx12.x12n_document.x12n_document(params, io.StringIO(text), None, None)
     return log.getvalue() or ('' if valid else 'invalid')
 print(json.dumps({name: faults(text) for name, text in json.load(sys.stdin).items()}))`
 
