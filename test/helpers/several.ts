@@ -44,9 +44,10 @@ for (const [i, file] of files.entries()) {
   }
   while (!t.idle) await once(t, 'idle')
   for (const teardown of teardowns.splice(0).reverse()) await teardown()
-  if (file === files.at(-1)) await stopShared()
-  // The time of a process that outlives its parent is lost, so the sum can fall.
+  // The time of a process that outlives its parent is lost, as that of a browser's parts is. So
+  // the sum can fall, and it is taken while the shared browser still runs.
   const used = Math.max(0, processorSeconds() - usedBefore)
+  if (file === files.at(-1)) await stopShared()
   const seconds = [(performance.now() - startMs) / 1000, used]
   const line = [...seconds.map((value) => value.toFixed(1)), file].join('\t')
   appendFileSync(process.env['STELE_TEST_TIMES']!, `${line}\n`)

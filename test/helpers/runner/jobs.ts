@@ -25,9 +25,10 @@ const FILES_PER_PROCESS_MAX = { short: 50, medium: 20 }
 const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/(?:yamux-windows|announcer\.medium)\.test\.ts$/
 
 /**
- * The files of a group run in this order in one process, and share its sample network and its HAPI
- * validator. A file that needs the sample people untouched comes first. A file that kills a node or
- * erases a sample person comes last. All files of a group ask for the same number of members.
+ * The files of a group run in this order in one process, and share its sample network, its browser
+ * and its HAPI validator. A file that needs the sample people untouched comes first. A file that
+ * kills a node or erases a sample person comes last. All files of a group ask for the same number
+ * of members.
  */
 const GROUPS = [
   [
@@ -57,21 +58,21 @@ const GROUPS = [
     'review-queue',
     'callers',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
-  ['journey', 'second-file', 'devices', 'feed', 'clients', 'apps'].map(
-    (name) => `test/portal/${name}.browser.ts`,
-  ),
-  ['gateway/studies.long.test', 'portal/join.browser', 'portal/staff.browser'].map(
-    (name) => `test/${name}.ts`,
-  ),
+  [
+    ...['journey', 'second-file', 'devices', 'feed', 'clients', 'apps', 'join'].map(
+      (name) => `test/portal/${name}.browser.ts`,
+    ),
+    ...['validator', 'hl7v2', 'ccda', 'gateway', 'clients'].map(
+      (name) => `test/outside/${name}.interop.ts`,
+    ),
+  ],
+  ['gateway/studies.long.test', 'portal/staff.browser'].map((name) => `test/${name}.ts`),
   ['research', 'features'].map((name) => `test/portal/${name}.browser.ts`),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
   ['gateway/payments', 'e2e/drugs-demo', 'gateway/crashes'].map(
     (name) => `test/${name}.long.test.ts`,
   ),
   ['emergency', 'anonymous'].map((name) => `test/e2e/${name}.long.test.ts`),
-  ['validator', 'hl7v2', 'ccda', 'gateway', 'clients'].map(
-    (name) => `test/outside/${name}.interop.ts`,
-  ),
   // These run their own nodes in the test's process, and share only the loading of the modules.
   [
     'node/chain/contract-activation',
