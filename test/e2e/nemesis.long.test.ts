@@ -7,13 +7,15 @@ import t from 'tap'
 import type { Report } from '../nemesis/report.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { SCRIPT_FLAGS } from '../helpers/home.ts'
+import { bySize } from '../helpers/size.ts'
 
 const MAIN = join(import.meta.dirname, '../nemesis/main.ts')
+const LOAD_FLAGS = bySize({ usual: [`--import=${import.meta.resolve('../nemesis/slow-clients.js')}`], full: [] })
 
 t.setTimeout(290_000)
 
 t.test('eighteen seconds of faults', async (t) => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, [...SCRIPT_FLAGS, MAIN, '--minutes', '0.3', '--seed', '400', '--json'], { encoding: 'utf8' })
+  const { status, stdout, stderr } = spawnSync(process.execPath, [...SCRIPT_FLAGS, ...LOAD_FLAGS, MAIN, '--minutes', '0.3', '--seed', '400', '--json'], { encoding: 'utf8' })
   t.equal(status, 0, stderr)
   const { violations, history, faults, operations, acknowledged, transactions, fullDisks, leftOut } = JSON.parse(stdout) as Report
   t.strictSame(violations, [])
@@ -30,7 +32,7 @@ t.test('eighteen seconds of faults', async (t) => {
 
 t.test('Ctrl-C leaves nothing running', async (t) => {
   const folder = join(testDirectory(t), 'run')
-  const child = spawn(process.execPath, [...SCRIPT_FLAGS, MAIN, '--minutes', '5', '--nodes', '3', '--seed', '1', '--out', folder], { stdio: ['ignore', 'ignore', 'pipe'] })
+  const child = spawn(process.execPath, [...SCRIPT_FLAGS, ...LOAD_FLAGS, MAIN, '--minutes', '5', '--nodes', '3', '--seed', '1', '--out', folder], { stdio: ['ignore', 'ignore', 'pipe'] })
   let said = ''
   await new Promise<void>((resolve) => child.stderr.setEncoding('utf8').on('data', (text: string) => {
     said += text
