@@ -57,7 +57,9 @@ export async function runHospital(stories, options, say) {
       { teardown: (work) => (stop = work) },
       { directory: options.folder },
     )
-    await Promise.all([3, 4].map((member) => net.gateway(member).child.stop()))
+    // The last two hospitals take part only with their nodes.
+    await Promise.all(net.network.gateways.slice(2).map(({ child }) => child.stop()))
+    await Promise.all(net.network.custodians.slice(2).map((child) => child.stop()))
     const run = { net, stories, counts, fault }
     if (options.compare === undefined) {
       const [port] = await freePorts(1)
