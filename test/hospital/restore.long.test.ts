@@ -20,6 +20,7 @@ import { newClerk, pid, resultOf } from '../helpers/feed.ts'
 import { signInSystem } from '../helpers/fhir-clients.ts'
 import { ROLES, startProduction } from '../helpers/production.ts'
 import { bySize } from '../helpers/size.ts'
+import { untilAllHold } from '../outages/checks.ts'
 import { compare } from './compare.ts'
 import { Connection } from './engine.ts'
 import { review, sendAll } from './feed.ts'
@@ -27,6 +28,12 @@ import { simulate } from './model/hospital.ts'
 import { newRun } from './run.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
+const MESSAGES = bySize({ usual: 90, full: 3_000 })
+/** These plots give a restore nothing to bring back that the others do not. hospital.long.test.ts plays them. */
+const LEFT_OUT = bySize({
+  usual: ['intensive care', 'first allergy', 'placeholder numbers', 'trauma patient named'],
+  full: [],
+})
 const SLOW = { timeout: 3_000_000, bail: true }
 const WAIT_MS = 240_000
 t.setTimeout(0)
@@ -47,9 +54,15 @@ const { folder, ports, children, portal } = net.site(1)
 const hospital = net.institution(1)
 const clerk = await newClerk(hospital)
 net.person = async () => ({ client: clerk })
-const run = newRun(net, simulate(SEED, bySize({ usual: 90, full: 3_000 })))
-const lines = Array.from({ length: 4 }, () => new Connection(net, ports.mllp))
-t.teardown(() => lines.forEach((line) => line.close()))
+const run = newRun(
+  net,
+  simulate(SEED, MESSAGES).filter(({ events: [plot] }) => !LEFT_OUT.includes(plot)),
+)
+/** The messages of many connections share blocks. */
+const allLines = Array.from({ length: 12 }, () => new Connection(net, ports.mllp))
+t.teardown(() => allLines.forEach((line) => line.close()))
+/** These are in use when the hospital is destroyed. */
+const lines = allLines.slice(0, 4)
 
 const safe = join(directory, 'safe')
 const secret = join(safe, 'passphrase')
@@ -75,14 +88,14 @@ async function must(running, expected = 0) {
 }
 
 /** Sends this part of every story. Half of them begin only after the backup. */
-function send(part) {
+function send(part, connections) {
   const stories = run.stories.map(({ number, messages }) => {
     const doubtful = messages.findIndex(({ decision }) => decision !== undefined)
     const third = Math.floor(messages.length / 3)
     const cuts = [0, number % 2 && doubtful < 0 ? third : 0, Math.max(2 * third, doubtful + 1)]
     return { number, messages: messages.slice(cuts[part], cuts[part + 1]) }
   })
-  return sendAll({ ...run, stories, patienceMs: SLOW.timeout }, lines)
+  return sendAll({ ...run, stories, patienceMs: SLOW.timeout }, connections)
 }
 
 async function patientsEnrolled() {
@@ -106,16 +119,15 @@ function next(start) {
 }
 
 t.test('the hospital is backed up, works on, and is destroyed', SLOW, async (t) => {
-  await send(0)
-  await scene.before()
+  await Promise.all([send(0, allLines), scene.before()])
   const backup = `stele backup --config ${folder}/config.yaml --to backups --passphrase-file ${secret} --json`
   const { location } = JSON.parse(await must(shell(backup)))
-  await send(1)
+  await send(1, allLines)
   await scene.since()
   held = (await listHeldMessages(clerk, net.gateway(1))).items.map(({ id }) => id)
   t.ok(held.length > 0, 'messages were held since the backup')
   const { sent } = run.counts
-  sending = send(2)
+  sending = send(2, lines)
   while (run.counts.sent === sent) await new Promise((resolve) => setTimeout(resolve, 5))
   await Promise.all(ROLES.map((role) => net.kill(1, role)))
   rmSync(folder, { recursive: true })
@@ -182,6 +194,8 @@ t.test('the remaining steps bring back every patient and message, once', SLOW, a
     held,
   )
   await Promise.all([sending, review(run)])
+  // Each try of the command starts a process, so a cheaper question waits first.
+  await untilAllHold(net)
   await eventually(
     () => shell(shares),
     ({ code }) => code === 0,
