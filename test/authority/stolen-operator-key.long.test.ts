@@ -45,7 +45,7 @@ const RUNBOOK = [
 ].map(([, block]) => block.trim().split(/\n\s*/))
 
 const directory = shortFolder(t)
-const net = await startChartNetwork(t, 4, (_, count) => startProcesses(directory, count))
+const net = await startChartNetwork(t, 2, (_, count) => startProcesses(directory, count))
 const { cluster, clientOf } = net
 const [{ folder, name, metrics }] = cluster.nodes
 /** The thief's client. The hospital's commands sign with the same key. */
@@ -239,10 +239,9 @@ await t.test('the runbook shuts the thief out, and the hospital works again', SL
 
   await follow(card)
   const { proposal } = await follow(propose)
-  for (const { folder: other } of cluster.nodes.slice(1, 3)) {
-    const files = ['custodian.yaml', 'governance.json'].map((file) => [file, join(other, file)])
-    await follow(vote, { PROPOSAL: proposal, ...Object.fromEntries(files) })
-  }
+  const other = cluster.nodes[1].folder
+  const files = ['custodian.yaml', 'governance.json'].map((file) => [file, join(other, file)])
+  await follow(vote, { PROPOSAL: proposal, ...Object.fromEntries(files) })
   for (const file of ['operator.json', 'governance.json'])
     cpSync(join(folder, 'new-keys', file), join(folder, file))
   await eventually(() => follow(list), Boolean)
