@@ -17,12 +17,12 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
 import { startReceiver } from '../helpers/receiver.ts'
-import { startOwnNetwork } from '../helpers/sample-network.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 const REDIRECT = 'http://127.0.0.1/never-opened'
 
 export async function startScene(t) {
-  const net = await startOwnNetwork(t, { members: 2 })
+  const net = await startSampleNetwork(t, { members: 2 })
   const { directory, custodians } = net.network
   const folder = net.folderOf(1)
   const config = join(folder, 'custodian.yaml')
