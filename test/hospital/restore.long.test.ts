@@ -28,12 +28,6 @@ import { simulate } from './model/hospital.ts'
 import { newRun } from './run.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
-const MESSAGES = bySize({ usual: 90, full: 3_000 })
-/** These plots give a restore nothing to bring back that the others do not. hospital.long.test.ts plays them. */
-const LEFT_OUT = bySize({
-  usual: ['intensive care', 'first allergy', 'placeholder numbers', 'trauma patient named'],
-  full: [],
-})
 const SLOW = { timeout: 3_000_000, bail: true }
 const WAIT_MS = 240_000
 t.setTimeout(0)
@@ -54,10 +48,7 @@ const { folder, ports, children, portal } = net.site(1)
 const hospital = net.institution(1)
 const clerk = await newClerk(hospital)
 net.person = async () => ({ client: clerk })
-const run = newRun(
-  net,
-  simulate(SEED, MESSAGES).filter(({ events: [plot] }) => !LEFT_OUT.includes(plot)),
-)
+const run = newRun(net, simulate(SEED, bySize({ usual: 90, full: 3_000 })))
 /** The messages of many connections share blocks. */
 const allLines = Array.from({ length: 12 }, () => new Connection(net, ports.mllp))
 t.teardown(() => allLines.forEach((line) => line.close()))
