@@ -22,7 +22,7 @@ import { openWallet } from '../../keystore/wallet-store.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { eventually } from '../helpers/dev.ts'
-import { processesOf, startUp } from '../helpers/up.ts'
+import { processesOf, SLOW_HEARTBEAT, startUp } from '../helpers/up.ts'
 
 t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }
@@ -31,7 +31,7 @@ const folder = shortFolder(t)
 const contexts = join(folder, 'contexts.json')
 const temporary = join(folder, 'tmp')
 mkdirSync(temporary)
-const env = { STELE_CONTEXTS: contexts, TMPDIR: temporary }
+const env = { ...SLOW_HEARTBEAT, STELE_CONTEXTS: contexts, TMPDIR: temporary }
 /** Too deep for the custodians' sockets. */
 const data = join(folder, 'a-folder-with-a-long-name'.repeat(3))
 

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import {
   copyFileSync,
   existsSync,
+  mkdirSync,
   mkdtempSync,
   readFileSync,
   renameSync,
@@ -18,7 +19,8 @@ import { formatCode, parseCode } from '../../../cli/commands/network/code.ts'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { portsOf } from '../../../cli/setup/site.ts'
 import { poll, retry, sleep } from '../../../primitives/retry.ts'
-import '../../helpers/home.ts'
+import { CommandLine } from '../../helpers/command-lines.ts'
+import { SLOW_HEARTBEAT } from '../../helpers/up.ts'
 
 t.setTimeout(600_000)
 const STELE = resolve(import.meta.dirname, '../../../node/stele')
@@ -30,10 +32,28 @@ t.teardown(async () => {
   rmSync(root, { recursive: true })
 })
 
-/** Runs a command in an institution's folder, with only that institution's passphrase. */
-function stele(name: string, line: string, cwd = join(root, name)) {
-  const env = { ...process.env, NODE_OPTIONS: '', STELE_PASSPHRASE: `the passphrase of ${name}` }
-  const child = spawn(STELE, line.split(' '), { cwd, env })
+/** Each command runs in an institution's folder, with only that institution's passphrase. */
+const passphraseOf = (name: string) => ({ STELE_PASSPHRASE: `the passphrase of ${name}` })
+/** A command line inherits the terminal of a developer who runs this file, and would ask there. */
+const NO_TERMINAL = { NODE_OPTIONS: '--import=data:text/javascript,process.stderr.isTTY=false' }
+const commandLines = new Map<string, CommandLine>()
+
+/** For a command that reads no answer, gets no signal and resumes nothing after a crash. */
+async function runs(name: string, line: string) {
+  const { code, stdout, stderr } = await commandLines.get(name)!.run(...line.split(' '))
+  return { code, output: stdout + stderr }
+}
+
+async function succeeds(name: string, line: string): Promise<string> {
+  const { code, output } = await runs(name, line)
+  if (code !== 0) throw new Error(`${name}: ${line}\n${output}`)
+  return output
+}
+
+/** Starts a command in a process of its own. */
+function stele(name: string, line: string) {
+  const env = { ...process.env, ...SLOW_HEARTBEAT, ...passphraseOf(name), NODE_OPTIONS: '' }
+  const child = spawn(STELE, line.split(' '), { cwd: join(root, name), env })
   let output = ''
   let isClosed = false
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (output += part))
@@ -64,47 +84,56 @@ const FINGERPRINT = /^fingerprint +(\S+)\n/m
 const SUCCESS = { code: 0, output: String }
 const FOUNDERS = ['city', 'lake', 'north', 'west']
 const bases = new Map<string, number>()
-const joins = (name: string, rest: string) => stele(name, `network join --dir . ${rest}`)
+const FOUND = 'network found --dir . --network region'
+const JOIN = 'network join --dir .'
+const joins = (name: string, rest: string) => stele(name, `${JOIN} ${rest}`)
 const genesisOf = (name: string): string => join(root, name, 'genesis.json')
 
 t.before(async () => {
   for (const name of [...FOUNDERS, 'east']) {
     const ports = await poll(() => freePorts(10), { until: (all) => all[9] === all[0]! + 9 })
     bases.set(name, ports[0]!)
+    mkdirSync(join(root, name), { mode: 0o700 })
+    const commandLine = new CommandLine(join(root, name), { ...NO_TERMINAL, ...passphraseOf(name) })
+    commandLines.set(name, commandLine)
+    stops.push(() => commandLine.stop())
   }
   await Promise.all(
-    [...bases].map(([name, base]) => {
+    [...bases].map(async ([name, base]) => {
       const flags = `--host localhost --administrator Ada --private-authority --port-base ${base}`
-      return stele(name, `setup --dir ${name} --name ${name} ${flags}`, root).says(/is set up/)
+      assert.match(await succeeds(name, `setup --dir . --name ${name} ${flags}`), /is set up/)
     }),
   )
 })
 
 await t.test('four institutions end with one genesis file', async (t) => {
-  const found = (rest = '') => stele('city', `network found --dir . --network region${rest}`)
+  const found = (rest = '') => stele('city', `${FOUND}${rest}`)
   let city = found(' --members 2')
   const abandoned = await city.says(CODE)
   let lake = joins('lake', `${abandoned} --yes`)
   await lake.says(/waiting for the inviter to confirm/)
   city.type('no')
   t.match(await city.ended, { code: 2, output: /USAGE_NOT_CONFIRMED/ })
-  t.match(await found().ended, { code: 1, output: /another attempt was begun/ })
+  t.match(await runs('city', FOUND), { code: 1, output: /another attempt was begun/ })
 
   city = found(' --start-over')
   const code = await city.says(CODE)
   t.match(await lake.ended, { code: 1, output: /has replaced this code/ })
-  t.match(await joins('lake', code).ended, { code: 1, output: /confirmed a network under another/ })
+  t.match(await runs('lake', `${JOIN} ${code}`), {
+    code: 1,
+    output: /confirmed a network under another/,
+  })
   const expired = formatCode({ ...parseCode(code), expires: 1 })
-  t.match(await joins('west', expired).ended, { code: 1, output: /JOIN_CODE_EXPIRED/ })
+  t.match(await runs('west', `${JOIN} ${expired}`), { code: 1, output: /JOIN_CODE_EXPIRED/ })
 
   writeFileSync(join(root, 'mail.txt'), code.replaceAll(/.{40}/g, '> $&\r\n'))
   lake = joins('lake', '@../mail.txt --start-over')
   const north = joins('north', code)
-  t.match(await joins('west', `${code} --fingerprint ${'0'.repeat(24)}`).ended, {
+  t.match(await runs('west', `${JOIN} ${code} --fingerprint ${'0'.repeat(24)}`), {
     code: 1,
     output: /the fingerprints differ/,
   })
-  t.match(await joins('east', code).ended, { code: 1, output: /all places are taken/ })
+  t.match(await runs('east', `${JOIN} ${code}`), { code: 1, output: /all places are taken/ })
   const fingerprint = await city.says(FINGERPRINT)
   for (const party of [city, lake, north]) {
     t.equal(await party.says(FINGERPRINT), fingerprint)
@@ -116,21 +145,19 @@ await t.test('four institutions end with one genesis file', async (t) => {
 
   city = found()
   t.equal(await city.says(CODE), code)
-  const again = ['lake', 'west'].map((name) => joins(name, `${code} --fingerprint ${fingerprint}`))
-  for (const party of [city, north, ...again]) t.match(await party.ended, SUCCESS)
+  lake = joins('lake', `${code} --fingerprint ${fingerprint}`)
+  const west = runs('west', `${JOIN} ${code} --fingerprint ${fingerprint}`)
+  for (const ended of [city.ended, north.ended, lake.ended, west]) t.match(await ended, SUCCESS)
   t.equal(new Set(FOUNDERS.map((name) => readFileSync(genesisOf(name), 'utf8'))).size, 1)
 
-  for (const party of [found(), joins('lake', code)]) t.match(await party.ended, SUCCESS)
-  for (const party of [found(' --start-over'), joins('lake', `${abandoned} --start-over`)])
-    t.match(await party.ended, { code: 1, output: /already belongs to a network/ })
+  t.match(await runs('city', FOUND), SUCCESS)
+  t.match(await runs('lake', `${JOIN} ${code}`), SUCCESS)
+  const belongs = { code: 1, output: /already belongs to a network/ }
+  t.match(await runs('city', `${FOUND} --start-over`), belongs)
+  t.match(await runs('lake', `${JOIN} ${abandoned} --start-over`), belongs)
 })
 
 await t.test('a fifth is invited, becomes a voter, and gets key shares', async (t) => {
-  const succeeds = async (name: string, line: string): Promise<string> => {
-    const { code, output } = await stele(name, line).ended
-    if (code !== 0) throw new Error(`${name}: ${line}\n${output}`)
-    return output
-  }
   for (const name of FOUNDERS) renameSync(join(root, name, 'offline'), join(root, `${name}-safe`))
   await Promise.all(
     FOUNDERS.map((name) => stele(name, 'start --config config.yaml --json').says(/"rpc":/)),
@@ -144,8 +171,8 @@ await t.test('a fifth is invited, becomes a voter, and gets key shares', async (
   })
   copyFileSync(resolve(STELE, '../../examples/patient.json'), join(root, 'patient.json'))
   await succeeds('city', 'wallet new --wallet ana --member 1 --genesis genesis.json --card card')
-  const enrol = stele('city', 'identity enrol --dir . --kind patient --card card')
-  const ana = await enrol.says(/^[0-9a-f]{64}$/m)
+  const enrolled = await succeeds('city', 'identity enrol --dir . --kind patient --card card')
+  const [ana] = /^[0-9a-f]{64}$/m.exec(enrolled)!
   await succeeds('city', `record put --dir . --subject ${ana} --fhir ../patient.json`)
 
   const { peers } = portsOf({ portBase: bases.get('east')! })
@@ -178,19 +205,19 @@ await t.test('a fifth is invited, becomes a voter, and gets key shares', async (
 
   const running = stele('east', 'run --dir .')
   await running.says(/node started/)
-  t.match(await stele('west', vote).ended, { code: 2, output: /name it with --offline/ })
+  t.match(await runs('west', vote), { code: 2, output: /name it with --offline/ })
   const wrong = `${vote.replace(fingerprint, '0'.repeat(24))} --offline ../west-safe`
-  t.match(await stele('west', wrong).ended, { code: 1, output: /the fingerprints differ/ })
+  t.match(await runs('west', wrong), { code: 1, output: /the fingerprints differ/ })
   const elsewhere = `${vote.replace(/(?<=--network )\S+/, fingerprint)} --offline ../west-safe`
-  t.match(await stele('west', elsewhere).ended, { code: 1, output: /the fingerprints differ/ })
+  t.match(await runs('west', elsewhere), { code: 1, output: /the fingerprints differ/ })
   for (const name of ['lake', 'north', 'west'])
     t.match(await succeeds(name, `${vote} --offline ../${name}-safe`), `fingerprint ${fingerprint}`)
   await running.says(/east is ready/)
   const HELD = /1 2 3 4 5 +1 2 3 4 5 +ok/
-  const shares = await poll(() => stele('city', 'custody status --dir .').ended, {
+  const shares = await poll(() => runs('city', 'custody status --dir .'), {
     until: ({ code: exit, output }) => exit === 0 && HELD.test(output),
-    attempts: 40,
-    pauseMs: 2000,
+    attempts: 120,
+    pauseMs: 1000,
   })
   t.match(shares, { code: 0, output: HELD })
 })
