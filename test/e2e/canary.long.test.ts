@@ -17,12 +17,16 @@ import { sendOverLoopback, startCapture } from '../helpers/capture.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { haystacksOf, LeakSearch } from '../helpers/leak-search.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { bySize } from '../helpers/size.ts'
+import { useSlowHeartbeat } from '../helpers/up.ts'
 
 // Goal: whoever takes the disks of all institutions, their logs and their network traffic learns no word and no number of a record (K1, T1, T2, T19).
-// Method: four nodes, four custodians, the desks and people of the demo as real processes, with tcpdump on the loopback interface; then a search for every
+// Method: the nodes, their custodians, the desks and people of the demo as real processes, with tcpdump on the loopback interface; then a search for every
 // needle in everything, among it canaries planted in each kind of place. What the search must find proves that it would find the rest.
 
 const RECORDS = 50
+/** Three keep charts. The fourth only votes and stores copies, as the others do too. */
+const MEMBERS = bySize({ usual: 3, full: 4 })
 /** Takes 20 s on an idle machine; a busy one must not make it fail. */
 const TIMEOUT_MS = 290_000
 const YEAR_MS = 365 * 86_400_000
@@ -126,13 +130,14 @@ t.test('data directories, logs and loopback traffic hold nothing of the records'
   t.equal(named('seeded'), RECORDS)
   await t.test('records of the public corpus are among them', { skip: corpus === undefined ? CORPUS_ABSENT : false }, async (t) => t.equal(named('synthea'), RECORDS))
 
+  useSlowHeartbeat(t)
   const stage = new Stage()
   const canary = `canary-${randomBytes(9).toString('base64url')}`
   t.teardown(async () => { await stage.stop(); stage.removeFolder() })
   const capturePath = join(testDirectory(t), 'loopback.pcap')
   const capture = await startCapture(capturePath)
   if (typeof capture !== 'string') t.teardown(() => capture.abort())
-  await stage.startNodes(4)
+  await stage.startNodes(MEMBERS)
   await stage.startInstitutions()
   const played = await play(stage, patients)
   t.same(played, { permits: 2, refusals: 3, opened: 5 }, 'records were imported, granted, read, refused and revoked')

@@ -89,7 +89,8 @@ t.test('bundles that the demo cannot use are refused in one line, before anythin
 
 t.test('closing the output, as `| head` does, stops everything too', async (t) => {
   const child = spawn(join(ROOT, 'node/stele'), ['demo', '--patients', '1'], { env: { ...process.env, TMPDIR: folder }, stdio: ['ignore', 'pipe', 'ignore'] })
-  child.stdout.on('data', (text: Buffer) => { if (text.includes('starting 4 institutions')) child.stdout.destroy() })
+  // Its first line fails, and by then the nodes are on their way up.
+  child.stdout.destroy()
   t.same(await once(child, 'exit'), [130, null])
   t.same(processesOf(folder), [])
   t.same(leftIn(folder), [])
