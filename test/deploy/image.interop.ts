@@ -20,6 +20,7 @@ import { openInstitution } from '../../institution/core/institution.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { eventually } from '../helpers/dev.ts'
 import { freePortBase } from '../helpers/site.ts'
+import { bySize } from '../helpers/size.ts'
 import { deployTool } from '../outside/deploy-tools.ts'
 import { buildImage, giveToUser, ROOT, runIn } from './image.ts'
 
@@ -57,7 +58,8 @@ t.test('the trial file is valid', SLOW, async (t) => {
 })
 
 t.test('the image runs node, custodian and gateway', SLOW, async (t) => {
-  const [image, { services }] = await Promise.all([buildImage(folder), composeFile('compose.yaml')])
+  const building = buildImage(folder, { reusesPortal: bySize({ usual: true, full: false }) })
+  const [image, { services }] = await Promise.all([building, composeFile('compose.yaml')])
   t.notOk(fs.existsSync(join(image.cwd, 'node_modules/vite')), 'build tools are pruned')
   const [peers, rpcPort, adminPort, custodianPort, portalPort, fhirPort] = await freePorts(6)
   const [rpc, portal, fhir] = [rpcPort, portalPort, fhirPort].map((n) => `https://127.0.0.1:${n}`)

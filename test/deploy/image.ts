@@ -1,7 +1,7 @@
 // Stands in for a container engine: performs the Dockerfile in a folder, and runs what results.
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, matchesGlob, relative, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
@@ -35,7 +35,7 @@ const link = (from, to) =>
   execFileSync('sh', ['-c', 'cp -al "$0" "$1" || { rm -rf "$1"; cp -a "$0" "$1"; }', from, to])
 
 /**
- * The one step that differs from a real build: `npm ci` only checks the lock file, and the
+ * Unlike in a real build, `npm ci` only checks the lock file, and the
  * checkout's modules, which come from that file, stand in for the download.
  */
 async function install(shell, command, app) {
@@ -46,8 +46,14 @@ async function install(shell, command, app) {
     rmSync(join(app, 'node_modules', name), { recursive: true, force: true })
 }
 
+/** The build keeps this portal only if the files that the Dockerfile copied are its very sources. */
+function offerPortal(app) {
+  const built = join(ROOT, 'dist/portal')
+  if (existsSync(built)) cpSync(built, join(app, 'dist/portal'), { recursive: true })
+}
+
 /** Returns the last stage: its folder, and what the Dockerfile says about running it. */
-export async function buildImage(folder) {
+export async function buildImage(folder, { reusesPortal }) {
   const bin = join(folder, 'bin')
   mkdirSync(bin)
   link(process.execPath, join(bin, 'node'))
@@ -83,6 +89,7 @@ export async function buildImage(folder) {
       const env = { ...inherited, PATH: `${bin}:${inherited.PATH}`, npm_config_offline: 'true' }
       const shell = (text) => promisify(execFile)('sh', ['-c', text], { cwd: stage.cwd, env })
       const command = below(stage.root, rest).replace('node:node', OWNER)
+      if (reusesPortal && command === 'node scripts/build.js') offerPortal(stage.cwd)
       await (command.startsWith('npm ci ') ? install(shell, command, stage.cwd) : shell(command))
     } else if (['ENTRYPOINT', 'CMD', 'HEALTHCHECK'].includes(word)) {
       stage[word] = JSON.parse(rest.slice(rest.indexOf('[')))
