@@ -5,6 +5,7 @@ import { copyFileSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import t from 'tap'
+import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { callPortal } from '../../client/gateway/call.ts'
@@ -19,6 +20,7 @@ import { saveWallet } from '../../keystore/wallet-store.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
 import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
 import { createAuthority } from '../helpers/certificates.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startProduction } from '../helpers/production.ts'
@@ -39,8 +41,10 @@ async function configure({ sites, configOf, folderOf }) {
     copyFileSync(from, join(folderOf(2), `tls/${name}.pem`))
 }
 
-const net = await startProduction(t, folder, { serving: [1, 2], configure })
-const [first, second, third, fourth] = net.sites
+const net = await startProduction(t, folder, { members: 3, serving: [1, 2], configure })
+const [first, second, third] = net.sites
+/** Where the third member's portal moves. Like its first address, it has no listener. */
+const moved = `https://localhost:${(await freePorts(1))[0]}`
 const until = (ask, fits) => eventually(ask, fits, 120_000)
 const listed = async () =>
   (await (await fetch(`${first.portal}/settings.json`)).json()).institutions
@@ -87,7 +91,7 @@ t.test('custodians announce their configuration, and the others follow', async (
     [first, second].map(({ member, name, rpc, portal }) => ({ member, name, node: rpc, portal })),
   )
   t.same(await admits(second.portal), [true, true, true])
-  t.same(await admits(fourth.portal), [false, false, false])
+  t.same(await admits(third.portal), [false, false, false])
   const book = new AddressBook({ chain: net.chain.id })
   await book.refresh(net.institution(1).client)
   const { fetch: trusting, ...at } = book.list().find(({ member }) => member === 2)
@@ -98,16 +102,19 @@ t.test('custodians announce their configuration, and the others follow', async (
 
 t.test('a gateway and a context that start without their node use the saved records', async (t) => {
   const genesis = join(first.folder, 'genesis.json')
-  t.error(await failure('context', 'set', 'one', '--genesis', genesis, '--rpc', first.rpc))
-  const config = net.configOf(1, 'custodian')
-  t.error(await failure('context', 'add', 'first', '--config', config))
+  const line = new CommandLine(folder, net.env)
+  t.teardown(() => line.stop())
+  const OK = { code: 0 }
+  t.has(await line.run('context', 'set', 'one', '--genesis', genesis, '--rpc', first.rpc), OK)
+  t.has(await line.run('context', 'add', 'first', '--config', net.configOf(1, 'custodian')), OK)
   const patient = await enrolPatient()
-  t.error(await failure('study', 'list', ...patient), "it finds member 2's portal")
+  t.has(await line.run('study', 'list', ...patient), OK, "it finds member 2's portal")
   await Promise.all([net.kill(1, 'node'), net.kill(1, 'gateway')])
   await net.start(1, 'gateway')
   t.match(await listed(), [{ member: 1 }, { member: 2 }])
-  await announce(fourth, fourth.portal)
-  await untilPortal(4, fourth.portal)
+  await announce(third, third.portal)
+  await untilPortal(3, third.portal)
+  // A new process knows only what was saved.
   t.error(await failure('erasure', 'list'))
   t.error(await failure('study', 'list', ...patient))
   await net.start(1, 'node')
@@ -115,50 +122,50 @@ t.test('a gateway and a context that start without their node use the saved reco
 })
 
 t.test('a move takes effect, and old proofs do not undo it', async (t) => {
-  const { client } = net.institution(4)
+  const { client } = net.institution(3)
   const book = new AddressBook({ chain: net.chain.id })
   const answers = []
   const request = async (...args) =>
     answers[answers.push(await client.transport.request(...args)) - 1]
   await book.refresh(withTransport(client, { request }))
-  await announce(fourth, third.portal)
+  await announce(third, moved)
   t.ok(await book.refresh(client))
   t.notOk(await book.refresh(withTransport(client, { request: async () => answers.shift() })))
-  t.equal(book.list().at(-1).portal, third.portal)
+  t.equal(book.list().at(-1).portal, moved)
   await until(
-    () => admits(third.portal),
+    () => admits(moved),
     (all) => all.every(Boolean),
   )
-  t.same(await admits(fourth.portal), [false, false, false])
+  t.same(await admits(third.portal), [false, false, false])
 })
 
 t.test('a record that someone else changed is reported and put back', async (t) => {
   const lines = []
   const logger = { info: () => lines.push('announced'), error: ({ portal }) => lines.push(portal) }
-  const config = { member: 4, announce: { node: fourth.rpc, portal: third.portal } }
-  const announcer = announceTask(config, { client: net.institution(4).client, logger })
+  const config = { member: 3, announce: { node: third.rpc, portal: moved } }
+  const announcer = announceTask(config, { client: net.institution(3).client, logger })
   await announcer.pass()
   t.same(lines, [])
-  await announce(fourth, fourth.portal)
+  await announce(third, third.portal)
   await until(
     () => announcer.pass(),
     () => lines.length > 0,
   )
-  t.same(lines, [fourth.portal, 'announced'])
-  await untilPortal(4, third.portal)
+  t.same(lines, [third.portal, 'announced'])
+  await untilPortal(3, moved)
 })
 
 t.test("a removed member's record stops counting", async (t) => {
-  const change = { kind: 'remove', value: { member: 4 } }
+  const change = { kind: 'remove', value: { member: 3 } }
   const { id } = await send(1, 'propose', { change, until: BigInt(Date.now() + 3_600_000) })
   const ballot = { proposal: id, vote: 'yes', reason: 'agreed', text: null }
-  for (const site of [first, second, third]) {
+  for (const site of [first, second]) {
     const keys = await readKeys(join(site.folder, 'governance.json'), 'governance', site.passphrase)
     const signature = createSigner(keys.governance).sign(ballotBytes(net.chain.id, ballot))
     await send(site.member, 'vote', { ballot, signature })
   }
   await until(
-    () => admits(third.portal),
+    () => admits(moved),
     (all) => !all.some(Boolean),
   )
   t.match(await until(listed, ({ length }) => length === 2), [{ member: 1 }, { member: 2 }])
