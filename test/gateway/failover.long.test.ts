@@ -282,9 +282,10 @@ t.test('a gateway that froze during a write comes back as the standby', LONG, as
 })
 
 t.test('the standby forwards an import to the active gateway', LONG, async (t) => {
+  const lines = bySize({ usual: 50, full: 1000 })
   const linesOf = (id) => [
     { resourceType: 'Patient', id, identifier: [{ system: 'urn:example:import', value: id }] },
-    ...Array.from({ length: 999 }, (_, valueInteger) => ({
+    ...Array.from({ length: lines - 1 }, (_, valueInteger) => ({
       ...{ resourceType: 'Observation', status: 'final', code: { text: 'Steps' }, valueInteger },
       subject: { reference: `Patient/${id}` },
     })),
@@ -299,10 +300,11 @@ t.test('the standby forwards an import to the active gateway', LONG, async (t) =
   })
   t.same(
     json.parameter.slice(0, 5).map(({ valueInteger }) => valueInteger),
-    [1000, 0, 0, 0, 1],
+    [lines, 0, 0, 0, 1],
   )
   const log = () => readFileSync(join(site.folder, `${active.name}.log`), 'utf8')
-  t.match(await eventually(() => /"lines":1000,.*/.exec(log())?.[0], Boolean), 'import is stored')
+  const entry = new RegExp(`"lines":${lines},.*`)
+  t.match(await eventually(() => entry.exec(log())?.[0], Boolean), 'import is stored')
 })
 
 t.test('both outlive a crash of the database', LONG, async (t) => {
