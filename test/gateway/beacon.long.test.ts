@@ -32,6 +32,7 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { bySize } from '../helpers/size.ts'
 
 const corpus = corpusPath('genomics')
 const HMB = 'DUO:0000006'
@@ -53,6 +54,8 @@ const LIMITS = {
   recordErased: 'GRU',
 }
 const NAMES = Object.keys(LIMITS)
+/** Enough for several blocks of the index, and for a record with a blob of its own. */
+const SITES = bySize({ usual: 5000, full: 30_000 })
 const SMALL = [
   '##fileformat=VCFv4.2',
   '##reference=GRCh38',
@@ -61,8 +64,7 @@ const SMALL = [
     ...NAMES.map((name, at) => [`${1000 + at} . G C . PASS AC=1`, name]),
     ['2000 . G C . LowQual .', 'open'],
     ['3000 . G <DEL> . . END=9000', 'open'],
-    // Enough for several blocks of the index, and for a record with a blob of its own.
-    ...Array.from({ length: 30_000 }, (_, at) => [`${10_000 + at * 7} . A T . . .`, 'open']),
+    ...Array.from({ length: SITES }, (_, at) => [`${10_000 + at * 7} . A T . . .`, 'open']),
   ].map(([site, carrier]) =>
     `chr2 ${site} GT ${NAMES.map((name) => (name === carrier ? '0/1' : '0/0')).join(' ')}`.replaceAll(
       ' ',
@@ -247,7 +249,10 @@ t.test('nothing is stored from a bad file, or for a bad list of patients', WAIT,
   )
   const subject = ['--subject', stele.toHex(people.open.account)]
   for (const [args, message] of [
-    [['genome', 'put', late, ...SHEET], /VCF_INVALID: line 30014: GT of sample "open"/],
+    [
+      ['genome', 'put', late, ...SHEET],
+      new RegExp(`VCF_INVALID: line ${SITES + 14}: GT of sample "open"`),
+    ],
     [['genome', 'put', VCF], /"open".* and 3 more: no patient has this identifier/],
     [
       ['genome', 'put', VCF, '--samples', twice],
@@ -320,7 +325,7 @@ t.test('ranges, structural variants, filters and assemblies', WAIT, async (t) =>
   t.equal(await on2({ start: 8999, end: 9500, variantType: 'DEL' }), 1)
   t.equal(await on2({ start: 9000, end: 9500, variantType: 'DEL' }), 0)
   t.equal(await on2({ start: 1999, alternateBases: 'C' }), 0, 'the call failed a filter')
-  t.equal(await on2({ start: 9999 + 7 * 29_999, alternateBases: 'T' }), 1)
+  t.equal(await on2({ start: 9999 + 7 * (SITES - 1), alternateBases: 'T' }), 1)
   t.equal(await on2({ ...allele('open'), assemblyId: 'GRCh37' }), 0)
 })
 
@@ -453,6 +458,18 @@ t.test('merged accounts count once, and a "no" at one holds for both', WAIT, asy
   t.match(erased.stdout, new RegExp(`not erased: ${stele.toHex(kept.account)}`))
 })
 
+/** What sets a row of expected.csv apart from `all` the others. */
+function kindOf(row, all) {
+  const [chrom, pos, , ref, alt, alleles, called, carriers] = row.split(',')
+  return JSON.stringify({
+    change: Math.sign(alt.length - ref.length),
+    sharesSite: all.some((other) => other !== row && other.startsWith(`${chrom},${pos},`)),
+    isCarried: alleles !== '0',
+    hasHomozygote: alleles !== carriers,
+    hasMissingCalls: called !== '80',
+  })
+}
+
 t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t) => {
   const options = ['--system', 'urn:test:mrn', '--enrol', '--limits', 'GRU']
   t.equal(Object.keys(await scene.put(join(corpus, 'made-up/cohort.vcf'), ...options)).length, 40)
@@ -461,9 +478,13 @@ t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t)
     Object.values(again).every(({ genome }) => genome === 'unchanged'),
     'found by identifier alone',
   )
-  const [, ...expected] = readFileSync(join(corpus, 'made-up/expected.csv'), 'utf8')
+  const [, ...all] = readFileSync(join(corpus, 'made-up/expected.csv'), 'utf8')
     .trim()
     .split(/\r?\n/)
+  t.equal(all.length, 220)
+  const perKind = bySize({ usual: 2, full: Infinity })
+  const kinds = Map.groupBy(all, (row) => kindOf(row, all))
+  const expected = [...kinds.values()].flatMap((rows) => rows.slice(0, perKind))
   const found = []
   for (const row of expected) {
     const [referenceName, pos, start, referenceBases, alternateBases, , called] = row.split(',')
@@ -476,7 +497,6 @@ t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t)
       [referenceName, pos, start, referenceBases, alternateBases, alleles, called, carriers].join(),
     )
   }
-  t.equal(found.length, 220)
   t.strictSame(found, expected)
 })
 
