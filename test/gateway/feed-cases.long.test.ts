@@ -1,5 +1,6 @@
 // Streams of messages and documents whose right chart is known, on a network with default settings.
-// Member 1 gets them over HTTP, and member 2 gets the HL7 v2 messages over MLLP.
+// Member 1 gets them over HTTP, and member 2 gets the HL7 v2 messages over MLLP. Each case has its own
+// patients, so the cases run together and their writes share blocks.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -14,6 +15,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
+t.jobs = 20
 const CASES = join(import.meta.dirname, '../cases/feed')
 const HOSPITAL = corpusPath('hl7v2/simulated-hospital/messages.hl7')
 const LONG = { timeout: 1_200_000 }
@@ -122,16 +124,18 @@ for (const [name, charts] of Object.entries(MESSAGES)) {
   })
 }
 
-for (const { name, messages, expectations } of CROSSING_CASES) {
+async function deliver(t, member, message) {
+  if (member === 2) return t.equal((await overMllp([message]))[0].code, 'AA', 'it is accepted')
+  const { status, text } = await ingest(message, 'x-application/hl7-v2+er7')
+  return t.equal(status, 200, 'it is accepted', { text })
+}
+
+for (const [at, { name, messages, expectations }] of CROSSING_CASES.entries()) {
+  // Both ways in lead to one pipeline, so at the usual size these cases take them in turn.
+  const members = bySize({ usual: [1 + (at % 2)], full: [1, 2] })
   t.test(`messages that cross: ${name}`, LONG, async (t) => {
-    for (const message of messages) {
-      const [{ status, text }, [ack]] = await Promise.all([
-        ingest(message, 'x-application/hl7-v2+er7'),
-        overMllp([message]),
-      ])
-      t.same([status, ack.code], [200, 'AA'], 'it is accepted', { text })
-    }
     const check = async (member) => {
+      for (const message of messages) await deliver(t, member, message)
       for (const [number, own] of Map.groupBy(expectations, ({ patient }) => patient)) {
         const [{ id }] = await chartOf(member, number, 'Patient')
         const { json } = await fhir(member, 'GET', `Patient/${id}/$everything?_count=1000`)
@@ -142,26 +146,28 @@ for (const { name, messages, expectations } of CROSSING_CASES) {
         }
       }
     }
-    await Promise.all([1, 2].map(check))
+    await Promise.all(members.map(check))
   })
 }
 
-t.test("an order's stale quote of a corrected result is not charted", LONG, async (t) => {
-  const messages = [
-    report(2, 'F', potassium('6')),
-    report(3, 'C', potassium('4', 'C')),
-    radiology(4, potassium('6')),
-  ]
-  await overMllp(messages)
-  await checkCharts(t, 2, [['B-100', results, 'corrected 4']])
-})
+t.test('one patient and several departments', LONG, async (t) => {
+  await t.test("an order's stale quote of a corrected result is not charted", LONG, async (t) => {
+    const messages = [
+      report(2, 'F', potassium('6')),
+      report(3, 'C', potassium('4', 'C')),
+      radiology(4, potassium('6')),
+    ]
+    await overMllp(messages)
+    await checkCharts(t, 2, [['B-100', results, 'corrected 4']])
+  })
 
-t.test('a death that came with a discharge goes with its cancellation', LONG, async (t) => {
-  const death = ['Patient', (it) => it.deceasedBoolean === true]
-  await overMllp([withPid(registration('A03', 5), { 30: 'Y' })])
-  await checkCharts(t, 2, [['B-100', death, true]])
-  await overMllp([registration('A13', 6), withPid(radiology(7), { 30: 'Y' })])
-  await checkCharts(t, 2, [['B-100', death, false]])
+  await t.test('a death that came with a discharge goes with its cancellation', LONG, async (t) => {
+    const death = ['Patient', (it) => it.deceasedBoolean === true]
+    await overMllp([withPid(registration('A03', 5), { 30: 'Y' })])
+    await checkCharts(t, 2, [['B-100', death, true]])
+    await overMllp([registration('A13', 6), withPid(radiology(7), { 30: 'Y' })])
+    await checkCharts(t, 2, [['B-100', death, false]])
+  })
 })
 
 t.test('C-CDA documents', LONG, async (t) => {
@@ -245,13 +251,11 @@ t.test(
         ([number], at) => at % step === 0 || number === survivor,
       ),
     )
-    const sent = all.filter((message) => patients.has(ownerOf(message)))
-    const acks = await overMllp(sent)
-    t.same(
-      acks.map(({ code }) => code),
-      sent.map(() => 'CA'),
-    )
-    await forEachBounded([...patients], 4, async ([number, messages]) => {
+    await forEachBounded([...patients], 10, async ([number, messages]) => {
+      t.same(
+        (await overMllp(messages)).map(({ code }) => code),
+        messages.map(() => 'CA'),
+      )
       const expected = messages.flatMap((message) => segmentsOf(message, 'OBX')).map(sentResult)
       await checkCharts(t, 2, [
         [number, ['Observation', (it) => (it.component ?? [it]).map(storedResult)], ...expected],
