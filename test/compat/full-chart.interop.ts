@@ -12,13 +12,22 @@ import { dealings } from '../../contracts/charts/tables.ts'
 import { progress } from '../../contracts/charts/volumes/tables.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
+import { bySize } from '../helpers/size.ts'
 import { hex, texts } from './fixture.ts'
 import { weightOf } from './full/requests.ts'
-import { CUSTODIAN_CONFIG, MEMBERS, shortenVotes, Stele, waitUntil } from './network.ts'
+import {
+  CUSTODIAN_CONFIG,
+  MEMBERS as ALL_MEMBERS,
+  shortenVotes,
+  Stele,
+  waitUntil,
+} from './network.ts'
 import { importFrom, THIS_CHECKOUT } from './release.ts'
 import { createReleasedNetwork, openReleasedHospital, PACK_ENTRIES } from './released-hospital.ts'
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
 
+/** With two members, each block and each read needs both nodes, whichever release they run. */
+const MEMBERS = ALL_MEMBERS.slice(0, bySize({ usual: 2, full: 4 }))
 const TIMEOUT = { timeout: 800_000 }
 const GATEWAY_CONFIG = `${MEMBERS[0]}/gateway.yaml`
 const details = { who: 'Dr Example', device: 'ward 3', reason: 'follow-up' }
@@ -60,6 +69,7 @@ async function startGateway(stele: Stele, folder: string, nodes) {
 }
 
 t.setTimeout(0)
+shortenVotes(40)
 const options = { ...TIMEOUT, skip: !hasRelease() && RELEASE_ABSENT }
 
 t.test('a chart that 4deff9f4 has filled', options, async (t) => {
@@ -73,11 +83,9 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
     await Promise.all([released?.close(), transport?.close(), before.stop(), after.stop()])
     rmSync(folder, { recursive: true })
   })
-  await createReleasedNetwork(checkout, folder)
+  await createReleasedNetwork(checkout, folder, MEMBERS)
   for (const name of MEMBERS) before.configure(`${name}/config.yaml`, { 'consensus.tickMs': 300 })
-  // A start that fails fills the compile cache, so that the four nodes need not each strip the types.
-  await assert.rejects(before.run('start', '--config', 'missing.yaml'), /CONFIG_UNREADABLE/)
-  const nodes = await before.startNetwork()
+  const nodes = await before.startNetwork({ members: MEMBERS })
   released = await openReleasedHospital(checkout, folder)
   const { old, hospital, doctor, door } = released
   transport = sdk.http(nodes[0].rpc)
@@ -145,6 +153,10 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
       'new shares for the node that was rolled back',
       async () => (await dealt()) > first,
     )
+    await waitUntil('the repair of the other packs', async () => {
+      const { checking, groups } = await hospital.callSigned('custody_status', {})
+      return checking.length === 0 && groups.every(({ live }) => live.length === MEMBERS.length)
+    })
     await throughGateway(t, partial, 'rolled-back')
     await readsWhole(t, old, doctor, partial)
 
@@ -157,7 +169,6 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
     t.has(await hospital.call('node_info', {}), { protocol: 2 })
   })
 
-  shortenVotes(40)
   const votes = MEMBERS.slice(0, 3).map((name, at) => {
     after.configure(`${name}/custodian.yaml`, { rpc: nodes[at].rpc })
     const keys = ['--config', `${name}/custodian.yaml`, '--governance', `${name}/governance.json`]
@@ -233,8 +244,8 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
   await t.test('above 2.2 MB the old SDK gets everything or a refusal', TIMEOUT, async (t) => {
     const page = await old.requestChart(doctor, asked)
     await full.store(5 * PACK_ENTRIES)
-    const { readDeviceSeries } = await importFrom(checkout, 'client/portal/index.ts')
-    const { breakGlass, extendBreakGlass } = await importFrom(checkout, 'client/emergency/index.ts')
+    const { readDeviceSeries } = await importFrom(checkout, 'client/portal/index.js')
+    const { breakGlass, extendBreakGlass } = await importFrom(checkout, 'client/emergency/index.js')
     const emergency = { subjects: [subject], details }
     const refused = {
       readChart: () => old.readChart(doctor, asked),

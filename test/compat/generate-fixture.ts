@@ -26,7 +26,7 @@ import {
 import { packFolder } from './archive.ts'
 import type { Expected } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
-import { setClock } from './past-clock.ts'
+import { setClock } from './past-clock.js'
 import { RELEASE, RELEASE_FOLDER, importFrom, releasedCheckout } from './release.ts'
 
 const START = '2020-01-01T12:00:00Z'

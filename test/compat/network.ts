@@ -11,6 +11,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseDocument } from 'yaml'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import '../helpers/home.ts'
+// The fixtures' wallets have the real cost, and the readings open them many times.
+import '../helpers/remember-keys.js'
 
 export const MEMBERS = ['city-hospital', 'lake-clinic', 'north-lab', 'research-institute'] as const
 /** The first member stores the records and runs the only custodian. */
@@ -48,15 +50,17 @@ export class Stele {
     return JSON.parse(await this.run(...args, '--json')) as T
   }
 
-  /** Starts the four nodes and the custodian on free ports, and waits until all are ready. */
-  async startNetwork({ interrupted = false } = {}): Promise<{ rpc: string; metrics: string }[]> {
+  /** Starts the nodes and the custodian on free ports, and waits until all are ready. */
+  async startNetwork({ members = [...MEMBERS], interrupted = false } = {}): Promise<
+    { rpc: string; metrics: string }[]
+  > {
     // A restarted node keeps its RPC port. With port 0, any other socket could get it meanwhile.
-    const rpcPorts = await freePorts(MEMBERS.length)
+    const rpcPorts = await freePorts(members.length)
     // Genesis fixes the peer addresses, so each node gets a route to every peer's real port.
-    const addresses = (await freePorts(MEMBERS.length)).map((port) => `/ip4/127.0.0.1/tcp/${port}`)
+    const addresses = (await freePorts(members.length)).map((port) => `/ip4/127.0.0.1/tcp/${port}`)
     const routes = addresses.map((address, i) => `${i + 1}=${address}`)
     const nodes = await Promise.all(
-      MEMBERS.map(async (member, i) => {
+      members.map(async (member, i) => {
         const config = `${member}/config.yaml`
         this.configure(config, {
           'p2p.listen': [addresses[i]],
@@ -85,7 +89,7 @@ export class Stele {
 
   /** Starts a server on released data, and kills it in the middle of filling a table of its index. */
   async killWhileIndexing(command: string, config: string, table: string): Promise<void> {
-    const preload = `--import=${new URL('die-at-write.ts', import.meta.url)}`
+    const preload = `--import=${new URL('die-at-write.js', import.meta.url)}`
     const flags = `${process.env['STELE_NODE_FLAGS']} ${preload}`
     const env = { ...process.env, STELE_NODE_FLAGS: flags, COMPAT_FATAL_TABLE: table }
     const options = { cwd: this.#folder, timeout: WAIT_MS_MAX, env }
@@ -149,7 +153,7 @@ export class Stele {
   }
 }
 
-/** From now on, a vote on an upgrade lapses after so many blocks. */
+/** A vote on an upgrade lapses after so many blocks, and takes effect soon. Call it before a node starts. */
 export function shortenVotes(blocks: number): void {
   const preload = new URL(`short-vote.js?blocks=${blocks}`, import.meta.url)
   process.env['STELE_NODE_FLAGS'] += ` --import=${preload}`

@@ -18,11 +18,15 @@ const random = (length: number) => new Uint8Array(randomBytes(length))
 const json = (value: object) => new TextEncoder().encode(JSON.stringify(value))
 
 /** `Stele.startNetwork` replaces the ports. */
-export async function createReleasedNetwork(checkout: string, directory: string): Promise<void> {
-  const { createNetwork } = await importFrom(checkout, 'cli/devnet/create-network.ts')
-  const { KEYSTORE_TEST_COST: cost } = await importFrom(checkout, 'keystore/keystore.ts')
-  const ports = await freePorts(MEMBERS.length)
-  const members = MEMBERS.map((name, at) => ({
+export async function createReleasedNetwork(
+  checkout: string,
+  directory: string,
+  names: string[],
+): Promise<void> {
+  const { createNetwork } = await importFrom(checkout, 'cli/devnet/create-network.js')
+  const { KEYSTORE_TEST_COST: cost } = await importFrom(checkout, 'keystore/keystore.js')
+  const ports = await freePorts(names.length)
+  const members = names.map((name, at) => ({
     name,
     custodianPort: 0,
     node: { host: '127.0.0.1', rpc: ports[at], admin: 0, p2p: ports[at] },
@@ -33,7 +37,7 @@ export async function createReleasedNetwork(checkout: string, directory: string)
 
 export async function openReleasedHospital(checkout: string, folder: string) {
   const [old, node] = await Promise.all(
-    ['client/index.ts', 'node/index.ts'].map((entry) => importFrom(checkout, entry)),
+    ['client/index.js', 'node/index.js'].map((entry) => importFrom(checkout, entry)),
   )
   const passphrase = readFileSync(join(folder, MEMBERS[0], 'passphrase'), 'utf8').trim()
   const config = node.loadCustodianConfig(join(folder, CUSTODIAN_CONFIG))

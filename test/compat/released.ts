@@ -1,5 +1,6 @@
 // Installs a released commit from the repository's history, with its own dependencies.
 import { spawnSync } from 'node:child_process'
+import { readFileSync, realpathSync } from 'node:fs'
 import { join } from 'node:path'
 import { installed, run } from '../outside/cache.ts'
 import { RELEASE, THIS_CHECKOUT, type Release } from './release.ts'
@@ -12,13 +13,16 @@ export const RELEASE_ABSENT = `the git history does not have ${RELEASE}: fetch a
 export const hasRelease = (): boolean =>
   spawnSync('git', ['-C', THIS_CHECKOUT, 'cat-file', '-e', `${RELEASE}^{commit}`]).status === 0
 
-/** Returns the folder of the checkout. */
+/** Returns the folder of the checkout, with the entries that `bundle-release.ts` lists. */
 export function installRelease(release: Release = RELEASE): Promise<string> {
-  return installed(`stele-${release}`, release, async (folder) => {
+  const recipe = release + readFileSync(join(import.meta.dirname, 'bundle-release.ts'), 'utf8')
+  return installed(`stele-${release}`, recipe, async (folder) => {
     const archive = join(folder, 'release.tar')
     await run('git', ['-C', THIS_CHECKOUT, 'archive', '-o', archive, release])
     await run('tar', ['-xf', archive, '-C', folder])
     const flags = ['--omit=dev', '--ignore-scripts', '--no-audit', '--no-fund']
     await run('npm', ['ci', '--prefix', folder, ...flags])
+    const { bundleRelease } = await import('./bundle-release.ts')
+    await bundleRelease(realpathSync(folder))
   })
 }

@@ -80,9 +80,9 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
   })
 
   const nodes = await before.startNetwork()
-  const old = await importFrom(checkout, 'client/index.ts')
-  const { readGenesis } = await importFrom(checkout, 'node/genesis-file.ts')
-  const { readKeys } = await importFrom(checkout, 'node/keys.ts')
+  const old = await importFrom(checkout, 'client/index.js')
+  const { readGenesis } = await importFrom(checkout, 'node/genesis-file.js')
+  const { readKeys } = await importFrom(checkout, 'node/keys.js')
   const genesis = readGenesis(join(folder, 'genesis.json'))
   const passphrase = readFileSync(join(folder, MEMBERS[1], 'passphrase'), 'utf8').trim()
   const { sign, seal } = await readKeys(

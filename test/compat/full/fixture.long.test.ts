@@ -7,7 +7,7 @@ import * as readings from './readings.ts'
 import { switchProtocol } from './switch-protocol.ts'
 
 t.setTimeout(TIMEOUT.timeout)
-shortenVotes(100)
+shortenVotes(60)
 
 t.test("today's code reads a network of 4deff9f4", TIMEOUT, async (t) => {
   const fixture = await compareReadings(t, '4deff9f4', readings, async ({ stele }) => {

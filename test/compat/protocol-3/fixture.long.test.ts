@@ -8,7 +8,7 @@ import * as readings from './readings.ts'
 import { CODES, get, valuesAt } from './requests.ts'
 
 t.setTimeout(TIMEOUT.timeout)
-shortenVotes(100)
+shortenVotes(40)
 
 t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
   const f = await compareReadings(t, '0b3c5777', readings)

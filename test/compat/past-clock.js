@@ -1,6 +1,7 @@
 /**
  * Shifts the clock of this process and of the `stele` processes that it starts, which preload this
- * module. A fixture then sees the same date whenever it is generated or opened.
+ * module. A fixture then sees the same date whenever it is generated or opened. It is JavaScript,
+ * so that a process need not load Node's type stripper for it.
  */
 let offsetMs = Number(process.env['COMPAT_CLOCK_OFFSET_MS'] ?? 0)
 if (!Number.isSafeInteger(offsetMs)) throw new Error('COMPAT_CLOCK_OFFSET_MS must be an integer')
@@ -14,7 +15,7 @@ globalThis.Date = new Proxy(Date, {
 })
 
 /** The clock runs on from `nowMs`. Processes that already run keep their own. */
-export function setClock(nowMs: number): void {
+export function setClock(nowMs) {
   offsetMs = nowMs - realNow()
   process.env['COMPAT_CLOCK_OFFSET_MS'] = String(offsetMs)
   const preload = `--import=${import.meta.url}`
