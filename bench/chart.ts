@@ -30,6 +30,7 @@ export async function measureChart(
   say: (text: string) => void,
 ): Promise<Row[]> {
   const runs = Math.min(wanted, RUNS_MAX)
+  const patientsPerRun = Math.min(PATIENTS_AT_ONCE, chartPatients)
   const network = await BenchNetwork.start(cleanup, NODES)
   const hospital = await ChartHospital.open(network, cleanup)
   const ledger = join(network.nodes[0]!.process.data, 'ledger')
@@ -56,18 +57,18 @@ export async function measureChart(
   /** The measured runs are the last patients. Those before them also warm the code up. */
   async function growTo(patients: number): Promise<Run[]> {
     say(`packs, up to ${patients} patients`)
-    const before = await admit(Math.max(1, patients - stored - runs * PATIENTS_AT_ONCE))
+    const before = await admit(Math.max(1, patients - stored - runs * patientsPerRun))
     await importAll(before, 2)
     for (let i = 0; i < patients && i < 50; i++)
       await hospital.readChart(before[i % before.length]!)
     const measured: Run[] = []
-    for (let i = 0; i < runs; i++) measured.push(await run(await admit(PATIENTS_AT_ONCE), 2))
+    for (let i = 0; i < runs; i++) measured.push(await run(await admit(patientsPerRun), 2))
     stored = patients
     return measured
   }
 
   say('format 1')
-  await run(await hospital.admit(1, 3), 1)
+  await run(await hospital.admit(1, chartVisits ?? 3), 1)
   const baseline: Run[] = []
   for (let i = 0; i < Math.min(runs, FORMAT_1_RUNS_MAX); i++) {
     baseline.push(await run(await admit(1), 1))

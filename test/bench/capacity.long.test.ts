@@ -77,7 +77,7 @@ t.test(
     await site.flush()
     await t.resolves(people.search(RARE), 'the search finds the first and the last')
     // The first ones were in flight at the kills.
-    for (const patient of [...Array(12).keys(), PATIENTS - 1]) {
+    const checks = [...Array(12).keys(), PATIENTS - 1].map(async (patient) => {
       await people.readChart(patient)
       const { id } = (await people.clientOf(patient)).signer()
       const { chart } = await getChartLog(site.hospital.client, id)
@@ -86,7 +86,8 @@ t.test(
         3,
         'nothing twice',
       )
-    }
+    })
+    await Promise.all(checks)
     people.planted.set(1, RARE)
     await t.rejects(
       people.search(RARE),
