@@ -26,8 +26,10 @@ import { deriveSecret, gatewayKeyOf } from '../../gateway/database/key.ts'
 import { LOAD_LIMITS } from '../../gateway/fhir/write/load.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { awaitIndex } from '../../institution/ingest/flush-index.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { isBackupCopy, isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
+import { PACK_LIMITS } from '../../primitives/calls/pack-labels.ts'
 import { poll } from '../../primitives/retry.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
@@ -44,7 +46,9 @@ const LONG = { timeout: bySize({ usual: 600_000, full: 3_600_000 }) }
 const MEMBER = 3
 const WRITERS = 16
 /** The writes that the gateway admits at once, until its first crash. */
-const ADMITTED = bySize({ usual: 128, full: LOAD_LIMITS.requests })
+const ADMITTED = bySize({ usual: 32, full: LOAD_LIMITS.requests })
+/** The entries in small packs that make a compaction due. */
+const DUE_ENTRIES = bySize({ usual: 128, full: PACK_LIMITS.slots })
 const SYSTEM = 'urn:example:crashes'
 
 t.setTimeout(0)
@@ -59,14 +63,25 @@ const faults = new SeededRandom(SEED)
 const patients = await Promise.all(range(3).map(() => enrolPatient(net, MEMBER, 4096)))
 const [port] = await freePorts(1)
 await setYamlValue(net.gateway(MEMBER).config, ['mllp'], { port, client: 'development' })
-const flags = process.env['STELE_NODE_FLAGS']
-const preload = new URL(`few-writes.js?requests=${ADMITTED}`, import.meta.url)
-process.env['STELE_NODE_FLAGS'] = `${flags} --import=${preload}`
-await net.restartGateway(MEMBER)
-process.env['STELE_NODE_FLAGS'] = flags
+
+/** Applies to the processes that start from now on. Returns the function that ends this. */
+function preload(name) {
+  const flags = process.env['STELE_NODE_FLAGS']
+  process.env['STELE_NODE_FLAGS'] = `${flags} --import=${new URL(name, import.meta.url)}`
+  return () => void (process.env['STELE_NODE_FLAGS'] = flags)
+}
+
+function withPreload(name, start) {
+  const end = preload(name)
+  return start().finally(end)
+}
 
 const kill = (child) => (child.process.kill('SIGKILL'), child.exited)
 const custodian = () => network.custodians[MEMBER - 1]
+const startCompactor = bySize({
+  usual: () => withPreload('prompt-compaction.js', () => startCustodian(folder)),
+  full: () => startCustodian(folder),
+})
 
 async function crashNode(id) {
   const { child, name } = network.nodes[id - 1]
@@ -80,9 +95,16 @@ const CRASHES = {
   holder: () => crashNode(faults.pick([1, 2, 4])),
   async custodian() {
     await kill(custodian())
-    network.custodians[MEMBER - 1] = await startCustodian(folder)
+    network.custodians[MEMBER - 1] = await startCompactor()
   },
 }
+
+if (DUE_ENTRIES < PACK_LIMITS.slots) {
+  t.teardown(preload(`small-loads.js?entries=${DUE_ENTRIES}`))
+  await Promise.all([CRASHES.node(), CRASHES.custodian()])
+  assert.ok(await allReady(network.nodes, LONG.timeout))
+}
+await withPreload(`few-writes.js?requests=${ADMITTED}`, CRASHES.gateway)
 
 /** What was acknowledged, as `lineOf` gives it. */
 const written = []
@@ -163,7 +185,7 @@ const withoutPlans = () =>
 
 /** Small packs with enough entries for a compaction. */
 async function fill(patient) {
-  for (const _ of range(8)) await transact(range(64).map(() => observation(patient)))
+  for (const _ of range(8)) await transact(range(DUE_ENTRIES / 8).map(() => observation(patient)))
 }
 
 async function crashInCompaction(names, delayMs = 0) {
@@ -257,7 +279,7 @@ async function startImport(body) {
 }
 const until = (ask) => poll(ask, { until: Boolean, pauseMs: 10 })
 const endOf = (job) =>
-  poll(() => net.fhir(MEMBER, 'GET', job), { until: ({ status }) => status !== 202, pauseMs: 50 })
+  poll(() => net.fhir(MEMBER, 'GET', job), { until: ({ status }) => status !== 202, pauseMs: 250 })
 const countsOf = ({ json, text }) =>
   json.parameter?.slice(0, 5).map(({ valueInteger }) => valueInteger) ?? text
 const filesOf = (store) => globSync(join(folder, 'gateway', store, 'files/*/*'))
@@ -274,9 +296,11 @@ async function loseOneResult() {
 }
 
 await t.test('a bulk import continues after a kill of the gateway', LONG, async (t) => {
-  const count = bySize({ usual: 20, full: 1000 })
-  // Enough lines for the import to outlast its first checkpoint.
-  const size = 50
+  // Enough for the import to outlast its first checkpoint.
+  const { count, size } = bySize({
+    usual: { count: 10, size: 10 },
+    full: { count: 1000, size: 50 },
+  })
   const charts = range(count).map((n) => {
     const chart = chartOf(n, 3)
     return [...chart, ...range(size - 3).map(() => ({ ...chart[2], id: randomUUID() }))]
@@ -307,7 +331,7 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
     return [accounts.length, entries.filter((entry) => !isStoredAsInternal(entry)).length, byAlias]
   }
   const found = []
-  for (const chart of charts) found.push(await stored(chart))
+  await forEachBounded(charts, 10, async (chart) => void found.push(await stored(chart)))
   t.strictSame(
     found,
     charts.map(() => [1, size, 200]),
@@ -316,7 +340,8 @@ await t.test('a bulk import continues after a kill of the gateway', LONG, async 
 })
 
 await t.test('a new bulk import continues a cancelled one', LONG, async (t) => {
-  const body = ndjsonOf(range(30).flatMap((n) => chartOf(2000 + n, 3)))
+  const count = bySize({ usual: 10, full: 30 })
+  const body = ndjsonOf(range(count).flatMap((n) => chartOf(2000 + n, 3)))
   const job = await startImport(body)
   await until(async () => filesOf('import-checkpoints').length > 0)
   t.equal((await net.fhir(MEMBER, 'DELETE', job)).status, 202)
@@ -325,7 +350,7 @@ await t.test('a new bulk import continues a cancelled one', LONG, async (t) => {
   const report = await endOf(await startImport(body))
   t.match(report.text, 'this continued an earlier import')
   const [created, updated, unchanged, refused] = countsOf(report)
-  t.same([created + unchanged, updated, refused], [90, 0, 0])
+  t.same([created + unchanged, updated, refused], [3 * count, 0, 0])
 })
 
 await t.test('a resumed import has no lost scope, and no erased patient', LONG, async (t) => {
