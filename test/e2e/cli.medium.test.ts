@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
-import { startProcesses } from '../helpers/dev.ts'
+import { startQuietProcesses } from '../helpers/quiet-network.ts'
 import { enrolmentOf } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
@@ -27,7 +27,7 @@ const directory = shortFolder(t)
 const shell = new CommandLine(directory)
 t.teardown(() => shell.stop())
 const run = bySize({ usual: (...args: string[]) => shell.run(...args), full: (...args: string[]) => spawnStele(args, { cwd: directory }) })
-const network = await startProcesses(join(directory, 'network'), 3)
+const network = await startQuietProcesses(join(directory, 'network'), 3)
 t.teardown(() => network.stop())
 const rpc = (i: number): string[] => ['--rpc', network.nodes[i]!.rpc]
 

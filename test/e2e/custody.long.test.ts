@@ -12,7 +12,6 @@ import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { itemsOf, textOf } from '../../custodian-api/labels/items.ts'
 import { CustodianKeys, masterKeyOf } from '../../custodian/stores/master-key.ts'
 import { keeperOf, provenStateOf } from '../../custodian/erasure/proven-erasures.ts'
-import { Town } from '../../examples/reconfigure/town.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importChart } from '../../institution/ingest/fhir-import.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
@@ -27,12 +26,13 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
 import { passphraseOf } from '../helpers/institutions.ts'
+import { QuietTown } from '../helpers/quiet-town.ts'
 
 t.setTimeout(290_000)
 delete process.env['NODE_OPTIONS']
 
 /** Votes in the one command line process, which saves starting Node for each. */
-class QuickTown extends Town {
+class QuickTown extends QuietTown {
   async decide([first, ...others], ...change) {
     const { proposal } = await stele('member', 'propose', ...change, ...governing(first))
     for (const member of others)

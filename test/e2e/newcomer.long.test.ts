@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import t from 'tap'
 import { startChild } from '../../cli/devnet/children.ts'
 import type { Child } from '../../cli/devnet/children.ts'
-import { Town } from '../../examples/reconfigure/town.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { QuietTown } from '../helpers/quiet-town.ts'
 
 t.setTimeout(290_000)
 // The runner preloads modules, which the processes started here must not get.
@@ -22,7 +22,7 @@ t.test('a patient of a newcomer: enrolled, written about, read by a physician, b
     if (code !== 0) throw new Error(`stele ${args.join(' ')} exited with ${code}: ${stdout}${stderr}`)
     return JSON.parse(stdout.trim().split('\n').at(-1)!)
   }
-  const town = new Town(directory)
+  const town = new QuietTown(directory)
   t.teardown(() => town.stop())
   await town.start(3)
   await town.join(4, 4, [1, 2])

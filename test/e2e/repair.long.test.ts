@@ -17,7 +17,7 @@ t.setTimeout(290_000)
 const SICK = 3
 const BLOCKS = 12
 const log = keepingLogger()
-const cluster = await createCluster(testDirectory(t), 4, { config: LEAN, loggerOf: (i) => (i === SICK ? log.logger : { debug() {}, info() {}, warn() {}, error() {} }) })
+const cluster = await createCluster(testDirectory(t), 4, { config: LEAN, consensus: { tickMs: 120, electionTicks: 5 }, loggerOf: (i) => (i === SICK ? log.logger : { debug() {}, info() {}, warn() {}, error() {} }) })
 t.teardown(() => cluster.stop())
 const dataDir = join(cluster.files.members[SICK]!.folder, 'data')
 const others = cluster.nodes.map((_, i) => i).filter((i) => i !== SICK)

@@ -1,11 +1,11 @@
 // Goal: a node that is new to a busy chain joins by snapshot while load goes on, deletes old blocks and their files, and serves them again from a member's archive; in the end all have the same state.
-// Method: four processes with a snapshot every few blocks. The fourth is stopped at the beginning and comes back when the others have gone far; it is killed once on its way. It prunes, the others do not.
+// Method: node processes with a snapshot every few blocks. The last is stopped at the beginning and comes back when the others have gone far; it is killed once on its way. It prunes, the others do not.
 import { appendFileSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { verifyData } from '../../node/verify/data.ts'
-import { callRpc, eventually, startProcesses } from '../helpers/dev.ts'
+import { callRpc, eventually } from '../helpers/dev.ts'
 import type { ProcessCluster } from '../helpers/dev.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { createTransaction } from '../../primitives/transaction.ts'
@@ -14,9 +14,13 @@ import { enrolmentOf } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { readStoredState } from '../helpers/offline.ts'
+import { startQuietProcesses } from '../helpers/quiet-network.ts'
+import { bySize } from '../helpers/size.ts'
 
-const NODES = 4
-const LATE = 3
+const NODES = bySize({ usual: 3, full: 4 })
+const LATE = NODES - 1
+/** The pause of each client once the chain is long enough. */
+const LATER_PAUSE_MS = bySize({ usual: 500, full: 200 })
 /** Blocks younger than this are not pruned. Much longer than a block takes, so that a transaction of this length of life seldom expires. */
 const LIFETIME_MS = 5_000
 const validUntil = (): bigint => BigInt(Date.now() + LIFETIME_MS - 500)
@@ -32,7 +36,7 @@ function startLoad(processes: ProcessCluster): { readonly acknowledged: () => nu
       const { transaction } = enrolmentOf(processes.chain, processes.members[i]!, 'service', { validUntil: validUntil() })
       const sent = await callRpc(processes.nodes[i]!.rpc, 'tx_send', { transaction: toHex(transaction.bytes), wait: 'committed', timeoutMs: 5_000 }).catch(() => undefined) // An election refuses for a moment.
       if (sent?.status === 'committed' || sent?.status === 'final') acknowledged++
-      await new Promise((resolve) => setTimeout(resolve, acknowledged > 100 ? 200 : 30))
+      await new Promise((resolve) => setTimeout(resolve, acknowledged > 100 ? LATER_PAUSE_MS : 30))
     }
   })
   return {
@@ -57,7 +61,7 @@ async function fill(processes: ProcessCluster, bytes: number): Promise<void> {
 
 t.test('a late node joins by snapshot under load, prunes, and serves what it lacks from an archive', async (t) => {
   const directory = testDirectory(t)
-  const processes = await startProcesses(directory, NODES, { snapshotBlocks: 20, lifetimeMsMax: LIFETIME_MS, permitMsMax: LIFETIME_MS })
+  const processes = await startQuietProcesses(directory, NODES, { snapshotBlocks: 20, lifetimeMsMax: LIFETIME_MS, permitMsMax: LIFETIME_MS })
   t.teardown(() => processes.stop())
   await eventually(() => callRpc(processes.nodes[0]!.rpc, 'cluster_status'), ({ leader }) => leader !== null)
   await processes.kill(LATE)

@@ -1,8 +1,7 @@
 // Four nodes and three custodians in this process, with their logs on disk and their RPC traffic kept.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
-import { appendFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { inspect } from 'node:util'
 import * as stele from '../../client/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
@@ -17,16 +16,9 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { saveWallet } from '../../keystore/wallet-store.ts'
 import { CommandLine } from './command-lines.ts'
 import { shortFolder } from './custodian-door.ts'
-import { startServingNodes } from './serving-nodes.ts'
+import { fileLogger, startServingNodes } from './serving-nodes.ts'
 
 const PASSPHRASE = 'a passphrase for tests'
-
-/** Every level, and nothing redacted. */
-function fileLogger(folder) {
-  const write = (fields, phrase) =>
-    appendFileSync(join(folder, 'node.log'), `${phrase} ${inspect(fields, { depth: 8 })}\n`)
-  return { debug: write, info: write, warn: write, error: write }
-}
 
 /** Keeps both directions of every connection that this process accepts on `ports`. */
 function recordTraffic(t, ports) {

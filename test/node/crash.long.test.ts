@@ -67,7 +67,7 @@ class Network {
   static async create(directory: string, count: number): Promise<Network> {
     const disks = Array.from({ length: count }, () => new CrashFileSystem())
     const cluster = await createCluster(directory, count, {
-      config: LEAN, fileSystemOf: (i) => disks[i], consensus: count === 1 ? { tickMs: 10, electionTicks: 5 } : { tickMs: 20, electionTicks: 10 },
+      config: LEAN, fileSystemOf: (i) => disks[i], consensus: count === 1 ? { tickMs: 10, electionTicks: 5 } : { tickMs: 60, electionTicks: 5 },
       onFatal: (_, error) => { if (!isCrash(error)) process.nextTick(() => { throw error }) },
     })
     // The node also asks the real disk how much room is left there.
