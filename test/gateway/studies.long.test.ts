@@ -33,7 +33,7 @@ import { countSteps } from './study-count-steps.ts'
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
 /** Each signed request costs two proofs. */
-const POLL_MS = 200
+const POLL_MS = { step: 200, end: 800 }
 const example = (name) =>
   parseStudy(readFileSync(new URL(`../../examples/study/${name}.yaml`, import.meta.url), 'utf8'))
 const TABLE = example('blood-sugar')
@@ -50,13 +50,13 @@ const stewards = await Promise.all(['weber', 'moreau', 'novak'].map((name) => ne
 const consenting = volunteersOf(VOLUNTEERS).slice(1)
 
 const request = (study) => api.requestStudy(researcher, at(4), { text: JSON.stringify(study) })
-const statusWhen = (name, holds) =>
+const statusWhen = (name, holds, pauseMs = POLL_MS.step) =>
   eventually(
-    () => sleep(POLL_MS).then(() => api.getStudyStatus(researcher, at(4), name)),
+    () => sleep(pauseMs).then(() => api.getStudyStatus(researcher, at(4), name)),
     holds,
     LONG.timeout,
   )
-const ended = (name) => statusWhen(name, ({ state }) => state !== 'running')
+const ended = (name) => statusWhen(name, ({ state }) => state !== 'running', POLL_MS.end)
 
 async function decide(name, member, approve = true) {
   const { client } = stewards[member - 1]
@@ -169,19 +169,22 @@ await t.test(
   LONG,
   async (t) => {
     const nobody = { ...TABLE, name: 'nobody', sites: [2], cohort: { ageMin: 100 } }
-    t.match(await run(nobody), {
+    const tooFew = { ...TABLE, name: 'too-few', sites: [2, 3], privacy: { k: 17 } }
+    const silent = { ...TABLE, name: 'silent', sites: [3], waitDays: 1e-6 }
+    const regrouped = { ...TABLE, name: 'regrouped', sites: [2], privacy: { k: 4, overlaps: 0 } }
+    const ends = await Promise.all([
+      run(nobody),
+      run(tooFew),
+      request(silent).then(() => ended('silent')),
+      run(regrouped),
+    ])
+    t.match(ends[0], {
       code: 'STUDY_COHORT_SMALL',
       message: /at Lakeside Clinic, fewer than 5.*too few are left after cohort.age/,
     })
-    const tooFew = { ...TABLE, name: 'too-few', sites: [2, 3], privacy: { k: 17 } }
-    t.match(await run(tooFew), { code: 'STUDY_COHORT_SMALL', message: /fewer than k = 17/ })
-    await request({ ...TABLE, name: 'silent', sites: [3], waitDays: 1e-6 })
-    t.match(await ended('silent'), {
-      code: 'STUDY_SITE_SILENT',
-      message: /St Brigid Hospital did not decide/,
-    })
-    const regrouped = { ...TABLE, name: 'regrouped', sites: [2], privacy: { k: 4, overlaps: 0 } }
-    t.match(await run(regrouped), {
+    t.match(ends[1], { code: 'STUDY_COHORT_SMALL', message: /fewer than k = 17/ })
+    t.match(ends[2], { code: 'STUDY_SITE_SILENT', message: /St Brigid Hospital did not decide/ })
+    t.match(ends[3], {
       code: 'STUDY_BUDGET_SPENT',
       message: /^Nothing was released.*privacy.overlaps/,
       tables: { length: 0 },
