@@ -15,7 +15,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
-t.jobs = 20
+t.jobs = 8
 const CASES = join(import.meta.dirname, '../cases/feed')
 const HOSPITAL = corpusPath('hl7v2/simulated-hospital/messages.hl7')
 const LONG = { timeout: 1_200_000 }
@@ -130,9 +130,7 @@ async function deliver(t, member, message) {
   return t.equal(status, 200, 'it is accepted', { text })
 }
 
-for (const [at, { name, messages, expectations }] of CROSSING_CASES.entries()) {
-  // Both ways in lead to one pipeline, so at the usual size these cases take them in turn.
-  const members = bySize({ usual: [1 + (at % 2)], full: [1, 2] })
+for (const { name, messages, expectations } of CROSSING_CASES) {
   t.test(`messages that cross: ${name}`, LONG, async (t) => {
     const check = async (member) => {
       for (const message of messages) await deliver(t, member, message)
@@ -146,7 +144,7 @@ for (const [at, { name, messages, expectations }] of CROSSING_CASES.entries()) {
         }
       }
     }
-    await Promise.all(members.map(check))
+    await Promise.all([1, 2].map(check))
   })
 }
 

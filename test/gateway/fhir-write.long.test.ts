@@ -145,12 +145,7 @@ await t.test('Synthea bundles', { ...LONG, skip: !synthea && CORPUS_ABSENT }, as
   }
 })
 
-// The next cases run together, so that their writes share blocks.
-t.jobs = 16
-const running = []
-const together = (...test) => running.push(t.test(...test))
-
-together('create and update', LONG, async (t) => {
+await t.test('create and update', LONG, async (t) => {
   const { made, account, me } = await newPatient()
   const same = await send('POST', 'Patient', { ...made, id: undefined })
   t.match(same, { status: 200, json: { id: account, meta: made.meta } }, 'the same patient again')
@@ -201,7 +196,7 @@ together('create and update', LONG, async (t) => {
   t.equal((await send('PUT', `Observation/${many[0].id}`, many[0])).status, 410)
 })
 
-together('a bundle that is sent again does not undo a later update', LONG, async (t) => {
+await t.test('a bundle that is sent again does not undo a later update', LONG, async (t) => {
   const url = urn()
   const sent = bundle([post(patient(), url), post(observation(url, { valueInteger: 60 }))])
   const [account, id] = idsOf(await send('POST', '', sent))
@@ -216,7 +211,7 @@ together('a bundle that is sent again does not undo a later update', LONG, async
   }
 })
 
-together('ids that the client chooses, and conditions', LONG, async (t) => {
+await t.test('ids that the client chooses, and conditions', LONG, async (t) => {
   const id = `p-${randomBytes(6).toString('hex')}`
   const visit = mrn()
   const person = patient({ id })
@@ -269,7 +264,7 @@ together('ids that the client chooses, and conditions', LONG, async (t) => {
   t.equal(json.entry[1].resource.id, id)
 })
 
-together('labels follow references, however the target was stored', LONG, async (t) => {
+await t.test('labels follow references, however the target was stored', LONG, async (t) => {
   const { made, account, me } = await newPatient()
   const records = await recordPut(t, account, [
     { ...made, id: 'p', meta: undefined },
@@ -300,7 +295,7 @@ together('labels follow references, however the target was stored', LONG, async 
   t.same(exported, { [records.pulse]: records.pulse }, 'record put knows a record id')
 })
 
-together('a transaction is stored whole or not at all', LONG, async (t) => {
+await t.test('a transaction is stored whole or not at all', LONG, async (t) => {
   const { account, me } = await newPatient()
   const newcomer = patient()
   const url = urn()
@@ -350,7 +345,7 @@ together('a transaction is stored whole or not at all', LONG, async (t) => {
   t.same(statuses(await send('POST', '', bundle(batch, 'batch'))), [201, 422, 422, 404])
 })
 
-together('what a patient forbids to collect refuses the transaction', LONG, async (t) => {
+await t.test('what a patient forbids to collect refuses the transaction', LONG, async (t) => {
   const ben = await net.person('ben')
   const tags = createTagDictionary(await door.tagKey(ben.id))
   const code = { system: 'https://hospital.example/lab', code: randomUUID() }
@@ -367,7 +362,7 @@ together('what a patient forbids to collect refuses the transaction', LONG, asyn
   t.same(await accountsWith(newcomer.identifier), [])
 })
 
-together('bad input', LONG, async (t) => {
+await t.test('bad input', LONG, async (t) => {
   const ben = `Patient/${toHex((await net.person('ben')).id)}`
   const elsewhere = await net.fhir(2, 'POST', 'Observation', observation(ben))
   const nobody = await net.fhir(2, 'POST', 'Observation', observation(`Patient/${'a'.repeat(64)}`))
@@ -409,7 +404,7 @@ together('bad input', LONG, async (t) => {
   large.destroy()
 })
 
-together('bulk import, converted messages and conflicts', LONG, async (t) => {
+await t.test('bulk import, converted messages and conflicts', LONG, async (t) => {
   const [a, b, doctor, hiv] = [0, 1, 2, 3].map(() => randomBytes(6).toString('hex'))
   const result = (source, value) =>
     observation(`Patient/${a}`, {
@@ -486,52 +481,56 @@ together('bulk import, converted messages and conflicts', LONG, async (t) => {
   t.match(diagnosis(await ingest()), /^stored 0 /)
 })
 
-together('an import uses the catalogue, searches and the check of identity', LONG, async (t) => {
-  const [a, b, c, hiv, drug, weight] = Array.from({ length: 6 }, () => randomUUID())
-  const known = patient()
-  const doctor = { resourceType: 'Practitioner', identifier: mrn() }
-  await create(known)
-  const { id: doctorId } = await create({ ...doctor, name: [{ family: `Rao${a.slice(0, 8)}` }] })
-  await send('PUT', `Medication/${drug}`, { resourceType: 'Medication', id: drug, code: HIV })
-  const performer = [{ reference: `Practitioner?family=Rao${a.slice(0, 8)}` }]
-  const ada = patient({ id: a })
-  const bea = patient({ id: b })
-  const lines = [
-    ada,
-    condition(`Patient/${a}`, { id: hiv }),
-    procedure(`Patient/${a}`, `Condition/${hiv}`),
-    observation(`Patient/${a}`, { id: weight, performer, valueQuantity: { value: 1234.5 } }),
-    observation(`Patient/${a}`, { status: 'done' }),
-    bea,
-    {
-      resourceType: 'MedicationStatement',
-      status: 'active',
-      subject: { reference: `Patient/${b}` },
-      medicationReference: { reference: `Medication/${drug}` },
-    },
-    { ...known, id: c, birthDate: '1955-05-05' },
-    observation(`Patient/${c}`),
-  ]
-  const body = lines.map((each) => JSON.stringify(each).replace('1234.5', '1234.50')).join('\n')
-  const headers = { 'content-type': 'application/fhir+ndjson' }
-  const { parameter } = (await send('POST', '$import', body, headers)).json
-  const counts = parameter.slice(0, 5).map(({ valueInteger }) => valueInteger)
-  const levelsOf = async ({ identifier }) =>
-    (await versionsIn(toHex((await accountsWith(identifier))[0]))).map(levelOf).sort()
-  const stored = await send('GET', `Observation/${weight}`)
-  t.same(counts, [7, 0, 0, 2, 2])
-  t.match(diagnosis({ json: parameter[5].resource }), /line 8: .*birthDate/)
-  const levels = await Promise.all([ada, bea, known].map(levelsOf))
-  t.same(
-    levels.map((each) => each.join('')),
-    ['NNNVV', 'NVV', 'N'],
-  )
-  t.match(stored.text, '1234.50')
-  t.equal(stored.json.subject.reference, `Patient/${a}`)
-  t.equal(stored.json.performer[0].reference, `Practitioner/${doctorId}`)
-})
+await t.test(
+  'an import uses the catalogue, searches and the check of identity',
+  LONG,
+  async (t) => {
+    const [a, b, c, hiv, drug, weight] = Array.from({ length: 6 }, () => randomUUID())
+    const known = patient()
+    const doctor = { resourceType: 'Practitioner', identifier: mrn() }
+    await create(known)
+    const { id: doctorId } = await create({ ...doctor, name: [{ family: `Rao${a.slice(0, 8)}` }] })
+    await send('PUT', `Medication/${drug}`, { resourceType: 'Medication', id: drug, code: HIV })
+    const performer = [{ reference: `Practitioner?family=Rao${a.slice(0, 8)}` }]
+    const ada = patient({ id: a })
+    const bea = patient({ id: b })
+    const lines = [
+      ada,
+      condition(`Patient/${a}`, { id: hiv }),
+      procedure(`Patient/${a}`, `Condition/${hiv}`),
+      observation(`Patient/${a}`, { id: weight, performer, valueQuantity: { value: 1234.5 } }),
+      observation(`Patient/${a}`, { status: 'done' }),
+      bea,
+      {
+        resourceType: 'MedicationStatement',
+        status: 'active',
+        subject: { reference: `Patient/${b}` },
+        medicationReference: { reference: `Medication/${drug}` },
+      },
+      { ...known, id: c, birthDate: '1955-05-05' },
+      observation(`Patient/${c}`),
+    ]
+    const body = lines.map((each) => JSON.stringify(each).replace('1234.5', '1234.50')).join('\n')
+    const headers = { 'content-type': 'application/fhir+ndjson' }
+    const { parameter } = (await send('POST', '$import', body, headers)).json
+    const counts = parameter.slice(0, 5).map(({ valueInteger }) => valueInteger)
+    const levelsOf = async ({ identifier }) =>
+      (await versionsIn(toHex((await accountsWith(identifier))[0]))).map(levelOf).sort()
+    const stored = await send('GET', `Observation/${weight}`)
+    t.same(counts, [7, 0, 0, 2, 2])
+    t.match(diagnosis({ json: parameter[5].resource }), /line 8: .*birthDate/)
+    const levels = await Promise.all([ada, bea, known].map(levelsOf))
+    t.same(
+      levels.map((each) => each.join('')),
+      ['NNNVV', 'NVV', 'N'],
+    )
+    t.match(stored.text, '1234.50')
+    t.equal(stored.json.subject.reference, `Patient/${a}`)
+    t.equal(stored.json.performer[0].reference, `Practitioner/${doctorId}`)
+  },
+)
 
-together('an import stores the charts and levels of `record put`', LONG, async (t) => {
+await t.test('an import stores the charts and levels of `record put`', LONG, async (t) => {
   const { resources, body } = tangledExport(114, bySize({ usual: 4, full: 40 }))
   const { json } = await send('POST', '$import', body, {
     'content-type': 'application/fhir+ndjson',
@@ -546,7 +545,7 @@ together('an import stores the charts and levels of `record put`', LONG, async (
   }
 })
 
-together('long ids and invalid resources', LONG, async (t) => {
+await t.test('long ids and invalid resources', LONG, async (t) => {
   const [own, visit] = [0, 1].map(() => `e${randomBytes(60).toString('hex')}.3`)
   const me = `Patient/${own}`
   t.equal((await send('PUT', me, patient({ id: own }))).status, 201)
@@ -582,7 +581,7 @@ together('long ids and invalid resources', LONG, async (t) => {
   t.has((await send('GET', `Observation/${visit}`)).json, odd)
 })
 
-together('documents', LONG, async (t) => {
+await t.test('documents', LONG, async (t) => {
   const subject = { reference: 'Patient/1' }
   const documentOf = (person, resources, more = {}) => {
     const head = {
@@ -628,7 +627,7 @@ together('documents', LONG, async (t) => {
 })
 
 const ips = corpusPath('ips')
-together('public patient summaries', { ...LONG, skip: !ips && CORPUS_ABSENT }, async (t) => {
+await t.test('public patient summaries', { ...LONG, skip: !ips && CORPUS_ABSENT }, async (t) => {
   for (const name of readdirSync(ips).filter((each) => each.endsWith('.json'))) {
     const bytes = readFileSync(join(ips, name))
     const { entry } = JSON.parse(new TextDecoder().decode(bytes))
@@ -636,9 +635,6 @@ together('public patient summaries', { ...LONG, skip: !ips && CORPUS_ABSENT }, a
     t.match(said, `stored ${entry.length} new versions`, name)
   }
 })
-
-await Promise.all(running)
-t.jobs = 1
 
 await t.test("the institution's own label list closes what it names", LONG, async (t) => {
   const list = { words: [{ words: ['Rowan ward'], topic: 'mental-health', level: 'V' }] }

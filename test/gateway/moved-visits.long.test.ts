@@ -27,8 +27,6 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
-// Each case has its own patients, so the cases run together and their writes share blocks.
-t.jobs = 7
 const LONG = { timeout: 600_000 }
 const { fhir, folderOf, institution, restartGateway } = await startSampleNetwork(t, { members: 2 })
 const [port] = await freePorts(1)
