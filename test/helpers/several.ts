@@ -15,6 +15,8 @@ const LIMITS_MS = process.env['STELE_TEST_LIMITS_MS']!.split(',').map(Number)
 
 // tap names temporary folders after the arguments, so the files leave them before tap loads.
 const files = process.argv.splice(3)
+// The tests of key files are in the two shorter tiers, and derive every key.
+if (!/(?<!\.long)\.test\.ts$/.test(files[0]!)) await import('./remember-keys.js')
 const { default: t, Base } = await import('tap')
 
 // The runner's limit follows the file's recorded time. It replaces the fixed limits that a file

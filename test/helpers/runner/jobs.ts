@@ -101,8 +101,8 @@ const GROUPS = [
   ['equivocation', 'hand-over', 'lying-leader', 'refuses-alone', 'two-histories', 'races'].map(
     (name) => `test/e2e/${name}.medium.test.ts`,
   ),
-  // These start their own node processes, and share the loading of the SDK.
-  ['packs', 'policy', 'audit', 'audit-regulators', 'chart'].map(
+  // These start their own nodes, and share the loading of the modules.
+  ['packs', 'policy', 'audit', 'audit-regulators', 'chart', 'erasure', 'compaction'].map(
     (name) => `test/e2e/${name}.long.test.ts`,
   ),
   ['newcomer', 'patient-identity', 'consent', 'import', 'pack-import'].map(
