@@ -51,7 +51,7 @@ import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
-const network = await startChartNetwork(t, 4, servingNodes())
+const network = await startChartNetwork(t, 4, servingNodes({ apart: [0] }))
 const { cluster, chain, institutions, clientOf, enrol, grant } = network
 const [hospital] = institutions
 const [first] = cluster.nodes
@@ -598,7 +598,7 @@ t.test('notes outlive a node, and end everywhere with their consent', async (t) 
   }
   await eventually(endSoon, Boolean)
 
-  await cluster.stopNode(0)
+  await cluster.kill(0)
   await revokeConsent(revoked.client, revoked.consent)
   await sendAndWait(erased.client, {
     contract: 'charts',

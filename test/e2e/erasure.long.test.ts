@@ -57,7 +57,7 @@ import { objectsIn } from '../vault/object-files.ts'
 
 t.setTimeout(590_000)
 
-const start = servingNodes({ apart: [3] })
+const start = servingNodes({ apart: [0, 3] })
 const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t, 4, start)
 const [hospital, clinic] = institutions
 const folder = dirname(cluster.genesis)
@@ -354,7 +354,7 @@ t.test('the other entries of the pack and the other old record still open', asyn
 })
 
 t.test('a custodian started from an older copy serves nothing until it has erased', async (t) => {
-  await Promise.all([own.kill(), cluster.stopNode(0)])
+  await Promise.all([own.kill(), cluster.kill(0)])
   rmSync(own.dataDir, { recursive: true })
   copy(backup, own.dataDir)
   t.same(await search(secret.record), ['custodian 1'], 'the copy has the key')

@@ -26,7 +26,10 @@ const PASSPHRASE = 'correct horse battery staple'
 const details = { who: 'Dr Rao', device: 'ward 3', reason: 'referral' }
 
 const directory = shortFolder(t)
-const network = await startServingNodes(join(directory, 'n'), 3, { names: MEMBER_NAMES })
+const network = await startServingNodes(join(directory, 'n'), 3, {
+  names: MEMBER_NAMES,
+  apart: [2],
+})
 t.teardown(() => network.stop())
 const shell = new CommandLine(directory, { STELE_PASSPHRASE: PASSPHRASE })
 t.teardown(() => shell.stop())
@@ -190,7 +193,7 @@ t.test('a death elsewhere stops an enrolment, and an outage defers the check', a
   t.match(review, { reason: 'deceased-elsewhere', account: null })
 
   // Two of three nodes can commit, but a search needs all three.
-  await network.stopNode(2)
+  await network.kill(2)
   t.match(await mal.enrol('--identifier', ssn('ben')), STOPPED)
   t.match(await kim.enrol('--identifier', ssn('cem')), { code: 0, stderr: /not yet checked/ })
   await network.restart(2)

@@ -458,18 +458,6 @@ t.test('merged accounts count once, and a "no" at one holds for both', WAIT, asy
   t.match(erased.stdout, new RegExp(`not erased: ${stele.toHex(kept.account)}`))
 })
 
-/** What sets a row of expected.csv apart from `all` the others. */
-function kindOf(row, all) {
-  const [chrom, pos, , ref, alt, alleles, called, carriers] = row.split(',')
-  return JSON.stringify({
-    change: Math.sign(alt.length - ref.length),
-    sharesSite: all.some((other) => other !== row && other.startsWith(`${chrom},${pos},`)),
-    isCarried: alleles !== '0',
-    hasHomozygote: alleles !== carriers,
-    hasMissingCalls: called !== '80',
-  })
-}
-
 t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t) => {
   const options = ['--system', 'urn:test:mrn', '--enrol', '--limits', 'GRU']
   t.equal(Object.keys(await scene.put(join(corpus, 'made-up/cohort.vcf'), ...options)).length, 40)
@@ -478,13 +466,9 @@ t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t)
     Object.values(again).every(({ genome }) => genome === 'unchanged'),
     'found by identifier alone',
   )
-  const [, ...all] = readFileSync(join(corpus, 'made-up/expected.csv'), 'utf8')
+  const [, ...expected] = readFileSync(join(corpus, 'made-up/expected.csv'), 'utf8')
     .trim()
     .split(/\r?\n/)
-  t.equal(all.length, 220)
-  const perKind = bySize({ usual: 2, full: Infinity })
-  const kinds = Map.groupBy(all, (row) => kindOf(row, all))
-  const expected = [...kinds.values()].flatMap((rows) => rows.slice(0, perKind))
   const found = []
   for (const row of expected) {
     const [referenceName, pos, start, referenceBases, alternateBases, , called] = row.split(',')
@@ -497,6 +481,7 @@ t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t)
       [referenceName, pos, start, referenceBases, alternateBases, alleles, called, carriers].join(),
     )
   }
+  t.equal(found.length, 220)
   t.strictSame(found, expected)
 })
 

@@ -94,11 +94,6 @@ export async function startServingNodes(
       nodes[i].child.process.kill('SIGKILL')
       await nodes[i].child.exited
     },
-    /** Stops a node of this process. */
-    async stopNode(i) {
-      running.delete(i)
-      await nodes[i].stop()
-    },
     restart: start,
     /** Resolves when every block that a running node has committed is final on all of them. */
     async catchUp() {

@@ -153,9 +153,7 @@ t.test('installed from a tarball', async (t) => {
     for (const name of examples)
       copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
     const forBundler = ['--module', 'preserve', '--moduleResolution', 'bundler', '--noEmit']
-    // The second run checks the declarations themselves, under the stricter rules.
-    const skipped = bySize({ usual: ['--skipLibCheck'], full: [] })
-    await tsc(project, ...forBundler, ...skipped, ...examples)
+    await tsc(project, ...forBundler, ...examples)
     await tsc(project, '--module', 'nodenext', ...examples)
 
     for (const node of ['node', join(project, 'node_modules/.bin/node')]) {
