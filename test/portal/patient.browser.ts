@@ -2,14 +2,12 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import t from 'tap'
 import { breakGlass } from '../../client/emergency/index.ts'
 import { compileDirective, grantConsent, listPatients, readChart } from '../../client/index.ts'
 import { setDirective } from '../../client/index.ts'
 import { listAccessRequests, listSharing, sendAccessRequest } from '../../client/portal/index.ts'
 import { stopSharing } from '../../client/portal/index.ts'
-import { PORTAL_FOLDER } from '../../host/portal-build.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
@@ -19,6 +17,7 @@ import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
 import { safetySteps } from './chart/safety-steps.ts'
+import { homeScriptBytes } from './loaded-scripts.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -83,23 +82,20 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     return path
   }
 
-  await t.test('who has shared nothing sees empty screens, from little script', LONG, async (t) => {
+  // This comes first, because Ben's trail is empty only until a Home has read his summary.
+  await t.test('who is new gets Home from little script', LONG, async (t) => {
+    for (const language of ['en', 'es']) {
+      const bytes = await homeScriptBytes(openDevice, net.gateway(1).portal, 'Ben Okafor', language)
+      t.ok(bytes <= 150_000, `Home loads ${bytes} bytes of compressed script (${language})`)
+    }
+  })
+
+  await t.test('who has shared nothing sees empty screens', LONG, async (t) => {
     page = await open('Ben Okafor')
     await see('You are not sharing with anyone')
     await see('Nobody else has asked for your records')
-    // The summary's script is asked for only after both are shown.
     await see('Health problems')
     t.equal(await page.locator('main h2').first().innerText(), 'Your health')
-    const first = page.sent.slice(
-      0,
-      page.sent.findIndex((line) => line.includes('assets/own-summary-')),
-    )
-    const scripts = new Set(first.flatMap((line) => /assets\/[\w.-]+\.js/.exec(line) ?? []))
-    const sizes = [...scripts].map(
-      (name) => gzipSync(readFileSync(join(PORTAL_FOLDER, name))).length,
-    )
-    const total = sizes.reduce((sum, size) => sum + size)
-    t.ok(total <= 150_000, `Home loads ${total} bytes of compressed script`)
     await checkScreen(t, page, 'home-empty')
     t.same(await optionalMenuItems(page), [], 'the menu hides the features that are off')
     for (const [path, heading, words] of [

@@ -1,12 +1,11 @@
 // A patient whose phone is in Spanish joins, shares, and opens each of her screens.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { gzipSync } from 'node:zlib'
 import { createInvitation } from '../../../client/portal/index.ts'
-import { PORTAL_FOLDER } from '../../../host/portal-build.ts'
 import { CATALOGUE } from '../../../scripts/portal-language.js'
 import { checkScreen, goTo, PHONE, see, signInAs } from '../../helpers/browser.ts'
 import { addPasskeyDevice, press } from '../../helpers/portal-join.ts'
+import { scriptsOf } from '../loaded-scripts.ts'
 
 const BORN = '1971-03-09'
 /** The other screens differ from their English only in words, and axe has seen those. */
@@ -19,10 +18,6 @@ const ENGLISH = readdirSync(CATALOGUE)
   )
 
 const inLanguage = (page, tag) => page.locator(`html[lang=${tag}] .header`).waitFor()
-const scriptsOf = (sent) =>
-  [...new Set(sent.flatMap((line) => /assets\/[\w.-]+\.js/.exec(line) ?? []))].map((name) =>
-    readFileSync(join(PORTAL_FOLDER, name)),
-  )
 
 async function checkSpanish(t, page, path) {
   await page.waitForFunction(
@@ -81,13 +76,6 @@ export async function spanishSteps(t, network, openDevice) {
   await signInAs(page, 'Ana Silva')
   await see(page, 'Medicamentos actuales')
   await checkScreen(t, page, 'es-home')
-  // The summary's script is asked for only after the first screen is shown.
-  const first = page.sent.slice(
-    0,
-    page.sent.findIndex((line) => line.includes('assets/own-summary-')),
-  )
-  const total = scriptsOf(first).reduce((sum, each) => sum + gzipSync(each).length, 0)
-  t.ok(total <= 150_000, `Home loads ${total} bytes of compressed script`)
   const paths = await page
     .locator('.menu a')
     .evaluateAll((all) => all.map(({ hash }) => hash.slice(1)))

@@ -1,0 +1,31 @@
+// Finds the scripts that a page of the portal has asked for, and measures those of Home.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { PORTAL_FOLDER } from '../../host/portal-build.ts'
+import { PHONE, signInAs } from '../helpers/browser.ts'
+
+/** Home asks for this script once its other cards are shown. */
+const SUMMARY = /assets\/own-summary-[\w-]+\.js/
+
+/** The contents of the scripts that the lines of `page.sent` name. */
+export const scriptsOf = (sent) =>
+  [...new Set(sent.flatMap((line) => /assets\/[\w.-]+\.js/.exec(line) ?? []))].map((name) =>
+    readFileSync(join(PORTAL_FOLDER, name)),
+  )
+
+/**
+ * The compressed size of the scripts that a new patient's Home needs before her summary. An entry
+ * in her trail would add the scripts that decrypt it. Reading the summary makes such an entry, so
+ * its script is withheld, and the patient stays new for the next measurement.
+ */
+export async function homeScriptBytes(openDevice, portal, name, language) {
+  const page = await openDevice(portal, PHONE, { locale: language })
+  await page.locator(`html[lang=${language}] .header`).waitFor()
+  await page.route(SUMMARY, (route) => route.abort())
+  await Promise.all([page.waitForRequest(SUMMARY), signInAs(page, name)])
+  await page.context().close()
+  const end = page.sent.findIndex((line) => SUMMARY.test(line))
+  const sizes = scriptsOf(page.sent.slice(0, end)).map((script) => gzipSync(script).length)
+  return sizes.reduce((sum, size) => sum + size)
+}
