@@ -105,7 +105,7 @@ export interface ConvertOptions {
   readonly client?: string | undefined
   /** Nothing will be stored, so a processing id that is not accepted gives only a warning. */
   readonly isCheck?: boolean | undefined
-  /** An HL7 v2 message gives only its Patient and its original. */
+  /** An HL7 v2 message gives only its Patient and its original, which is tagged to say so. */
   readonly asDocument?: boolean | undefined
 }
 

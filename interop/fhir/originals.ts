@@ -26,6 +26,12 @@ export const isClinicalType = (type: string): boolean =>
 const textsAt = (json: unknown, ...paths: string[]): string[] =>
   paths.flatMap((path) => valuesAt(json, path)).flatMap((value) => asText(value) ?? [])
 
+/** The tag of a message that made no record, because its sender's scopes did not allow that. */
+export const DOCUMENT_ONLY = { system: 'urn:stele:hl7v2:document-only', code: 'scopes' } as const
+
+export const isDocumentOnly = (json: unknown): boolean =>
+  textsAt(json, 'meta.tag.system').includes(DOCUMENT_ONLY.system)
+
 const sectionEntries = (parent: unknown): string[] =>
   valuesAt(parent, 'section').flatMap((section) => [
     ...textsAt(section, 'entry.reference'),

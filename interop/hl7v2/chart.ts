@@ -118,8 +118,9 @@ export class Chart {
   }
 
   #push(resourceType: string, id: string, body: Element, security: readonly Element[]): void {
-    const meta = { lastUpdated: this.times.sent, security }
-    const resource = { resourceType, id, meta, ...withSpellings(body) }
+    const { meta: own, ...elements } = body
+    const meta = { lastUpdated: this.times.sent, security, ...(own as Element | undefined) }
+    const resource = { resourceType, id, meta, ...withSpellings(elements) }
     this.#entries.push(toJson({ fullUrl: `urn:uuid:${id}`, resource }, this.spend)!)
   }
 

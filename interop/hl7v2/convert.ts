@@ -153,7 +153,8 @@ function convertPatient(
     chart.warnings.add(`an ${chart.event} is stored as a document, and nothing was moved`)
   else if (!isCharted)
     chart.warnings.add(`a message of type ${header.type} is stored as a document`)
-  addOriginal(chart, header, visitMoves.length > 0 ? withoutMrg(original) : original, charset)
+  const kept = visitMoves.length > 0 ? withoutMrg(original) : original
+  addOriginal(chart, header, kept, charset, asDocument)
   const unread = segments.flatMap((segment) => (ENVELOPE.has(segment.name) ? [] : segment.unread()))
   const lost = isCharted ? [...chart.omitted, ...unchartedIn(segments, header.type)] : []
   const uncharted = [...new Set(lost)].slice(0, POSITIONS_MAX)

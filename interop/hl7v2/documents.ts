@@ -1,4 +1,5 @@
 /** Makes DocumentReferences: of the document in an MDM message, and of every original message. */
+import { DOCUMENT_ONLY } from '../fhir/originals.ts'
 import type { Header } from './ack.ts'
 import type { Chart } from './chart.ts'
 import { clinicalSystem, concept, localUri, mappedCodings } from './codes.ts'
@@ -88,6 +89,7 @@ export function addOriginal(
   header: Header,
   bytes: Uint8Array,
   charset: string,
+  asDocument: boolean,
 ): void {
   const code = [header.type, header.event].filter(Boolean).join('^').replace(/\s+/g, ' ')
   const attachment = {
@@ -96,6 +98,7 @@ export function addOriginal(
   }
   const system = localUri('facility', chart.facility, 'message')
   chart.add('DocumentReference', ['original', chart.digest], {
+    ...(asDocument && { meta: { tag: [DOCUMENT_ONLY] } }),
     identifier: header.controlId && [{ system, value: header.controlId }],
     status: 'current',
     type: { coding: [{ system: localUri('message-type'), code }], text: 'HL7 v2 message' },

@@ -4,6 +4,7 @@ import { groupBy } from '../../primitives/group-by.ts'
 import type { Conversion } from '../conversion.ts'
 import { parseWithDecimals } from '../fhir/decimals.ts'
 import { linksOf } from '../fhir/links.ts'
+import { isDocumentOnly } from '../fhir/originals.ts'
 import { ChartDraft, isMarked, type Item } from './draft.ts'
 import { findQuoted, replaceQuotes } from './echoes.ts'
 import { idOf, msOf, typeOf, valueOf } from './elements.ts'
@@ -70,7 +71,8 @@ export async function applyUpdate(conversion: Conversion, view: ChartView): Prom
   for (const each of incoming.filter((one) => one !== patient && isFixed(one))) {
     const [stored] = await draft.get(typeOf(each), [idOf(each)])
     relink(each, ids)
-    draft.put(each, stored)
+    // A resend from narrower scopes lists no record, and must not undo the stored original's links.
+    draft.put(stored && isDocumentOnly(each) ? stored : each, stored)
   }
   return draft.finish()
 }

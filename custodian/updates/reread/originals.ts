@@ -4,6 +4,7 @@ import { textAt, textsAt } from '../../../clinical/json.ts'
 import { resourcesOf } from '../../../institution/identity/claim.ts'
 import { convertCcda } from '../../../interop/ccda/convert.ts'
 import type { Conversion } from '../../../interop/conversion.ts'
+import { isDocumentOnly } from '../../../interop/fhir/originals.ts'
 import { convertMessage } from '../../../interop/hl7v2/convert.ts'
 import type { Senders } from '../../../interop/senders.ts'
 import { isEqual, msOf } from '../../../interop/updates/elements.ts'
@@ -26,11 +27,12 @@ export function convertAgain(
   const isExcerpt = textsAt(original, 'meta.tag.system').includes('urn:stele:moved')
   if (isExcerpt || original['status'] !== 'current') return 'incomplete'
   const bytes = Buffer.from(textAt(original, 'content.attachment.data'), 'base64')
+  const asDocument = isDocumentOnly(original)
   // It was accepted once, whatever its processing id.
   const convert = (client: string | undefined): Conversion =>
     originOf(original) === 'document'
       ? convertCcda(bytes, senders, { client })
-      : convertMessage(bytes, senders, { client, isCheck: true }).conversions[0]!
+      : convertMessage(bytes, senders, { client, isCheck: true, asDocument }).conversions[0]!
   try {
     const conversion = convert(clients.get(writer))
     // A file has no client.
