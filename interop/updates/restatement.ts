@@ -12,6 +12,14 @@ const VALUE_WORDS_MAX = 3
 const NEARLY_ALL = 0.9
 const MANY = 0.5
 
+/** Whether the newer text is the older one with some words left out. */
+function isShortened(newer: string, older: string): boolean {
+  const words = wordsOf(newer)
+  let foundCount = 0
+  for (const word of wordsOf(older)) if (word === words[foundCount]) foundCount++
+  return foundCount === words.length
+}
+
 /** `isSection` says that OBX-3 names one part of the report for both. */
 export function restates(newer: string, older: string, isSection: boolean): boolean {
   const words = new Set(wordsOf(newer))
@@ -26,6 +34,8 @@ export function restates(newer: string, older: string, isSection: boolean): bool
   if (added.some((word) => SEQUEL.test(word))) return false
   if (isSection || VERDICT_HEADING.test(newer)) return true
   if (VERDICT_HEADING.test(older)) return false
-  const isValue = Math.max(words.size, old.size) <= VALUE_WORDS_MAX
-  return isValue || keptCount >= old.size * MANY || newer.startsWith(older.split('\n', 1)[0]!)
+  if (Math.max(words.size, old.size) <= VALUE_WORDS_MAX) return true
+  // Some of the old words in a new order make a new statement, and say nothing about the rest.
+  if (added.length === 0 && !isShortened(newer, older)) return false
+  return keptCount >= old.size * MANY || newer.startsWith(older.split('\n', 1)[0]!)
 }

@@ -228,6 +228,22 @@ const BY_CONTENT: Story[] = [
     [text(2, 'F', STAGED), text(3, 'C', 'Sentinel node\nis negative.')],
     results(`${STAGED} final ?`, 'Sentinel node\nis negative. corrected ?'),
   ],
+  ...[
+    [STAGED, 'Left breast:\nSentinel node is negative.'],
+    [
+      'Invasive carcinoma.\nMargin is negative. Sentinel node pending.',
+      'Sentinel node\nis negative.',
+    ],
+  ].map(([signed, added], i) => [
+    `an addition that reorders ${i === 0 ? 'words under the first line' : 'half of the words'}`,
+    [text(2, 'F', signed), text(3, 'C', added)],
+    results(`${signed} final ?`, `${added} corrected ?`),
+  ]),
+  [
+    'a correction that only leaves words out',
+    [text(2, 'F', STAGED), text(3, 'C', BIOPSY)],
+    results(`${BIOPSY} corrected`),
+  ],
   [
     'such an addition is withdrawn',
     [text(2, 'F', BIOPSY), text(3, 'C', SEQUEL), text(4, 'W', SEQUEL)],
