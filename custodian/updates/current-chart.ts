@@ -3,6 +3,7 @@ import { textAt } from '../../clinical/json.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
 import { recordDate } from '../../interop/fhir/fields.ts'
+import { isDocumentOnly } from '../../interop/fhir/originals.ts'
 import { codingIn, DOCUMENTS_KEY, isFixed, originOf } from '../../interop/updates/keys.ts'
 import { citeAsBefore, resume } from '../../interop/updates/resume.ts'
 import type { Resource } from '../../interop/updates/view.ts'
@@ -64,6 +65,14 @@ export class CurrentChart extends TaggedChart {
     if (!this.#scans.has(type)) this.#scans.set(type, this.#untagged(type))
     const older = (await this.#scans.get(type)!).byTag.get(bytesToText(this.tagOf(meaning)))
     return newest([this.tagged(meaning), older ?? []], limit)
+  }
+
+  /** A message that stayed a document is new again when it comes with the scopes for its records. */
+  async isResend(original: Resource): Promise<boolean> {
+    const name = `${original['resourceType']}/${original['id']}`
+    const awaitsRecords = this.named(name).some((entry) => this.isDocumentOnly(entry))
+    if (awaitsRecords && !isDocumentOnly(original)) return false
+    return this.wasStored(name)
   }
 
   /** The live C-CDA original with the same bytes. Another release may have given it another id. */

@@ -53,7 +53,7 @@ export async function draftUpdate(
   const restores = view.charts.map((chart) => chart.rewindFor(original)).includes(true)
   for (const chart of restores ? [] : view.charts) {
     const inFormatOne = chart.stored.byName(chart.scope, stableName(original)).original
-    if (inFormatOne !== undefined || (await chart.wasStored(original))) return undefined
+    if (inFormatOne !== undefined || (await chart.isResend(sent.at(-1)!))) return undefined
     const same = await chart.sameDocument(sent.at(-1)!)
     if (same && nameOf(same) !== original && !chart.rewindFor(nameOf(same))) return undefined
   }

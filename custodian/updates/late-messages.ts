@@ -12,7 +12,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import { applyMessage } from './apply-message.ts'
 import { applyConversions, openChart, type Update } from './apply-updates.ts'
 import type { CurrentChart } from './current-chart.ts'
-import { nameOf, WorkingView } from './working-view.ts'
+import { WorkingView } from './working-view.ts'
 import { excerptOf, isOfPerson } from './move-excerpts.ts'
 import { orderNumbersOf, visitsNamedIn } from './visit-records.ts'
 import { findNewHome, inTurn, isSameVisit, readMoves, visitName } from './move-notes.ts'
@@ -92,7 +92,7 @@ async function homeOf(
   const { run, subject } = update
   if (type === 'CDA' || moves?.length) return undefined
   const { chart } = await openChart(run, subject)
-  if (await chart.wasStored(nameOf(sent.at(-1)!))) return undefined
+  if (await chart.isResend(sent.at(-1)!)) return undefined
   if (visit) return findNewHome(run.parts, subject, visitName(visit))
 
   // A correction often has no PV1, and then its order tells the visit.

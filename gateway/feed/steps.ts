@@ -4,6 +4,8 @@ import type { HeldDecision } from '../../client/portal/feed.ts'
 import { recordNumbersOf } from '../../institution/identity/claim.ts'
 import { resolvePatient } from '../../institution/identity/resolve.ts'
 import { storeUpdate, type StoredUpdate } from '../../institution/ingest/store-update.ts'
+import { floorsOf } from '../../institution/updates/floors.ts'
+import type { SentConversion } from '../../institution/updates/messages.ts'
 import { looksLikeCcda } from '../../interop/ccda/detect.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
@@ -35,18 +37,23 @@ const ONCE_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
 
 /** One part for each patient. */
 export async function partsOf(
-  { institution: { senders } }: GatewayContext,
+  context: GatewayContext,
   bytes: Uint8Array,
   client: string | undefined,
   scopes: Caller['scopes'] | undefined,
   isHl7v2 = !looksLikeCcda(bytes.subarray(0, 16 * 1024)),
-): Promise<readonly Conversion[]> {
+): Promise<readonly SentConversion[]> {
+  const { senders } = context.institution
   if (isHl7v2 || looksLikeHl7v2(bytes)) {
     const { header, conversions } = convertMessage(bytes, senders, { client })
     const isBarred = scopes && ONCE_DOCUMENTS.test(header.type) && barredType(scopes, conversions)
-    return isBarred
-      ? convertMessage(bytes, senders, { client, asDocument: true }).conversions
-      : conversions
+    if (!isBarred) return conversions
+    // A bare code can show its level only in the record that it would have made.
+    const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions
+    return documents.map((each, at) => ({
+      ...each,
+      floors: floorsOf(conversions[at]!, labellerOf(context)),
+    }))
   }
   return [(await import('../../interop/ccda/convert.ts')).convertCcda(bytes, senders, { client })]
 }

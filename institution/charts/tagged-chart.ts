@@ -6,6 +6,7 @@ import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
 import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
+import { isDocumentOnly } from '../../interop/fhir/originals.ts'
 import { codingIn, keysOf } from '../../interop/updates/keys.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, fromHex } from '../../primitives/bytes.ts'
@@ -26,11 +27,13 @@ export const keyed = (value: string): TagMeaning => ({
   value,
 })
 export const HAS_KEYS = keyed('all')
+const DOCUMENT_ONLY = keyed('document only')
 export const typed = (type: string): TagMeaning => typeAndCodes(type, [])[0]!
 
 /** What lets a later message find the resource without opening any other. */
 export const keyTagsOf = (resource: Resource): TagMeaning[] => [
   HAS_KEYS,
+  ...(isDocumentOnly(resource) ? [DOCUMENT_ONLY] : []),
   ...keysOf(resource)
     .filter((key) => !codingIn(key))
     .map((key) => keyed(`${resource['resourceType']} ${key}`)),
@@ -102,6 +105,11 @@ export class TaggedChart {
     if (entry !== undefined) return entry.state === 'live' ? this.levelOf(entry) : 0
     if (original?.state !== 'live') return 0
     return packLevel({ ...original.versions.at(-1)!, sensitivities: [] })
+  }
+
+  /** Whether this version is a message that its sender's scopes kept from making records. */
+  isDocumentOnly(entry: ChartEntry): boolean {
+    return this.has(entry, DOCUMENT_ONLY)
   }
 
   /** Whether the update rules made this version. */

@@ -4,23 +4,16 @@ import fc from 'fast-check'
 import t from 'tap'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { barredType } from '../../gateway/feed/rights.ts'
-import { partsOf } from '../../gateway/feed/steps.ts'
 import { splitMessages } from '../../interop/hl7v2/split.ts'
 import { applyUpdate } from '../../interop/updates/apply.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 import { rereadInMemory, resourcesIn } from '../helpers/reread.ts'
-
-const NARROW = 'system/Patient.c system/DocumentReference.c'
+import { NARROW, partsWith, WIDE } from '../helpers/scoped-parts.ts'
 
 async function outcomeOf(name, scope) {
   const file = readFileSync(new URL(`../cases/crossing/${name}.hl7`, import.meta.url))
   const scopes = new Scopes(scope)
-  const parts = await partsOf(
-    { institution: {} },
-    splitMessages(file).at(-1).bytes,
-    'engine',
-    scopes,
-  )
+  const parts = await partsWith(scope, splitMessages(file).at(-1).bytes)
   if (barredType(scopes, parts)) return 'refused'
   return parts[0].isCharted ? 'charted' : 'document'
 }
@@ -28,7 +21,7 @@ async function outcomeOf(name, scope) {
 t.test('appointments and problems are charted only with their scopes', async (t) => {
   for (const name of ['appointment', 'problem-list']) {
     t.equal(await outcomeOf(name, NARROW), 'document')
-    t.equal(await outcomeOf(name, 'system/*.c'), 'charted')
+    t.equal(await outcomeOf(name, WIDE), 'charted')
     t.equal(await outcomeOf(name, 'system/Patient.c'), 'refused')
   }
   t.equal(
@@ -38,7 +31,6 @@ t.test('appointments and problems are charted only with their scopes', async (t)
   )
 })
 
-const WIDE = 'system/*.c'
 const BODIES = [
   ['PPR^PC1', 'PRB|AD|2024|M10^Gout^I10|P1'],
   ['PPR^PC3', 'PRB|DE|2024|M10^Gout^I10|P1'],
@@ -57,8 +49,7 @@ const MESSAGES = BODIES.map(([type, body], i) =>
 async function chartAfter(deliveries) {
   const chart = new MemoryChart()
   for (const [message, scope] of deliveries) {
-    const bytes = Buffer.from(message)
-    const [part] = await partsOf({ institution: {} }, bytes, 'engine', new Scopes(scope))
+    const [part] = await partsWith(scope, message)
     chart.store((await applyUpdate(part, chart)).resources)
   }
   return chart

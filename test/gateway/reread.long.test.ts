@@ -20,6 +20,7 @@ import { resolvePatient } from '../../institution/identity/resolve.ts'
 import { storeUpdate } from '../../institution/ingest/store-update.ts'
 import { inCustodian } from '../../institution/updates/in-custodian.ts'
 import { ImportRun } from '../../institution/writes/import-run.ts'
+import { DOCUMENT_ONLY } from '../../interop/fhir/originals.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -32,6 +33,7 @@ import { enrolPatient } from '../helpers/gateway-patient.ts'
 import { msh, segment } from '../helpers/hl7v2.ts'
 import { releasedFeed } from '../helpers/reread.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { NARROW, partsWith, WIDE } from '../helpers/scoped-parts.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -230,6 +232,53 @@ t.test('an appointment is not charted if a message about it is gone', LONG, asyn
   })
   const result = await reread(subject)
   t.same([result.changes, reasons(result)], [[], ['incomplete']])
+})
+
+t.test('a problem is charted only when it is sent with its scope', LONG, async (t) => {
+  const problem = [msh('PPR^PC1'), pid(newNumber(), 'Quill^Nora', '19700412'), 'PRB|AD|2024|B20|P1']
+  async function send(subject, scope) {
+    const [part] = await partsWith(scope, problem.join('\r'))
+    return (await storeUpdate(hospital, subject, part, { labeller, by: {} })).stored
+  }
+
+  const { subject } = await newPatient()
+  await send(subject, NARROW)
+  const { chart } = await openChart(runOf(), subject)
+  t.same(chart.ofType('DocumentReference').map(levelOf), ['V'], 'the level of its bare code')
+  t.same((await reread(subject)).changes, [])
+  t.equal(await send(subject, NARROW), 0)
+  t.equal(await send(subject, WIDE), 2, 'the problem, and the original that lists it')
+  t.same([await send(subject, WIDE), await send(subject, NARROW)], [0, 0])
+  const { changes, left } = await reread(subject)
+  t.same([changes, left], [[], []])
+
+  const [{ id }] = await chartOf(subject, 'Condition')
+  const [original] = await chartOf(subject, 'DocumentReference')
+  const readFirst = () => net.fhir(1, 'GET', `DocumentReference/${original.id}/_history/1`)
+  t.equal((await readFirst()).status, 200)
+  const records = [fromHex(id)]
+  await withdrawRecords(hospital.client, { subject, records, reason: 'entered-in-error' })
+  t.same(await chartOf(subject, 'DocumentReference'), [])
+  t.not((await readFirst()).status, 200, 'the first copy closes with the problem too')
+
+  for (const [scope, operation] of [
+    [NARROW, { op: 'remove', path: '/meta/tag' }],
+    [WIDE, { op: 'add', path: '/meta/tag', value: [DOCUMENT_ONLY] }],
+  ]) {
+    const { subject: other } = await newPatient()
+    await send(other, scope)
+    const [document] = await chartOf(other, 'DocumentReference')
+    const patched = await net.fhir(1, 'PATCH', `DocumentReference/${document.id}`, [operation], {
+      'content-type': 'application/json-patch+json',
+    })
+    t.equal(patched.status, 200, patched.text)
+    const result = await reread(other)
+    t.same(
+      [result.changes, reasons(result)],
+      [[], ['edited']],
+      `a patch cannot ${operation.op} the tag`,
+    )
+  }
 })
 
 t.test('it survives a failure, and a message that comes between', LONG, async (t) => {

@@ -38,15 +38,21 @@ export type Arrived = Original & Stored & { readonly by: Authorship }
 
 const importOf = ({ pack }: ChartEntry): string => toHex(pack.import)
 const accountOf = ({ chart }: Stored): string => toHex(chart.scope.subject)
-const storedMs = ({ chart, entry }: Stored, version = entry.history[0]!): bigint =>
-  chart.stored.log.rows[version.position]!.timeMs
+/** The version with which an original made its records, or else its first. */
+const arrivalOf = ({ chart, entry: { history } }: Stored): ChartEntry =>
+  history.find((version) => !chart.isDocumentOnly(version)) ?? history[0]!
+/** A patch may have changed what an original says, or the tag that tells its sender's scopes. */
+const isEdited = ({ chart, entry: { history } }: Stored): boolean =>
+  history.some((each) => each.version > 1 && !chart.isMerged(each))
+const storedMs = (record: Stored, version = arrivalOf(record)): bigint =>
+  record.chart.stored.log.rows[version.position]!.timeMs
 const sentMs = ({ resource }: Stored): number =>
   msOf(textAt(resource, 'date', 'content.attachment.creation')) ?? 0
 
 /** A pack hides the order of its entries, so the messages of one import go by their own times. */
 export function byArrival(a: Stored, b: Stored): number {
-  const one = a.entry.history[0]!
-  const other = b.entry.history[0]!
+  const one = arrivalOf(a)
+  const other = arrivalOf(b)
   if (importOf(one) === importOf(other)) return sentMs(a) - sentMs(b)
   return Number(storedMs(a) - storedMs(b)) || one.position - other.position
 }
@@ -62,12 +68,12 @@ export async function readPatient(parts: RereadParts, charts: readonly CurrentCh
       const id = originOf(each.resource) ? idOf(each.resource) : toHex(each.record)
       if (records.has(id) && !isFixed(each.resource)) held.set(id, 'unclear')
       records.set(id, each)
-      if (isOriginal(each.resource)) firsts.set(each.entry.history[0]!, each)
+      if (isOriginal(each.resource)) firsts.set(arrivalOf(each), each)
     }
     for await (const { entry, descriptor: by } of readEntries(parts, [...firsts.keys()])) {
       const original = firsts.get(entry)!
       const { resource } = original
-      const conversion = convertAgain(resource, by, parts)
+      const conversion = isEdited(original) ? 'edited' : convertAgain(resource, by, parts)
       if (typeof conversion === 'string')
         for (const id of [idOf(resource), ...listOf(resource)]) held.set(id, conversion)
       else originals.push({ ...original, by, conversion, accounts: [accountOf(original)] })
@@ -108,7 +114,7 @@ export async function readPatient(parts: RereadParts, charts: readonly CurrentCh
 
 /** Every version of a record must have come with an original that is replayed. */
 function gapFinder(originals: readonly Arrived[]): (record: Stored) => LeftReason | undefined {
-  const imports = groupBy(originals, ({ entry }) => importOf(entry.history[0]!))
+  const imports = groupBy(originals, (each) => importOf(arrivalOf(each)))
   const times = new Set(originals.flatMap((each) => [sentMs(each), msOf(each.conversion.recorded)]))
   return (record) => {
     const { chart, entry, resource } = record
