@@ -53,6 +53,8 @@ export interface Conversion {
   readonly event: string
   /** False if nothing but the patient was mapped, so that the content is only in the original. */
   readonly isCharted: boolean
+  /** What `bundle` would be if its sender's scopes allowed the records. It is never stored. */
+  readonly fullBundle?: Uint8Array
   /** When the source recorded it: EVN-2, else EVN-6, or the time of a document. */
   readonly recorded?: string | undefined
   /** By resource id. */

@@ -33,9 +33,9 @@ export interface Drafted {
   readonly warnings: readonly string[]
 }
 
-const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient'
+export const isPatient = ({ resourceType }: Resource): boolean => resourceType === 'Patient'
 const isReport = ({ resourceType }: Resource): boolean => resourceType === 'DiagnosticReport'
-const urnOf = ({ id }: Resource): string => `urn:uuid:${id}`
+export const urnOf = ({ id }: Resource): string => `urn:uuid:${id}`
 
 /** Adds the changes to the view. Undefined for a resend, whose original a chart has already. */
 export async function draftUpdate(

@@ -4,6 +4,7 @@ import type { ImportRun } from '../../institution/writes/import-run.ts'
 import { everTagged, hasClosedRecords } from '../../institution/charts/log-index.ts'
 import { resourcesOf } from '../../institution/identity/claim.ts'
 import { instanceOf } from '../../institution/charts/resource-entry.ts'
+import { draftDocumentOnly } from './document-only.ts'
 import { draftUpdate } from './drafts.ts'
 import { nameOf } from './working-view.ts'
 
@@ -11,7 +12,9 @@ import { nameOf } from './working-view.ts'
 export const draftOrCount =
   (run: ImportRun): typeof draftUpdate =>
   async (conversion, view, labeller) => {
-    const drafted = await draftUpdate(conversion, view, labeller)
+    const drafted = conversion.fullBundle
+      ? await draftDocumentOnly(run, conversion, view, labeller)
+      : await draftUpdate(conversion, view, labeller)
     if (drafted !== undefined) return drafted
     for (const { stored, scope } of view.charts.filter((each) =>
       hasClosedRecords(each.stored.log),

@@ -4,8 +4,6 @@ import type { HeldDecision } from '../../client/portal/feed.ts'
 import { recordNumbersOf } from '../../institution/identity/claim.ts'
 import { resolvePatient } from '../../institution/identity/resolve.ts'
 import { storeUpdate, type StoredUpdate } from '../../institution/ingest/store-update.ts'
-import { floorsOf } from '../../institution/updates/floors.ts'
-import type { SentConversion } from '../../institution/updates/messages.ts'
 import { looksLikeCcda } from '../../interop/ccda/detect.ts'
 import type { Conversion } from '../../interop/conversion.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
@@ -37,22 +35,21 @@ const ONCE_DOCUMENTS = /^(?:SIU|PPR|OR[RLGIP]|RRE)$/
 
 /** One part for each patient. */
 export async function partsOf(
-  context: GatewayContext,
+  { institution: { senders } }: GatewayContext,
   bytes: Uint8Array,
   client: string | undefined,
   scopes: Caller['scopes'] | undefined,
   isHl7v2 = !looksLikeCcda(bytes.subarray(0, 16 * 1024)),
-): Promise<readonly SentConversion[]> {
-  const { senders } = context.institution
+): Promise<readonly Conversion[]> {
   if (isHl7v2 || looksLikeHl7v2(bytes)) {
     const { header, conversions } = convertMessage(bytes, senders, { client })
-    const isBarred = scopes && ONCE_DOCUMENTS.test(header.type) && barredType(scopes, conversions)
-    if (!isBarred) return conversions
-    // A bare code can show its level only in the record that it would have made.
+    const barred = scopes && ONCE_DOCUMENTS.test(header.type) && barredType(scopes, conversions)
+    if (!barred) return conversions
     const documents = convertMessage(bytes, senders, { client, asDocument: true }).conversions
     return documents.map((each, at) => ({
       ...each,
-      floors: floorsOf(conversions[at]!, labellerOf(context)),
+      warnings: [...each.warnings, `charting it needs the scope ${barred}.c`],
+      fullBundle: conversions[at]!.bundle,
     }))
   }
   return [(await import('../../interop/ccda/convert.ts')).convertCcda(bytes, senders, { client })]

@@ -1,6 +1,7 @@
 /** Imports the messages and C-CDA documents of files in their order, many to a pack. */
 import { mergedAccounts } from '../../client/actions/merges.ts'
 import type { Conversion } from '../../interop/conversion.ts'
+import { valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import type { ImportPlan, PlannedPatient, PlannedResource } from '../../interop/fhir/plan.ts'
 import { isClosed, packLevel } from '../../interop/fhir/spread.ts'
 import { groupLines, WarningList } from '../../interop/fhir/warnings.ts'
@@ -20,7 +21,6 @@ import { errorOf } from '../identity/doubt.ts'
 import { resolvePatient } from '../identity/resolve.ts'
 import { retry } from '../core/retry.ts'
 import { canPack } from '../charts/stored-chart.ts'
-import { floorsOf } from '../updates/floors.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
 import { withoutTables, type SentConversion } from '../updates/messages.ts'
 import { moveVisits } from '../updates/move-visits.ts'
@@ -109,7 +109,16 @@ async function checkSubject(
 /** A program's own labeller cannot run in the custodian, so its verdicts go there. */
 function withFloors(conversion: Conversion, labeller: Labeller): SentConversion {
   if (optionsOf(labeller) !== undefined) return conversion
-  return { ...conversion, floors: floorsOf(conversion, labeller) }
+  const bundle: unknown = JSON.parse(Buffer.from(conversion.bundle).toString())
+  const floors = new Map<string, number>()
+  for (const resource of valuesAt(bundle, 'entry.resource') as JsonObject[]) {
+    const type = String(resource['resourceType'])
+    const level = packLevel(labeller.judge(type, resource))
+    // The original holds all of them.
+    for (const each of [type, 'DocumentReference'])
+      floors.set(each, level | (floors.get(each) ?? 0))
+  }
+  return { ...conversion, floors }
 }
 
 class Batches {

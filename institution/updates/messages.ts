@@ -48,7 +48,7 @@ export interface UpdateResponse extends Pick<
 export const UNKNOWN_LABELLER = 'unknown labeller'
 
 export interface SentConversion extends Conversion {
-  /** The least level of each resource type, from a program's own labeller or from records left out. */
+  /** The least level of each resource type, from a labeller that is a program's own code. */
   readonly floors?: ReadonlyMap<string, number>
   /** The account that it names, if it follows its visit to another. */
   readonly movedFrom?: Uint8Array

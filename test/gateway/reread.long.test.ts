@@ -281,6 +281,35 @@ t.test('a problem is charted only when it is sent with its scope', LONG, async (
   }
 })
 
+t.test('narrow scopes do not bring a closed problem back as a document', LONG, async (t) => {
+  const head = [msh('PPR^PC1'), pid(newNumber(), 'Quill^Nora', '19700412')]
+  const gout = 'PRB|AD|2024|M10^Gout^I10|P1'
+  const uncollected = { effect: 'deny', actions: ['collect'], types: ['Condition'] }
+  const ways = {
+    erased: ({ client }, records) => eraseRecords(client, records),
+    withdrawn: ({ subject }, records) =>
+      withdrawRecords(hospital.client, { subject, records, reason: 'wrong-patient' }),
+    refused: ({ client, tags }) =>
+      setDirective(client, compileDirective(uncollected, tags, Date.now())),
+  }
+  for (const [way, close] of Object.entries(ways)) {
+    const patient = await newPatient()
+    async function send(scope, ...body) {
+      const [part] = await partsWith(scope, [...head, ...body].join('\r'))
+      return storeUpdate(hospital, patient.subject, part, { labeller, by: {} })
+    }
+    await send(WIDE, gout)
+    const [{ id }] = await chartOf(patient.subject, 'Condition')
+    await close(patient, [fromHex(id)])
+    const count = way === 'refused' ? 'refused' : 'closed'
+    // The last segment makes it another message.
+    t.has(await send(NARROW, gout, 'ZZZ|1'), { stored: 0, [count]: 1 }, way)
+    const other = await send(NARROW, 'PRB|AD|2024|J45^Asthma^I10|P2')
+    t.equal(other.stored, way === 'refused' ? 0 : 1, 'another problem')
+    t.match(other.warnings.join(), /needs the scope Condition\.c/)
+  }
+})
+
 t.test('it survives a failure, and a message that comes between', LONG, async (t) => {
   const subject = await storeReleased('shorter-correction', (await newPatient()).subject)
   await t.rejects(

@@ -1,0 +1,46 @@
+/**
+ * Judges a message that its sender's scopes keep a document by the records that it would have made.
+ * Otherwise fewer rights would let a sender store what the patient has closed.
+ */
+import { resourcesOf } from '../../institution/identity/claim.ts'
+import { findBarred } from '../../institution/tombstones/consult.ts'
+import type { SentConversion } from '../../institution/updates/messages.ts'
+import { collectable } from '../../institution/writes/collection.ts'
+import type { ImportRun } from '../../institution/writes/import-run.ts'
+import { resolverOf } from '../../interop/fhir/facets.ts'
+import { recognise } from '../../interop/fhir/record.ts'
+import { packLevel } from '../../interop/fhir/spread.ts'
+import type { Labeller } from '../../interop/labels/labeller.ts'
+import { isFixed } from '../../interop/updates/keys.ts'
+import { draftUpdate, isPatient, plan, urnOf, type Drafted } from './drafts.ts'
+import { nameOf, type WorkingView } from './working-view.ts'
+
+/** As `draftUpdate`. If one of those records would stay out, so does the original, and `run` counts it. */
+export async function draftDocumentOnly(
+  run: ImportRun,
+  conversion: SentConversion,
+  view: WorkingView,
+  labeller: Labeller,
+): Promise<Drafted | undefined> {
+  const resources = resourcesOf({ ...conversion, bundle: conversion.fullBundle! })
+  const patient = resources.find(isPatient)!
+  const planned = plan(resources, urnOf, urnOf(patient), labeller)
+  const records = resources.flatMap((each, at) =>
+    isFixed(each) ? [] : { ...planned[at]!, name: `${nameOf(patient)} ${nameOf(each)}` },
+  )
+
+  // A code without its system shows its level only in its record.
+  const level = records.reduce((bits, each) => bits | packLevel(each), 0)
+  const floors = new Map([['DocumentReference', level]])
+  const drafted = await draftUpdate({ ...conversion, floors }, view, labeller)
+  if (drafted === undefined) return undefined
+
+  const { stored, scope } = view.home
+  const [closure] = (await findBarred(stored, scope, recognise(records))).values()
+  const options = { format: 2, resolve: resolverOf(planned) } as const
+  const allowed = await collectable(run.parts, scope, records, options)
+  if (closure !== undefined) run.skipped[closure]++
+  else if (allowed.length < records.length) run.refused++
+  else return drafted
+  return { ...drafted, changed: drafted.changed.filter(({ resource }) => isPatient(resource)) }
+}
