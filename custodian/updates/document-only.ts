@@ -25,8 +25,9 @@ export async function draftDocumentOnly(
   const resources = resourcesOf({ ...conversion, bundle: conversion.fullBundle! })
   const patient = resources.find(isPatient)!
   const planned = plan(resources, urnOf, urnOf(patient), labeller)
+  const moved = conversion.movedFrom && { isMoved: true, movedFrom: conversion.movedFrom }
   const records = resources.flatMap((each, at) =>
-    isFixed(each) ? [] : { ...planned[at]!, name: `${nameOf(patient)} ${nameOf(each)}` },
+    isFixed(each) ? [] : { ...planned[at]!, ...moved, name: `${nameOf(patient)} ${nameOf(each)}` },
   )
 
   // A code without its system shows its level only in its record.

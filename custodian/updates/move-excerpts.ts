@@ -1,6 +1,7 @@
 /** Divides a stored HL7 v2 message into what it says of the person and what it says of the visit. */
 import { textAt } from '../../clinical/json.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
+import { DOCUMENT_ONLY, isDocumentOnly } from '../../interop/fhir/originals.ts'
 import { typeOf } from '../../interop/updates/elements.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { uuidOf } from '../../interop/uuid.ts'
@@ -67,7 +68,10 @@ export function excerptOf(
   return {
     ...original,
     ...(side === 'person' && { id: uuidOf(`person ${original['id']}`) }),
-    meta: { ...(original['meta'] as Resource), tag: [MOVED_TAG] },
+    meta: {
+      ...(original['meta'] as Resource),
+      tag: isDocumentOnly(original) ? [MOVED_TAG, DOCUMENT_ONLY] : [MOVED_TAG],
+    },
     content: [{ attachment }],
     context: Object.keys(context).length > 0 ? context : undefined,
   }

@@ -234,6 +234,15 @@ t.test('an appointment is not charted if a message about it is gone', LONG, asyn
   t.same([result.changes, reasons(result)], [[], ['incomplete']])
 })
 
+t.test('nor is it if its cancellation must stay a document', LONG, async (t) => {
+  const subject = await storeReleased('appointment', (await newPatient()).subject)
+  const { input } = releasedFeed('appointment').at(-1)
+  const [part] = await partsWith(NARROW, input.replace('SIU^S13', 'SIU^S15'))
+  await storeUpdate(hospital, subject, part, { labeller, by: {} })
+  const result = await reread(subject)
+  t.same([result.changes, reasons(result)], [[], ['incomplete']])
+})
+
 t.test('a problem is charted only when it is sent with its scope', LONG, async (t) => {
   const problem = [msh('PPR^PC1'), pid(newNumber(), 'Quill^Nora', '19700412'), 'PRB|AD|2024|B20|P1']
   async function send(subject, scope) {

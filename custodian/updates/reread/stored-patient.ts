@@ -7,7 +7,7 @@ import { keyed, newest } from '../../../institution/charts/tagged-chart.ts'
 import type { Institution } from '../../../institution/core/institution.ts'
 import { isOriginal } from '../../../institution/tombstones/fingerprints.ts'
 import { directivesOf } from '../../../institution/writes/collection.ts'
-import { MESSAGE_TYPE_SYSTEM } from '../../../interop/fhir/originals.ts'
+import { isDocumentOnly, MESSAGE_TYPE_SYSTEM } from '../../../interop/fhir/originals.ts'
 import { codeOf, idOf, msOf, typeOf } from '../../../interop/updates/elements.ts'
 import { isFixed, originOf } from '../../../interop/updates/keys.ts'
 import { stateOf } from '../../../interop/updates/state.ts'
@@ -108,6 +108,13 @@ export async function readPatient(parts: RereadParts, charts: readonly CurrentCh
     const isWhole = ever.every(({ history }) => own.some(({ entry }) => entry.history === history))
     for (const { resource } of own)
       if (!isWhole && listOf(resource).length === 0) held.set(idOf(resource), 'incomplete')
+  }
+  // A message that must stay a document may cancel one that an earlier release left uncharted.
+  const uncharted = originals.filter(({ resource }) => listOf(resource).length === 0)
+  for (const own of groupBy(uncharted, ({ conversion }) => conversion.type).values()) {
+    const earlier = own.filter(({ resource }) => !isDocumentOnly(resource))
+    if (earlier.length === own.length) continue
+    for (const { resource } of earlier) held.set(idOf(resource), 'incomplete')
   }
   return { records, originals, held }
 }
