@@ -30,9 +30,12 @@ import { preparePack } from '../packs/prepare-pack.ts'
 import { buildTransaction } from '../transaction.ts'
 import { uploadRecord } from './register-record.ts'
 
-/** Where the custodian keeps entry keys. It is called before any ciphertext or share leaves. */
+/** Where the custodian keeps entry keys. No pack is registered before its keys are kept. */
 export interface PackKeyStore {
-  keepPack(keys: PackKeys): Promise<void>
+  /** `entries` run parallel to `keys.entries`. */
+  keepPack(keys: PackKeys, entries: readonly EntryInput[]): Promise<void>
+  /** Ciphertext and shares may leave while `keepPack` runs. By default they wait for it. */
+  readonly isConcurrent?: boolean
 }
 
 export interface ImportInput {
@@ -94,8 +97,9 @@ export async function storeEntries(
   const stage = async (part: number): Promise<RegisterPackArgs> => {
     const holders = await findHolders()
     const spool = newSpool()
-    const { args, keys, chunkRoots } = await preparePack(input, plan[part]!, spool, client.random)
-    await attempt(() => keyStore.keepPack(keys))
+    const prepared = await preparePack(input, plan[part]!, spool, client.random)
+    const { args, keys, chunkRoots } = prepared
+    await attempt(() => keyStore.keepPack(keys, prepared.entries))
     const register = {
       record: args.pack,
       version: PACK_RECEIPT_VERSION,

@@ -17,6 +17,8 @@ import type { EntryInput } from './plan-packs.ts'
 export interface PreparedPack {
   readonly args: Omit<RegisterPackArgs, 'revision' | 'import' | 'receipts' | 'dealing'>
   readonly keys: PackKeys
+  /** By ascending slot. */
+  readonly entries: readonly EntryInput[]
   /** Of the pack's blob, then of each file. The spool holds their chunks under the same numbers. */
   readonly chunkRoots: readonly Uint8Array[]
 }
@@ -106,6 +108,7 @@ export async function preparePack(
       pack,
       entries: plain.map(({ slot, key, body }) => ({ slot, key, note: body.note })),
     },
+    entries: placed.map(({ entry }) => entry),
     chunkRoots: [chunkRoot, ...fileRoots],
   }
 }
