@@ -57,6 +57,7 @@ const contracts: Rows = {
   'access.requestHit': ['grantee', '(who made the search)'],
 
   'charts.registerPack': ['institution'],
+  'charts.registerRound': ['institution'],
   'charts.advanceIndex': ['patient', 'institution'],
   'charts.relabel': ['institution'],
   'charts.withdraw': ['institution'],
@@ -275,6 +276,7 @@ const rpc: Rows = {
   chart_holders: OWN_NODE,
   chart_deal: OWN_NODE,
   chart_stage: OWN_NODE,
+  chart_round: OWN_NODE,
   chart_keep: OWN_NODE,
   chart_commit: OWN_NODE,
   chart_erasures: ANY_SIGNER,

@@ -36,5 +36,8 @@ export const LOSS_PROTOCOL = 4
 /** The first protocol in which an original, a file or a drug opens only with its records. */
 export const LINKS_PROTOCOL = 4
 
+/** The first protocol in which the packs of several patients share a dealing and a transaction. */
+export const ROUNDS_PROTOCOL = 4
+
 /** An `activate` proposal for this contract, with a protocol's number, activates the protocol. */
 export const PROTOCOL_CONTRACT = 'membership'

@@ -299,6 +299,11 @@ export interface RpcStateProofs {
 export interface RpcGroupStatus {
   /** one for each transaction; null if the node refused it */
   readonly items: ReadonlyArray<RpcTxStatus | null>
+  readonly round?: {
+    readonly height: number
+    /** the masked results, if the only transaction is a committed round */
+    readonly results: string
+  }
 }
 
 export interface RpcKeptBox {
@@ -333,6 +338,24 @@ export interface RpcStagedPacks {
   readonly voters: readonly number[]
   /** one for each pack */
   readonly items: readonly RpcStagedPack[]
+}
+
+export interface RpcStagedRound {
+  /** the member that the receipts name as the sender */
+  readonly member: number
+  /** the current voters */
+  readonly voters: readonly number[]
+  /** none if too few members have stored the ciphertext */
+  readonly receipts: readonly {
+    /** node, from 1; never reused */
+    readonly node: number
+    /** the receipt also covers the ciphertext */
+    readonly keepsBlobs: boolean
+    /** receipt for all items */
+    readonly signature: string
+  }[]
+  /** the positions of the items that this node refuses */
+  readonly refused: readonly number[]
 }
 
 export interface RpcChartAccess {
@@ -1944,6 +1967,26 @@ export interface SignedMethods {
       }[]
     }
     readonly result: RpcStagedPacks
+  }
+  /** Stores the key shares and blobs of a round, for one receipt from each holder. */
+  chart_round: {
+    readonly params: {
+      /** up to 64 packs without files, of any patients */
+      readonly items: readonly {
+        /** account id */
+        readonly subject: string
+        /** ciphertext of up to 512 KiB, as base64 */
+        readonly blob: string
+      }[]
+      /** one sealed message for each holder */
+      readonly shares: readonly {
+        /** node, from 1; never reused */
+        readonly node: number
+        /** its shares of all items, as base64 */
+        readonly sealed: string
+      }[]
+    }
+    readonly result: RpcStagedRound
   }
   /** Has the holders of a dealing keep the sealed shares of a voter that gave no receipt. */
   chart_keep: {

@@ -4,10 +4,12 @@
  * The entries of one call become visible together, with the last pack, and only if the chart is
  * still at the revision from which their versions were worked out. Each pack takes these steps:
  *
- * 1. Its entries are encrypted, and the custodian stores their keys. No ciphertext or share leaves
- *    before that, so the custodian can deal the keys of any registered pack again.
+ * 1. Its entries are encrypted, and the custodian stores their keys. That ends before step 3, so
+ *    the custodian can deal the keys of any registered pack again.
  * 2. The nodes store the ciphertext and the key shares, and sign receipts.
- * 3. `charts.registerPack` puts the pack and the receipts on the ledger.
+ * 3. A transaction puts the pack and the receipts on the ledger.
+ *
+ * An import of one small pack takes steps 2 and 3 as an item of a round (`send-round.ts`).
  *
  * Packs are registered in order, and the next is staged meanwhile. A retry of step 3 sends the same
  * transaction, so it cannot register a pack twice. After a failure, registered packs stay pending,
@@ -22,11 +24,11 @@ import { memorySpool } from '../cipher-spool.ts'
 import type { CipherSpool } from '../cipher-spool.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { dealKeys } from '../packs/deal-keys.ts'
-import type { PackKeys } from '../packs/deal-keys.ts'
-import { groupOf } from '../packs/group-commit.ts'
+import type { Holders, PackKeys } from '../packs/deal-keys.ts'
+import { groupOf, type Registered } from '../packs/group-commit.ts'
 import { planPacks } from '../packs/plan-packs.ts'
 import type { EntryInput } from '../packs/plan-packs.ts'
-import { preparePack } from '../packs/prepare-pack.ts'
+import { preparePack, type PreparedPack } from '../packs/prepare-pack.ts'
 import { buildTransaction } from '../transaction.ts'
 import { uploadRecord } from './register-record.ts'
 
@@ -63,6 +65,16 @@ export interface StoreOptions extends SignedOptions {
   readonly attempt?: <T>(step: () => Promise<T>) => Promise<T>
 }
 
+interface EncryptedPack extends PreparedPack {
+  readonly part: number
+  readonly spool: CipherSpool
+  /** All its ciphertext, if that is small enough to travel with the shares. */
+  readonly blob: Uint8Array | undefined
+  /** Resolves once the key store has the keys. */
+  readonly kept: Promise<void>
+  readonly holders: Holders
+}
+
 export interface StoredPack {
   readonly pack: Uint8Array
   readonly entries: readonly EntryInput[]
@@ -93,13 +105,29 @@ export async function storeEntries(
   const group = groupOf(client, signed)
   const findHolders = () => attempt(() => group.holders(signed.signal))
 
-  /** Everything before the transaction. The keys are on the custodian's disk first. */
-  const stage = async (part: number): Promise<RegisterPackArgs> => {
+  const encrypt = async (part: number): Promise<EncryptedPack> => {
     const holders = await findHolders()
     const spool = newSpool()
     const prepared = await preparePack(input, plan[part]!, spool, client.random)
-    const { args, keys, chunkRoots } = prepared
-    await attempt(() => keyStore.keepPack(keys, prepared.entries))
+    const { args, keys, entries } = prepared
+    const isSmall = args.files.length === 0 && args.size <= GROUP_LIMITS.blobBytesMax
+    const blob = isSmall ? await spool.get(0, 0) : undefined
+    const kept = attempt(() => keyStore.keepPack(keys, entries))
+    if (keyStore.isConcurrent !== true) await kept
+    return { ...prepared, part, spool, blob, kept, holders }
+  }
+
+  const inRound = async (pack: EncryptedPack): Promise<Registered | undefined> => {
+    const { args, keys, blob, kept, holders } = pack
+    if (plan.length > 1 || blob === undefined || args.originals.length > 0) return undefined
+    const item = { ...args, revision, importId: id }
+    const registration = { item, keys, blob, kept, signal: signed.signal }
+    return (await both(kept, group.register(registration, holders, attempt)))[1]
+  }
+
+  /** Everything before the pack's own transaction. */
+  const stage = async (pack: EncryptedPack): Promise<RegisterPackArgs> => {
+    const { part, args, keys, chunkRoots, spool, blob, kept, holders } = pack
     const register = {
       record: args.pack,
       version: PACK_RECEIPT_VERSION,
@@ -108,17 +136,13 @@ export async function storeEntries(
     }
     const upload = () =>
       attempt(() => uploadRecord(client, { register, chunkRoots }, spool, signed))
-    const isSmall = args.files.length === 0 && args.size <= GROUP_LIMITS.blobBytesMax
     const deal = async () => {
-      const blob = isSmall ? await spool.get(0, 0) : undefined
       const done = await attempt(() => group.stage(keys, holders, blob, signed.signal))
       const dealing = done.dealing ?? (await dealKeys(client, keys, 1, await findHolders(), signed))
       return { dealing, copies: done.receipts }
     }
-    const [{ dealing, copies }, uploaded] = await both(
-      deal(),
-      isSmall ? Promise.resolve(undefined) : upload(),
-    )
+    const sending = both(deal(), blob ? Promise.resolve(undefined) : upload())
+    const [, [{ dealing, copies }, uploaded]] = await both(kept, sending)
     const receipts = uploaded ?? copies ?? (await upload())
     const last = part === plan.length - 1
     return { ...args, revision, import: { id, part, last }, receipts, dealing }
@@ -126,8 +150,13 @@ export async function storeEntries(
 
   const stored: StoredPack[] = []
   let sent = plan.slice(0, first).flat().length
+  const report = (pack: Uint8Array, part: number, registered: Registered): void => {
+    const entries = plan[part]!
+    stored.push({ pack, entries, ...registered })
+    sent += entries.length
+    onProgress?.(sent, input.entries.length)
+  }
   const commit = async (args: RegisterPackArgs): Promise<void> => {
-    const entries = plan[args.import.part]!
     const from = { chain: client.chain.id, account: client.signer(signed.account) }
     // Built once, so that a repetition cannot register twice.
     const transaction = buildTransaction(
@@ -135,14 +164,18 @@ export async function storeEntries(
       client,
     )
     const height = await attempt(() => group.commit(transaction, signed.signal))
-    stored.push({ pack: args.pack, entries, transaction: transaction.id, height })
-    sent += entries.length
-    onProgress?.(sent, input.entries.length)
+    report(args.pack, args.import.part, { transaction: transaction.id, height })
   }
 
-  let staged = await stage(first)
+  const firstPack = await encrypt(first)
+  const registered = await inRound(firstPack)
+  if (registered !== undefined) {
+    report(firstPack.args.pack, first, registered)
+    return stored
+  }
+  let staged = await stage(firstPack)
   for (let part = first + 1; part < plan.length; part++) {
-    staged = (await both(commit(staged), stage(part)))[1]
+    staged = (await both(commit(staged), encrypt(part).then(stage)))[1]
   }
   await commit(staged)
   return stored

@@ -162,7 +162,7 @@ export async function dealKeys(
 }
 
 /** Gives undefined on a network that has not switched to protocol 4. */
-type SendBox = (offer: string) => Promise<RpcKeptBox | undefined>
+export type SendBox = (offer: string) => Promise<RpcKeptBox | undefined>
 
 /** One result for each offer, or none before protocol 4. */
 export async function sendBoxes(

@@ -1,8 +1,11 @@
 /**
- * Lets one institution's concurrent writes share their requests. A round handles only the good
- * case: a write that it leaves unfinished goes on alone, and gets its own retries and its own error.
+ * Lets one institution's concurrent writes share their work. In `register` they share a dealing and
+ * a transaction. Before protocol 4, and for large imports, `stage` and `commit` share only requests.
+ * All three handle only the good case: a write that they leave unfinished goes on alone, and gets
+ * its own retries and its own error.
  */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
+import { ROUND_ITEMS_MAX, signersOf } from '../../primitives/calls/charts.ts'
 import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
@@ -16,11 +19,22 @@ import type { Transaction } from '../../primitives/transaction.ts'
 import type { Account } from '../account.ts'
 import { commitTransaction } from '../actions/commit-transaction.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
+import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
-import { checkReceipts, completeDealing, findHolders, sealShares, sendBoxes } from './deal-keys.ts'
+import { buildTransaction } from '../transaction.ts'
+import {
+  checkReceipts,
+  completeDealing,
+  findHolders,
+  isBeforeHandoff,
+  sealShares,
+  sendBoxes,
+} from './deal-keys.ts'
 import type { Holders, PackKeys } from './deal-keys.ts'
 import { atOwnNode } from './own-node.ts'
 import { Rounds } from './rounds.ts'
+import { commitRound, shareOfRound, stageRound } from './send-round.ts'
+import type { RoundOffer, RoundOutcome, SignedRound, StagedRound } from './send-round.ts'
 
 /** Sizes count characters of JSON. A node takes 1 MiB in a request. */
 const LIMITS = {
@@ -39,6 +53,28 @@ const OLD_NODE_MS = 60_000
 /** With these refusals, a holder shows that it has another key by now. */
 const KEY_CHANGED = ['SEAL_OPEN_FAILED', 'RECEIPT_INVALID']
 const GOES_ON_ALONE = ['CLIENT_HOLDERS_TOO_FEW', 'RPC_BODY_TOO_LARGE']
+/** After these, a round's items go alone. The ledger takes a pack's id once, so none is doubled. */
+const ROUND_FAILED = ['CLIENT_TX_FAILED', 'TX_COST_TOO_HIGH', 'TX_PROOF_INVALID']
+/** How long a staged round waits for a slow key store before it goes on without that item. */
+const KEYS_WAIT_MS = 1_000
+
+export interface Registration extends RoundOffer {
+  /** Resolves once the key store has the keys. */
+  readonly kept: Promise<void>
+  readonly signal: AbortSignal | undefined
+}
+
+export interface Registered {
+  readonly transaction: Uint8Array
+  readonly height: number
+}
+
+/** An item's position in a round that was sent, and the result of the first attempt. */
+interface Seat {
+  readonly round: SignedRound
+  readonly at: number
+  readonly sent: Promise<RoundOutcome>
+}
 
 type Offer = RpcParams<'chart_stage'>['packs'][number]
 type Staged = RpcStagedPack & { readonly voters: readonly number[] }
@@ -65,6 +101,10 @@ export class GroupCommit {
     const holders = this.#holders ?? (await this.#findHolders(signal))
     return callers.map(() => holders)
   })
+  readonly #registering = new Rounds<Registration, Seat | undefined>(
+    { ...LIMITS, itemsMax: ROUND_ITEMS_MAX },
+    (all, signal) => this.#registerAll(all, signal),
+  )
   readonly #staging = new Rounds<Offer, Staged | undefined>(
     { ...LIMITS, gatherMs: GATHER_MS },
     (offers, signal) => this.#stageAll(offers, signal),
@@ -79,6 +119,7 @@ export class GroupCommit {
   /** Kept only while every voter is among them. */
   #holders: Holders | undefined
   #oldUntilMs = 0
+  #noRoundsUntilMs = 0
 
   constructor(client: Client, signed: SignedOptions) {
     this.#client = client
@@ -88,6 +129,36 @@ export class GroupCommit {
   /** Throws as `findHolders` does. */
   async holders(signal?: AbortSignal): Promise<Holders> {
     return this.#holders ?? this.#finding.join(null, 0, signal)
+  }
+
+  /**
+   * Stores and registers a pack as an item of a round. Undefined if it must go on alone. `attempt`
+   * runs each step that is safe to repeat. Throws `CLIENT_TX_FAILED` if the contract refuses the item.
+   */
+  async register(
+    registration: Registration,
+    { voters }: Holders,
+    attempt: <T>(step: () => Promise<T>) => Promise<T>,
+  ): Promise<Registered | undefined> {
+    const share = shareOfRound(registration, voters.length, LIMITS.bytesMax)
+    if (share > 1 || this.#client.nowMs() < this.#noRoundsUntilMs) return undefined
+    const { signal } = registration
+    const bytes = Math.ceil(share * LIMITS.bytesMax)
+    const seat = await attempt(() => this.#registering.join(registration, bytes, signal))
+    if (seat === undefined) return undefined
+    const signed = { ...this.#signed, ...(signal && { signal }) }
+    let attempts = 0
+    const outcome = await attempt(() =>
+      attempts++ === 0 ? seat.sent : commitRound(this.#client, seat.round, signed),
+    ).catch((error: unknown) => {
+      if (!ROUND_FAILED.includes(errorCode(error) ?? '')) throw error
+      this.#holders = undefined
+    })
+    const result = outcome?.results[seat.at]
+    if (outcome === undefined || result === 'ALONE') return undefined
+    const { id, key } = seat.round.transaction
+    if (result === 'OK') return { transaction: id, height: outcome.height }
+    throw clientError('CLIENT_TX_FAILED', { details: { id: key, result, height: outcome.height } })
   }
 
   /**
@@ -158,6 +229,49 @@ export class GroupCommit {
     return holders
   }
 
+  /** Throws only before it has sent a transaction. The next round gathers until this one commits. */
+  async #registerAll(
+    all: readonly Registration[],
+    signal: AbortSignal,
+  ): Promise<(Seat | undefined)[]> {
+    const client = this.#client
+    // A receipt covers every item, so the rest is staged again if one drops out.
+    for (let items = all; items.length > 0;) {
+      const { args, refused } = await this.#stageRound(items, signal)
+      const left = args ? await withKeysKept(items) : items.filter((_, i) => !refused.includes(i))
+      if (left.length < items.length) {
+        items = left
+        continue
+      }
+      if (args === undefined) break
+      const from = { chain: client.chain.id, account: client.signer(this.#signed.account) }
+      const call = { ...from, contract: 'charts', call: 'registerRound', args } as const
+      const round = { args, transaction: buildTransaction(call, client) }
+      const sent = commitRound(client, round, { ...this.#signed, signal })
+      await Promise.allSettled([sent])
+      const positions = all.map((each) => left.indexOf(each))
+      return positions.map((at) => (at < 0 ? undefined : { round, at, sent }))
+    }
+    return []
+  }
+
+  async #stageRound(offers: readonly RoundOffer[], signal: AbortSignal): Promise<StagedRound> {
+    const holders = await this.holders(signal)
+    const sendBox = (box: string) => this.#keeping.join(box, box.length, signal)
+    try {
+      const signed = { ...this.#signed, signal }
+      const staged = await stageRound(this.#client, offers, { holders, sendBox }, signed)
+      const signers = staged.args ? signersOf(staged.args).length : 0
+      if (staged.refused.length === 0 && signers < holders.voters.length) this.#holders = undefined
+      return staged
+    } catch (error) {
+      if (isBeforeHandoff(error)) this.#noRoundsUntilMs = this.#client.nowMs() + OLD_NODE_MS
+      else if (GOES_ON_ALONE.includes(errorCode(error) ?? '')) this.#holders = undefined
+      else throw error
+      return { refused: [] }
+    }
+  }
+
   async #stageAll(packs: readonly Offer[], signal: AbortSignal): Promise<Staged[]> {
     const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...this.#signed, signal }
     try {
@@ -191,6 +305,19 @@ export class GroupCommit {
       throw error
     }
   }
+}
+
+/** The items whose keys are kept in time, and whose callers still wait. */
+async function withKeysKept(items: readonly Registration[]): Promise<Registration[]> {
+  const ready = new Set<Registration>()
+  const keeping = items.map((each) => each.kept.then(() => ready.add(each)))
+  let timer: ReturnType<typeof setTimeout> | undefined
+  await Promise.race([
+    Promise.allSettled(keeping),
+    new Promise((resolve) => (timer = setTimeout(resolve, KEYS_WAIT_MS))),
+  ])
+  clearTimeout(timer)
+  return items.filter((each) => ready.has(each) && each.signal?.aborted !== true)
 }
 
 const committedHeight = (told: RpcTxStatus | null): number | undefined =>

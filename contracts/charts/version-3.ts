@@ -1,4 +1,4 @@
-/** Version 3 of `charts`: dealings that name holders which were away, accepted losses, and links. */
+/** Version 3 of `charts`: holders that were away, accepted losses, links, and rounds. */
 import { CITATIONS_PER_ROW_MAX } from '../../primitives/calls/link-tags.ts'
 import type { PackLabels } from '../../primitives/calls/pack-labels.ts'
 import { defineContract, type Call } from '../runtime/contract.ts'
@@ -6,6 +6,7 @@ import { withAbsentHolders } from './absent-holders.ts'
 import { CHARTS_V3_CODES, refuse } from './codes.ts'
 import { eraseLinked } from './erase-linked.ts'
 import { acceptLoss } from './losses.ts'
+import { registerRoundWith } from './register-round.ts'
 import { chartsV2 } from './version-2.ts'
 import { citationTagsOf } from './volumes/citations.ts'
 
@@ -18,6 +19,8 @@ const withCitationLimit = (earlier: Call<unknown, unknown>): Call<unknown, unkno
       : earlier.check(context, args),
 })
 
+const registerPack = withCitationLimit(withAbsentHolders(chartsV2.calls['registerPack']!))
+
 export const chartsV3 = defineContract({
   ...chartsV2,
   version: 3,
@@ -27,7 +30,8 @@ export const chartsV3 = defineContract({
     acceptLoss,
     eraseLinked,
     relabel: withCitationLimit(chartsV2.calls['relabel']!),
-    registerPack: withCitationLimit(withAbsentHolders(chartsV2.calls['registerPack']!)),
+    registerPack,
+    registerRound: registerRoundWith(registerPack),
     deal: withAbsentHolders(chartsV2.calls['deal']!),
     activateCompaction: withAbsentHolders(chartsV2.calls['activateCompaction']!),
   },

@@ -100,6 +100,10 @@ export class TransactionContext implements ApplyContext {
     this.parts.meter.add(COST.comparison * count)
   }
 
+  spent(): number {
+    return this.parts.meter.total
+  }
+
   private load(key: Uint8Array): Uint8Array | undefined {
     try {
       return this.parts.state.get(key)

@@ -40,6 +40,8 @@ export interface ApplyContext extends CheckContext, Writer {
   emit<T>(name: string, schema: Schema<T>, data: T): void
   /** Adds an index row that is not in the receipt, so that the sender cannot see it. */
   annotate(row: IndexRow): void
+  /** What the transaction has cost so far. */
+  spent(): number
 }
 
 /** Outcome of a check: the values its apply goes on with, or the code the receipt will carry. */
@@ -55,6 +57,8 @@ export interface Call<A, P> {
   proofs?(reader: Reader, from: Pick<BlockContext, 'chainId'> & Pick<Caller, 'member' | 'kind'>, args: A): readonly SignatureItem[]
   /** Cost that depends on the arguments alone. Set where what was read must not show in the receipt; replaces metering. */
   fixedCost?(args: A): number
+  /** The cost in every receipt of this call. Set where not even the size of the arguments may show. */
+  readonly shownCost?: number
   /** The call stays open to a suspended account. */
   readonly openWhileSuspended?: boolean
   /** Accounts of this limited kind may send the call too. */

@@ -155,7 +155,7 @@ class BlockExecution {
       if (call === undefined) return receipt('CALL_UNKNOWN')
       const args = maybeDecodeArgs(call, body.args)
       if (args === undefined) return receipt('ARGS_INVALID')
-      fixed = call.fixedCost?.(args.value)
+      fixed = call.shownCost === undefined ? call.fixedCost?.(args.value) : call.shownCost - base
       const { state, window, verified } = this.ports
       context = new TransactionContext({
         contract, block: this.block, transactionId: id, state, window, verified, meter,

@@ -1,18 +1,26 @@
-/** `chart_stage`, `chart_keep` and `chart_commit`, for a caller that chart.ts has checked. */
+/** The methods of a group commit, for a caller that chart.ts has checked. */
 import { setMaxListeners } from 'node:events'
 import { fromHex, maybeFromBase64, toHex } from '../../primitives/bytes.ts'
+import { chartsEvents } from '../../primitives/calls/charts.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import { BOX_BYTES_MAX, boxOffer } from '../../privacy/packs/share-box.ts'
 import type { BoxOffer } from '../../privacy/packs/share-box.ts'
+import { SEALED_ROUND_BYTES_MAX } from '../../privacy/packs/share-messages.ts'
 import { SEAL_LIMITS } from '../../privacy/seal.ts'
 import { isPublicError } from '../../rpc/error-map.ts'
-import type { OfferedPack } from '../../rpc/methods/chart-group.ts'
+import type { OfferedPack, OfferedRound } from '../../rpc/methods/chart-group.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import { rpcError } from '../../rpc/refuse.ts'
-import type { GroupStatus, KeptBoxes, StagedPacks } from '../../rpc/shapes/chart-group.ts'
+import type {
+  GroupStatus,
+  KeptBoxes,
+  StagedPacks,
+  StagedRound,
+} from '../../rpc/shapes/chart-group.ts'
 import type { PackStager, Receipt } from '../charts/pack-stager.ts'
+import type { RoundStager } from '../charts/round-stager.ts'
 import type { ShareNetwork } from '../charts/share-network.ts'
 
 /** Short, because the whole group waits for its slowest transaction. */
@@ -46,6 +54,26 @@ export async function stageGroup(
     shares: { receipts: shares.map(json), refusals },
     copies: copies.map(json),
   }))
+}
+
+export async function stageRound(
+  stager: RoundStager,
+  { items, shares }: OfferedRound,
+): Promise<Pick<StagedRound, 'receipts' | 'refused'>> {
+  const { receipts, refused } = await stager.stage({
+    subjects: items.map(({ subject }) => fromHex(subject)),
+    blobs: items.map(({ blob }, i) => decoded(blob, `items/${i}/blob`, GROUP_LIMITS.blobBytesMax)),
+    shares: new Map(
+      shares.map(({ node, sealed }, s) => [
+        node,
+        decoded(sealed, `shares/${s}/sealed`, SEALED_ROUND_BYTES_MAX),
+      ]),
+    ),
+  })
+  return {
+    receipts: receipts.map((each) => ({ ...each, signature: toHex(each.signature) })),
+    refused,
+  }
 }
 
 function parseOffer(text: string, at: number): BoxOffer {
@@ -85,5 +113,12 @@ export async function commitGroup(
       throw error
     }
   })
-  return { items: await Promise.all(committing) }
+  const items = await Promise.all(committing)
+  const only = items.length === 1 ? items[0] : undefined
+  if (only?.status !== 'committed' && only?.status !== 'final') return { items }
+  const { height, events } = await gate.receipt(only.id)
+  const event = events.find(({ contract, name }) => contract === 'charts' && name === 'round')
+  if (event === undefined) return { items }
+  const { results } = decode(chartsEvents.round, fromHex(event.data))
+  return { items, round: { height, results: toHex(results) } }
 }

@@ -12,11 +12,11 @@ import { dealing } from '../../primitives/calls/charts.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { CHARTS_PROTOCOL, HANDOFF_PROTOCOL } from '../../primitives/protocol.ts'
+import { CHARTS_PROTOCOL, HANDOFF_PROTOCOL, ROUNDS_PROTOCOL } from '../../primitives/protocol.ts'
 import { shareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ShareAnswer } from '../../privacy/packs/share-messages.ts'
 import type { ChartPort, DealParams } from '../../rpc/methods/chart.ts'
-import type { OfferedPack } from '../../rpc/methods/chart-group.ts'
+import type { OfferedPack, OfferedRound } from '../../rpc/methods/chart-group.ts'
 import type { ChartGaps } from '../../rpc/shapes/damage.ts'
 import type { TransactionGate } from '../../rpc/methods/tx.ts'
 import type { Caller } from '../../rpc/ports.ts'
@@ -32,14 +32,19 @@ import type {
 } from '../../rpc/shapes/chart.ts'
 import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts'
 import { lostPlaces, nameEntries } from '../charts/accepted-losses.ts'
-import type { GroupStatus, KeptBoxes, StagedPacks } from '../../rpc/shapes/chart-group.ts'
+import type {
+  GroupStatus,
+  KeptBoxes,
+  StagedPacks,
+  StagedRound,
+} from '../../rpc/shapes/chart-group.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
 import { homeOf, mergedField, mergedWith } from '../charts/merged-accounts.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
-import { commitGroup, keepBoxes, stageGroup } from './chart-group.ts'
+import { commitGroup, keepBoxes, stageGroup, stageRound } from './chart-group.ts'
 import { ChartReader } from './chart-reader.ts'
 import { listRows } from './chart-rows.ts'
 import type { Head } from './head.ts'
@@ -184,6 +189,15 @@ export class NodeChart implements ChartPort {
     this.#requireOwnInstitution(caller)
     const items = await stageGroup(this.#service.stager, offered)
     return { voters: this.#node.parts.rules.members.voters.map(({ node }) => node), items }
+  }
+
+  async round(offered: OfferedRound, caller: Caller): Promise<StagedRound> {
+    const { parts } = this.#node
+    this.#requireOwnInstitution(caller)
+    requireProtocol(parts, ROUNDS_PROTOCOL, 'rounds of writes')
+    const staged = await stageRound(this.#service.rounds, offered)
+    const voters = parts.rules.members.voters.map(({ node }) => node)
+    return { member: caller.member, voters, ...staged }
   }
 
   async keep(offers: readonly string[], caller: Caller): Promise<KeptBoxes> {

@@ -100,8 +100,7 @@ export class NodeIndex implements IndexPort {
     const unknown = { subjects: null, height: newest, newest, inherited }
     if (after === undefined || after > newest) return unknown
     const height = Math.min(newest, after + BLOCKS_AT_ONCE)
-    const blocks = { floor: store.floor, height, receipts: (at: number) => store.receipts(at) }
-    const { subjects } = await changedCharts(blocks, after)
+    const { subjects } = await changedCharts(store, after, height)
     const own = subjects?.filter((hex) => indexedPatient(reader, member, fromHex(hex)))
     return own === undefined ? unknown : { subjects: own, height, newest, inherited }
   }

@@ -18,6 +18,7 @@ import { Handoff } from './handoff.ts'
 import { NoteService } from './note-service.ts'
 import { PackCache } from './pack-cache.ts'
 import { PackStager } from './pack-stager.ts'
+import { RoundStager } from './round-stager.ts'
 import { ShareHolder } from './share-holder.ts'
 import { ShareNetwork } from './share-network.ts'
 import { TagKeyRelay } from './tag-key-relay.ts'
@@ -30,6 +31,7 @@ export class ChartService {
   readonly handoff: Handoff
   readonly network: ShareNetwork
   readonly stager: PackStager
+  readonly rounds: RoundStager
   readonly packs: PackCache
   readonly damage: DamageScan
   readonly erasures: ErasureWorker
@@ -93,6 +95,13 @@ export class ChartService {
     )
     this.network = new ShareNetwork(parts, this.holder, { erasures: this.erasures, keeper }, logger)
     this.stager = new PackStager(parts, this.network, vault, logger)
+    this.rounds = new RoundStager({
+      parts,
+      holder: this.holder,
+      shares: this.network,
+      vault,
+      logger,
+    })
   }
 
   /** Call it once. */
@@ -103,6 +112,7 @@ export class ChartService {
     this.handoff.listen()
     this.#tasks.repeat(...this.erasures.background, ...this.handoff.background)
     this.stager.start()
+    this.rounds.start()
     this.tagKeys.start()
     this.damage.start()
     await this.notes.open()

@@ -11,9 +11,11 @@ import { chartsEvents } from '../../primitives/calls/charts.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
 import { receiptSchema } from '../../primitives/receipt.ts'
+import { inspectTransaction } from '../../primitives/transaction.ts'
 import type { ReadableQuery } from '../../rpc/methods/custody.ts'
 import type { ChangedCharts, ReadableCharts } from '../../rpc/shapes/custody.ts'
 import type { ChainStore } from '../chain/chain-store.ts'
+import { roundPacksOf } from '../chain/round-packs.ts'
 import { changedKeys, firstRowAbove, revisionOf } from './chart-walk.ts'
 import { heightsBeforeLinks, wasCompletedLater } from './link-rows.ts'
 import { permittedOlderRecords } from './older-records.ts'
@@ -123,16 +125,20 @@ async function readable(
 }
 
 export async function changedCharts(
-  store: Pick<ChainStore, 'floor' | 'height' | 'receipts'>,
+  store: Pick<ChainStore, 'block' | 'floor' | 'height' | 'receipts'>,
   after: number,
+  height: number = store.height,
 ): Promise<ChangedCharts> {
-  const { height } = store
   if (height - after > BLOCKS_MAX) return { subjects: null, height }
   const found = new Set<string>()
   for (let at = after + 1; at <= height; at++) {
+    const receipts = await store.receipts(at)
     if (at < store.floor) return { subjects: null, height }
-    for (const bytes of await store.receipts(at)) {
-      for (const { contract, name, data } of decode(receiptSchema, bytes).events) {
+    for (const [position, bytes] of receipts.entries()) {
+      const { events } = decode(receiptSchema, bytes)
+      const body = () => inspectTransaction(store.block(at)!.envelope.transactions[position]!).body
+      for (const { subject } of roundPacksOf({ events }, body)) found.add(toHex(subject))
+      for (const { contract, name, data } of events) {
         if (contract === 'charts' && name === 'changed')
           found.add(toHex(decode(chartsEvents.changed, data).subject))
       }

@@ -27,6 +27,7 @@ import type { OpenedPack } from '../../primitives/calls/chart-requests.ts'
 import { dealingHash, shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import type { Dealing } from '../../primitives/calls/charts.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
+import { roundReceiptBytes, type HeldRound } from '../../primitives/calls/rounds.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import { poll } from '../../primitives/retry.ts'
 import { createSigner } from '../../primitives/signature.ts'
@@ -38,6 +39,7 @@ import type { ShareBox } from '../../privacy/packs/share-box.ts'
 import {
   holderKeyBytes,
   holderKeys,
+  openRound,
   openShareSet,
   sealRelease,
   shareAnswerBytes,
@@ -131,6 +133,56 @@ export class ShareHolder {
   /** Stores shares that the node of `member` sent, and signs a receipt. Throws `SHARES_REFUSED`. */
   async accept(member: number, { subject, pack, number, sealed }: Delivery): Promise<Uint8Array> {
     const { rules } = this.#parts
+    await this.#requireKeeper(member, subject, pack)
+    const set = await openShareSet(this.#keys, { chain: rules.chain, pack, number }, sealed)
+    if (!equalBytes(set.pack, pack) || set.number !== number || set.erased.length > 0) {
+      throw refusal(pack, 'the shares are of another dealing')
+    }
+    const roots = rootsOf(set)
+    await this.#add(subject, { set, roots })
+    return this.#signer.sign(shareReceiptBytes(rules.chain, pack, set, roots.root))
+  }
+
+  /**
+   * As `accept`, for all the packs of a round. The receipt also covers the blobs that `keepBlobs`
+   * stores. If it refuses items, it returns their positions in place of a receipt.
+   */
+  async acceptRound(
+    member: number,
+    { subjects, sealed }: { readonly subjects: readonly Uint8Array[]; readonly sealed: Uint8Array },
+    keepBlobs: () => Promise<HeldRound['blobs']>,
+  ): Promise<{ signature: Uint8Array | null; refused: number[] }> {
+    const { chain } = this.#parts.rules
+    const sets = await openRound(this.#keys, chain, sealed)
+    const { pack, threshold } = sets[0]!
+    const packs = sets.map((set) => set.pack)
+    const isOneDealing =
+      sets.length === subjects.length &&
+      new Set(packs.map(toHex)).size === sets.length &&
+      sets.every(
+        (set) => set.number === 1 && set.threshold === threshold && set.erased.length === 0,
+      )
+    if (!isOneDealing) throw refusal(pack, 'the shares are of another dealing')
+    const held = sets.map((set) => ({ set, roots: rootsOf(set) }))
+    const refused: number[] = []
+    // All writes start together, so that they share a sync.
+    const taking = subjects.map(async (subject, at) => {
+      try {
+        await this.#requireKeeper(member, subject, packs[at]!)
+        await this.#add(subject, held[at]!)
+      } catch (error) {
+        if (errorCode(error) !== 'SHARES_REFUSED') throw error
+        refused.push(at)
+      }
+    })
+    const [blobs] = await Promise.all([keepBlobs(), ...taking])
+    if (refused.length > 0) return { signature: null, refused }
+    const roots = held.map((each) => each.roots.root)
+    const message = roundReceiptBytes(chain, { member, threshold, packs, roots, blobs })
+    return { signature: this.#signer.sign(message), refused }
+  }
+
+  async #requireKeeper(member: number, subject: Uint8Array, pack: Uint8Array): Promise<void> {
     const enroller = await poll(async () => readAccount(this.#reader, subject)?.member, {
       ...ENROLMENT_WAIT,
       until: (found) => found !== undefined,
@@ -142,13 +194,6 @@ export class ShareHolder {
     ) {
       throw refusal(pack, 'the sender does not keep the chart of this pack')
     }
-    const set = await openShareSet(this.#keys, { chain: rules.chain, pack, number }, sealed)
-    if (!equalBytes(set.pack, pack) || set.number !== number || set.erased.length > 0) {
-      throw refusal(pack, 'the shares are of another dealing')
-    }
-    const roots = rootsOf(set)
-    await this.#add(subject, { set, roots })
-    return this.#signer.sign(shareReceiptBytes(rules.chain, pack, set, roots.root))
   }
 
   /**

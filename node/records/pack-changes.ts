@@ -16,6 +16,7 @@ import { decode } from '../../primitives/codec.ts'
 import type { Infer, Schema } from '../../primitives/codec.ts'
 import type { Receipt } from '../../primitives/receipt.ts'
 import type { TransactionBody } from '../../primitives/transaction.ts'
+import { roundPacksOf } from '../chain/round-packs.ts'
 import { segmentIdsWrittenBy } from '../chain/stored-segments.ts'
 import { BlobUses } from './blob-uses.ts'
 import type { BlobUser } from './blob-uses.ts'
@@ -57,6 +58,8 @@ export class PackChanges {
       if (contract === 'charts' && call === 'registerPack')
         this.#use('pack', decode(chartsCalls.registerPack, args).pack)
     }
+    for (const { subject, revision } of roundPacksOf({ events }, body))
+      yield* this.#placeImport(subject, revision + 1)
     for (const { contract, name, data } of events) {
       if (contract === 'charts') {
         yield* this.#followChart(name, data)

@@ -9,6 +9,7 @@ import { attestationSchema } from '../../primitives/certificate.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { ExecutedBlock } from '../chain/executed-block.ts'
+import { roundPacksOf } from '../chain/round-packs.ts'
 import { storedPacks } from '../chain/stored-packs.ts'
 import { isSegmentNeeded, segmentRowOf, segmentsStoredBy } from '../chain/stored-segments.ts'
 import { recordAt } from './ledger.ts'
@@ -46,7 +47,7 @@ export class CustodyCheck {
 
   check({ height, index, transactions, receipts }: ExecutedBlock): void {
     transactions.forEach(({ body }, position) => {
-      for (const promise of receipts[position]?.code === 'OK' ? [promiseOf(body) ?? []].flat() : []) {
+      for (const promise of receipts[position]?.code === 'OK' ? [promiseOf(body, receipts[position]) ?? []].flat() : []) {
         if (!promise.receipts.some(({ node }) => node === this.#node)) continue
         for (const blob of promise.blobs) {
           this.promised++
@@ -84,7 +85,7 @@ interface StoragePromise {
   readonly receipts: readonly { readonly node: number }[]
 }
 
-function promiseOf({ contract, call, args, account }: ExecutedBlock['transactions'][number]['body']): StoragePromise | StoragePromise[] | undefined {
+function promiseOf({ contract, call, args, account }: ExecutedBlock['transactions'][number]['body'], receipt: ExecutedBlock['receipts'][number]): StoragePromise | StoragePromise[] | undefined {
   if (contract === 'records' && call === 'register') {
     const { subject, receipts, sections, record, version } = decode(recordsCalls.register, args)
     return { subject, receipts, named: { record: toHex(record), version }, blobs: sections.map(({ blob }) => blob) }
@@ -96,7 +97,7 @@ function promiseOf({ contract, call, args, account }: ExecutedBlock['transaction
     const { receipts, pack, blob } = decode(chartsCalls.activateCompaction, args)
     return { subject: account, receipts, named: { pack: toHex(pack) }, blobs: [blob] }
   }
-  if (contract !== 'charts' || call !== 'registerPack') return undefined
-  const { subject, receipts, pack, blob, files } = decode(chartsCalls.registerPack, args)
-  return { subject, receipts, named: { pack: toHex(pack) }, blobs: [blob, ...files.map((file) => file.blob)] }
+  if (contract !== 'charts') return undefined
+  const packs = call === 'registerPack' ? [decode(chartsCalls.registerPack, args)] : roundPacksOf(receipt, () => ({ args }))
+  return packs.map(({ subject, receipts, pack, blob, files }) => ({ subject, receipts, named: { pack: toHex(pack) }, blobs: [blob, ...files.map((file) => file.blob)] }))
 }

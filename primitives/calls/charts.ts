@@ -1,12 +1,12 @@
 /** Calls, events and signed statements of the `charts` contract (docs/reference/spec/packs.md). */
 import { u32Bytes } from '../bytes.ts'
 import { array, boolean, encode, fixedBytes, oneOf, optional, struct, u32, u64 } from '../codec.ts'
-import type { Infer } from '../codec.ts'
+import type { Infer, Schema } from '../codec.ts'
 import { domainBytes, hash } from '../hash.ts'
 import { accountId, hash32, memberId, nodeId, signature64, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { compactionEvent, perEntry } from './compactions.ts'
-import { PACK_LIMITS, packLabels } from './pack-labels.ts'
+import { LABEL_KINDS, PACK_LIMITS, packLabels } from './pack-labels.ts'
 import { RECORD_LIMITS, storageReceipt } from './records.ts'
 
 export const CHART_LIMITS = {
@@ -51,8 +51,9 @@ export const signedDealing = struct({
 export type SignedDealing = Infer<typeof signedDealing>
 
 /** The holders that signed. From protocol 4 on, one that was away has zeros for a signature. */
-export const signersOf = ({ holders }: SignedDealing): SignedDealing['holders'] =>
-  holders.filter(({ signature }) => signature.some((byte) => byte !== 0))
+export const signersOf = <Holder extends { readonly signature: Uint8Array }>(dealt: {
+  readonly holders: readonly Holder[]
+}): Holder[] => dealt.holders.filter(({ signature }) => signature.some((byte) => byte !== 0))
 
 /** The blob of an entry that is too large for the pack's own blob. */
 export const packFile = struct({ slot: u32, blob: hash32, size: u64 })
@@ -69,6 +70,11 @@ export const withdrawalReason = oneOf(...WITHDRAWAL_REASONS)
 
 export const erasureDecision = oneOf('undo', 'skip-delay')
 export type ErasureDecision = Infer<typeof erasureDecision>
+
+export const ROUND_ITEMS_MAX = 64
+const perItem = <T>(each: Schema<T>): Schema<T[]> => array(each, { min: 1, max: ROUND_ITEMS_MAX })
+const perSlot = <T>(each: Schema<T>): Schema<T[]> => array(each, { min: 1, max: PACK_LIMITS.slots })
+const halfId = fixedBytes(16)
 
 export const chartsCalls = {
   /**
@@ -91,6 +97,30 @@ export const chartsCalls = {
     originals: array(struct({ record: fixedBytes(32), latest: u32 }), { max: PACK_LIMITS.slots }),
     receipts: array(storageReceipt, { min: 1, max: RECORD_LIMITS.receiptsMax }),
     dealing: signedDealing,
+  }),
+  /** Several packs, as parallel lists: with a map for each, 64 would not fit. See `rounds.ts`. */
+  registerRound: struct({
+    secret: hash32,
+    threshold: u32,
+    holders: array(
+      struct({ node: nodeId, keepsBlobs: boolean, roots: perItem(hash32), signature: signature64 }),
+      { min: 1, max: HOLDERS_MAX },
+    ),
+    items: struct({
+      subject: perItem(accountId),
+      revision: perItem(u32),
+      import: perItem(halfId),
+      pack: perItem(halfId),
+      root: perItem(hash32),
+      blob: perItem(hash32),
+      size: perItem(u64),
+      slots: perItem(perSlot(u32)),
+      kinds: perItem(array(u32, { max: LABEL_KINDS.length })),
+      tags: perItem(array(halfId, { max: PACK_LIMITS.tagsMax })),
+      keys: perItem(perSlot(halfId)),
+      flags: perItem(perSlot(u32)),
+      indexes: perItem(perSlot(array(u32, { max: PACK_LIMITS.tagsMax }))),
+    }),
   }),
   /** Replaces the labels of the current version of each entry. */
   relabel: struct({ subject: accountId, revision: u32, labels: packLabels }),
@@ -166,6 +196,8 @@ export const CHANGE_KINDS = ['pack', 'relabel', 'withdrawal', 'erasure'] as cons
 export const chartsEvents = {
   /** A chart's log has grown to `revision` rows. */
   changed: struct({ subject: accountId, revision: u32, kind: oneOf(...CHANGE_KINDS) }),
+  /** In place of `changed` for each item of a round. */
+  round: struct({ results: fixedBytes(ROUND_ITEMS_MAX) }),
   dealt: struct({ pack: packId, number: u32 }),
   compaction: compactionEvent,
   erasureConfirmed: struct({ erasure: transactionId, member: memberId }),

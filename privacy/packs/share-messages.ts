@@ -1,6 +1,7 @@
 /** How shares travel: sealed from the custodian to each holder, and from each holder to a reader. */
 import { u32Bytes } from '../../primitives/bytes.ts'
 import { PAGE_LIMITS, WHOLE_CHART } from '../../primitives/calls/chart-requests.ts'
+import { ROUND_ITEMS_MAX } from '../../primitives/calls/charts.ts'
 import {
   array,
   boolean,
@@ -71,6 +72,33 @@ export async function openShareSet(
   sealed: Uint8Array,
 ): Promise<ShareSet> {
   return decode(shareSet, await open(keys.secretKey, dealingContext(place, keys.publicKey), sealed))
+}
+
+export const SEALED_ROUND_BYTES_MAX = 1024 * 1024
+const roundSets = array(shareSet, { min: 1, max: ROUND_ITEMS_MAX })
+
+/** Each set names its own pack. No single pack has a dealing with the number 0. */
+const roundContext = (chain: Uint8Array, holderKey: Uint8Array): SealContext =>
+  dealingContext({ chain, pack: WHOLE_CHART, number: 0 }, holderKey)
+
+/** Seals one holder's shares of all the packs of a round. */
+export function sealRound(
+  chain: Uint8Array,
+  holderKey: Uint8Array,
+  sets: ShareSet[],
+): Promise<Uint8Array> {
+  const context = roundContext(chain, holderKey)
+  return seal(holderKey, context, encode(roundSets, sets), SEALED_ROUND_BYTES_MAX)
+}
+
+/** Throws `SEAL_OPEN_FAILED` or CODEC_*. */
+export async function openRound(
+  keys: SealKeyPair,
+  chain: Uint8Array,
+  sealed: Uint8Array,
+): Promise<ShareSet[]> {
+  const context = roundContext(chain, keys.publicKey)
+  return decode(roundSets, await open(keys.secretKey, context, sealed, SEALED_ROUND_BYTES_MAX))
 }
 
 /** One item for each pack of the decision; null where the holder has no shares. */

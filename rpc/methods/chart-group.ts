@@ -1,13 +1,14 @@
 /** The requests of a group commit. `storeEntries` uses them. */
 import { Type } from 'typebox'
 import type { Static } from 'typebox'
+import { ROUND_ITEMS_MAX } from '../../primitives/calls/charts.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import type { Caller } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
 import { SAMPLE } from '../samples.ts'
 import { accountId, auth, hash, hexUpTo, nodeNumber, record } from '../schema.ts'
-import { groupStatus, keptBoxes, stagedPacks } from '../shapes/chart-group.ts'
-import type { GroupStatus, KeptBoxes, StagedPacks } from '../shapes/chart-group.ts'
+import { groupStatus, keptBoxes, stagedPacks, stagedRound } from '../shapes/chart-group.ts'
+import type { GroupStatus, KeptBoxes, StagedPacks, StagedRound } from '../shapes/chart-group.ts'
 import { callerOf } from '../signed.ts'
 
 /** No pattern: decoding checks it in a fraction of the time. */
@@ -24,7 +25,22 @@ const offeredPack = record({
 })
 export type OfferedPack = Static<typeof offeredPack>
 
+const offeredRound = record({
+  items: Type.Array(record({ subject: accountId, blob: base64('ciphertext of up to 512 KiB') }), {
+    minItems: 1,
+    maxItems: ROUND_ITEMS_MAX,
+    description: 'up to 64 packs without files, of any patients',
+  }),
+  shares: Type.Array(record({ node: nodeNumber, sealed: base64('its shares of all items') }), {
+    minItems: 1,
+    maxItems: 64,
+    description: 'one sealed message for each holder',
+  }),
+})
+export type OfferedRound = Static<typeof offeredRound>
+
 export interface ChartGroupPort {
+  round(offered: OfferedRound, caller: Caller): Promise<StagedRound>
   stage(packs: readonly OfferedPack[], caller: Caller): Promise<StagedPacks>
   keep(offers: readonly string[], caller: Caller): Promise<KeptBoxes>
   commit(transactions: readonly string[], caller: Caller, signal: AbortSignal): Promise<GroupStatus>
@@ -70,6 +86,36 @@ const stage = defineMethod({
   rateClass: 'write',
   timeoutMs: GROUP_LIMITS.stageMsMax,
   handle: (ports, { packs }, context) => ports.chart.stage(packs, callerOf(context)),
+})
+
+const round = defineMethod({
+  name: 'chart_round',
+  summary: 'Stores the key shares and blobs of a round, for one receipt from each holder.',
+  description:
+    "For the node's own institution, under protocol 4. The receipts go into `charts.registerRound`. If items are refused, call it again without them. Calling this again is harmless.",
+  params: { ...offeredRound.properties, auth },
+  result: stagedRound,
+  errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'UPGRADE_VOTE_MISSING'],
+  examples: [
+    {
+      name: 'one item and one holder',
+      params: {
+        items: [{ subject: SAMPLE.patient, blob: 'KDM+SVRf' }],
+        shares: [{ node: 1, sealed: 'v8rV4Ov2' }],
+        auth: SAMPLE.auth,
+      },
+      result: {
+        member: 1,
+        voters: [1],
+        receipts: [{ node: 1, keepsBlobs: true, signature: SAMPLE.signature }],
+        refused: [],
+      },
+    },
+  ],
+  access: 'signed',
+  rateClass: 'write',
+  timeoutMs: GROUP_LIMITS.stageMsMax,
+  handle: (ports, offered, context) => ports.chart.round(offered, callerOf(context)),
 })
 
 const keep = defineMethod({
@@ -126,4 +172,4 @@ const commit = defineMethod({
     ports.chart.commit(transactions, callerOf(context), context.signal),
 })
 
-export const chartGroupMethods = [stage, keep, commit] as const
+export const chartGroupMethods = [stage, round, keep, commit] as const

@@ -18,6 +18,26 @@ export const stagedPacks = record({
 })
 export type StagedPacks = Static<typeof stagedPacks>
 
+export const stagedRound = record({
+  member: Type.Integer({
+    minimum: 1,
+    description: 'the member that the receipts name as the sender',
+  }),
+  voters: stagedPacks.properties.voters,
+  receipts: Type.Array(
+    record({
+      node: nodeNumber,
+      keepsBlobs: Type.Boolean({ description: 'the receipt also covers the ciphertext' }),
+      signature: hexBytes(64, 'receipt for all items'),
+    }),
+    { description: 'none if too few members have stored the ciphertext' },
+  ),
+  refused: Type.Array(Type.Integer({ minimum: 0 }), {
+    description: 'the positions of the items that this node refuses',
+  }),
+})
+export type StagedRound = Static<typeof stagedRound>
+
 export const keptBox = record({
   keepers: Type.Array(nodeNumber, { description: 'the holders that have the box on disk' }),
   refusals: shareReceipts.properties.refusals,
@@ -31,5 +51,11 @@ export const groupStatus = record({
   items: Type.Array(nullable(txStatus), {
     description: 'one for each transaction; null if the node refused it',
   }),
+  round: Type.Optional(
+    record({
+      height: Type.Integer({ minimum: 1 }),
+      results: hexBytes(64, 'the masked results, if the only transaction is a committed round'),
+    }),
+  ),
 })
 export type GroupStatus = Static<typeof groupStatus>

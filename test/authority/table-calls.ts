@@ -32,6 +32,7 @@ import { parsePolicyFile } from '../../primitives/policy-file.ts'
 import { DAY_MS } from '../helpers/chart-world.ts'
 import { keysOf, person, ruleOf, termsOf } from '../helpers/consent-world.ts'
 import { bytes32, decisionOf, sectionOf } from '../helpers/contract-world.ts'
+import { roundArgs } from '../helpers/round-args.ts'
 import { KEYS } from '../helpers/credential-world.ts'
 import { FIGURES, TERMS } from '../helpers/dataset-scene.ts'
 import { commission, DrugWorld, GTIN, lotOf, MAKER, unit } from '../helpers/drug-world.ts'
@@ -216,6 +217,9 @@ function* charts(world) {
   const registered = world.packArgs(['new'])
   const { pack } = registered
   yield ['charts.registerPack', registered]
+  const from = { chain: world.chain, secret: hash }
+  const round = roundArgs([world.packArgs(['in a round'])], from)
+  yield ['charts.registerRound', round, orElse('DEALING_INVALID')]
   const labels = world.labels([{ name: 'note', confidentiality: 'R' }])
   yield ['charts.relabel', { subject, revision: world.reader.get(heads, subject).revision, labels }]
   yield ['charts.withdraw', { subject, records: [world.recordId('wrong')], reason: 'duplicate' }]

@@ -184,6 +184,7 @@ async function* charts({ callers: { patient, doctor, auditor } }) {
   yield rpc('chart_holders')
   yield rpc('chart_deal', { subject, pack: random(), number: 1, shares })
   yield rpc('chart_stage', { packs: [{ subject, pack: random(), shares }] })
+  yield rpc('chart_round', { items: [{ subject, blob: 'AAAA' }], shares })
   const id = fromHex(random())
   const offer = {
     pack: id,

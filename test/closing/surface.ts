@@ -44,7 +44,8 @@ export const EXCUSED = {
     stele record summary, stele deidentify, stele anonymize`,
 
   'It is an inner step of storing, reading or keeping encrypted records.': `
-    charts.registerPack, charts.advanceIndex, charts.deal, charts.planCompaction,
+    charts.registerPack, charts.registerRound, chart_round,
+    charts.advanceIndex, charts.deal, charts.planCompaction,
     charts.activateCompaction, charts.undoCompaction, charts.completeCompaction, charts.acceptLoss,
     charts.confirmErasure, charts.startRecovery, charts.endRecovery, charts.endRecoveryDelay,
     charts.voteSuccessor, search.deal, search.publish, search.stage, search.assemble, search.amend,

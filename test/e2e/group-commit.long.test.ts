@@ -1,7 +1,8 @@
-// Writes that share their requests, with refused writes, faulty holders and older nodes among them.
+// Writes that share a round or its requests, with refused writes, faulty holders and older nodes among them.
 import t from 'tap'
 import { openChartPage, requestChart } from '../../client/actions/index.ts'
 import { storeEntries } from '../../client/actions/store-entries.ts'
+import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { dealings, packs } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
@@ -11,11 +12,13 @@ import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { until } from '../helpers/cluster.ts'
-import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { eventually } from '../helpers/dev.ts'
+import { startedVaults, startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 const { cluster, institutions, enrol, grant } = await startChartNetwork(t, 4, startServingNodes)
 const [own, , , last] = cluster.nodes
+const vaults = startedVaults.slice(-4)
 const [doctor, stranger] = await Promise.all([enrol(2, 'clinician'), enrol(2, 'patient')])
 const patients = await Promise.all(Array.from({ length: 6 }, () => enrol(1, 'patient')))
 await Promise.all(patients.map((patient) => grant(patient, doctor)))
@@ -34,7 +37,7 @@ const request = (node, method, body, options) =>
 sync.request = request
 
 /** A client with a group of its own, which lists its calls. `instead` may answer them. */
-function watched(instead = () => {}, base = institutions[0]) {
+function withRounds(instead = () => {}, base = institutions[0]) {
   const [node] = base.transport.nodes()
   const calls = []
   const transport = {
@@ -50,7 +53,19 @@ function watched(instead = () => {}, base = institutions[0]) {
   return { client: withTransport(base, transport), calls }
 }
 
-async function write(client, patient, revision = written.get(patient).length) {
+/** The same before protocol 4. */
+function watched(instead, base) {
+  const { client, calls } = withRounds((method, ...rest) => {
+    if (method !== 'chart_round') return instead?.(method, ...rest)
+    calls.pop()
+    return refuse('UPGRADE_VOTE_MISSING')
+  }, base)
+  return { client, calls }
+}
+
+const NO_STORE = { keepPack: async () => {} }
+
+async function write(client, patient, revision = written.get(patient).length, keyStore = NO_STORE) {
   const content = random.bytes(200)
   const labels = {
     class: 'clinical',
@@ -67,7 +82,7 @@ async function write(client, patient, revision = written.get(patient).length) {
     content,
   }
   const input = { subject: patient.id, custodian: 1, revision, kinds: [], entries: [entry] }
-  const [stored] = await storeEntries(client, input, { keepPack: async () => {} })
+  const [stored] = await storeEntries(client, input, keyStore)
   written.get(patient).push(toHex(content))
   await until(() => own.parts.world.height >= stored.height)
   const reader = readerOf(own.parts.world.view())
@@ -84,12 +99,117 @@ function watchPeers(t, instead = () => {}) {
   t.teardown(() => void (sync.request = request))
   sync.request = (node, method, ...rest) => {
     const send = (name = method) => request(node, name, ...rest)
-    if (!['stage', 'shares', 'vault'].includes(method)) return send()
+    if (!['round', 'stage', 'shares', 'vault'].includes(method)) return send()
     asked.push(`${method} ${node}`)
     return instead(method, send, node) || send()
   }
   return asked
 }
+
+async function read(client, patient) {
+  const asked = { subject: patient.id, purpose: 'TREAT', details: DETAILS }
+  const { entries } = await openChartPage(client, await requestChart(client, asked))
+  return entries.map(({ body }) => toHex(body.content.value)).sort()
+}
+
+const crowd = await Promise.all(Array.from({ length: 58 }, () => enrol(1, 'patient')))
+for (const patient of crowd) written.set(patient, [])
+
+t.test(
+  'a round of 1, 16 or 64 writes has two calls, one dealing and one transaction',
+  async (t) => {
+    // The node waits only briefly for a commit. On a busy machine, a second wait is no further step.
+    const patiently = async (send) => ((await send()).round ? send() : patiently(send))
+    const { client, calls } = withRounds((method, send) =>
+      method === 'chart_commit' ? patiently(send) : undefined,
+    )
+    await write(client, patients[0])
+    t.equal(calls.splice(0)[0], 'chart_holders')
+    const asked = watchPeers(t)
+    for (const count of [1, 16, 64]) {
+      const some = [...patients, ...crowd].slice(0, count)
+      const stored = await Promise.all(some.map((patient) => write(client, patient)))
+      t.same(calls.splice(0), ['chart_round', 'chart_commit'])
+      t.same(asked.splice(0), ['round 2', 'round 3', 'round 4'])
+      t.equal(distinct(stored, 'transaction').length, 1)
+      t.same(distinct(stored, 'holders'), ['1,2,3,4'])
+      t.ok(stored.every(({ copies }) => copies.length === 3 && copies.includes(1)))
+    }
+  },
+)
+
+t.test('an item that the key store, the holders or the contract refuse fails alone', async (t) => {
+  const { client } = withRounds()
+  const failing = { isConcurrent: true, keepPack: () => refuse('KEY_STORE_DAMAGED') }
+  const othersDone = Promise.withResolvers()
+  const slow = { isConcurrent: true, keepPack: () => othersDone.promise }
+  const [stored] = await Promise.all([
+    Promise.all([2, 3].map((i) => write(client, patients[i]))).finally(othersDone.resolve),
+    t.rejects(write(client, patients[0], undefined, failing), { code: 'KEY_STORE_DAMAGED' }),
+    t.rejects(write(client, stranger), { code: 'CLIENT_HOLDERS_TOO_FEW' }),
+    t.rejects(write(client, patients[1], 99), { details: { result: 'CHART_CHANGED' } }),
+    t.resolves(write(client, patients[4], undefined, slow)),
+  ])
+  t.equal(distinct(stored, 'transaction').length, 1)
+})
+
+t.test("a round's lost answer doubles nothing, and keeps each item's result", async (t) => {
+  const { client } = withRounds((method, send) =>
+    method === 'chart_commit' ? send().then(() => refuse('CLIENT_UNREACHABLE')) : undefined,
+  )
+  const [stored] = await Promise.all([
+    writeAll(client),
+    t.rejects(write(client, crowd[0], 99), { details: { result: 'CHART_CHANGED' } }),
+  ])
+  t.equal(distinct(stored, 'transaction').length, 1)
+})
+
+t.test('a round with a false receipt or other voters reaches no transaction', async (t) => {
+  const changes = [
+    ({ voters }) => voters.push(5),
+    ({ receipts }) => (receipts[0].signature = '11'.repeat(64)),
+  ]
+  for (const change of changes) {
+    const { client, calls } = withRounds((method, send) =>
+      method === 'chart_round' ? send().then((answer) => (change(answer), answer)) : undefined,
+    )
+    t.same((await write(client, patients[0])).holders, [1, 2, 3, 4])
+    t.notOk(calls.includes('chart_commit'))
+  }
+})
+
+t.test('a holder that misses a round gets its shares from the others', async (t) => {
+  watchPeers(t, (_, __, node) => node === 4 && refuse('P2P_UNREACHABLE'))
+  const stored = await writeAll(withRounds().client)
+  t.equal(distinct(stored, 'transaction').length, 1)
+  t.same([distinct(stored, 'holders'), distinct(stored, 'copies')], [['1,2,3,4'], ['1,2,3']])
+  for (const { pack } of stored) await eventually(() => last.charts.store.get(pack), Boolean)
+})
+
+t.test('one patient of a round is erased, and the others keep their entries', async (t) => {
+  const { client } = withRounds()
+  const [leaving] = crowd
+  await grant(leaving, doctor)
+  const stored = await Promise.all([leaving, ...patients].map((each) => write(client, each)))
+  t.equal(distinct(stored, 'transaction').length, 1)
+  t.same(await read(doctor.client, leaving), written.get(leaving).sort())
+  const countHeld = async ({ pack }) => {
+    const { blob } = readerOf(own.parts.world.view()).get(packs, pack)
+    const held = [
+      ...cluster.nodes.map(({ charts }) => charts.store.get(pack)),
+      ...vaults.map(({ store }) => store.has(blob)),
+    ]
+    return (await Promise.all(held)).filter(Boolean).length
+  }
+  const args = { subject: leaving.id }
+  await sendAndWait(leaving.client, { contract: 'charts', call: 'eraseAll', args })
+  await eventually(
+    () => countHeld(stored[0]),
+    (count) => count === 0,
+  )
+  for (const each of stored.slice(1)) t.equal(await countHeld(each), 7, 'four shares, three copies')
+  t.same(await read(doctor.client, patients[0]), written.get(patients[0]).sort())
+})
 
 t.test('a lone write takes two calls, and so do six at once', async (t) => {
   const { client, calls } = watched()
@@ -201,12 +321,6 @@ t.test('another hospital reads each acknowledged write once, also as hex', async
   )
   for (const [i, patient] of patients.entries()) {
     const { client } = i === 0 ? older : doctor
-    const permit = await requestChart(client, {
-      subject: patient.id,
-      purpose: 'TREAT',
-      details: DETAILS,
-    })
-    const { entries } = await openChartPage(client, permit)
-    t.same(entries.map(({ body }) => toHex(body.content.value)).sort(), written.get(patient).sort())
+    t.same(await read(client, patient), written.get(patient).sort())
   }
 })

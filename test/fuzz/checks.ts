@@ -3,6 +3,7 @@ import { recheckEntries } from '../../contracts/access/chart-decision.ts'
 import * as runtime from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
+import { registeredBy } from '../helpers/round-args.ts'
 import { demand } from './finding.ts'
 import { steps } from './instrument.ts'
 import { opened, owed } from './model/requests.ts'
@@ -54,6 +55,8 @@ export class Checks {
       if (call.startsWith('access.'))
         this.#request(result, sent, results.length === 1 && proposal.cost)
       if (code === 'OK') facts.apply(sent)
+      for (const item of events.round ? registeredBy(result) : [])
+        facts.apply({ ...sent, call: 'charts.registerPack', args: plain(item) })
     }
     if (included.some(({ call, code }) => code === 'OK' && changesShares(call)))
       checkShares(facts, this.#scene.reader)

@@ -13,6 +13,7 @@ t.test('a few seeds give no finding, and get past the first checks', async (t) =
   t.equal(runs, 4)
   t.ok(Object.values(calls).filter(({ OK }) => OK > 0).length >= 40, 'many calls take effect')
   t.ok(calls['access.requestVolume'].OK > 0, 'charts are read by volumes')
+  t.ok(calls['charts.registerRound'].OK > 0, 'packs share rounds')
   t.ok(calls['identity.merge'].OK > 0, 'accounts are merged')
   t.ok(Object.keys(permits).length >= 3, 'charts are read in several capacities')
   t.ok(rechecks.passed > 0 && rechecks.refused > 0, 'permits hold, and end')

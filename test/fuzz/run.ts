@@ -16,6 +16,7 @@ import { isCall, MOVES, THEMES } from './moves/index.ts'
 import { merging } from './moves/merges.ts'
 import { opening } from './moves/payments.ts'
 import { reading } from './moves/reading.ts'
+import { rounds } from './moves/rounds.ts'
 import { ISSUER, ISSUER_KEYS } from './moves/search.ts'
 import { disputes } from './moves/supply.ts'
 import { volumes } from './moves/volumes.ts'
@@ -97,6 +98,7 @@ export function planOf(seed) {
   if (seed % 19 === 17) themes.push(paying, researching)
   if (seed % 23 === 1) themes.push(restoring)
   if (seed % 11 === 0) themes.push(stopping)
+  if (seed % 17 === 13 || seed % 17 === 7) themes.push(rounds)
   const isDivided = seed % 3 === 0
   if (isDivided) themes.push(volumes)
   const choices = (moves) =>

@@ -9,6 +9,7 @@ import { readKeys } from '../../keystore/keys.ts'
 import { ChartService } from '../../node/charts/chart-service.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { NodeProcess } from '../../node/node-process.ts'
+import { VaultService } from '../../node/records/vault-service.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { holderKeys } from '../../privacy/packs/share-messages.ts'
@@ -26,6 +27,14 @@ const { open } = ChartService.prototype
 ChartService.prototype.open = function () {
   services.push(this)
   return open.call(this)
+}
+
+/** The vaults of all nodes that this process has started. */
+export const startedVaults = []
+const { start } = VaultService.prototype
+VaultService.prototype.start = function () {
+  startedVaults.push(this)
+  return start.call(this)
 }
 
 /** Writes every level to the node's log, and redacts nothing. */

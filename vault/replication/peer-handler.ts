@@ -78,10 +78,15 @@ export class VaultPeerHandler {
 
   /** Stores small blobs for another member, and returns the signature of the receipt. */
   async keep(member: number, { record, version, chunks }: RequestOf<'pack'>): Promise<Uint8Array> {
+    return this.#receipts.sign(record, version, await this.put(member, chunks))
+  }
+
+  /** The same without a receipt. */
+  async put(member: number, chunks: readonly Uint8Array[]): Promise<ReturnType<typeof smallBlobRef>[]> {
     const blobs = chunks.map(smallBlobRef)
     await this.#shares.take(member, blobs)
     await Promise.all(chunks.map((chunk, i) => putSmallBlob(this.#store, chunk, blobs[i])))
-    return this.#receipts.sign(record, version, blobs)
+    return blobs
   }
 
   async #sign(member: number, { record, version, blobs }: RequestOf<'receipt'>): Promise<VaultAnswer> {

@@ -27,6 +27,12 @@ export class StorageReceipts {
    * became complete. `VAULT_NOT_FOUND` or `VAULT_INCOMPLETE` when one is not there whole, `VAULT_DAMAGED`, `VAULT_INPUT_INVALID` for a wrong size.
    */
   async sign(record: Uint8Array, version: number, blobs: readonly BlobRef[]): Promise<Uint8Array> {
+    await this.promise(blobs)
+    return this.#signer.sign(storageReceiptBytes(this.#chain, record, version, blobs))
+  }
+
+  /** Comes before every receipt for these blobs. Throws as `sign`. */
+  async promise(blobs: readonly BlobRef[]): Promise<void> {
     for (const { blob, size } of blobs) {
       const found = await this.#store.stat(blob)
       const details = { blob: toHex(blob) }
@@ -37,7 +43,6 @@ export class StorageReceipts {
       // The registration that this receipt is for comes later; the blob stays for it (`RecordCopies.removeUnnamed`).
       await this.#store.renew(blob)
     }
-    return this.#signer.sign(storageReceiptBytes(this.#chain, record, version, blobs))
   }
 
   /** Whether `signature` is that node's receipt for these blobs. */

@@ -5,6 +5,7 @@ import { chartRow } from '../../../primitives/calls/chart-row.ts'
 import type { ChartRow } from '../../../primitives/calls/chart-row.ts'
 import { CHART_LIMITS } from '../../../primitives/calls/charts.ts'
 import { decodeFlags, firstHalf } from '../../../primitives/calls/pack-labels.ts'
+import { VOLUME_LIMITS } from '../../../primitives/calls/volumes.ts'
 import { encode } from '../../../primitives/codec.ts'
 import { LINKS_PROTOCOL } from '../../../primitives/protocol.ts'
 import type { ApplyContext, CheckContext } from '../../runtime/contract.ts'
@@ -24,7 +25,7 @@ const WORK = { call: 2_700_000, row: 3_000, entry: 2_400, closed: 6_000, tag: 18
 /** For each citation tag of a row: one read, and two writes if a page is full. */
 const CITATION_WORK = 2_600
 /** The part of a block that is left for the call itself. */
-const OWN_WORK = 800_000
+export const OWN_WORK = 800_000
 /** What a call that looks up records spends on them, besides reading the backlog. */
 const LOOKUP_WORK = 800_000
 /** Enough for the largest erasure, and so little that no backlog can make its completion fail. */
@@ -66,6 +67,15 @@ function nextRows(reader: CheckContext, subject: Uint8Array, kind: Kind): ChartR
     if (left >= 0 || (kind === undefined && taken.length === 0)) taken.push(row)
   }
   return taken
+}
+
+/** At most what `advance` costs after this row, for a chart that is small or has no backlog. */
+export function workToIndex(
+  reader: Reader,
+  { subject, row, bytes }: { subject: Uint8Array; row: ChartRow; bytes: number },
+): number {
+  if (isDivided(reader, subject)) return workOf(row) + CITATION_WORK * indexedCitations(row).length
+  return backlogBytes(reader, subject) + bytes > VOLUME_LIMITS.undividedBytes ? WORK.call : 0
 }
 
 /** By how many bytes such a call will shorten the backlog. */

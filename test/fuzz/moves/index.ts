@@ -13,6 +13,7 @@ import { merging } from './merges.ts'
 import { claims, coin } from './payments.ts'
 import { reading } from './reading.ts'
 import { datasets, trials } from './research.ts'
+import { rounds } from './rounds.ts'
 import { credentials, search } from './search.ts'
 import { disputes } from './supply.ts'
 import { volumes } from './volumes.ts'
@@ -50,6 +51,7 @@ export const MOVES = Object.assign(
   paying,
   researching,
   restoring,
+  rounds,
   stopping,
   volumes,
   ...THEMES.map(([moves]) => moves),

@@ -1,0 +1,154 @@
+/**
+ * Stores the packs of several patients with one dealing and one transaction (ADR 0122).
+ *
+ * 1. `stageRound` splits each item's keys, seals all of a holder's shares in one message, and
+ *    verifies the one receipt that each holder returns.
+ * 2. `commitRound` sends the transaction, and reads each item's result.
+ *
+ * An item that a round leaves out has changed nothing on the ledger.
+ */
+import { toBase64, toHex } from '../../primitives/bytes.ts'
+import type { chartsEvents } from '../../primitives/calls/charts.ts'
+import { columnsOf, revealResults, roundReceiptBytes } from '../../primitives/calls/rounds.ts'
+import type { RoundArgs, RoundItem } from '../../primitives/calls/rounds.ts'
+import type { Infer } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import { verify } from '../../primitives/signature.ts'
+import { TRANSACTION_LIMITS, type Transaction } from '../../primitives/transaction.ts'
+import { rootsOf, splitKeys } from '../../privacy/packs/key-shares.ts'
+import { sealRound } from '../../privacy/packs/share-messages.ts'
+import { sendRawTransaction } from '../actions/send-transaction.ts'
+import { waitForReceipt } from '../actions/wait-for-receipt.ts'
+import type { Client, SignedOptions } from '../create-client.ts'
+import { bytesOf } from '../hex.ts'
+import { completeDealing, type Holders, type PackKeys, type SendBox } from './deal-keys.ts'
+import { atOwnNode } from './own-node.ts'
+
+export interface RoundOffer {
+  readonly item: RoundItem
+  readonly keys: PackKeys
+  readonly blob: Uint8Array
+}
+
+/** Encoded sizes in the transaction, at most. */
+const ARGUMENT_BYTES = { round: 256, holder: 112, item: 179, root: 34, tag: 18, entry: 26 } as const
+/** The same in the request, before base64. */
+const REQUEST_BYTES = { item: 80, set: 256, entry: 68 } as const
+
+/** The part of a round that an offer takes, of its transaction or its request. Above 1, it fits in none. */
+export function shareOfRound(
+  { item, blob }: RoundOffer,
+  voters: number,
+  requestMax: number,
+): number {
+  const { round, holder, root, tag, entry } = ARGUMENT_BYTES
+  const { tags, keys, indexes } = item.labels
+  const indexBytes = indexes.flat().reduce((sum, index) => sum + (index < 128 ? 1 : 3), 0)
+  const labelBytes = tag * tags.length + entry * keys.length + indexBytes
+  const room = TRANSACTION_LIMITS.argumentBytesMax - round - holder * voters
+  const shareBytes = voters * (REQUEST_BYTES.set + REQUEST_BYTES.entry * keys.length)
+  return Math.max(
+    (ARGUMENT_BYTES.item + root * voters + labelBytes) / room,
+    (4 * (REQUEST_BYTES.item + blob.length + shareBytes)) / (3 * requestMax),
+  )
+}
+
+/** Without `args`, the round failed. `refused` then has the positions of any items at fault. */
+export interface StagedRound {
+  readonly args?: RoundArgs
+  readonly refused: readonly number[]
+}
+
+/** Throws what the request throws, and `CLIENT_HOLDERS_TOO_FEW` if too few keep a box. */
+export async function stageRound(
+  client: Client,
+  offers: readonly RoundOffer[],
+  { holders: { threshold, voters, nodes }, sendBox }: { holders: Holders; sendBox: SendBox },
+  signed: SignedOptions,
+): Promise<StagedRound> {
+  const { chain, random } = client
+  const items = offers.map(({ item }) => item)
+  const sets = await Promise.all(
+    offers.map(({ keys: { pack, entries } }) =>
+      splitKeys({ pack, number: 1, threshold }, entries, voters.length, random),
+    ),
+  )
+  const dealt = voters.map((voter, v) => ({ ...voter, sets: sets.map((each) => each[v]!) }))
+  const sealing = nodes.map(async ({ node, key }) => {
+    const own = dealt.find((each) => each.node === node)!
+    return { node, sealed: toBase64(await sealRound(chain.id, key, own.sets)) }
+  })
+  const params = {
+    items: offers.map(({ item, blob }) => ({ subject: toHex(item.subject), blob: toBase64(blob) })),
+    shares: await Promise.all(sealing),
+  }
+  const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...signed }
+  const told = await atOwnNode(client, (node) => node.callSigned('chart_round', params, options))
+
+  const shared = { member: told.member, threshold, packs: items.map(({ pack }) => pack) }
+  const all = dealt.map(({ node, attestationKey, sets: own }) => {
+    const roots = own.map((set) => rootsOf(set).root)
+    const receipt = told.receipts.find((each) => each.node === node)
+    const keepsBlobs = receipt?.keepsBlobs === true
+    const signature = receipt ? bytesOf('signature', receipt.signature, 64) : new Uint8Array(64)
+    const held = { ...shared, roots, blobs: keepsBlobs ? items : [] }
+    const isSigned = receipt && verify(attestationKey, roundReceiptBytes(chain.id, held), signature)
+    return { holder: { node, keepsBlobs, roots, signature }, isSigned }
+  })
+  const signers = all.filter(({ isSigned }) => isSigned).map(({ holder }) => holder)
+  const isOutdated = String(told.voters) !== String(voters.map(({ node }) => node))
+  if (isOutdated || signers.length < Math.max(threshold, told.receipts.length))
+    return { refused: told.refused }
+
+  // With every voter among the signers, this sends nothing.
+  const completing = sets.map((own, at) => {
+    const dealing = {
+      dealt: voters.map((voter, v) => ({ ...voter, set: own[v]! })),
+      signers: signers.map(({ node, roots, signature }) => ({ node, root: roots[at]!, signature })),
+    }
+    return completeDealing(client, dealing, sendBox, signed)
+  })
+  const dealings = await Promise.all(completing)
+  const holders = all
+    .map(({ holder }) => holder)
+    .filter(({ node }) => dealings.every((each) => each.holders.some((one) => one.node === node)))
+  const args = { secret: random.bytes(32), threshold, holders, items: columnsOf(items) }
+  return { args, refused: [] }
+}
+
+export interface SignedRound {
+  readonly args: RoundArgs
+  readonly transaction: Transaction
+}
+
+export interface RoundOutcome {
+  readonly height: number
+  /** One code for each item. */
+  readonly results: readonly string[]
+}
+
+/** Safe to repeat. Throws as `waitForReceipt` does. */
+export async function commitRound(
+  client: Client,
+  { args, transaction }: SignedRound,
+  signed: SignedOptions,
+): Promise<RoundOutcome> {
+  const params = { transactions: [toHex(transaction.bytes)] }
+  const told = await atOwnNode(client, (node) =>
+    node.callSigned('chart_commit', params, { ...signed, retries: 0 }),
+  ).catch((error: unknown) => {
+    // Any other node takes the transaction too.
+    if (!(error instanceof SteleError)) throw error
+  })
+  if (told?.round !== undefined) {
+    const hidden = bytesOf('round.results', told.round.results, 64)
+    return { height: told.round.height, results: revealResults(args, hidden) }
+  }
+  const abort = signed.signal && { signal: signed.signal }
+  await sendRawTransaction(client, transaction, abort)
+  const waiting = { until: 'committed', resend: transaction, ...abort } as const
+  const { height, events } = await waitForReceipt(client, transaction.id, waiting)
+  const { results } = events[0]!.data as Infer<typeof chartsEvents.round>
+  return { height, results: revealResults(args, results) }
+}
