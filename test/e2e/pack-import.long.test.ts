@@ -86,7 +86,8 @@ async function run(paths, options = {}) {
   const result = await withImportPlan(paths, { labeller: createLabeller() }, (plan) =>
     importFhir({ ...hospital, client }, plan, { source: IMPORTER, onStored, ...options }),
   )
-  return { ...result, stored, calls, sent: calls.filter((method) => method === 'tx_send').length }
+  const sent = calls.filter((method) => ['tx_send', 'chart_commit'].includes(method)).length
+  return { ...result, stored, calls, sent }
 }
 
 /** Everything that the patient can open, by page. */

@@ -173,7 +173,7 @@ t.test('a box counts once it is delivered, and a reader does not wait for that',
   await grant(other, doctor)
   const fail = () => Promise.reject(new Error('the node is away'))
   const held = nodes.map(({ charts }) => t.capture(charts.handoff, 'pass', async () => {}))
-  t.capture(nodes[2].charts.holder, 'accept', fail)
+  for (const method of ['accept', 'acceptRound']) t.capture(nodes[2].charts.holder, method, fail)
   const entry = { ...entries[0], record: idInChart(other.id, new Uint8Array(16)) }
   const input = { subject: other.id, custodian: 1, revision: 0, kinds: [], entries: [entry] }
   const [{ pack, height }] = await storeEntries(hospital, input, { async keepPack() {} })
