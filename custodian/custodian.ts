@@ -25,6 +25,7 @@ import { dispatcher } from './server/dispatch.ts'
 import { HANDLERS } from './server/handlers.ts'
 import { CustodianDoor } from './server/socket-server.ts'
 import { CustodianFollower } from './release/permit-follower.ts'
+import { shareRows } from '../institution/charts/row-rounds.ts'
 import { nodeTransports } from '../institution/core/node-transports.ts'
 import { requireNoOther } from './server/standby.ts'
 import { provenVerdict } from './release/permit-proof.ts'
@@ -66,6 +67,7 @@ export class Custodian {
     const chain = chainFromGenesis(genesis)
     const account = institutionAccount(chain.id, config.member, operator.sign, operator.seal)
     const client = createClient({ transport, chain, account })
+    shareRows(client)
     const { signal } = this.#tasks = new Tasks(logger)
     this.#settings = settings
     this.#logger = logger

@@ -1400,6 +1400,28 @@ export interface RpcVisitRows {
   readonly values: ReadonlyArray<string | null>
   /** of the state that was read */
   readonly height: number
+  readonly charts?: ReadonlyArray<{
+    /** the encoded head of the chart; null if nothing is stored, as hex */
+    readonly head: string | null
+    readonly rows: readonly string[]
+    /** how many format 1 records the subject has */
+    readonly originals: number
+    /** the patient's merged accounts, the survivor first; absent if it is alone */
+    readonly merged?: readonly string[]
+    /** the claimed account among `merged` that takes the new records */
+    readonly home?: string
+    /** the entries whose loss was accepted, each as 512 × its position in the log + its slot */
+    readonly lost?: readonly number[]
+    /** the binding directives that name `collect`, with those of merged accounts */
+    readonly collection: readonly {
+      /** account id */
+      readonly patient: string
+      /** the rules, in the canonical encoding of `directiveTerms` */
+      readonly terms: string
+    }[]
+  } | null>
+  /** those that are approved */
+  readonly readBack?: readonly string[]
 }
 
 export interface RpcVisitState {
@@ -2115,10 +2137,18 @@ export interface SignedMethods {
     }
     readonly result: RpcVisitLinks
   }
-  /** Returns the current values of a few state keys, without proofs. */
+  /** Returns the current state rows and chart logs for a round of requests, without proofs. */
   visit_rows: {
     readonly params: {
       readonly keys: readonly string[]
+      /** charts, each with the first row to return */
+      readonly charts?: readonly {
+        /** account id */
+        readonly subject: string
+        readonly from: number
+      }[]
+      /** accounts whose read-back approval to check */
+      readonly readBack?: readonly string[]
     }
     readonly result: RpcVisitRows
   }

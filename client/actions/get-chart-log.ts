@@ -21,6 +21,8 @@ export interface ChartLog {
   readonly home?: string | undefined
   /** In a followed log: the entries whose loss was accepted, by `placeNumberOf`. */
   readonly lost?: ReadonlySet<number>
+  /** If the node sent them with the log: the encoded directives that name `collect`, in hex. */
+  readonly collection?: readonly { readonly patient: string; readonly terms: string }[]
 }
 
 /** The newest log of a chart, for its subject or its institution. The node's word, not a proof. */

@@ -80,16 +80,25 @@ const sizeOf = ({ head, rows, chart }: ChartLog): number =>
  * that names `head.revision` fails with `CHART_CHANGED` if it saw anything newer. After an undo or
  * a recovery, `chart` is a new object. Entries, packs and labels have getters: do not spread them.
  */
-export async function followChartLog(
+export function followChartLog(
   client: Client,
   subject: Uint8Array,
   signed: SignedOptions = {},
+): Promise<ChartLog> {
+  return followWith(client, subject, (from) => fetchRows(client, subject, from, signed))
+}
+
+/** As `followChartLog`, with another way to fetch the rows from a position on. */
+export async function followWith(
+  client: Client,
+  subject: Uint8Array,
+  fetch: (from: number) => Promise<FetchedRows>,
 ): Promise<ChartLog> {
   const cache = caches.get(client) ?? new SizedCache<string, FollowedLog>(CACHE_BYTES)
   caches.set(client, cache)
   const name = bytesToText(subject)
   const followed = cache.get(name) ?? cache.set(name, new FollowedLog(subject), BYTES_PER.log)
-  const log = await followed.update((from) => fetchRows(client, subject, from, signed))
+  const log = await followed.update(fetch)
   cache.set(name, followed, Math.min(sizeOf(log), COUNTED_BYTES_MAX))
   return log
 }

@@ -4,6 +4,7 @@ import { chartHead } from '../../primitives/calls/chart-log.ts'
 import type { ChartHead } from '../../primitives/calls/chart-log.ts'
 import { decode } from '../../primitives/codec.ts'
 import { errorCode } from '../../primitives/error.ts'
+import type { RpcResult } from '../../primitives/rpc-types.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
 import { clientError } from '../errors.ts'
 import { bytesOf } from '../hex.ts'
@@ -18,6 +19,13 @@ export interface FetchedRows {
   readonly merged?: readonly string[] | undefined
   readonly home?: string | undefined
   readonly lost?: ReadonlySet<number>
+  readonly collection?: readonly { readonly patient: string; readonly terms: string }[]
+}
+
+export function fetchedRowsOf(answer: Omit<RpcResult<'chart_changes'>, 'asOf'>): FetchedRows {
+  const { rows, originals, merged, home, lost } = answer
+  const head = answer.head === null ? EMPTY : decode(chartHead, bytesOf('head', answer.head))
+  return { head, rows, originals, merged, home, ...(lost && { lost: new Set(lost) }) }
 }
 
 /** The newest head, and the rows from position `from` on. */
@@ -40,11 +48,9 @@ export async function fetchRows(
     return ask({ paged: true })
   })
   for (;;) {
-    const head = answer.head === null ? EMPTY : decode(chartHead, bytesOf('head', answer.head))
-    for (const row of answer.rows) rows.push(row)
-    const { originals, merged, home } = answer
-    const lost = answer.lost && { lost: new Set(answer.lost) }
-    if (from + rows.length >= head.revision) return { head, rows, originals, merged, home, ...lost }
+    const page = fetchedRowsOf(answer)
+    for (const row of page.rows) rows.push(row)
+    if (from + rows.length >= page.head.revision) return { ...page, rows }
     if (answer.rows.length === 0)
       throw clientError('CLIENT_RESPONSE_INVALID', {
         details: { field: 'rows', rule: 'must reach the revision' },

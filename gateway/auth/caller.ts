@@ -2,6 +2,7 @@
 import type { Client } from '../../client/create-client.ts'
 import { isPurpose, type Purpose } from '../../primitives/calls/purposes.ts'
 import type { GatewayContext } from '../core/context.ts'
+import type { EarlyLogs } from '../core/early-logs.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CallerAccounts, type Profile } from './accounts.ts'
 import { ReadScopes, Scopes, type Permission } from './scopes.ts'
@@ -36,6 +37,8 @@ export interface Caller {
   readonly admittedAt?: number | undefined
   /** Lets the first reads of a request share the admission's confirmation by a quorum (ADR 0089). */
   readonly freshness?: (use: 'read' | 'write') => { readonly minHeight?: number }
+  /** The chart that a single write has read together with its admission (ADR 0125). */
+  readonly logs?: EarlyLogs | undefined
   /** Signs as the caller's own account. Every read must use it, never the institution's. */
   readonly client: Client
   /** For an application they allow nothing, except in the caller of `openReading`. */

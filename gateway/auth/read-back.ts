@@ -5,6 +5,7 @@ import { allowsReadBack } from '../../primitives/calls/read-back.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { OwnNode } from '../core/own-node.ts'
 import { Refusal } from '../core/refusal.ts'
 
 /** The ledger refuses records at once. This bounds how long trails and consents are still served. */
@@ -39,6 +40,7 @@ export class ReadBackApprovals {
   }
 
   async #check(account: Uint8Array): Promise<void> {
+    if (await this.#context.service(OwnNode).rows.confirmsReadBack(toHex(account))) return
     const reason = await this.#reasonToRefuse(account)
     if (reason !== undefined) {
       const command = `stele identity read-back approve --account ${toHex(account)} --config custodian.yaml --governance governance.json`

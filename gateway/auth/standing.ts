@@ -7,11 +7,12 @@ import { Rounds } from '../../client/packs/rounds.ts'
 import { accounts, attributes } from '../../contracts/identity/accounts.ts'
 import { groups } from '../../contracts/identity/groups.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
+import { UNBOUNDED_ROUNDS } from '../../institution/charts/row-rounds.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { OwnNode } from '../core/own-node.ts'
+import { confirmedAt, type ProvenRows } from '../core/confirmed-rows.ts'
 import { MEMBER, type Certification, type Fact, type Held } from './certifications.ts'
 
 export interface Standing {
@@ -26,21 +27,16 @@ const READ_BACK_ID = groupId(groupReference(READ_BACK_GROUP))
 
 interface Proven {
   readonly standing: Standing
-  /** The rows that it rests on, in hex. */
-  readonly values: readonly (string | null)[]
+  readonly rows: ProvenRows
 }
 
-/** The number of open requests bounds the queue. */
-const SHARING = {
-  itemsMax: Infinity,
-  bytesMax: Infinity,
-  waitingMax: Infinity,
-  runningMax: Infinity,
-  patienceMs: 250,
-} as const
+interface Followed {
+  readonly proofs: Rounds<null, Proven>
+  last?: Proven
+}
 
 class Standings {
-  readonly byAccount = new LRUCache<string, Rounds<null, Standing>>({ max: 10_000 })
+  readonly byAccount = new LRUCache<string, Followed>({ max: 10_000 })
 }
 
 const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
@@ -54,30 +50,23 @@ const keysOf = (account: Uint8Array, member: number): Uint8Array[] => [
  * Includes every block that was committed before the call: concurrent calls share only a question
  * that is asked after all of them. Throws if the ledger cannot be asked.
  */
-export function readStanding(context: GatewayContext, account: Uint8Array): Promise<Standing> {
+export async function readStanding(
+  context: GatewayContext,
+  account: Uint8Array,
+): Promise<Standing> {
   const { byAccount } = context.service(Standings)
-  const rounds = byAccount.get(toHex(account)) ?? roundsOf(context, account)
-  byAccount.set(toHex(account), rounds)
-  return rounds.join(null, 0)
-}
-
-/** The rows are proven again only if they have changed. */
-function roundsOf(context: GatewayContext, account: Uint8Array): Rounds<null, Standing> {
-  const keys = keysOf(account, context.institution.member).map((key) => toHex(key))
-  const confirmedAt = async ({ values }: Proven): Promise<number | undefined> => {
-    const now = await context
-      .service(OwnNode)
-      .ask((node, options) => node.callSigned('visit_rows', { keys }, options))
-    return values.every((value, at) => value === now?.values[at]) ? now?.height : undefined
+  const followed: Followed = byAccount.get(toHex(account)) ?? {
+    proofs: new Rounds(UNBOUNDED_ROUNDS, async (callers) => {
+      const proven = await proveStanding(context, account)
+      return callers.map(() => proven)
+    }),
   }
-  let last: Proven | undefined
-  return new Rounds<null, Standing>(SHARING, async (callers) => {
-    const known = last
-    const height = known && (await confirmedAt(known))
-    const proven = known && height !== undefined ? known : await proveStanding(context, account)
-    last = proven
-    return callers.map(() => ({ ...proven.standing, height }))
-  })
+  byAccount.set(toHex(account), followed)
+  const { last } = followed
+  const height = last && (await confirmedAt(context, last.rows))
+  if (last && height !== undefined) return { ...last.standing, height }
+  followed.last = await followed.proofs.join(null, 0)
+  return followed.last.standing
 }
 
 async function proveStanding(
@@ -86,7 +75,9 @@ async function proveStanding(
 ): Promise<Proven> {
   const state = remoteState(client, 'linearizable', { signal })
   const rows = await state.read((reader) => ({
-    values: keysOf(account, member).map((key) => state.view.get(key)),
+    values: keysOf(account, member).map(
+      (key) => [toHex(key), state.view.get(key)?.slice()] as const,
+    ),
     account: reader.get(accounts, account),
     role: reader.get(attributes, account, 'role', member),
     licence: reader.get(attributes, account, 'licence', member),
@@ -109,7 +100,7 @@ async function proveStanding(
       readBack: readBack && { value: MEMBER, untilMs: Number(readBack.until) },
     },
   }
-  return { standing, values: rows.values.map((value) => (value ? toHex(value) : null)) }
+  return { standing, rows: new Map(rows.values) }
 }
 
 /** Undefined removes the fact. */

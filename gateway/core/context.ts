@@ -5,12 +5,12 @@ import { failureOf } from '../../client/failed-call.ts'
 import { Tasks } from '../../host/tasks.ts'
 import type { Institution } from '../../institution/core/institution.ts'
 import type { Logger } from '../../primitives/ports.ts'
-import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { GatewayConfig } from '../config/config.ts'
 import { deriveSecret } from '../database/key.ts'
 import type { Term } from '../database/lease.ts'
 import { folderStorage, type Storage, type Table } from '../database/storage.ts'
 import type { Lifetime } from './lifetime.ts'
+import { WatchedLocks } from './locks.ts'
 import { StoreSweep } from './store-sweep.ts'
 import { Store, type Migration } from './store.ts'
 
@@ -38,7 +38,7 @@ export class GatewayContext extends Tasks {
   readonly institution: Institution
   readonly rpc: string
   /** For work that must not overlap, such as the enrolment of patients. */
-  readonly locks = new KeyedLock()
+  readonly locks = new WatchedLocks()
   /** Set if another gateway can take over. Require it just before an effect outside the network. */
   readonly term: Term | undefined
   /** Wraps the table of each store that is opened from now on. */

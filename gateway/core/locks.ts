@@ -1,11 +1,34 @@
-/** Holds several of the gateway's locks at once. */
+/** The gateway's locks: their names, and how to hold several at once. */
+import { LRUCache } from 'lru-cache'
 import {
   identifierKey,
   identityTerms,
   sourceIdKey,
 } from '../../custodian-api/patients/patient-identity.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import type { KeyedLock } from '../../storage/keyed-lock.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+
+export class WatchedLocks extends KeyedLock {
+  /** A key that is pushed out counts as disturbed. */
+  readonly #marks = new LRUCache<string, object>({ max: 4096 })
+
+  override run<T>(key: string, task: () => Promise<T>): Promise<T> {
+    return super.run(key, async () => {
+      try {
+        return await task()
+      } finally {
+        this.#marks.delete(key)
+      }
+    })
+  }
+
+  /** Returns a test of whether no holder of the lock has finished since this call. */
+  watch(key: string): () => boolean {
+    const mark = this.#marks.get(key) ?? {}
+    this.#marks.set(key, mark)
+    return () => this.#marks.peek(key) === mark
+  }
+}
 
 export const chartLock = (account: string): string => `chart ${account}`
 

@@ -1,6 +1,7 @@
 /** Asks the institution's own node, for answers that have no proof and so must come from no other. */
 import { withTransport, type Client, type SignedOptions } from '../../client/create-client.ts'
 import { unlessSilent } from '../../client/transports/silence.ts'
+import { shareRows, type RowRounds } from '../../institution/charts/row-rounds.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from './context.ts'
 
@@ -11,6 +12,7 @@ const PAUSE_MS = 5_000
 export class OwnNode {
   readonly #context: GatewayContext
   readonly client: Client | undefined
+  readonly rows: RowRounds
   #pausedUntilMs = 0
 
   constructor(context: GatewayContext) {
@@ -19,6 +21,13 @@ export class OwnNode {
     const own = client.transport.nodes().find(({ name }) => name === url)
     this.#context = context
     this.client = own && withTransport(client, own)
+    // A write that is under way when the gateway stops still reads its chart, by itself.
+    this.rows = shareRows(client, (call) =>
+      this.ask(call).catch((error: unknown) => {
+        if (!context.signal.aborted) throw error
+        return undefined
+      }),
+    )
   }
 
   /** Undefined if the node is down or too old. The caller must then get proofs or decisions. */

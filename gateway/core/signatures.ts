@@ -11,8 +11,8 @@ import {
 } from '../../primitives/request.ts'
 import { ed25519KeyId, keyIdToPublicKey, verify } from '../../primitives/signature.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
-import { catchUp } from '../../client/proven-rows.ts'
 import { Availability } from './availability.ts'
+import { currentStanding } from './confirmed-rows.ts'
 import type { GatewayContext } from './context.ts'
 import { NO_PATIENTS } from './lifetime.ts'
 import { barred, forbidden, Refusal, unauthenticated } from './refusal.ts'
@@ -74,9 +74,11 @@ export class Signatures {
         isOwn: true,
       }
     }
-    if (!worksWithoutQuorum)
-      await this.#context.service(Availability).during('reads', () => catchUp(client, {}))
-    const found = await provenStanding(client, auth.account)
+    const found = worksWithoutQuorum
+      ? await provenStanding(client, auth.account)
+      : await this.#context
+          .service(Availability)
+          .during('reads', () => currentStanding(this.#context, auth.account))
     const hasKey = found?.signKeys.some(({ key }) => toHex(key) === toHex(auth.signer))
     if (found === undefined || hasKey !== true)
       throw unauthenticated('the key does not belong to an active account')

@@ -5,6 +5,7 @@ import { callerOf, type Caller, type Grant } from '../auth/caller.ts'
 import { Tokens } from '../auth/tokens.ts'
 import { Availability } from '../core/availability.ts'
 import type { GatewayContext } from '../core/context.ts'
+import type { EarlyLogs } from '../core/early-logs.ts'
 import { hasLongBody } from '../core/long-body.ts'
 import { forbidden, Refusal } from '../core/refusal.ts'
 
@@ -40,17 +41,26 @@ export const baseUrlOf = ({ config }: GatewayContext): string => `${config.fhir!
 /** A body can take minutes to arrive, and its sender may be suspended meanwhile. */
 const ADMISSION_AGE_MS_MAX = 250
 
-const admissions = new WeakMap<FastifyRequest, { grant: Grant; caller: Caller; atMs: number }>()
+const grants = new WeakMap<FastifyRequest, Grant>()
+const admissions = new WeakMap<FastifyRequest, { caller: Caller; atMs: number }>()
+
+/** What the request's token says. The ledger has yet to confirm it. */
+export async function grantOf(context: GatewayContext, request: FastifyRequest): Promise<Grant> {
+  if (!grants.has(request))
+    grants.set(request, await context.service(Tokens).verify(request.headers.authorization))
+  return grants.get(request)!
+}
 
 /** Call it in a route's `onRequest` too, so that no body is read for a stranger. */
 export async function authenticate(
   context: GatewayContext,
   request: FastifyRequest,
+  logs?: EarlyLogs,
 ): Promise<Caller> {
-  const { authorization, 'x-purpose-of-use': purpose } = request.headers
+  const { 'x-purpose-of-use': purpose } = request.headers
   const earlier = admissions.get(request)
   if (earlier && performance.now() - earlier.atMs < ADMISSION_AGE_MS_MAX) return earlier.caller
-  const grant = earlier?.grant ?? (await context.service(Tokens).verify(authorization))
+  const grant = await grantOf(context, request)
   const admitted = await context
     .service(Availability)
     .during('reads', () => callerOf(context, grant, purpose?.toString()))
@@ -61,10 +71,11 @@ export async function authenticate(
   const isRecent = (): boolean => performance.now() - atMs < ADMISSION_AGE_MS_MAX
   const caller: Caller = {
     ...admitted,
+    logs,
     freshness: (use) =>
       use === ownUse && minHeight !== undefined && isRecent() ? { minHeight } : {},
   }
-  admissions.set(request, { grant, caller, atMs })
+  admissions.set(request, { caller, atMs })
   return caller
 }
 

@@ -1,6 +1,5 @@
 /** What one account holds in both formats, as the importer needs to know it. */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { followChartLog } from '../../client/charts/log-cache.ts'
 import type { Client } from '../../client/create-client.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import type { Naming } from '../../interop/fhir/names.ts'
@@ -23,6 +22,7 @@ import { closedMsOf, newestTagged } from './log-index.ts'
 import { contentOf, entryKeyOf, recordIdOf, type RecordScope } from './record-lookup.ts'
 import { recordIdIn } from './record-names.ts'
 import { typeAndCodes } from './resource-entry.ts'
+import { readLog } from './row-rounds.ts'
 import { retry } from '../core/retry.ts'
 import type { ClosedVersion, StoredVersion } from './version-rules.ts'
 
@@ -87,18 +87,33 @@ export async function canPack(
   }
 }
 
-/** One request, and one more for each thousand format 1 records. */
-export const readStoredChart = (parts: PackParts, subject: Uint8Array): Promise<StoredChart> =>
-  askOnce(parts, `chart ${toHex(subject)}`, () => fetchChart(parts, subject))
+/** One request unless `log` is given, and one more for each thousand format 1 records. */
+export const readStoredChart = (
+  parts: PackParts,
+  subject: Uint8Array,
+  log?: ChartLog,
+): Promise<StoredChart> =>
+  askOnce(parts, `chart ${toHex(subject)}`, () => fetchChart(parts, subject, log))
+
+/** The chart, if an earlier step of this write has asked for it. */
+export const askedChart = (
+  { answers }: SharedAnswers,
+  subject: Uint8Array,
+): Promise<StoredChart> | undefined =>
+  answers?.get(`chart ${toHex(subject)}`) as Promise<StoredChart> | undefined
 
 /** Makes the next `readStoredChart` ask the node. */
 export function forgetStoredChart({ answers }: PackParts, subject: Uint8Array): void {
   answers?.delete(`chart ${toHex(subject)}`)
 }
 
-async function fetchChart(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
+async function fetchChart(
+  parts: PackParts,
+  subject: Uint8Array,
+  given?: ChartLog,
+): Promise<StoredChart> {
   const { client } = parts
-  const log = await retry(client, () => followChartLog(client, subject))
+  const log = given ?? (await retry(client, () => readLog(client, subject)))
   const originals: Original[] = []
   while (originals.length < log.originals) {
     const asked = {

@@ -20,6 +20,8 @@ import { InputLinks } from '../links/input-links.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { resourceEntry, taggerOf, typeAndCodes } from '../charts/resource-entry.ts'
+import { sharesRows } from '../charts/row-rounds.ts'
+import { askedChart } from '../charts/stored-chart.ts'
 import { retry } from '../core/retry.ts'
 
 type Labels = Pick<EntryFlags, 'class' | 'confidentiality'> & {
@@ -27,7 +29,7 @@ type Labels = Pick<EntryFlags, 'class' | 'confidentiality'> & {
 }
 type Refusal = (labels: Labels, kinds: readonly LabelKind[]) => boolean
 
-interface Asker {
+interface Asker extends SharedAnswers {
   readonly client: Client
   readonly member: number
 }
@@ -38,11 +40,15 @@ type Rules = readonly { readonly owner: Uint8Array; readonly isRefused: Refusal 
 /** A network without directives, or another institution's patient, for whom the ledger will decide. */
 const UNLISTED = ['UPGRADE_VOTE_MISSING', 'RPC_METHOD_UNKNOWN', 'RPC_NOT_FOUND']
 
+type OwnedTerms = DirectiveTerms & { readonly owner: string }
+
+const decoded = ({ patient, terms }: Record<'patient' | 'terms', string>): OwnedTerms => ({
+  owner: patient,
+  ...decode(directiveTerms, fromHex(terms)),
+})
+
 /** Those in force, with those of merged accounts. */
-export async function directivesOf(
-  { client }: Asker,
-  subject: Uint8Array,
-): Promise<(DirectiveTerms & { owner: string })[]> {
+export async function directivesOf({ client }: Asker, subject: Uint8Array): Promise<OwnedTerms[]> {
   const patient = toHex(subject)
   let inherited: readonly { patient: string; terms: string }[] = []
   const own = await retry(client, () =>
@@ -61,11 +67,14 @@ export async function directivesOf(
       status === 'active' || keepsLimits ? [{ patient, terms }] : [],
     )
     .concat(inherited)
-    .map((each) => ({ owner: each.patient, ...decode(directiveTerms, fromHex(each.terms)) }))
+    .map(decoded)
 }
 
 async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
-  const listed = (await directivesOf(parts, subject)).filter(({ rules }) =>
+  // A round brings them with the chart. The step that asked for that reports its failure.
+  const asked = sharesRows(parts.client) ? askedChart(parts, subject) : undefined
+  const sent = (await asked?.catch(() => undefined))?.log.collection?.map(decoded)
+  const listed = (sent ?? (await directivesOf(parts, subject))).filter(({ rules }) =>
     rules.some(({ actions }) => actions.includes('collect')),
   )
   return [...groupBy(listed, ({ owner }) => owner)].map(([owner, directives]) => ({

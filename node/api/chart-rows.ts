@@ -1,14 +1,32 @@
-/** The rows in one answer of `chart_changes`. */
+/** What `chart_changes` and `visit_rows` tell of a chart. */
 import { readRows } from '../../contracts/charts/read.ts'
 import { heads } from '../../contracts/charts/tables.ts'
-import type { Reader } from '../../contracts/index.ts'
+import { recordCount, type Reader } from '../../contracts/index.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { chartHead } from '../../primitives/calls/chart-log.ts'
 import { chartRow } from '../../primitives/calls/chart-row.ts'
 import { encode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import type { ChartChanges } from '../../rpc/shapes/chart.ts'
+import { lostPlaces } from '../charts/accepted-losses.ts'
+import { homeOf, mergedField, mergedWith } from '../charts/merged-accounts.ts'
 
 /** Any log of protocol 2 fits in `whole`. As hex, it stays below the 10 MiB of a response. */
 const ROW_BYTES = { page: 1024 * 1024, whole: 4 * 1024 * 1024 }
+
+export function chartState(reader: Reader, id: Uint8Array): Omit<ChartChanges, 'rows' | 'asOf'> {
+  const head = reader.get(heads, id)
+  const merged = mergedWith(reader, id)
+  const home = homeOf(reader, id, merged)
+  const lost = lostPlaces(reader, id)
+  return {
+    head: head === undefined ? null : toHex(encode(chartHead, head)),
+    originals: recordCount(reader, id),
+    ...mergedField(id, merged),
+    ...(home && { home: toHex(home) }),
+    ...(lost.length > 0 && { lost }),
+  }
+}
 
 /** Only a caller that asks for pages gets a part. Throws `RPC_RESPONSE_TOO_LARGE`. */
 export function listRows(

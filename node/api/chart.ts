@@ -1,13 +1,12 @@
 /** The `chart` methods: a chart's log for its keepers, and shares and ciphertext under a permit. */
 import { partOf } from '../../contracts/access/chart-decision.ts'
 import { custodianMember } from '../../contracts/charts/read.ts'
-import { erasures, heads, packs } from '../../contracts/charts/tables.ts'
+import { erasures, packs } from '../../contracts/charts/tables.ts'
 import { oversees } from '../../contracts/guardians/oversight.ts'
-import { readAccount, readerOf, recordCount, takesPart } from '../../contracts/index.ts'
+import { readAccount, readerOf, takesPart } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
 import { protocolAt } from '../../contracts/membership/protocol.ts'
 import { fromHex, toBase64, toHex } from '../../primitives/bytes.ts'
-import { chartHead } from '../../primitives/calls/chart-log.ts'
 import { dealing } from '../../primitives/calls/charts.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -31,7 +30,7 @@ import type {
   ShareReceipts,
 } from '../../rpc/shapes/chart.ts'
 import type { ChartAccess, ChartRecords } from '../../rpc/shapes/chart-reader.ts'
-import { lostPlaces, nameEntries } from '../charts/accepted-losses.ts'
+import { nameEntries } from '../charts/accepted-losses.ts'
 import type {
   GroupStatus,
   KeptBoxes,
@@ -40,13 +39,12 @@ import type {
 } from '../../rpc/shapes/chart-group.ts'
 import type { ChartService } from '../charts/chart-service.ts'
 import { custodiansOf, listEnd } from '../charts/erasure-state.ts'
-import { homeOf, mergedField, mergedWith } from '../charts/merged-accounts.ts'
 import { finalPermit, releaseRefused, requireInForce } from '../charts/permits.ts'
 import type { EntryPermit, PermitParts } from '../charts/permits.ts'
 import { dealingOf } from '../charts/share-holder.ts'
 import { commitGroup, keepBoxes, stageGroup, stageRound } from './chart-group.ts'
 import { ChartReader } from './chart-reader.ts'
-import { listRows } from './chart-rows.ts'
+import { chartState, listRows } from './chart-rows.ts'
 import type { Head } from './head.ts'
 import type { NodeView } from './node-view.ts'
 import { listOriginals } from './originals.ts'
@@ -132,17 +130,9 @@ export class NodeChart implements ChartPort {
     const reader = this.#reader
     const id = fromHex(subject)
     if (!this.#mayList(id, caller)) throw notFound()
-    const head = reader.get(heads, id)
-    const merged = mergedWith(reader, id)
-    const home = homeOf(reader, id, merged)
-    const lost = lostPlaces(reader, id)
     return {
-      head: head === undefined ? null : toHex(encode(chartHead, head)),
+      ...chartState(reader, id),
       rows: listRows(reader, id, from, isPaged),
-      originals: recordCount(reader, id),
-      ...mergedField(id, merged),
-      ...(home && { home: toHex(home) }),
-      ...(lost.length > 0 && { lost }),
       asOf: this.#head.asOf,
     }
   }

@@ -12,7 +12,12 @@ import { recordCount, type Reader } from '../../contracts/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { SteleError } from '../../primitives/error.ts'
-import type { LinksQuestion, VisitPort, ReadSessionQuestion } from '../../rpc/methods/visit.ts'
+import type {
+  LinksQuestion,
+  VisitPort,
+  ReadSessionQuestion,
+  RowsQuestion,
+} from '../../rpc/methods/visit.ts'
 import type { Caller } from '../../rpc/ports.ts'
 import type { VisitLinks, VisitRows, VisitState, VisitVersions } from '../../rpc/shapes/visit.ts'
 import { isOneImport, revisionOf, rowAt } from '../charts/chart-walk.ts'
@@ -23,6 +28,7 @@ import { versionLinks } from '../charts/version-links.ts'
 import { ReadSessionWatch } from '../charts/read-session-watch.ts'
 import { presentSources } from './chart-reader.ts'
 import type { NodeView } from './node-view.ts'
+import { chartsOfRound, mayReadBack } from './round-rows.ts'
 import { Turns } from './turns.ts'
 
 type ReadSessionsNode = NodeView<keyof PermitParts | 'config' | 'rules'>
@@ -119,12 +125,20 @@ export class NodeReadSessions implements VisitPort {
     return { items: versionLinks(reader, fromHex(subject), versions) }
   }
 
-  async rows(keys: readonly string[], caller: Caller): Promise<VisitRows> {
+  async rows({ keys, charts, readBack }: RowsQuestion, caller: Caller): Promise<VisitRows> {
     this.#requireOwnInstitution(caller)
     const { world } = this.#node.parts
     const view = world.view()
     const values = keys.map((key) => view.get(fromHex(key)))
-    return { values: values.map((value) => (value ? toHex(value) : null)), height: world.height }
+    const sources = presentSources(this.#node.parts)
+    return {
+      values: values.map((value) => (value ? toHex(value) : null)),
+      height: world.height,
+      ...(charts && { charts: chartsOfRound(sources, charts, caller) }),
+      ...(readBack && {
+        readBack: readBack.filter((id) => mayReadBack(sources, fromHex(id), caller)),
+      }),
+    }
   }
 
   #current(name: string): ReadSessionWatch | undefined {

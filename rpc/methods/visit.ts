@@ -5,6 +5,7 @@
 import { Type } from 'typebox'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
+import { ROW_LIMITS } from '../../primitives/row-limits.ts'
 import { fresh, FRESHNESS_ERRORS, minHeight } from '../consistency.ts'
 import type { Caller, ReadBarrier } from '../ports.ts'
 import { methodDefiner } from '../registry.ts'
@@ -37,11 +38,17 @@ export interface LinksQuestion {
   readonly versions: readonly { readonly record: string; readonly version: number }[]
 }
 
+export interface RowsQuestion {
+  readonly keys: readonly string[]
+  readonly charts?: readonly { readonly subject: string; readonly from: number }[]
+  readonly readBack?: readonly string[]
+}
+
 export interface VisitPort {
   check(question: ReadSessionQuestion, caller: Caller): Promise<VisitState>
   add(request: string, visit: string | undefined, caller: Caller): Promise<VisitVersions>
   links(question: LinksQuestion, caller: Caller): Promise<VisitLinks>
-  rows(keys: readonly string[], caller: Caller): Promise<VisitRows>
+  rows(question: RowsQuestion, caller: Caller): Promise<VisitRows>
 }
 
 export interface VisitPorts {
@@ -154,10 +161,30 @@ const links = defineMethod({
 
 const rows = defineMethod({
   name: 'visit_rows',
-  summary: 'Returns the current values of a few state keys, without proofs.',
+  summary: 'Returns the current state rows and chart logs for a round of requests, without proofs.',
   description:
-    "For the node's own institution; always linearizable. A gateway compares them with the rows that it has proven about a caller.",
-  params: { keys: Type.Array(hexUpTo(512, 'state key'), { minItems: 1, maxItems: 8 }), auth },
+    "For the node's own institution; always linearizable. A gateway compares `values` with the rows that it has proven about its callers. `charts` has what `chart_changes` would answer, in the order asked. An item is null if the institution does not keep the chart, if its rows exceed 128 KiB, or if the answer has reached 1 MiB.",
+  params: {
+    keys: Type.Array(hexUpTo(512, 'state key'), {
+      maxItems: ROW_LIMITS.questions * ROW_LIMITS.keysEach,
+    }),
+    auth,
+    charts: Type.Optional(
+      Type.Array(
+        record({ subject: accountId, from: Type.Integer({ minimum: 0, maximum: 0xffff_ffff }) }),
+        {
+          maxItems: ROW_LIMITS.questions,
+          description: 'charts, each with the first row to return',
+        },
+      ),
+    ),
+    readBack: Type.Optional(
+      Type.Array(accountId, {
+        maxItems: ROW_LIMITS.questions,
+        description: 'accounts whose read-back approval to check',
+      }),
+    ),
+  },
   result: visitRows,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', ...FRESHNESS_ERRORS],
   examples: [
@@ -169,9 +196,9 @@ const rows = defineMethod({
   ],
   access: 'signed',
   rateClass: 'read',
-  handle: async (ports, { keys }, context) => {
+  handle: async (ports, params, context) => {
     await fresh(ports, 'linearizable', context)
-    return ports.visit.rows(keys, callerOf(context))
+    return ports.visit.rows(params, callerOf(context))
   },
 })
 

@@ -3,6 +3,8 @@ import { Type } from 'typebox'
 import type { Static } from 'typebox'
 import { accountId, hexBytes, nullable, record, recordId, timeMs } from '../schema.ts'
 import { chartRecords } from './chart-reader.ts'
+import { chartChanges } from './chart.ts'
+import { directive } from './consent.ts'
 import { mergedAccounts } from './merge.ts'
 
 export const visitState = record({
@@ -33,8 +35,15 @@ export const visitLinks = record({
 })
 export type VisitLinks = Static<typeof visitLinks>
 
+const { asOf: _, ...chartLog } = chartChanges.properties
+const collection = Type.Array(record({ patient: accountId, terms: directive.properties.terms }), {
+  description: 'the binding directives that name `collect`, with those of merged accounts',
+})
+
 export const visitRows = record({
   values: Type.Array(nullable(Type.String({ description: 'hex; null if there is no row' }))),
   height: Type.Integer({ minimum: 0, description: 'of the state that was read' }),
+  charts: Type.Optional(Type.Array(nullable(record({ ...chartLog, collection })))),
+  readBack: Type.Optional(Type.Array(accountId, { description: 'those that are approved' })),
 })
 export type VisitRows = Static<typeof visitRows>

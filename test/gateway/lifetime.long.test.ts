@@ -1,19 +1,31 @@
 // A chart takes any number of writes at a constant cost, and writes that wait share a commit.
+import { join } from 'node:path'
 import t from 'tap'
-import { getChartLog, setDirective } from '../../client/actions/all.ts'
+import { getChartLog, sendAndWait, setDirective } from '../../client/actions/all.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import { catchUpIndex } from '../../client/packs/chart-index.ts'
+import { callerOf } from '../../gateway/auth/caller.ts'
+import { profileOf } from '../../gateway/auth/tokens.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
-import { GROUP_LIMITS, WriteGroups } from '../../gateway/fhir/write/groups.ts'
+import { TURN_LIMITS, ChartTurns } from '../../gateway/fhir/write/turns.ts'
 import { chartLock } from '../../gateway/core/locks.ts'
 import { transact } from '../../gateway/fhir/write/transact.ts'
 import { writeOf } from '../../gateway/fhir/write/write.ts'
+import { currentStanding } from '../../gateway/core/confirmed-rows.ts'
+import { createListener } from '../../gateway/core/listener.ts'
+import { OwnNode } from '../../gateway/core/own-node.ts'
+import { refusalOf } from '../../gateway/core/refusal.ts'
+import { gatewayKeyOf } from '../../gateway/database/key.ts'
+import { sendRefusal } from '../../gateway/fhir/http.ts'
+import { serveWrites } from '../../gateway/fhir/write/routes.ts'
+import { readText } from '../../host/yaml.ts'
+import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { appendEntries, changeChart } from '../../institution/writes/chart-writes.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { fromHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { historyOf } from '../../primitives/calls/chart-log.ts'
 import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
@@ -73,7 +85,9 @@ async function checkReadBack(t, { id, written }) {
 
 // A second gateway's write path, in this process, where its calls can be counted.
 const cost = { calls: 0, transactions: 0, rows: 0, custodian: 0 }
+const methods = []
 const counted = (transport) => ({
+  name: transport.name,
   nodes: () => transport.nodes().map(counted),
   bytes: (...args) => {
     cost.calls++
@@ -83,6 +97,8 @@ const counted = (transport) => ({
     const answer = await transport.request(method, ...rest)
     cost.calls++
     if (method === 'tx_send' || method === 'chart_commit') cost.transactions++
+    methods.push(method)
+    for (const chart of answer.charts ?? []) cost.rows += chart?.rows.length ?? 0
     if (method === 'chart_changes') cost.rows += answer.rows.length
     return answer
   },
@@ -96,10 +112,17 @@ const door = new Proxy(hospital.door, {
       return target[name](...args)
     },
 })
+const rpc = hospital.client.transport.nodes()[0].name
 const context = new GatewayContext(
   { ...loadGatewayConfig(net.gateway(1).config), dataDir: testDirectory(t) },
-  { institution: { ...hospital, client, door }, masterKey: new Uint8Array(32), logger: console },
+  {
+    institution: { ...hospital, client, door },
+    rpc,
+    masterKey: new Uint8Array(32),
+    logger: console,
+  },
 )
+context.service(OwnNode)
 
 async function writeHere(resource, { who = 'Ward', ifMatch } = {}) {
   const caller = {
@@ -185,7 +208,7 @@ await t.test('an input beyond the size of one import is stored in several', LONG
 
 /** Holds the chart's lock until all writes wait for it. */
 async function together(t, { id }, start) {
-  const joins = t.capture(context.service(WriteGroups), 'join', WriteGroups.prototype.join)
+  const joins = t.capture(context.service(ChartTurns), 'take', ChartTurns.prototype.take)
   const writes = await context.locks.run(chartLock(id), async () => {
     const started = start().map((write) => write.catch((error) => error))
     await eventually(async () => joins.calls.length === started.length, Boolean)
@@ -216,7 +239,7 @@ await t.test('writes that wait share a pack, and each keeps its own outcome', LO
   }
 
   const flood = await together(t, patient, () =>
-    range(GROUP_LIMITS.waiting + 1).map(() => writeHere(observation(patient))),
+    range(TURN_LIMITS.waiting + 1).map(() => writeHere(observation(patient))),
   )
   t.same(
     flood
@@ -244,6 +267,83 @@ await t.test('a write that the ledger refuses does not fail its group', LONG, as
   t.match(results, [{ status: 201 }, { status: 403, code: 'COLLECTION_REFUSED' }, { status: 201 }])
   for (const at of [0, 2]) patient.written.set(results[at].id, resources[at].valueInteger)
   t.equal(await checkReadBack(t, patient), 0)
+})
+
+/** The write routes of the first gateway, with its callers, and without background work. */
+async function countedRoutes(t) {
+  const { config: path, fhir, token } = net.gateway(1)
+  const config = loadGatewayConfig(path)
+  const masterKey = await gatewayKeyOf(config, readText(join(net.folderOf(1), 'passphrase')).trim())
+  const institution = { ...hospital, client: withTransport(client, client.transport) }
+  const own = new GatewayContext(config, { institution, rpc, masterKey, logger: console })
+  own.every = () => {}
+  const app = createListener(config, config.fhir)
+  t.teardown(() => app.close())
+  app.addContentTypeParser('*', { parseAs: 'buffer' }, (_, body, done) => done(null, body))
+  app.setErrorHandler((error, _, reply) => sendRefusal(reply, refusalOf(error, console)))
+  await serveWrites(app, own, {})
+  const headers = {
+    host: new URL(fhir).host,
+    authorization: `Bearer ${token}`,
+    'content-type': 'application/fhir+json',
+  }
+  const caller = await callerOf(own, { profile: profileOf(config.clients[0]), scope: '' })
+  const post = (resource) =>
+    app.inject({
+      method: 'POST',
+      url: '/fhir/Observation',
+      headers,
+      body: JSON.stringify(resource),
+    })
+  return { own, post, account: caller.client.signer().id }
+}
+
+await t.test('a round of writes reads the ledger once, and obeys a suspension', LONG, async (t) => {
+  const { own, post, account } = await countedRoutes(t)
+  const patients = await Promise.all(
+    range(64).map(async () => {
+      const [id, sealKey, tagKey] = range(3).map(() => client.random.bytes(32))
+      return { id: toHex((await enrol(hospital, 'patient', { id, sealKey, tagKey })).account) }
+    }),
+  )
+  const isRead = (method) => !/^(?:tx_|chart_(?:stage|commit|keep))/.test(method)
+  async function readsOf(count) {
+    methods.length = 0
+    const answers = await Promise.all(
+      patients.slice(0, count).map((each) => post(observation(each))),
+    )
+    t.same(
+      answers.filter(({ statusCode }) => statusCode !== 201).map(({ body }) => body),
+      [],
+    )
+    return methods.filter(isRead)
+  }
+  for (const count of [1, 16, 64]) {
+    let reads = await readsOf(count)
+    // A first write proves its caller, and one that meets a backup reads its chart again.
+    for (let left = 5; left > 0 && reads.length > 1; left--) reads = await readsOf(count)
+    t.same(reads, ['visit_rows'], `${count} writes to as many patients`)
+  }
+  await currentStanding(own, account)
+  methods.length = 0
+  t.match(await currentStanding(own, account), { suspended: false })
+  t.same(methods, ['visit_rows'], 'a signed request proves nothing again')
+
+  const identity = (call, args) =>
+    sendAndWait(hospital.client, { contract: 'identity', call, args })
+  await identity('suspend', { account })
+  try {
+    methods.length = 0
+    const bodies = [observation(patients[0]), observation({ id: 'f'.repeat(64) }), {}]
+    const refused = await Promise.all(bodies.map(post))
+    t.match(refused[0], { statusCode: 403, body: /is suspended/ })
+    t.equal(new Set(refused.map(({ body }) => body)).size, 1, 'whatever was sent')
+    t.ok(methods.every(isRead), 'nothing is staged')
+    t.match(await currentStanding(own, account), { suspended: true })
+  } finally {
+    await identity('resume', { account, without: [] })
+  }
+  t.equal((await post(observation(patients[0]))).statusCode, 201)
 })
 
 await t.test('requests that arrive together enrol each person once', LONG, async (t) => {

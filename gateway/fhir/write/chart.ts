@@ -20,6 +20,7 @@ import { foldChart, tagsOf } from '../../../primitives/calls/chart-log.ts'
 import { idInChart } from '../../../primitives/calls/pack-labels.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
+import type { EarlyLogs } from '../../core/early-logs.ts'
 import { Refusal } from '../../core/refusal.ts'
 import { SOURCE } from '../ids.ts'
 import { patientBeingErased, unknownPatient } from './refusals.ts'
@@ -48,6 +49,7 @@ export class OpenChart {
     institution: Institution,
     account: string,
     knownKey?: Uint8Array,
+    early?: EarlyLogs,
   ): Promise<OpenChart> {
     const { client, door: custodian } = institution
     const subject = fromHex(account)
@@ -60,8 +62,9 @@ export class OpenChart {
       const message = "the custodian has lost the directory's tag key; restore or recover it"
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
     }
+    const log = await early?.current(account)
     const [stored] = await Promise.all([
-      readStoredChart(institution, subject),
+      readStoredChart(institution, subject, log),
       // The check will need it.
       isInstitutionChart ? undefined : collectionRule(institution, subject),
     ]).catch((error: unknown) => {
@@ -119,18 +122,20 @@ export class OpenChart {
   }
 }
 
-/** The charts of one request or group, each read once. Open a chart to write under its lock. */
+/** The charts of one turn, each read once. Open a chart to write under its lock. */
 export class OpenCharts {
   readonly #institution: Institution
+  readonly #early: EarlyLogs | undefined
   readonly #charts = new Map<string, Promise<OpenChart>>()
 
-  constructor(institution: Institution) {
+  constructor(institution: Institution, early?: EarlyLogs) {
+    this.#early = early
     this.#institution = withAnswers(institution)
   }
 
   open(account: string, tagKey?: Uint8Array): Promise<OpenChart> {
     if (!this.#charts.has(account))
-      this.#charts.set(account, OpenChart.open(this.#institution, account, tagKey))
+      this.#charts.set(account, OpenChart.open(this.#institution, account, tagKey, this.#early))
     return this.#charts.get(account)!
   }
 

@@ -83,7 +83,7 @@ export class ChosenIds {
           return markEntry(record, { aliasMemo: await this.#seal(each, record, each.id) })
         }),
       )
-      // The writes of a group share the chart's lock.
+      // The writes of a turn share the chart's lock.
       await this.#context.locks.run(`alias memos ${account}`, () =>
         changeChart(institution, scope.subject, (stored) => {
           const entries = made.filter(({ record }) => latestVersion(stored.byId(record)) === 0)

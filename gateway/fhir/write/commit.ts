@@ -5,7 +5,7 @@
  * charts, or may need several imports, takes more than one step. The two cases fail differently:
  *
  * - One step is stored whole or not at all. If another program has changed one of its records,
- *   `commit` throws `Overtaken`, and `untilUndisturbed` has the request checked again.
+ *   `commit` throws `Overtaken`, and `transact` has the request checked again.
  * - Several steps are written to the journal first, and are then completed and never undone. An
  *   overtaken resource goes on top of the other change, or counts as replaced by it. Readers may
  *   see one chart change before another.
@@ -57,64 +57,78 @@ export const authorshipOf = ({ details, client }: Caller): Authorship => ({
   writerAccount: toHex(client.signer().id),
 })
 
-/**
- * The caller holds the lock of each chart, and `release` is called as soon as a chart is done.
- * Throws `Overtaken` only if it has stored nothing.
- */
+interface CommitParts {
+  readonly by: Authorship
+  /** Takes what is stored. */
+  readonly versions: Versions
+  /** Called with a chart's lock as soon as that chart is done. */
+  readonly release: (key: string) => void
+}
+
+/** The caller holds the lock of each chart. Throws `Overtaken` only if it has stored nothing. */
 export async function commit(
   context: GatewayContext,
   changes: readonly Change[],
-  by: Authorship,
-  release: (key: string) => void,
-): Promise<Versions> {
-  const versions: Versions = new Map()
+  { by, versions, release }: CommitParts,
+): Promise<void> {
+  const byChart = [...Map.groupBy(changes, ({ chart }) => chart)].map(([chart, parts]) => ({
+    chart,
+    parts,
+    resources: parts.flatMap((each) => each.resources),
+    changed: parts.flatMap((each) => each.changed),
+  }))
   const storeAll = (): Promise<void> =>
-    forEachBounded(changes, CHARTS_AT_ONCE, async (change) => {
-      const { chart, resources, changed } = change
+    forEachBounded(byChart, CHARTS_AT_ONCE, async ({ chart, parts, resources, changed }) => {
       // A repeated request also finishes what follows a patient's packs, such as relabelling.
       if (changed.length > 0 || (resources.length > 0 && !chart.isInstitutionChart))
-        await store(context, chart, { resources }, versions).catch((error: unknown) => {
+        await store(context, chart, { resources }, versions).catch(async (error: unknown) => {
           Overtaken.only(error)
           if (changed.length > 0 && !hasSteps) throw error
-          return complete(context, change, versions)
+          for (const each of parts) await complete(context, each, versions)
         })
-      await addUnreported(change, versions)
+      for (const each of parts) await addUnreported(each, versions)
       release(chartLock(chart.account))
     })
-  const changing = changes
+  const changing = byChart
     .filter(({ changed }) => changed.length > 0)
     .map(({ chart, changed }) => ({ account: chart.account, resources: changed, by }))
   const hasSteps = changing.length > 1 || changes.some(({ mayBeSplit }) => mayBeSplit)
   await (hasSteps ? context.service(Journal).cover(changing, storeAll) : storeAll())
-  return versions
 }
 
 const ATTEMPTS_MAX = 16
 
-/** Repeats a step that another program has overtaken. */
-export async function untilUndisturbed<T>(step: () => Promise<T>): Promise<T> {
-  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+/** Repeats a step until it has a result. Only the times that it is overtaken count against it. */
+export async function untilDone<T>(step: () => Promise<T | undefined>): Promise<T> {
+  for (let overtaken = 0; overtaken < ATTEMPTS_MAX;) {
     try {
-      return await step()
+      const result = await step()
+      if (result !== undefined) return result
     } catch (error) {
       Overtaken.only(error)
+      overtaken++
     }
   }
   throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'other writers keep changing the chart; try again')
 }
 
-function complete(context: GatewayContext, change: Change, versions: Versions): Promise<void> {
-  return untilUndisturbed(async () => {
+async function complete(
+  context: GatewayContext,
+  change: Change,
+  versions: Versions,
+): Promise<void> {
+  const stored = await untilDone(async () => {
     const chart = await OpenChart.open(context.institution, change.chart.account)
     const resources = await rebase(chart, change.resources, change.mayFollow)
     await store(context, chart, { resources }, versions)
-    const kept = new Set(resources.map(({ name }) => name))
-    for (const each of change.changed) if (!kept.has(each.name)) change.onReplaced(each)
+    return resources
   })
+  const kept = new Set(stored.map(({ name }) => name))
+  for (const each of change.changed) if (!kept.has(each.name)) change.onReplaced(each)
 }
 
 /** The importer reports no version that it finds stored, as after a lost response. */
-export async function addUnreported({ chart, changed }: Change, versions: Versions): Promise<void> {
+async function addUnreported({ chart, changed }: Change, versions: Versions): Promise<void> {
   const missing = changed.filter(({ name }) => !versions.has(recordIdIn(name)!))
   if (missing.length === 0) return
   const stored = await readStoredChart(withAnswers(chart.institution), chart.scope.subject)
@@ -148,7 +162,7 @@ export async function replay(
 }
 
 /** Adds what it stores to `versions`. */
-export async function store(
+async function store(
   { logger }: GatewayContext,
   { institution, isInstitutionChart, scope: { subject }, tagKey }: OpenChart,
   { resources, by }: Omit<ChartChange, 'account'>,

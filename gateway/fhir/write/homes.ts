@@ -59,6 +59,18 @@ export async function findHomes(writes: readonly Write[], parts: HomeParts): Pro
   return all
 }
 
+/** Puts the accounts of new patients in place of their provisional ones, in the same order. */
+export function replaceAccounts(
+  { homes, patients }: Homed,
+  accounts: ReadonlyMap<string, string>,
+): void {
+  const before = [...homes]
+  homes.clear()
+  for (const home of before) homes.add(accounts.get(home) ?? home)
+  for (const [reference, account] of patients)
+    patients.set(reference, accounts.get(account) ?? account)
+}
+
 async function findOwnHome(homed: Homed, parts: HomeParts): Promise<void> {
   const { write, links, patients, homes } = homed
   const subjects = subjectsOf(write.resource)

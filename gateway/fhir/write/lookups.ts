@@ -12,6 +12,7 @@ import { isBackupCopy } from '../../../primitives/calls/chart-log.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { findResources } from '../interactions/interactions.ts'
+import { EarlyLogs } from '../../core/early-logs.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { Aliases, type Alias } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
@@ -25,6 +26,7 @@ import { severalMatches } from './refusals.ts'
 export class Lookups {
   /** Of the patients that were looked up, by account. */
   readonly tagKeys = new Map<string, Uint8Array>()
+  readonly logs: EarlyLogs
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #answers = new Map<string, Promise<unknown>>()
@@ -32,6 +34,7 @@ export class Lookups {
   constructor(context: GatewayContext, caller: Caller) {
     this.#context = context
     this.#caller = caller
+    this.logs = caller.logs ?? new EarlyLogs(context)
   }
 
   mayUpdate(type: string): boolean {
@@ -110,9 +113,11 @@ export class Lookups {
 
   /** The merged accounts of a patient, the survivor first. */
   accounts(account: string): Promise<string[]> {
-    return this.#once(`accounts ${account}`, () =>
-      allAccountsOf(this.#context, account, this.#caller.freshness?.('write')),
-    )
+    return this.#once(`accounts ${account}`, async () => {
+      const log = await this.logs.read(account)
+      if (log !== undefined) return [...(log.merged ?? [account])]
+      return allAccountsOf(this.#context, account, this.#caller.freshness?.('write'))
+    })
   }
 
   /** To look names up. It is not under the chart's lock. */

@@ -26,6 +26,18 @@ export interface Written {
 export const sourceOf = (resource: JsonObject): string =>
   asText(asObject(resource['meta'])?.['source']) ?? ''
 
+/** Throws a 503 if the importer has left out a version that was checked. */
+export function requireStored(
+  { changes }: Preparation,
+  versions: ReadonlyMap<string, number>,
+): void {
+  const expected = changes.flatMap(({ changed }) => changed)
+  if (expected.some(({ name }) => !versions.has(recordIdIn(name)!))) {
+    const message = 'another program changed the chart or its consent meanwhile; try again'
+    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
+  }
+}
+
 /** `aliasOf` gives the id under which the caller knows a record. */
 export async function resultsOf(
   aliasOf: ReturnType<Aliases['reader']>,
@@ -33,12 +45,8 @@ export async function resultsOf(
   preparation: Preparation,
   versions: ReadonlyMap<string, number>,
 ): Promise<Map<Write, Written>> {
-  const { targets, drafts, changes, warnings } = preparation
-  const expected = changes.flatMap(({ changed }) => changed)
-  if (expected.some(({ name }) => !versions.has(recordIdIn(name)!))) {
-    const message = 'another program changed the chart or its consent meanwhile; try again'
-    throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
-  }
+  const { targets, drafts, warnings } = preparation
+  requireStored(preparation, versions)
   const shown = async (type: string, id: string): Promise<string> => (await aliasOf(type, id)) ?? id
   warnOfConflicts(preparation)
   const results = new Map<Write, Written>()

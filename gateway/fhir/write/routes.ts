@@ -5,6 +5,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, refuseApplications } from '../http.ts'
 import { Unfiled } from '../unfiled.ts'
+import { WriteAdmission } from './admission.ts'
 import { Journal } from './journal.ts'
 import { WriteLoad } from './load.ts'
 import { mismatchStore } from './mismatches.ts'
@@ -79,8 +80,7 @@ export async function serveWrites(
     accepted: Accepted,
     answer: Handler,
   ): void => {
-    const onRequest = async (request: FastifyRequest): Promise<void> => {
-      const caller = await authenticate(context, request)
+    const hooks = context.service(WriteAdmission).hooks(async (request, caller) => {
       // A batch may only read.
       if (url !== '') refuseApplications(caller)
       checkHeaders(request, accepted)
@@ -88,12 +88,12 @@ export async function serveWrites(
         await context.service(Availability).require('writes')
       // An import's body goes to disk.
       load.requireRoom(accepted === NDJSON ? 0 : Number(request.headers['content-length'] ?? 0))
-    }
+    })
     const handler: Handler = (request, reply) =>
       load.run(request.body instanceof Uint8Array ? request.body.length : 0, () =>
         answer(request, reply),
       )
-    server.route({ method, url: `/fhir${url}`, bodyLimit: accepted.bytesMax, onRequest, handler })
+    server.route({ method, url: `/fhir${url}`, bodyLimit: accepted.bytesMax, ...hooks, handler })
   }
 
   route(app, ['POST', ''], RESOURCE, async (request, reply) =>

@@ -6,9 +6,8 @@
  * these steps:
  *
  * 1. Find each Patient's account, and the charts to which each resource belongs.
- * 2. If a patient is new, rehearse the request, enrol the patient, and start again.
- * 3. Lock the charts, and draft and check the new versions. Most single writes do this in a group
- *    with others for the same chart (`groups.ts`).
+ * 2. If a patient is new, look for what would be refused, and then enrol the patient.
+ * 3. Take a turn at the charts (`turns.ts`), and draft and check the new versions.
  * 4. Remember identities and chosen ids, and `commit` the versions.
  * 5. Store the resources that belong to no chart, and carry out the deletions.
  *
@@ -33,11 +32,10 @@ import { isLedgerId } from '../ids.ts'
 import { CATALOGUE_TYPES, Unfiled } from '../unfiled.ts'
 import { OpenCharts } from './chart.ts'
 import { ChosenIds } from './chosen-ids.ts'
-import { authorshipOf, commit, untilUndisturbed } from './commit.ts'
-import { WriteGroups } from './groups.ts'
-import { findHomes, type Homed } from './homes.ts'
+import { authorshipOf, untilDone } from './commit.ts'
+import { findHomes, replaceAccounts, type Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
-import { chartLock, withLocks } from '../../core/locks.ts'
+import { withLocks } from '../../core/locks.ts'
 import { Lookups } from './lookups.ts'
 import { followMerge } from './merged.ts'
 import {
@@ -50,9 +48,10 @@ import {
 } from './patients.ts'
 import { Preparation, type PrepareParts } from './prepare.ts'
 import { noPatient } from './refusals.ts'
-import { resultsOf, type Written } from './results.ts'
+import { requireStored, resultsOf, type Written } from './results.ts'
 import { Siblings } from './siblings.ts'
 import { deferUpload, draftAlone, placeAlone, withCopies } from './standalone.ts'
+import { ChartTurns, type CheckedRequest } from './turns.ts'
 import { checkWithdrawal, withdraw } from './withdrawals.ts'
 import { linksIn, refusing, type Write } from './write.ts'
 
@@ -83,8 +82,29 @@ export async function transact(
   // Two requests must not give one alias to two resources.
   const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
   const ids = named.map(({ type, id }) => `alias ${type}/${id}`)
-  return withLocks(context.locks, ids, () => untilUndisturbed(() => run.untilDone()))
+  return withLocks(context.locks, ids, () => untilDone(() => run.attempt()))
 }
+
+type Patients = Map<Write, PatientTarget>
+
+/** Where the writes of one attempt go. */
+interface Placement {
+  /** Those that were not refused before. */
+  readonly open: readonly Write[]
+  readonly patients: Patients
+  readonly homed: readonly Homed[]
+  /** Those that belong to no chart. */
+  readonly alone: readonly Write[]
+}
+
+const isClean = (writes: readonly Write[]): boolean =>
+  writes.every(({ refusal }) => refusal === undefined)
+
+const chartsOf = (homed: readonly Homed[]): Set<string> =>
+  new Set(homed.flatMap(({ homes }) => [...homes]))
+
+const deletedBy = (writes: readonly Write[]) =>
+  writes.flatMap(({ deletes }) => deletes?.served ?? [])
 
 class Run {
   readonly #context: GatewayContext
@@ -93,6 +113,7 @@ class Run {
   readonly #options: TransactOptions
   readonly #lookups: Lookups
   readonly #siblings: Siblings
+  readonly #institutionChart: string
 
   constructor(
     context: GatewayContext,
@@ -106,39 +127,50 @@ class Run {
     this.#options = options
     this.#lookups = new Lookups(context, caller)
     this.#siblings = new Siblings(writes, baseUrlOf(context))
+    this.#institutionChart = toHex(context.institution.client.signer().id)
   }
 
-  /** An attempt that does not store has refused a write or enrolled a patient, so this ends. */
-  async untilDone(): Promise<ReadonlyMap<Write, Written>> {
-    for (;;) {
-      const open = this.#writes.filter(({ refusal }) => refusal === undefined)
-      const isStopped =
-        this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
-      if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
-      const written = await this.#attempt(open)
-      if (written !== undefined) return written
-    }
+  /** Undefined only if it has refused a write or enrolled a patient, so the attempts end. */
+  async attempt(): Promise<ReadonlyMap<Write, Written> | undefined> {
+    const open = this.#writes.filter(({ refusal }) => refusal === undefined)
+    const isStopped =
+      this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
+    if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
+
+    const patients = await this.#findPatients(open)
+    if (!isClean(open)) return undefined
+    const placement = await this.#place(open, patients)
+    if (!isClean(open) || !(await this.#enrolNewcomers(placement))) return undefined
+    return this.#store(placement)
   }
 
-  async #attempt(open: readonly Write[]): Promise<Map<Write, Written> | undefined> {
+  async #findPatients(writes: readonly Write[]): Promise<Patients> {
+    const { isImport = false } = this.#options
+    const patients: Patients = new Map()
+    const sent = writes.filter(({ type, deletes }) => type === 'Patient' && deletes === undefined)
+    await forEachBounded(sent, 8, (write) =>
+      refusing([write], async () => {
+        patients.set(
+          write,
+          await findPatient(this.#context, this.#caller, this.#lookups, write, isImport),
+        )
+      }),
+    )
+    return patients
+  }
+
+  async #place(open: readonly Write[], patients: Patients): Promise<Placement> {
     const writes = open.filter(({ deletes }) => deletes === undefined)
     const context = this.#context
     const lookups = this.#lookups
     const siblings = this.#siblings
-    const { security = [], isImport: takesAnyId = false } = this.#options
-    const isClean = (): boolean => open.every(({ refusal }) => refusal === undefined)
-    const patients = new Map<Write, PatientTarget>()
-    const patientWrites = writes.filter(({ type }) => type === 'Patient')
-    await forEachBounded(patientWrites, 8, (write) =>
-      refusing([write], async () => {
-        patients.set(write, await findPatient(context, this.#caller, lookups, write, takesAnyId))
-      }),
+    const { security = [] } = this.#options
+    const provisional = new Set(
+      [...patients.values()].flatMap((each) => (each.isProvisional ? each.account : [])),
     )
-    if (!isClean()) return undefined
-
     const labeller = labellerOf(context)
     const isBundleOpen = labeller.judgeLabels({ meta: { security } }).confidentiality === 'U'
-    const institutionChart = toHex(context.institution.client.signer().id)
+    const institutionChart = this.#institutionChart
     const mayStandAlone = this.#standaloneRule(isBundleOpen)
     const placed = await findHomes(writes, {
       mayStandAlone,
@@ -146,7 +178,10 @@ class Run {
       lookups,
       accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
       institutionChart,
-      followMerge: (each) => followMerge(each, lookups),
+      followMerge: (each) =>
+        [...each.homes].some((home) => provisional.has(home))
+          ? Promise.resolve()
+          : followMerge(each, lookups),
       isUnlabelled: ({ type, resource, inExport }) =>
         isBundleOpen && !inExport?.floor && labeller.judge(type, resource).confidentiality === 'U',
     })
@@ -161,85 +196,125 @@ class Run {
       .map(({ write }) => write)
     const only = this.#options.patient && patients.get(this.#options.patient)!.account
     for (const { write, homes } of only === undefined ? [] : homed) {
-      const allowed = [institutionChart, ...(await lookups.accounts(only!))]
+      const hers = provisional.has(only!) ? [only] : await lookups.accounts(only!)
+      const allowed = [institutionChart, ...hers]
       if ([...homes].some((home) => !allowed.includes(home)))
         write.refusal ??= noPatient('it is about another patient than the document')
     }
-    if (!isClean()) return undefined
+    return { open, patients, homed, alone }
+  }
 
-    const by = authorshipOf(this.#caller)
-    const ids = new ChosenIds(context, this.#caller, lookups)
-    const parts = {
-      context,
-      lookups,
-      ids,
-      siblings,
+  /** Puts their accounts into the placement. False if the request must be placed again. */
+  async #enrolNewcomers({ open, patients, homed }: Placement): Promise<boolean> {
+    const newcomers = open.filter((write) => patients.get(write)?.isProvisional)
+    if (newcomers.length === 0) return true
+    const context = this.#context
+    const lookups = this.#lookups
+    const { isImport, isAtomic } = this.#options
+    const isRegistration = !isImport && this.#writes.length === 1 && registers(newcomers[0]!)
+    for (const write of isRegistration ? [] : newcomers)
+      await refuseIfErased(context, lookups, write, patients.get(write)!.account, homed)
+    if (!isClean(open)) return false
+
+    // So that a request that fails enrols nobody. Only a chart that exists needs the full check.
+    const existing = chartsOf(homed)
+    for (const write of newcomers) existing.delete(patients.get(write)!.account)
+    existing.delete(this.#institutionChart)
+    const rehearsal = new Preparation(homed, this.#prepareParts(patients))
+    if (!(await rehearsal.draft({ isDry: existing.size === 0 }))) return false
+    if (existing.size > 0 && !(await rehearsal.check(existing))) return false
+
+    for (const write of newcomers) {
+      await refusing([write], () => enrol(context, lookups, write))
+      if (isAtomic && write.refusal !== undefined) break
+    }
+    // An account that was there after all may be merged, or be that of another entry.
+    if (!newcomers.every(({ enrolled }) => enrolled?.isNew)) return false
+    const accounts = new Map<string, string>()
+    for (const [write, found] of await this.#findPatients(newcomers)) {
+      accounts.set(patients.get(write)!.account, found.account)
+      patients.set(write, found)
+    }
+    for (const each of homed) replaceAccounts(each, accounts)
+    return isClean(open)
+  }
+
+  async #store(placement: Placement): Promise<Map<Write, Written> | undefined> {
+    const { open, patients, homed, alone } = placement
+    const accounts = chartsOf(homed)
+    for (const { subject } of deletedBy(open)) accounts.add(toHex(subject))
+    // The institution chart's lock also guards what is in no chart.
+    if (alone.length > 0) accounts.add(this.#institutionChart)
+    const { unfiled, condition } = open[0]!
+    const isSingle = open.length === 1 && homed.length === 1 && !unfiled
+    // Patients and providers are found by their identifiers, so each must see the one before.
+    const isShared = isSingle && patients.size === 0 && !accounts.has(this.#institutionChart)
+    const place = condition === undefined ? 'anywhere' : 'first'
+    const standalone = new Map<Write, Written>()
+    const done = await this.#context.service(ChartTurns).take({
+      accounts: [...accounts],
+      shares: isShared ? place : undefined,
+      by: authorshipOf(this.#caller),
+      logs: this.#lookups.logs,
+      check: (charts) => this.#check(placement, charts, standalone),
+    })
+    if (done === undefined) return undefined
+    const filed = homed.map(({ write }) => write)
+    const results = await resultsOf(this.#aliasReader(), filed, done.preparation, done.versions)
+    return new Map([...results, ...standalone])
+  }
+
+  /** Runs under the locks. `standalone` takes the results of the writes that are in no chart. */
+  async #check(
+    { open, patients, homed, alone }: Placement,
+    charts: OpenCharts,
+    standalone: Map<Write, Written>,
+  ): Promise<CheckedRequest | undefined> {
+    const context = this.#context
+    const caller = this.#caller
+    const lookups = this.#lookups
+    const unfiled = context.service(Unfiled)
+    const deleted = deletedBy(open)
+    const preparation = new Preparation(homed, this.#prepareParts(patients), charts)
+    for (const write of alone)
+      await refusing([write], () => placeAlone(context, caller, lookups, write))
+    if (!(await preparation.draft()) || !(await preparation.check())) return undefined
+    if (deleted.length > 0) await this.#checkDeletions(open, preparation)
+    if (!isClean(open)) return undefined
+    const linked = { siblings: this.#siblings, lookups, targets: preparation.targets }
+    const drafts = await Promise.all(alone.map((each) => draftAlone(context, caller, each, linked)))
+    alone.forEach((write, at) => standalone.set(write, drafts[at]!.written))
+    const entries = drafts.flatMap(({ entry }) => entry ?? [])
+    if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
+    if (isClean(open)) await this.#rememberPatients(preparation, open, patients)
+    if (!isClean(open)) return undefined
+
+    const uploads = homed.flatMap(({ write }) => (write.unfiled?.owner ? write.unfiled : []))
+    if (entries.length + uploads.length + deleted.length === 0) return { preparation }
+    return {
+      preparation,
+      async afterCommit(versions) {
+        requireStored(preparation, versions)
+        for (const entry of entries) await unfiled.put(entry)
+        for (const upload of uploads) await unfiled.drop(upload)
+        await withdraw(context, caller, deleted)
+      },
+    }
+  }
+
+  #prepareParts(patients: Patients): PrepareParts {
+    const { security = [], isImport = false, patient } = this.#options
+    return {
+      context: this.#context,
+      lookups: this.#lookups,
+      ids: new ChosenIds(this.#context, this.#caller, this.#lookups),
+      siblings: this.#siblings,
       patients,
       security,
-      takesAnyId,
-      by,
-      isDocument: only !== undefined,
+      takesAnyId: isImport,
+      by: authorshipOf(this.#caller),
+      isDocument: patient !== undefined,
     }
-    const homes = new Set(homed.flatMap((each) => [...each.homes]))
-    // Patients and provider entries are found by their identifiers, so each must see the one
-    // before.
-    if (
-      open.length === 1 &&
-      homed.length === 1 &&
-      !open[0]!.unfiled &&
-      patients.size === 0 &&
-      !homes.has(institutionChart)
-    )
-      return this.#storeInGroup(homed[0]!, parts)
-    const preparation = new Preparation(homed, parts)
-    const newcomers = patientWrites.filter((write) => patients.get(write)!.isProvisional)
-    if (newcomers.length > 0) {
-      const isRegistration = !takesAnyId && this.#writes.length === 1 && registers(newcomers[0]!)
-      for (const write of isRegistration ? [] : newcomers)
-        await refuseIfErased(context, lookups, write, patients.get(write)!.account, homed)
-      if (!isClean()) return undefined
-      // A rehearsal, so that a request that fails enrols nobody. Ids need the real accounts.
-      for (const write of newcomers) homes.delete(patients.get(write)!.account)
-      homes.delete(institutionChart)
-      if (!(await preparation.draft({ isDry: homes.size === 0 }))) return undefined
-      if (homes.size > 0 && !(await preparation.check(homes))) return undefined
-      for (const write of newcomers) {
-        await refusing([write], () => enrol(context, lookups, write))
-        if (this.#options.isAtomic && write.refusal !== undefined) break
-      }
-      return undefined
-    }
-    const caller = this.#caller
-    const unfiled = context.service(Unfiled)
-    const deleted = open.flatMap(({ deletes }) => deletes?.served ?? [])
-    // The institution chart's lock also guards what is in no chart.
-    const locked = [...homes, ...deleted.map(({ subject }) => toHex(subject))]
-    if (alone.length > 0) locked.push(institutionChart)
-    return withLocks(context.locks, locked.map(chartLock), async (release) => {
-      for (const write of alone)
-        await refusing([write], () => placeAlone(context, caller, lookups, write))
-      if (!(await preparation.draft()) || !(await preparation.check())) return undefined
-      if (deleted.length > 0) await this.#checkDeletions(open, preparation)
-      if (!isClean()) return undefined
-      const linked = { siblings, lookups, targets: preparation.targets }
-      const drafts = await Promise.all(
-        alone.map((each) => draftAlone(context, caller, each, linked)),
-      )
-      const entries = drafts.flatMap(({ entry }) => entry ?? [])
-      if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
-      if (isClean()) await this.#rememberPatients(preparation, patientWrites, patients)
-      if (!isClean()) return undefined
-      await preparation.rememberIds()
-      const isLast = entries.length + deleted.length === 0
-      const versions = await commit(context, preparation.changes, by, isLast ? release : () => {})
-      const filed = homed.map(({ write }) => write)
-      const results = await resultsOf(this.#aliasReader(), filed, preparation, versions)
-      for (const entry of entries) await unfiled.put(entry)
-      for (const { unfiled: upload } of filed) if (upload?.owner) await unfiled.drop(upload)
-      await withdraw(context, caller, deleted)
-      alone.forEach((write, at) => results.set(write, drafts[at]!.written))
-      return results
-    })
   }
 
   /** No consent guards the catalogue, so nothing that may be about a patient goes there. */
@@ -271,20 +346,6 @@ class Run {
     }
   }
 
-  async #storeInGroup(homed: Homed, parts: PrepareParts): Promise<Map<Write, Written> | undefined> {
-    const { write, homes } = homed
-    const [account] = homes
-    const done = await this.#context.service(WriteGroups).join(account!, {
-      isConditional: write.condition !== undefined,
-      async prepare(charts) {
-        const preparation = new Preparation([homed], parts, charts)
-        return (await preparation.draft()) && (await preparation.check()) ? preparation : undefined
-      },
-      beforeCommit: (preparation) => preparation.rememberIds(),
-    })
-    return done && resultsOf(this.#aliasReader(), [write], done.preparation, done.versions)
-  }
-
   /** The report of a bulk import shows no ids. */
   #aliasReader(): ReturnType<Aliases['reader']> {
     if (this.#options.isImport) return async () => undefined
@@ -297,7 +358,7 @@ class Run {
     patients: ReadonlyMap<Write, PatientTarget>,
   ): Promise<void> {
     const { client, door: custodian } = this.#context.institution
-    for (const write of writes) {
+    for (const write of writes.filter((each) => patients.has(each))) {
       const { chart, keeps } = targets.get(write)![0]!
       if (keeps) continue
       forgetTombstones(chart.stored)

@@ -1,0 +1,125 @@
+/** Asks the institution's own node for the rows of all concurrent requests, in one `visit_rows`. */
+import { setImmediate } from 'node:timers/promises'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { followChartLog, followWith } from '../../client/charts/log-cache.ts'
+import { fetchedRowsOf, fetchRows } from '../../client/charts/log-pages.ts'
+import type { Client, SignedOptions } from '../../client/create-client.ts'
+import { Rounds } from '../../client/packs/rounds.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { ROW_LIMITS } from '../../primitives/row-limits.ts'
+import type { RpcParams, RpcResult } from '../../primitives/rpc-types.ts'
+
+/** Runs a call at the own node. Undefined if that cannot be asked now. */
+export type AskNode = <T>(
+  call: (node: Client, options: SignedOptions) => Promise<T>,
+) => Promise<T | undefined>
+
+type Question = Partial<RpcParams<'visit_rows'>>
+type Answer = RpcResult<'visit_rows'>
+
+/** The number of open requests bounds the queue. */
+export const UNBOUNDED_ROUNDS = {
+  itemsMax: Infinity,
+  bytesMax: Infinity,
+  waitingMax: Infinity,
+  runningMax: Infinity,
+  patienceMs: 250,
+} as const
+
+/** How an earlier release, or the node of another member, refuses a round. */
+const UNSUPPORTED = ['RPC_PARAMS_INVALID', 'RPC_METHOD_UNKNOWN', 'RPC_FORBIDDEN']
+const UNSUPPORTED_MS = 60_000
+
+const shared = new WeakMap<Client, RowRounds>()
+
+/** From now on, the client's writes read their charts in these rounds. */
+export function shareRows(client: Client, ask: AskNode = (call) => call(client, {})): RowRounds {
+  const rounds = new RowRounds(client, ask)
+  shared.set(client, rounds)
+  return rounds
+}
+
+export const sharesRows = (client: Client): boolean => shared.has(client)
+
+/** As `followChartLog`. A log that came in a round also has `collection`. */
+export const readLog = (client: Client, subject: Uint8Array): Promise<ChartLog> =>
+  shared.get(client)?.log(subject) ?? followChartLog(client, subject)
+
+/**
+ * Every answer includes all blocks that were committed before its question: a question joins only
+ * a round that has not left. What a round leaves unanswered is asked alone, and gets its own error.
+ */
+export class RowRounds {
+  readonly #client: Client
+  readonly #ask: AskNode
+  readonly #rounds = new Rounds<Question, Answer | undefined>(
+    { ...UNBOUNDED_ROUNDS, itemsMax: ROW_LIMITS.questions },
+    (questions) => this.#send(questions),
+  )
+  /** By subject, the read whose question has not left yet. */
+  readonly #unsent = new Map<string, Promise<ChartLog>>()
+  #gathering: Promise<void> | undefined
+  #unsupportedUntilMs = 0
+
+  constructor(client: Client, ask: AskNode) {
+    this.#client = client
+    this.#ask = ask
+  }
+
+  /** Of at most `ROW_LIMITS.keysEach` state keys, in hex. Undefined without the own node. */
+  async values(keys: readonly string[]): Promise<Answer | undefined> {
+    return (
+      (await this.#join({ keys })) ??
+      this.#ask((node, options) => node.callSigned('visit_rows', { keys }, options))
+    )
+  }
+
+  /** False also if the node did not say. */
+  async confirmsReadBack(account: string): Promise<boolean> {
+    return (await this.#join({ readBack: [account] }))?.readBack?.includes(account) === true
+  }
+
+  log(id: Uint8Array): Promise<ChartLog> {
+    const subject = toHex(id)
+    const log: Promise<ChartLog> =
+      this.#unsent.get(subject) ??
+      followWith(this.#client, id, async (from) => {
+        const answer = await this.#join({ charts: [{ subject, from }] }, () =>
+          this.#unsent.delete(subject),
+        )
+        const chart = answer?.charts?.[0]
+        if (!chart) return fetchRows(this.#client, id, from, {})
+        return { ...fetchedRowsOf(chart), collection: chart.collection }
+      })
+    this.#unsent.set(subject, log)
+    return log
+  }
+
+  /** The questions of one turn of the event loop leave together. */
+  async #join(question: Question, beforeLeaving?: () => void): Promise<Answer | undefined> {
+    await (this.#gathering ??= setImmediate().then(() => (this.#gathering = undefined)))
+    beforeLeaving?.()
+    return performance.now() < this.#unsupportedUntilMs ? undefined : this.#rounds.join(question, 0)
+  }
+
+  async #send(questions: readonly Question[]): Promise<Answer[]> {
+    const keys = [...new Set(questions.flatMap((each) => each.keys ?? []))]
+    const charts = questions.flatMap((each) => each.charts ?? [])
+    const readBack = questions.flatMap((each) => each.readBack ?? [])
+    const answer = await this.#ask((node, options) =>
+      node.callSigned('visit_rows', { keys, charts, readBack }, options).catch((error: unknown) => {
+        if (!UNSUPPORTED.includes(errorCode(error) ?? '')) throw error
+        this.#unsupportedUntilMs = performance.now() + UNSUPPORTED_MS
+      }),
+    )
+    if (!answer) return []
+    const values = new Map(keys.map((key, at) => [key, answer.values[at]!]))
+    const logs = new Map(charts.map((chart, at) => [chart, answer.charts?.[at] ?? null]))
+    return questions.map((each) => ({
+      ...answer,
+      values: each.keys?.map((key) => values.get(key)!) ?? [],
+      charts: each.charts?.map((chart) => logs.get(chart)!) ?? [],
+    }))
+  }
+}
