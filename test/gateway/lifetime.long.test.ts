@@ -306,7 +306,7 @@ await t.test('a round of writes reads the ledger once, and obeys a suspension', 
       return { id: toHex((await enrol(hospital, 'patient', { id, sealKey, tagKey })).account) }
     }),
   )
-  const isRead = (method) => !/^(?:tx_|chart_(?:stage|commit|keep))/.test(method)
+  const isRead = (method) => !/^(?:tx_|chart_(?:stage|commit|keep|round))/.test(method)
   async function readsOf(count) {
     methods.length = 0
     const answers = await Promise.all(
