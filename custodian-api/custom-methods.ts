@@ -2,16 +2,20 @@
  * The client's methods that do more than send one request. Most of them fall back on an older
  * request if the custodian is of an earlier release. Those of 0.1.0 are in `socket-client.ts`.
  */
+import type { PackKeys } from '../client/packs/deal-keys.ts'
+import type { EntryInput } from '../client/packs/plan-packs.ts'
 import { invariant } from '../primitives/assert.ts'
 import { SteleError } from '../primitives/error.ts'
 import { DerivedMethods } from './derived-methods.ts'
 import { LabelGraph } from './labels/graph.ts'
 import type { IndexCommand, IndexStatus } from './messages/index-status.ts'
 import type { AddLabels, FinishLabels, LabelsAdded, LabelsFinished } from './messages/labels.ts'
+import type { WriteKept } from './messages/labels.ts'
+import { openPackOf } from './messages/pack-keys.ts'
 import type { AnswerOf, RequestOf, ReviewRequest } from './messages/reviews.ts'
 import type { BareRowsAnswer, RowsAnswer, RowsRequest } from './messages/studies.ts'
 import type { ClaimMode, ClaimResult } from './patients/identity-claims.ts'
-import { NO_LABELS } from './patients/patient-file.ts'
+import { NO_LABELS, type RememberedLabels } from './patients/patient-file.ts'
 import { identifying, NO_IDENTITY, splitNotes } from './patients/patient-identity.ts'
 import type { PatientIdentity } from './patients/patient-identity.ts'
 import { holds, mainNumber, narrow, type Candidate } from './patients/patient-matching.ts'
@@ -29,6 +33,26 @@ const withoutNotes = (claim: PatientIdentity): PatientIdentity =>
     : { ...splitNotes(claim).identity, identifiers: identifying(claim) }
 
 export class CustomMethods extends DerivedMethods {
+  /** The keys are on the custodian's disk when this returns. `inputs` spare its indexer a download. */
+  async keepPack(keys: PackKeys, inputs?: readonly EntryInput[]): Promise<void> {
+    if (inputs && (await this.askIfKnown('keepOpenPack', openPackOf(keys, inputs)))) return
+    const { subject, pack, entries } = keys
+    await this.ask('keepPack', { subject, pack, entries: [...entries] })
+  }
+
+  /** `addLabels` and `keepPack` in one request. */
+  async keepWrite(
+    keys: PackKeys,
+    inputs: readonly EntryInput[],
+    labels: RememberedLabels,
+  ): Promise<WriteKept> {
+    const kept = await this.askIfKnown('keepWrite', { pack: openPackOf(keys, inputs), labels })
+    if (kept !== undefined) return kept
+    const added = await this.addLabels({ subject: keys.subject, labels, isPreview: false })
+    await this.keepPack(keys)
+    return { added, isSettled: false }
+  }
+
   /** The accounts that a patient's identifiers lead to. With several, the patient is ambiguous. */
   async findAccounts(identity: PatientIdentity): Promise<Uint8Array[]> {
     if (identity.notes === undefined || identity.identifiers.every(({ system }) => system === ''))

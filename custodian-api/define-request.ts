@@ -69,9 +69,14 @@ export interface Policy<Request> {
   readonly yieldsToBackup?: boolean
 }
 
+/** A write asks before it plans, has its keys and labels kept, and finishes after its commit. */
+export type WriteStep = 'ask' | 'keep' | 'finish'
+
 export interface Definition<Request, Result, Message, Method, Fallback> extends Policy<Request> {
   readonly request: Schema<Request>
   readonly answer: Answer<Result, Message>
+  /** Concurrent requests of one step share a call, and so wait for the slowest among them. */
+  readonly step?: WriteStep
   /** How long the client waits for the answer. The default is ten seconds. */
   readonly timeoutMs?: number | ((request: Request) => number)
   /**

@@ -18,7 +18,11 @@ type Methods = {
   ) => Returned<Name>
 }
 
+/** A custodian that did not know a request may have been upgraded after this long. */
+const UNKNOWN_MS = 60_000
+
 export class Requester {
+  readonly #unknownUntilMs = new Map<RequestName, number>()
   readonly #send: Send
 
   constructor(send: Send) {
@@ -30,6 +34,18 @@ export class Requester {
         this.ask(name, method(...args) as RequestValue<RequestName>),
       )
     }
+  }
+
+  /** As `ask`, for what every write sends. An older custodian is spared most of the attempts. */
+  protected async askIfKnown<Name extends 'round' | 'keepOpenPack' | 'keepWrite'>(
+    kind: Name,
+    value: RequestValue<Name>,
+    timeoutMs?: number,
+  ): Promise<RequestResult<Name> | undefined> {
+    if (performance.now() < (this.#unknownUntilMs.get(kind) ?? 0)) return undefined
+    const result = await this.ask(kind, value, timeoutMs)
+    if (result === undefined) this.#unknownUntilMs.set(kind, performance.now() + UNKNOWN_MS)
+    return result
   }
 
   /** Sends a request by its name, and returns its handler's result. */

@@ -7,7 +7,6 @@
  * tag are sent as text, so a released name, tag or schema never changes. The client repeats a
  * request after a broken connection, so every request must be safe to repeat.
  */
-import type { PackKeys } from '../client/packs/deal-keys.ts'
 import {
   array,
   boolean,
@@ -36,10 +35,11 @@ import {
   labelsFinished,
   settleLabels,
   shareLabels,
+  writeKept,
   type Inherited,
 } from './messages/labels.ts'
 import { foundAccounts, nameQuery } from './messages/name-query.ts'
-import { packKeysSchema, packNotesSchema } from './messages/pack-keys.ts'
+import { openPack, packKeysSchema, packNotesSchema } from './messages/pack-keys.ts'
 import { labelsSchema, type RememberedLabels } from './patients/patient-file.ts'
 import {
   contactSchema,
@@ -62,6 +62,8 @@ import { tombstoneAnswer, tombstoneRequest } from './messages/tombstones.ts'
 /** Bytes of one request or response at most: the labels of about a million resources. */
 export const BODY_BYTES_MAX = 512 * 1024 * 1024
 
+export const ROUND_REQUESTS_MAX = 256
+
 export const TIMEOUT_MS = {
   status: 3_000,
   usual: 10_000,
@@ -83,6 +85,9 @@ export const TIMEOUT_MS = {
 /** The policy of a request that names an account, but stores no new data about its patient. */
 const NO_NEW_DATA = { servesErased: true, needsBackup: false } as const
 
+const KEEPS_PACK = { method: 'custom', step: 'keep', yieldsToBackup: true } as const
+
+const messages = array(bytes({ max: BODY_BYTES_MAX }), { max: ROUND_REQUESTS_MAX })
 const id = fixedBytes(32)
 const accountPairs = array(accountList, { max: 1_000_000 })
 const tagKey = fixedBytes(32)
@@ -104,6 +109,14 @@ const labelsOfWrite = defineRequest({
 })
 
 export const REQUESTS = {
+  /** Encoded requests whose rows have a `step`. The socket's server answers each as if it came alone. */
+  round: defineRequest({
+    request: messages,
+    answer: tagged('round', messages),
+    method: 'custom',
+    ifUnknown: () => undefined,
+  }),
+
   // Keys and enrolments
 
   keepKeys: defineRequest({
@@ -133,6 +146,7 @@ export const REQUESTS = {
   relation: defineRequest({
     request: oneAccount,
     answer: tagged('relation', struct({ tagKey: optional(tagKey) })),
+    step: 'ask',
     method: 'custom',
     ...NO_NEW_DATA,
   }),
@@ -149,19 +163,34 @@ export const REQUESTS = {
     answer: tagged('enrolment', struct({ transaction: optional(transaction) })),
     method: 'custom',
   }),
-  /** Keeps the keys of a pack's entries. They are on the custodian's disk when this returns. */
   keepPack: defineRequest({
     request: packKeysSchema,
     answer: done,
-    method: ({ subject, pack, entries }: PackKeys) => ({ subject, pack, entries: [...entries] }),
+    ...KEEPS_PACK,
     admission: 'storeOnly',
     needsBackup: false,
-    yieldsToBackup: true,
+  }),
+  keepOpenPack: defineRequest({
+    request: openPack,
+    answer: tagged('openPackKept', empty),
+    ...KEEPS_PACK,
+    ifUnknown: () => undefined,
+    admission: 'storeOnly',
+    needsBackup: false,
+  }),
+  keepWrite: defineRequest({
+    request: struct({ pack: openPack, labels: labelsSchema }),
+    answer: tagged('writeKept', writeKept),
+    timeoutMs: TIMEOUT_MS.log,
+    ...KEEPS_PACK,
+    ifUnknown: () => undefined,
+    account: ({ pack }) => pack.subject,
   }),
   /** The importer's notes on those entries of a pack whose keys the custodian has. */
   packNotes: defineRequest({
     request: struct({ pack: id }),
     answer: tagged('packNotes', packNotesSchema),
+    step: 'ask',
     method: (pack: Uint8Array) => ({ pack }),
   }),
   backUp: defineRequest({
@@ -185,12 +214,14 @@ export const REQUESTS = {
   matchPatients: defineRequest({
     request: struct(notedIdentity),
     answer: candidates,
+    step: 'ask',
     method: 'custom',
     ifUnknown: () => undefined,
   }),
   patient: defineRequest({
     request: oneAccount,
     answer: candidates,
+    step: 'ask',
     method: 'custom',
     ifUnknown: () => undefined,
     ...NO_NEW_DATA,
@@ -270,6 +301,7 @@ export const REQUESTS = {
   tombstones: defineRequest({
     request: tombstoneRequest,
     answer: tagged('tombstones', tombstoneAnswer),
+    step: 'ask',
     timeoutMs: TIMEOUT_MS.log,
     ifUnknown: () => [],
   }),
@@ -291,11 +323,12 @@ export const REQUESTS = {
     answer: tagged('labels', labelsSchema),
     method: (subject: Uint8Array, labels: RememberedLabels) => ({ subject, labels }),
   }),
-  addLabels: labelsOfWrite,
+  addLabels: { ...labelsOfWrite, step: 'keep' as const },
   replaceLabels: labelsOfWrite,
   finishLabels: defineRequest({
     request: finishLabels,
     answer: tagged('labelsFinished', labelsFinished),
+    step: 'finish',
     timeoutMs: TIMEOUT_MS.log,
     method: 'custom',
     ifUnknown: () => undefined,

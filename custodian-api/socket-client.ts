@@ -3,13 +3,18 @@ import type { RpcRecordVersion } from '../primitives/rpc-types.ts'
 import { CustomMethods } from './custom-methods.ts'
 import { CustodianLink, type LinkOptions } from './link.ts'
 import type { SectionKeyStore } from '../client/actions/register-record.ts'
-import { decodeAnswer, encodeRequest, timeoutOf } from './wire.ts'
+import { RequestRounds } from './request-rounds.ts'
+import { decodeAnswer, encodeRequest, ROWS, timeoutOf } from './wire.ts'
 import type { DoorAnswer, DoorRequest } from './wire.ts'
 
 /** The importer's side of the custodian's door. Give it to `registerRecord` as the key store. */
 export class CustodianDoorClient extends CustomMethods implements SectionKeyStore {
   readonly #socket: string
   readonly #link: CustodianLink
+  readonly #rounds = new RequestRounds({
+    one: (body, timeoutMs) => this.#link.post(body, timeoutMs),
+    many: (bodies, timeoutMs) => this.askIfKnown('round', bodies, timeoutMs),
+  })
   readonly #respond: ((request: Uint8Array) => Promise<Uint8Array>) | undefined
 
   /** In the custodian's own process, `respond` takes the place of the socket. */
@@ -60,6 +65,6 @@ export class CustodianDoorClient extends CustomMethods implements SectionKeyStor
 
   async #ask(asked: DoorRequest, timeoutMs = timeoutOf(asked)): Promise<DoorAnswer> {
     const body = encodeRequest(asked)
-    return decodeAnswer(await (this.#respond?.(body) ?? this.#link.post(body, timeoutMs)), this.#socket)
+    return decodeAnswer(await (this.#respond?.(body) ?? this.#rounds.post(ROWS[asked.kind].step, body, timeoutMs)), this.#socket)
   }
 }

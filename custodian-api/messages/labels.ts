@@ -23,6 +23,14 @@ export const labelsAdded = struct({
 })
 export type LabelsAdded = Infer<typeof labelsAdded>
 
+/** For labels that came with a pack's keys. */
+export const writeKept = struct({
+  added: labelsAdded,
+  /** No record needs a higher level, and no backup is due once memos hold these labels. */
+  isSettled: boolean,
+})
+export type WriteKept = Infer<typeof writeKept>
+
 /** The accounts of one merged patient. */
 export const shareLabels = struct({ accounts: array(subject, { max: 32 }) })
 

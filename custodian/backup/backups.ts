@@ -74,8 +74,7 @@ export interface BackupParts {
 
 type Content = Omit<BackupCopy, 'replaces'>
 
-const isMarked = ({ mark, unsaved }: AccountLabels, digest: string): boolean =>
-  mark?.digest === digest && unsaved.size === 0
+const isAllSaved = ({ unsaved }: AccountLabels): boolean => unsaved.size === 0
 
 /** Whether the copies are still live, and know of no record that was erased since. */
 const stands = ({ copies, revision }: Mark, chart: Chart): boolean =>
@@ -86,7 +85,7 @@ const stands = ({ copies, revision }: Mark, chart: Chart): boolean =>
 function planBackup(state: AccountLabels, digest: string, { chart, head }: ChartLog) {
   const { mark, copied, epoch, unsaved, memosFrom } = state
   const isStanding = mark !== undefined && stands(mark, chart)
-  if (isStanding && isMarked(state, digest)) return undefined
+  if (isStanding && mark.digest === digest && isAllSaved(state)) return undefined
   const isIncrement =
     isStanding && copied.size > SMALL_COPY_ITEMS && mark.copies.length < OLD_COPIES_MAX
   return {
@@ -140,16 +139,20 @@ export class Backups {
     await this.#update(subject, true).catch(unlessBeforeUpgrade)
   }
 
-  /** Whether the last backup and the memos hold all that is known. It asks no node. */
-  async isCurrent(subject: Uint8Array): Promise<boolean> {
+  /**
+   * Whether the last backup and the memos hold all that is known. It asks no node. `isSaved` judges
+   * the labels.
+   */
+  async isCurrent(subject: Uint8Array, isSaved = isAllSaved): Promise<boolean> {
     const { keys } = this.#parts
     const [tagKey, identity] = await Promise.all([
       keys.tagKey(subject),
       keys.patients.settledIdentity(subject),
     ])
     if (tagKey === undefined) return true
-    return keys.patients.labels.read(subject, (state) =>
-      isMarked(state, markDigest(tagKey, identity)),
+    return keys.patients.labels.read(
+      subject,
+      (state) => state.mark?.digest === markDigest(tagKey, identity) && isSaved(state),
     )
   }
 

@@ -1,8 +1,17 @@
 /** The state that an account's label log folds to: the labels, and where each is backed up. */
 import { LabelGraph } from '../../custodian-api/labels/graph.ts'
-import { fromJson, idOf, isResource, mergeItems, toJson } from '../../custodian-api/labels/items.ts'
+import {
+  covers,
+  fromJson,
+  idOf,
+  isResource,
+  itemsOf,
+  mergeItems,
+  toJson,
+} from '../../custodian-api/labels/items.ts'
 import type { Item, ItemJson } from '../../custodian-api/labels/items.ts'
 import { QUALIFIER } from '../../custodian-api/labels/names.ts'
+import type { RememberedLabels } from '../../custodian-api/patients/patient-file.ts'
 
 const ITEMS_PER_FRAME = 1_000
 
@@ -95,6 +104,25 @@ export class AccountLabels {
     for (const id of frame.ids) this.copied.add(id)
     this.mark = frame.mark
     this.memosFrom = frame.memosFrom
+  }
+
+  /** The ids of the unsaved items that a recovery would find in memos with these labels. */
+  savedBy(packed: RememberedLabels): string[] {
+    if (this.memosFrom === null) return []
+    const memos = new Map<string, Item>()
+    for (const item of itemsOf(packed)) {
+      const id = idOf(item)
+      if (this.unsaved.has(id)) memos.set(id, mergeItems(memos.get(id), item))
+    }
+    return [...memos.keys()].filter((id) => covers(memos.get(id)!, this.unsaved.get(id)!))
+  }
+
+  /** Whether such memos would leave nothing unsaved, and no record may need a higher level. */
+  isSettledBy(packed: RememberedLabels): boolean {
+    return (
+      this.savedBy(packed).length === this.unsaved.size &&
+      this.graph.needs(packed.resources).length === 0
+    )
   }
 
   /** A verdict comes with the resources of its name, by which an erasure finds it in the copy. */

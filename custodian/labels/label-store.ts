@@ -16,7 +16,6 @@ import {
   isResource,
   itemsOf,
   labelsOf,
-  mergeItems,
   type Item,
 } from '../../custodian-api/labels/items.ts'
 import { LogFiles } from './log-files.ts'
@@ -110,27 +109,26 @@ export class LabelStore {
 
   /** On disk when this returns. */
   add(account: Uint8Array, labels: RememberedLabels, place: BackupState): Promise<void> {
-    return this.#use(account, async (loaded) => {
-      const added: Item[] = []
-      const pause = gently(undefined, FULL_SPEED)
-      for (const item of itemsOf(labels)) {
-        if (loaded.state.add(item, place)) added.push(item)
-        await pause()
-      }
-      if (added.length > 0)
-        await this.#append(
-          loaded,
-          addFrames(added, () => place),
-          true,
-        )
-    })
+    return this.#use(account, (loaded) => this.#add(loaded, labels, place))
   }
 
-  async begin({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
-    if (!isPreview) await this.add(subject, labels, 'unsaved')
-    return this.read(subject, ({ graph }) =>
-      (isPreview ? LabelGraph.of(labels, graph) : graph).about(labels.resources),
-    )
+  async #add(loaded: Loaded, labels: RememberedLabels, place: BackupState): Promise<void> {
+    const added: Item[] = []
+    const pause = gently(undefined, FULL_SPEED)
+    for (const item of itemsOf(labels)) {
+      if (loaded.state.add(item, place)) added.push(item)
+      await pause()
+    }
+    const frames = addFrames(added, () => place)
+    if (added.length > 0) await this.#append(loaded, frames, true)
+  }
+
+  begin({ subject, labels, isPreview }: AddLabels): Promise<LabelsAdded> {
+    return this.#use(subject, async (loaded) => {
+      const { graph } = loaded.state
+      if (!isPreview) await this.#add(loaded, labels, 'unsaved')
+      return (isPreview ? LabelGraph.of(labels, graph) : graph).about(labels.resources)
+    })
   }
 
   /** Passes levels along the references between merged accounts, until none rises. */
@@ -171,15 +169,9 @@ export class LabelStore {
 
   finish({ subject, packed, others }: FinishLabels): Promise<Inherited[]> {
     return this.#use(subject, async (loaded) => {
-      const { unsaved, graph, memosFrom } = loaded.state
-      const memos = new Map<string, Item>()
-      for (const item of itemsOf(packed)) {
-        const id = idOf(item)
-        if (unsaved.has(id)) memos.set(id, mergeItems(memos.get(id), item))
-      }
-      const ids = [...memos.keys()].filter((id) => covers(memos.get(id)!, unsaved.get(id)!))
-      if (ids.length > 0 && memosFrom !== null) await this.#note(loaded, { kind: 'packed', ids })
-      return graph.needs(others && [...packed.resources, ...others])
+      const ids = loaded.state.savedBy(packed)
+      if (ids.length > 0) await this.#note(loaded, { kind: 'packed', ids })
+      return loaded.state.graph.needs(others && [...packed.resources, ...others])
     })
   }
 

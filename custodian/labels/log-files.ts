@@ -16,7 +16,9 @@ import { link, mkdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { LRUCache } from 'lru-cache'
 import { syncDirectory } from '../../host/durable-file.ts'
+import { toHex } from '../../primitives/bytes.ts'
 import { decryptOnce, encryptOnce } from '../../primitives/cipher.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { namesIn, withFile, writeFully } from '../../storage/disk.ts'
@@ -31,6 +33,8 @@ export class LogFiles {
   readonly #files: string
   readonly #temporary: string
   readonly #masterKey: KeyObject
+  /** By account. One write needs its path a dozen times. */
+  readonly #paths = new LRUCache<string, string>({ max: 1_024 })
 
   constructor(directory: string, masterKey: Uint8Array) {
     this.#files = join(directory, 'files')
@@ -174,7 +178,9 @@ export class LogFiles {
   }
 
   #pathOf(account: Uint8Array): string {
-    return join(this.#files, this.#nameOf(account))
+    const key = toHex(account)
+    if (!this.#paths.has(key)) this.#paths.set(key, join(this.#files, this.#nameOf(account)))
+    return this.#paths.get(key)!
   }
 
   #newPath(): string {

@@ -6,6 +6,7 @@
 import { renameSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { setImmediate as pause } from 'node:timers/promises'
+import { Rounds, type RoundLimits } from '../../client/packs/rounds.ts'
 import { syncDirectory } from '../../host/durable-file.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -20,6 +21,13 @@ import { Lookup, PAGE, type Description, type Row } from './lookup.ts'
 /** A build resumes at one of these parts of the store. */
 const BUCKETS = 256
 const FILES_PER_TRANSACTION = 32
+const IN_TURN: RoundLimits = {
+  itemsMax: 256,
+  bytesMax: Infinity,
+  patienceMs: 1_000,
+  runningMax: 1,
+  waitingMax: Infinity,
+}
 
 export interface Folder {
   readonly directory: string
@@ -40,6 +48,7 @@ export type Flags<Note = unknown> = Pick<
   IndexedFiles<Note>,
   'flag' | 'flagged' | 'flagNext' | 'unflagIf'
 >
+type Edit = () => 'sync' | void
 type OnDamaged = (error: unknown) => void
 
 /** For a value that is only ever found by these accounts or other ids. */
@@ -54,6 +63,12 @@ export class IndexedFiles<Note = null> {
   readonly #masterKey: Uint8Array
   readonly #files: EncryptedFiles
   readonly #locks = new KeyedLock()
+  /** Concurrent changes of the lookup share a transaction, and a sync if one of them needs it. */
+  readonly #edits = new Rounds<Edit, boolean>(IN_TURN, async (edits) => {
+    const needs = this.#lookup.db.transaction(() => edits.map((edit) => edit() === 'sync'))
+    if (needs.includes(true)) await this.#lookup.flush()
+    return needs
+  })
   #opened: Lookup<Note> | undefined
   /** The ids that were changed while a build reads a bucket. What it read of them may be old. */
   #touched: Set<string> | undefined
@@ -147,11 +162,13 @@ export class IndexedFiles<Note = null> {
   #change<T>(id: Uint8Array, value: Uint8Array | undefined, write: () => Promise<T>): Promise<T> {
     return this.#locks.run(toHex(id), async () => {
       try {
-        this.#touched?.add(toHex(id))
-        this.#lookup.announce(id)
-        await this.#lookup.flush()
+        await this.#edits.join(() => {
+          this.#touched?.add(toHex(id))
+          this.#lookup.announce(id)
+          return 'sync'
+        }, 0)
         const result = await write()
-        this.#index(id, value)
+        await this.#edits.join(() => this.#index(id, value), 0)
         return result
       } catch (error) {
         throw diskError(error, 'write a lookup')
@@ -257,8 +274,10 @@ export class IndexedFiles<Note = null> {
 
   /** On disk when this returns. */
   async flag(id: Uint8Array): Promise<void> {
-    const row = this.#lookup.rowOf(id)
-    if (row !== undefined && this.#lookup.flag(row) === 1) await this.#lookup.flush()
+    await this.#edits.join(() => {
+      const row = this.#lookup.rowOf(id)
+      return row !== undefined && this.#lookup.flag(row) === 1 ? 'sync' : undefined
+    }, 0)
   }
 
   /** Clears the flag if `isDone` says so, unless the value is flagged again meanwhile. */

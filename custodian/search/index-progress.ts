@@ -58,6 +58,8 @@ export function scanAtNextStart(dataDir: string, masterKey: Uint8Array): void {
 export class IndexProgress {
   readonly #path: string
   readonly #cipher: ReturnType<typeof fileCipher>
+  /** Those marked as urgent since the queue was last read. To mark them again changes nothing. */
+  readonly #marked = new Set<string>()
   #opened: IndexDb | undefined
 
   constructor(dataDir: string, masterKey: Uint8Array) {
@@ -151,6 +153,12 @@ export class IndexProgress {
     })
   }
 
+  /** As an urgent `mark`, but a chart that takes many writes costs one transaction for all. */
+  markWritten(name: string): void {
+    if (!this.#marked.has(name)) this.mark([name], true)
+    this.#marked.add(name)
+  }
+
   /** 0 if none is due. */
   lastTurn(isUrgent: boolean): number {
     const sql = 'SELECT max(turn) AS n FROM due WHERE urgent = ?'
@@ -158,6 +166,7 @@ export class IndexProgress {
   }
 
   due(isUrgent: boolean, lastTurn: number, limit: number): Due[] {
+    this.#marked.clear()
     const sql = 'SELECT * FROM due WHERE urgent = ? AND turn <= ? ORDER BY turn LIMIT ?'
     return this.#db.all<Sealed & Due>(sql, +isUrgent, lastTurn, limit).flatMap((row) => {
       const name = this.#open(row)

@@ -23,6 +23,7 @@ import { mayHaveLostFile, restoreLostFile, type LostFileParts } from '../backup/
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { unlessDamaged } from '../keys/read-entries.ts'
 import { countFormatOne } from './format-one.ts'
+import { FreshEntries } from './fresh-entries.ts'
 import { IndexFiles } from './index-files.ts'
 import { areKeysOf, IndexLedger } from './index-ledger.ts'
 import type { ChartState } from './index-ledger.ts'
@@ -70,6 +71,7 @@ interface Missing extends PatientItems {
 export class IndexWriter {
   readonly ledger: IndexLedger
   readonly progress: IndexProgress
+  readonly fresh = new FreshEntries()
   readonly #parts: WriterParts
   readonly #member: number
   readonly #files: IndexFiles
@@ -118,6 +120,7 @@ export class IndexWriter {
   }
 
   async close(): Promise<void> {
+    this.fresh.clear()
     await this.#set.terms.close()
     this.progress.close()
   }
@@ -142,6 +145,7 @@ export class IndexWriter {
 
   /** It needs no node, and may run during a step. */
   async erase(erasures: readonly Erasure[]): Promise<void> {
+    if (erasures.length > 0) this.fresh.clear()
     await this.#set.terms.erase(erasures)
     // An erasure that is applied again may take a later version along, which must come back.
     const names = erasures.map(({ subject }) => toHex(subject))
@@ -276,7 +280,7 @@ export class IndexWriter {
     const { chart, head } = await followChartLog(client, subject, { signal })
     const seen = [chart, chart.entries.length] as const
     const entries = await this.#unindexed(name, chart)
-    const parts = { client, packs: keys.packs, signal }
+    const parts = { client, packs: keys.packs, fresh: this.fresh, signal }
     const items = await readItems(parts, subject, entries, RECORDS_PER_STEP)
     const isPartial = items.length === RECORDS_PER_STEP
     this.progress.setGap(name, 'unreadable', isPartial ? 0 : entries.length - items.length)

@@ -15,6 +15,7 @@ import type { IndexProgress } from './index-progress.ts'
 import { IndexWriter } from './index-writer.ts'
 import type { WriterOptions, WriterParts } from './index-writer.ts'
 import type { IndexCommand, IndexStatus } from '../../custodian-api/messages/index-status.ts'
+import type { OpenPack } from '../../custodian-api/messages/pack-keys.ts'
 import type { Erasure } from './term-store.ts'
 
 const TIMES = {
@@ -126,13 +127,18 @@ export class Indexer {
   /** An importer has handed over the keys of a pack, which it is about to register. */
   packKept(subject: Uint8Array, records: number): void {
     // The node may not list the change: it is old, or a recovery has made it use a height again.
-    this.#progress.mark([toHex(subject)], true)
+    this.#progress.markWritten(toHex(subject))
     this.#imports = { atMs: performance.now(), records: this.#imports.records + records }
     // Sooner than searchers would be warned of it.
     this.#flushWithin(TIMES.quietMs)
   }
 
-  /** A write is about to be acknowledged. With `isSoon`, its writer will not flush. */
+  /** The pack's entries came with its keys. They count once the ledger lists them. */
+  expect(pack: OpenPack): void {
+    this.#writer.fresh.add(pack)
+  }
+
+  /** A write is committed. With `isSoon`, its writer will not flush. */
   written(subject: Uint8Array, isSoon: boolean): void {
     this.packKept(subject, 0)
     if (isSoon) this.#flushWithin(TIMES.gatherMs)

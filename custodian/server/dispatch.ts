@@ -7,7 +7,7 @@ import { ROWS, type DoorAnswer, type DoorRequest, type Refusal } from '../../cus
 import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { HandlerParts, Handlers } from './handlers.ts'
 
-export type Dispatch = (request: DoorRequest) => Promise<DoorAnswer>
+export type Dispatch = (request: Exclude<DoorRequest, { kind: 'round' }>) => Promise<DoorAnswer>
 
 export function dispatcher(handlers: Handlers, parts: HandlerParts): Dispatch {
   const { backups, keys } = parts

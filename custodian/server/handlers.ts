@@ -46,7 +46,7 @@ export interface HandlerParts {
 }
 
 export type Handlers = {
-  readonly [Name in RequestName]: (
+  readonly [Name in Exclude<RequestName, 'round'>]: (
     request: RequestValue<Name>,
     parts: HandlerParts,
   ) => Promise<RequestResult<Name>>
@@ -79,6 +79,22 @@ export const HANDLERS: Handlers = {
     await keys.packs.put(pack, Date.now())
     genomes.packKept(pack)
     indexer.packKept(pack.subject, pack.entries.length)
+  },
+  async keepOpenPack(pack, parts) {
+    const entries = pack.entries.map(({ slot, key, note }) => ({ slot, key, note }))
+    await this.keepPack({ ...pack, entries }, parts)
+    parts.indexer.expect(pack)
+    return {}
+  },
+  async keepWrite({ pack, labels }, parts) {
+    const { subject } = pack
+    const store = parts.keys.patients.labels
+    const [added] = await Promise.all([
+      store.begin({ subject, labels, isPreview: false }),
+      this.keepOpenPack(pack, parts),
+    ])
+    const isSettled = await parts.backups.isCurrent(subject, (state) => state.isSettledBy(labels))
+    return { added, isSettled }
   },
   async packNotes({ pack }, { keys }) {
     const { entries = [] } = (await keys.packs.get(pack)) ?? {}

@@ -6,9 +6,9 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { Listen } from '../../custodian-api/config/link-config.ts'
 import { BODY_BYTES_MAX } from '../../custodian-api/requests.ts'
-import { doorRequest, doorAnswer, type DoorAnswer } from '../../custodian-api/wire.ts'
+import { doorRequest, doorAnswer, ROWS, type DoorAnswer } from '../../custodian-api/wire.ts'
 import { refusalOf, type Dispatch } from './dispatch.ts'
-import { listenForGateways } from './tls-listener.ts'
+import { KEEP_ALIVE, listenForGateways } from './tls-listener.ts'
 
 /** Bytes a Unix socket's path may have; Linux takes 107, macOS 103. */
 export const SOCKET_PATH_MAX = 103
@@ -45,7 +45,7 @@ export class CustodianDoor {
   async start(): Promise<void> {
     if (this.#servers.length > 0) return
     await rm(this.#path, { force: true })
-    const server = createServer((request, response) => void this.#serve(request, response))
+    const server = createServer(KEEP_ALIVE, (request, response) => void this.#serve(request, response))
     server.requestTimeout = 10_000
     await new Promise<void>((resolve, reject) => {
       server.once('error', reject)
@@ -68,17 +68,19 @@ export class CustodianDoor {
   }
 
   /** Also for the updates that run in this process. */
-  async respond(request: Uint8Array | Promise<Uint8Array>): Promise<Uint8Array> {
-    const answer = await this.#answer(request).catch((error: unknown): DoorAnswer => {
+  async respond(request: Uint8Array | Promise<Uint8Array>, isInRound = false): Promise<Uint8Array> {
+    const answer = await this.#answer(request, isInRound).catch((error: unknown): DoorAnswer => {
       this.#logger.warn({ error }, 'a request at the door was refused')
       return { kind: 'refused', value: refusalOf(error) }
     })
     return encode(doorAnswer, answer)
   }
 
-  async #answer(request: Uint8Array | Promise<Uint8Array>): Promise<DoorAnswer> {
+  async #answer(request: Uint8Array | Promise<Uint8Array>, isInRound: boolean): Promise<DoorAnswer> {
     const asked = decode(doorRequest, await request, { maxBytes: BODY_BYTES_MAX })
-    return this.#dispatch(asked)
+    if (isInRound && ROWS[asked.kind].step === undefined) throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'this request cannot be part of a round' })
+    if (asked.kind !== 'round') return this.#dispatch(asked)
+    return { kind: 'round', value: await Promise.all(asked.value.map((each) => this.respond(each, true))) }
   }
 }
 

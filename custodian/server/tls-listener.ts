@@ -8,6 +8,8 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import type { Listen } from '../../custodian-api/config/link-config.ts'
 
+/** A caller's connection outlasts the pauses between its writes. */
+export const KEEP_ALIVE = { keepAliveTimeout: 120_000 } as const
 const FIXED = { minVersion: 'TLSv1.3' } as const
 const EXACT = { subject: 'never', wildcards: false } as const
 
@@ -24,7 +26,7 @@ export async function listenForGateways(
   logger: Logger,
 ): Promise<Server> {
   const tls = new ServerTls('listen.tls', listen.tls)
-  const options = { ...FIXED, ...tls.options, handshakeTimeout: 10_000 }
+  const options = { ...FIXED, ...KEEP_ALIVE, ...tls.options, handshakeTimeout: 10_000 }
   const server = createServer(options, (request, response) => {
     if (isListed(request.socket as TLSSocket, listen.gateways)) return serve(request, response)
     logger.warn({ address: request.socket.remoteAddress }, 'a caller is not in listen.gateways')

@@ -26,6 +26,7 @@ import {
   PATIENTS_AT_ONCE,
   type ImportCounts,
   type RunCallbacks,
+  type RunOptions,
 } from '../writes/import-run.ts'
 import type { Institution } from '../core/institution.ts'
 import { canPack } from '../charts/stored-chart.ts'
@@ -156,7 +157,7 @@ export async function importChart(
   institution: Parts,
   route: Omit<Route, 'patient'>,
   resources: readonly PlannedResource[],
-  options: Pick<FhirImportOptions, 'source' | 'by' | 'onStored'>,
+  options: Pick<RunOptions, 'source' | 'by' | 'onStored' | 'onLateFailure'>,
 ): Promise<Pick<FhirImportResult, 'stillOpen'>> {
   const run = new ImportRun(institution, { ...options, indexSoon: true })
   await storeWrites(run, route, resources)

@@ -11,7 +11,7 @@ import { collectable } from '../writes/collection.ts'
 import { EarlierLabels } from '../writes/earlier-labels.ts'
 import type { Institution } from '../core/institution.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
-import { entryMakerOf, planVersions, type VersionPlan } from '../writes/pack-import.ts'
+import { entryMakerOf, planOnce, type VersionPlan } from '../writes/pack-import.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { latestVersion, type StoredChart } from '../charts/stored-chart.ts'
 
@@ -47,7 +47,7 @@ export async function previewChart(
               new EarlierLabels(scope, parts, others).preview(given),
             ),
       ])
-  const plan = await planVersions(chart, scope, recognise(resources), client.nowMs())
+  const plan = await planOnce(chart, scope, recognise(resources))
   const { entryOf } = entryMakerOf(parts, scope)
   const entries = plan.versions.map((place) => ({
     ...entryOf(place.known.resource, resolve),

@@ -10,7 +10,7 @@ import { originOf } from '../../interop/updates/keys.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { askOnce } from '../core/answers.ts'
+import { askOnce, withAnswers, type SharedAnswers } from '../core/answers.ts'
 import { hasClosedRecords } from '../charts/log-index.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
@@ -51,6 +51,10 @@ async function erasedCharts(
 
 const questionOf = (subject: Uint8Array): string => `tombstones ${toHex(subject)}`
 
+/** The shared answers that follow from an account's tombstones, and are forgotten with them. */
+export const afterTombstones = (parts: SharedAnswers, subject: Uint8Array): SharedAnswers =>
+  askOnce(parts, questionOf(subject), () => withAnswers({}))
+
 /** Call it when an account has been given identifiers, which may be those of an erased one. */
 export function forgetTombstones({ parts, log }: StoredChart): void {
   parts.answers?.delete(questionOf(log.chart.subject))
@@ -71,7 +75,7 @@ async function tombstonesOf(
     if (tagKey) all.push(new ClosedRecords(other, createTagDictionary(tagKey)))
   }
   const sinceMs = Number(log.rows[0]?.timeMs ?? Infinity)
-  const erased = await askOnce(parts, questionOf(subject), () =>
+  const erased = await askOnce(afterTombstones(parts, subject), 'erased', () =>
     erasedCharts(parts, { kind: 'accounts', value: [subject, ...others] }, sinceMs),
   )
   return [...all, ...erased]

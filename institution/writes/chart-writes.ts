@@ -1,7 +1,11 @@
 /** Changes a chart: works from its current state, and starts again if that has moved on. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { commitTransaction } from '../../client/actions/commit-transaction.ts'
-import { storeEntries, type StoreOptions } from '../../client/actions/store-entries.ts'
+import {
+  storeEntries,
+  type PackKeyStore,
+  type StoreOptions,
+} from '../../client/actions/store-entries.ts'
 import type { Client } from '../../client/create-client.ts'
 import { isRetryable } from '../../client/errors.ts'
 import { resultOf } from '../../client/failed-call.ts'
@@ -120,6 +124,8 @@ export interface Appended<Entry extends EntryInput> extends Pick<
   readonly entries: readonly Entry[]
   /** The same for the same entries at the same revision, so that an incomplete import goes on. */
   readonly importId?: (entries: readonly Entry[], revision: number) => Uint8Array
+  /** Default: the custodian's. */
+  readonly keepPack?: PackKeyStore['keepPack'] | undefined
   /** Called for each entry once it is visible. */
   readonly onStored: (entry: Entry, stored: StoredRecord) => void
 }
@@ -128,7 +134,7 @@ export interface Appended<Entry extends EntryInput> extends Pick<
 export async function appendEntries<Entry extends EntryInput>(
   { client, door, member: custodian }: PackParts,
   chart: StoredChart,
-  { kinds, entries: all, importId, onStored, onProgress, spool }: Appended<Entry>,
+  { kinds, entries: all, importId, onStored, onProgress, spool, keepPack }: Appended<Entry>,
 ): Promise<void> {
   const {
     head,
@@ -148,7 +154,7 @@ export async function appendEntries<Entry extends EntryInput>(
     const sent = await storeEntries(
       client,
       { subject, custodian, revision, kinds, entries, id, pending },
-      door,
+      { keepPack: keepPack ?? ((...pack) => door.keepPack(...pack)), isConcurrent: true },
       {
         attempt,
         onProgress: (count) => onProgress?.(done + count, all.length),

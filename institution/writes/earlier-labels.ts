@@ -6,7 +6,8 @@
  * Use one `EarlierLabels` for each import, in this order:
  *
  * 1. `apply` tells the custodian the import's labels and references, and raises the resources. This
- *    comes before storing, so of two concurrent imports at least one sees the other.
+ *    comes before storing, so of two concurrent imports at least one sees the other. In its
+ *    place, `assumePlain` lets `keepPack` tell them, which is still before the transaction.
  * 2. `describe` adds a memo of those labels to each descriptor that has room, for use in a
  *    recovery. Call `stored` once the entry is committed. Pass both the objects that `apply`
  *    returned, not copies.
@@ -17,6 +18,8 @@
  * No resource is returned below its planned level. Of these methods, only `replace` makes the
  * custodian forget a level.
  */
+import type { PackKeys } from '../../client/packs/deal-keys.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { idOf, itemsOf, labelsOf, type Item } from '../../custodian-api/labels/items.ts'
 import { withMemo, type MemoEntry } from '../../custodian-api/labels/memo.ts'
 import type {
@@ -42,6 +45,10 @@ import type { Institution } from '../core/institution.ts'
 import { findRecord, recordIdOf, type RecordScope } from '../charts/record-lookup.ts'
 import { entryKeyIn, recordIdIn, RecordNames } from '../charts/record-names.ts'
 import { IMPORT_DEFAULTS, retry } from '../core/retry.ts'
+import { isPlain, noteAnswer } from './plain-citations.ts'
+
+/** The resources inherit something after all. Their pack was not registered. */
+export class NotPlain extends Error {}
 
 /** A record that is stored at a lower level than what it cites now asks for. */
 export interface OpenRecord {
@@ -75,6 +82,10 @@ export class EarlierLabels {
   readonly #told = new Map<object, RememberedLabels>()
   readonly #withMemo = new Set<object>()
   readonly #packed = new Set<object>()
+  /** The resources whose labels go with their keys. */
+  #assumed: readonly PlannedResource[] | undefined
+  /** As of the last pack's keys. Undefined if no labels have gone with any. */
+  #wasSettled: boolean | undefined
 
   /** `others` are the merged accounts, whose records a resource may cite too. */
   constructor(scope: RecordScope, parts: Parts, others: readonly Uint8Array[] = []) {
@@ -89,9 +100,37 @@ export class EarlierLabels {
    */
   async apply(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
     const told = resources.map((each) => this.#labelsOf(each))
-    const raised = this.#raise(resources, await this.#add(told.flatMap(itemsOf)))
+    const added = await this.#add(told.flatMap(itemsOf))
+    noteAnswer(this.#scope.subject, resources, added)
+    const raised = this.#raise(resources, added)
     raised.forEach((resource, at) => this.#told.set(resource, told[at]!))
     return raised
+  }
+
+  /** As `apply` for resources that inherit nothing, but without a call. `keepPack` checks that. */
+  assumePlain(resources: readonly PlannedResource[]): readonly PlannedResource[] {
+    for (const each of resources) this.#told.set(each, this.#labelsOf(each))
+    return (this.#assumed = resources)
+  }
+
+  /** For each pack, before its transaction. Throws `NotPlain` after a wrong assumption. */
+  async keepPack(keys: PackKeys, entries: readonly EntryInput[]): Promise<void> {
+    const { door: custodian } = this.#parts
+    if (this.#assumed === undefined) return custodian.keepPack(keys, entries)
+    const labels = labelsOf([...this.#told.values()].flatMap(itemsOf))
+    const { added, isSettled } = await custodian.keepWrite(keys, entries, labels)
+    noteAnswer(this.#scope.subject, this.#assumed, added)
+    if (!isPlain(added)) throw new NotPlain()
+    this.#wasSettled = isSettled
+  }
+
+  /**
+   * Whether the write may be acknowledged before `finishPacks`. The custodian found nothing to raise
+   * or back up, after the chart was read. The write has committed at that revision, so a write that
+   * raises a level since then commits later, and finds these records when it finishes.
+   */
+  get isSettled(): boolean {
+    return this.#wasSettled === true && this.#packed.size === this.#told.size
   }
 
   /** As `apply`, but the custodian learns nothing. */
@@ -130,6 +169,9 @@ export class EarlierLabels {
     close: (needs: Need[]) => Promise<OpenRecord[]>,
   ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
     const { client, door: custodian } = this.#parts
+    // There was no pack to take them along.
+    if (this.#assumed && this.#wasSettled === undefined)
+      await this.#add([...this.#told.values()].flatMap(itemsOf))
     const packed = labelsOf([...this.#packed].flatMap((each) => itemsOf(this.#told.get(each)!)))
     const others = [...this.#told]
       .flatMap(([each, { resources }]) => (this.#packed.has(each) ? [] : resources))
@@ -162,6 +204,7 @@ export class EarlierLabels {
   }
 
   #raise(resources: readonly PlannedResource[], known: LabelsAdded): PlannedResource[] {
+    if (isPlain(known)) return [...resources]
     const inherited = new Map<string, number>()
     const byKey = new Map<string, number>()
     const names = new RecordNames(known.named)
@@ -235,7 +278,9 @@ export class EarlierLabels {
 
   #finish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
     const { client, door: custodian } = this.#parts
-    return retry(client, () => custodian.finishLabels({ ...asked, subject: this.#scope.subject }))
+    const finish = () => custodian.finishLabels({ ...asked, subject: this.#scope.subject })
+    // Nobody waits for a settled write, and its retries would keep a stopping process alive.
+    return this.isSettled ? finish() : retry(client, finish)
   }
 }
 

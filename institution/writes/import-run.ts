@@ -1,4 +1,7 @@
-/** Stores the accounts of one import, and counts what its report says. */
+/**
+ * Stores the accounts of one import, and counts what its report says. FHIR writes, bundles, imports
+ * and messages all go through `storePacks`, which has their steps in order.
+ */
 import type { Resolver } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { recognise } from '../../interop/fhir/record.ts'
@@ -11,11 +14,12 @@ import { createTagDictionary } from '../../privacy/tags.ts'
 import { closeEntries } from './close-entries.ts'
 import { collectable, resolverAmong } from './collection.ts'
 import { importProviders, isForInstitutionChart } from './institution-chart.ts'
-import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
+import { EarlierLabels, NotPlain, type OpenRecord } from './earlier-labels.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
 import { importPacked, type PackImportOptions } from './pack-import.ts'
+import { seemPlain } from './plain-citations.ts'
 import { importResources, type StoredRecord } from './record-import.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
@@ -75,7 +79,15 @@ export interface RunCallbacks extends Pick<PackImportOptions, 'by'> {
   ) => void
 }
 
-type RunOptions = RunCallbacks & Pick<RecordScope, 'source'> & { readonly indexSoon: boolean }
+export interface RunOptions extends RunCallbacks, Pick<RecordScope, 'source'> {
+  readonly indexSoon: boolean
+  /**
+   * A process that stays gives this, and a settled write then returns before its labels are
+   * finished. It gets the error if that fails. The chart's next write or backup makes up for it.
+   */
+  readonly onLateFailure?: (error: unknown) => void
+}
+
 type Parts = Pick<Institution, 'client' | 'door' | 'member'> & Partial<Pick<Institution, 'senders'>>
 type Route = Readonly<Record<'subject' | 'tagKey', Uint8Array>>
 
@@ -156,7 +168,8 @@ export class ImportRun {
   async storeFormatOne(route: Route, selected: readonly PlannedResource[]): Promise<void> {
     const { client, door: custodian, member } = this.parts
     const scope = this.scopeOf(route)
-    const { labels, resources } = await this.#begin(scope, selected, 1)
+    const labels = new EarlierLabels(scope, this.parts)
+    const resources = await labels.apply(await this.#allowed(scope, selected, 1))
     this.refused += selected.length - resources.length
     this.countOffered(scope.subject, resources)
     const levels = new Map<string, Confidentiality>()
@@ -172,34 +185,67 @@ export class ImportRun {
   async storePacks(
     route: Route,
     selected: readonly PlannedResource[],
-    { parts = this.parts, resolve = this.#resolve, atRevision, onStored, sharesLater }: Basis = {},
+    basis: Basis = {},
   ): Promise<void> {
+    const { parts = this.parts, resolve = this.#resolve, atRevision, onStored, sharesLater } = basis
     const scope = this.scopeOf(route)
+    const { subject } = scope
+
+    // 1. Leave out what belongs to the institution chart, and what the patient has forbidden.
     const own = await this.#withoutProviders(parts, scope, selected)
-    const others = await otherAccounts(parts, scope.subject)
-    const { labels, resources } = await this.#begin(scope, own, 2, { parts, resolve }, others)
-    if (atRevision === undefined) this.countOffered(scope.subject, resources)
+    const others = await otherAccounts(parts, subject)
+    const allowed = await this.#allowed(scope, own, 2, basis)
+
+    // 2. Raise each resource to the level of what it cites.
+    const labels = new EarlierLabels(scope, this.parts, others)
+    const isAssumed = others.length === 0 && (await this.#seemPlain(parts, scope, allowed))
+    const resources = isAssumed ? labels.assumePlain(allowed) : await labels.apply(allowed)
+    const areFinal = atRevision === undefined && !isAssumed
+    if (areFinal) this.countOffered(subject, resources)
+
+    // 3. Plan the versions, hand over the keys beside the staging, and commit.
     const erased: PlannedResource[] = []
-    const callbacks = this.#callbacks(scope.subject)
-    await importPacked(parts, scope, recognise(resources), {
-      ...callbacks,
-      onClosed: (resource, state) => {
-        if (state === 'erased') erased.push(resource as PlannedResource)
-        callbacks.onClosed?.(resource, state)
-      },
-      atRevision,
-      describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
-      onStored: (resource, stored) => {
-        labels.stored(resource)
-        onStored?.(resource, stored)
-        callbacks.onStored(resource, stored)
-      },
-      resolve: resources.length < own.length ? resolverAmong(own, resolve) : resolve,
-    })
+    const callbacks = this.#callbacks(subject)
+    try {
+      await importPacked(parts, scope, recognise(resources), {
+        ...callbacks,
+        atRevision,
+        resolve: resources.length < own.length ? resolverAmong(own, resolve) : resolve,
+        describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
+        keepPack: (keys, entries) => labels.keepPack(keys, entries),
+        onStored: (resource, stored) => {
+          labels.stored(resource)
+          onStored?.(resource, stored)
+          callbacks.onStored(resource, stored)
+        },
+        onClosed: (resource, state) => {
+          if (state === 'erased') erased.push(resource as PlannedResource)
+          callbacks.onClosed?.(resource, state)
+        },
+      })
+    } catch (error) {
+      if (!(error instanceof NotPlain)) throw error
+      // They no longer seem plain, so step 2 asks the custodian this time.
+      return this.storePacks(route, selected, basis)
+    }
     this.refused += own.length - resources.length
-    if (atRevision !== undefined) this.countOffered(scope.subject, resources)
-    this.stillOpen.push(await this.#finish(scope, labels, erased))
-    if (!sharesLater) await this.shareLabels([scope.subject, ...others])
+    if (!areFinal) this.countOffered(subject, resources)
+
+    // 4. Close the earlier records that cite what is closed now, and back up what no memo holds.
+    if (labels.isSettled) void this.#closeEarlier(scope, labels).catch(this.options.onLateFailure)
+    else this.stillOpen.push(await this.#finish(scope, labels, erased))
+    if (!sharesLater) await this.shareLabels([subject, ...others])
+  }
+
+  /** Only new records: a stored one may inherit through what its earlier versions cite. */
+  async #seemPlain(
+    parts: Parts,
+    scope: RecordScope,
+    resources: readonly PlannedResource[],
+  ): Promise<boolean> {
+    if (!this.options.onLateFailure || !seemPlain(scope.subject, resources)) return false
+    const chart = await readStoredChart(parts, scope.subject)
+    return resources.every((each) => latestVersion(chart.find(scope, each)) === 0)
   }
 
   /** Closes the records that cite something closed in another of these merged accounts. */
@@ -222,13 +268,16 @@ export class ImportRun {
     labels: EarlierLabels,
     erased: readonly PlannedResource[] = [],
   ): Promise<OpenRecord[]> {
-    const { indexSoon } = this.options
-    const { open, isBackedUp } = await labels.finishPacks({ indexSoon }, (needs) =>
-      closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count)),
-    )
+    const { open, isBackedUp } = await this.#closeEarlier(scope, labels)
     if (erased.length > 0) await this.#forgetErased(scope, erased)
     if (!isBackedUp) await retry(this.parts.client, () => this.parts.door.backUp(scope.subject))
     return open
+  }
+
+  #closeEarlier(scope: RecordScope, labels: EarlierLabels): ReturnType<typeof labels.finishPacks> {
+    return labels.finishPacks(this.options, (needs) =>
+      closeEntries(this.parts, scope, needs, (count) => (this.relabelled += count)),
+    )
   }
 
   /** The custodian was told of every resource, also of those that stayed out as erased. */
@@ -275,17 +324,14 @@ export class ImportRun {
     )
   }
 
-  async #begin(
+  #allowed(
     scope: RecordScope,
     selected: readonly PlannedResource[],
     format: 1 | 2,
     { parts = this.parts, resolve = this.#resolve }: Basis = {},
-    others: readonly Uint8Array[] = [],
-  ): Promise<{ labels: EarlierLabels; resources: PlannedResource[] }> {
+  ): Promise<readonly PlannedResource[]> {
     for (const { owner, name } of selected) if (owner === 'nobody') this.placed.add(name)
-    const labels = new EarlierLabels(scope, this.parts, others)
-    const kept = await collectable(parts, scope, selected, { format, resolve })
-    return { labels, resources: await labels.apply(kept) }
+    return collectable(parts, scope, selected, { format, resolve })
   }
 
   scopeOf({ subject, tagKey }: Route): RecordScope {

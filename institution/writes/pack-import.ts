@@ -1,4 +1,5 @@
 /** Imports the FHIR resources of one account as packs. */
+import type { PackKeyStore } from '../../client/actions/store-entries.ts'
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -29,7 +30,7 @@ import { IMPORT_DEFAULTS } from '../core/retry.ts'
 import { latestVersion, readStoredChart } from '../charts/stored-chart.ts'
 import type { ChartRecord, PackParts, StoredChart } from '../charts/stored-chart.ts'
 import { SUMMARY_RULE } from '../charts/summary-rule.ts'
-import { findBarred, type Moved } from '../tombstones/consult.ts'
+import { afterTombstones, findBarred, type Moved } from '../tombstones/consult.ts'
 import { fingerprintTags } from '../tombstones/fingerprints.ts'
 import { findBar, hasPlace, versionsByName, type ClosedVersion } from '../charts/version-rules.ts'
 
@@ -44,6 +45,8 @@ export interface PackImportOptions {
   readonly resolve?: Resolver | undefined
   /** Gives the descriptor to store in place of the entry's own. */
   readonly describe?: ((resource: FhirResource, entry: EntryInput) => Uint8Array) | undefined
+  /** Default: the custodian's. */
+  readonly keepPack?: PackKeyStore['keepPack'] | undefined
   /** Who writes. Default: the source. */
   readonly by?: Authorship | undefined
   /** The resources hold only at this revision of the chart. At another, it throws `Overtaken`. */
@@ -193,6 +196,30 @@ export async function planVersions(
   return { versions: rounds.flat(), ...linked }
 }
 
+interface LastPlan {
+  readonly chart: StoredChart
+  readonly resources: readonly KnownResource[]
+  readonly plan: VersionPlan
+}
+
+/** As `planVersions`, but a write takes over its preview's plan if nothing has changed since. */
+export async function planOnce(
+  chart: StoredChart,
+  scope: RecordScope,
+  resources: readonly KnownResource[],
+): Promise<VersionPlan> {
+  const { answers } = afterTombstones(chart.parts, scope.subject)
+  const last = answers?.get('plan') as LastPlan | undefined
+  const isSame =
+    last?.chart === chart &&
+    last.resources.length === resources.length &&
+    last.resources.every(({ resource }, at) => resource === resources[at]!.resource)
+  if (isSame) return last.plan
+  const plan = await planVersions(chart, scope, resources, chart.parts.client.nowMs())
+  answers?.set('plan', { chart, resources, plan } satisfies LastPlan)
+  return plan
+}
+
 /** Whether that version of its record has the resource's content. */
 export async function isStored(
   chart: StoredChart,
@@ -217,39 +244,19 @@ export async function importPacked(
   parts: PackParts,
   scope: RecordScope,
   resources: readonly KnownResource[],
-  { onStored, onClosed, onProgress, resolve: outer, by, describe, atRevision }: PackImportOptions,
+  options: PackImportOptions,
 ): Promise<void> {
+  const { onStored, onClosed, onProgress, keepPack, resolve: outer, atRevision } = options
   const own = resolverOf(resources.map(({ resource }) => resource))
   const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
-  const { tagOf, entryOf } = entryMakerOf(parts, scope)
   const closed = await changeChart(parts, scope.subject, async (chart) => {
     if (atRevision !== undefined && atRevision !== chart.log.head.revision) throw new Overtaken()
-    const plan = await planVersions(chart, scope, resources, parts.client.nowMs())
+    const plan = await planOnce(chart, scope, resources)
     if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
-    const unlinked = plan.versions.map(({ changedMs, ...place }) => {
-      const { resource, digest } = place.known
-      const note = encodeNote({
-        content: { kind: 'digest', value: fromHex(digest) },
-        changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
-      })
-      const entry = entryOf(resource, resolve, by)
-      const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, tagOf)
-      // Without an id, this is the tag by which the patient can share it alone.
-      const own = (resource.id ?? fullUrlOf(resource)) ? [] : scope.tags.padding(place.record)
-      const built = { ...entry, tags: [...tags, ...own.slice(0, 1)], ...place, note }
-      return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }
-    })
-    const linked = unlinked.map((entry) => ({
-      ...entry,
-      tags: plan.links.withTags(entry.known.resource, entry.tags),
-    }))
-    // An earlier protocol would not index the links. The custodian adds them after the vote.
-    const hasLinks = linked.some(({ tags }, at) => tags !== unlinked[at]!.tags)
-    const entries =
-      hasLinks && (await hasProtocol(parts.client, LINKS_PROTOCOL)) ? linked : unlinked
     await appendEntries(parts, chart, {
       kinds: LABEL_KINDS,
-      entries: withSummaryFlags(entries),
+      entries: await entriesOf(chart, scope, plan, { ...options, resolve }),
+      keepPack,
       importId: (list, revision) =>
         importIdOf(
           scope,
@@ -262,6 +269,38 @@ export async function importPacked(
     return plan.closed
   })
   for (const { resource, state } of closed) onClosed?.(resource, state)
+}
+
+/** The entries of a plan's new versions, with their notes, tags and links. */
+async function entriesOf(
+  chart: StoredChart,
+  scope: RecordScope,
+  plan: VersionPlan,
+  { resolve, by, describe }: PackImportOptions & { readonly resolve: Resolver },
+): Promise<readonly (EntryInput & Pick<NewVersion, 'known'>)[]> {
+  const { parts } = chart
+  const { tagOf, entryOf } = entryMakerOf(parts, scope)
+  const unlinked = plan.versions.map(({ changedMs, ...place }) => {
+    const { resource, digest } = place.known
+    const note = encodeNote({
+      content: { kind: 'digest', value: fromHex(digest) },
+      changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
+    })
+    const entry = entryOf(resource, resolve, by)
+    const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, tagOf)
+    // Without an id, this is the tag by which the patient can share it alone.
+    const own = (resource.id ?? fullUrlOf(resource)) ? [] : scope.tags.padding(place.record)
+    const built = { ...entry, tags: [...tags, ...own.slice(0, 1)], ...place, note }
+    return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }
+  })
+  const linked = unlinked.map((entry) => ({
+    ...entry,
+    tags: plan.links.withTags(entry.known.resource, entry.tags),
+  }))
+  // An earlier protocol would not index the links. The custodian adds them after the vote.
+  const hasLinks = linked.some(({ tags }, at) => tags !== unlinked[at]!.tags)
+  const entries = hasLinks && (await hasProtocol(parts.client, LINKS_PROTOCOL)) ? linked : unlinked
+  return withSummaryFlags(entries)
 }
 
 /**

@@ -14,12 +14,13 @@ t.test('a request succeeds although every kept connection is dead', async (t) =>
   const server = createServer((request, response) => {
     if (used.has(request.socket)) return void request.socket.destroy()
     used.add(request.socket)
-    response.end(encode(doorAnswer, { kind: 'relation', value: { tagKey: null } }))
+    response.end(encode(doorAnswer, { kind: 'enrolment', value: { transaction: null } }))
   })
   await once(server.listen(socket), 'listening')
   const client = new CustodianDoorClient({ socket })
   t.teardown(() => void (client.close(), server.close()))
-  const ask = () => client.tagKey(new Uint8Array(32))
+  // These share no round, so each takes a connection.
+  const ask = () => client.enrolment(new Uint8Array(32))
   await Promise.all([ask(), ask(), ask()])
   await t.resolves(ask())
 })

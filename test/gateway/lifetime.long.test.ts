@@ -23,6 +23,7 @@ import { sendRefusal } from '../../gateway/fhir/http.ts'
 import { serveWrites } from '../../gateway/fhir/write/routes.ts'
 import { readText } from '../../host/yaml.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
+import { levelOf } from '../../institution/charts/stored-chart.ts'
 import { appendEntries, changeChart } from '../../institution/writes/chart-writes.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -345,6 +346,48 @@ await t.test('a round of writes reads the ledger once, and obeys a suspension', 
   }
   t.equal((await post(observation(patients[0]))).statusCode, 201)
 })
+
+await t.test('a plain write is acknowledged before its labels are finished', async (t) => {
+  t.setTimeout(60_000)
+  const patient = await newPatient()
+  await writeHere(observation(patient))
+  const acknowledged = Promise.withResolvers()
+  const finishLabels = hospital.door.finishLabels.bind(hospital.door)
+  const finishing = t.capture(hospital.door, 'finishLabels', (asked) =>
+    acknowledged.promise.then(() => finishLabels(asked)),
+  )
+  const before = cost.custodian
+  t.equal((await writeHere(observation(patient))).status, 201)
+  t.equal(cost.custodian - before, 4, 'the tag key, tombstones, keys with labels, and the finish')
+  acknowledged.resolve()
+  t.same(await finishing.calls[0].returned, { inherited: [], isBackedUp: true })
+})
+
+for (const moment of ['before the write', 'before its keys', 'after its keys']) {
+  await t.test(`a write that seems plain inherits what was closed ${moment}`, LONG, async (t) => {
+    const patient = await newPatient()
+    const { id } = await send('POST', 'Observation', observation(patient))
+    const citing = () => observation(patient, { derivedFrom: [{ reference: `Observation/${id}` }] })
+    await writeHere(citing())
+    const system = 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality'
+    const closed = observation(patient, { id, meta: { security: [{ system, code: 'R' }] } })
+    const close = (now) => now === moment && send('PUT', `Observation/${id}`, closed)
+    const keepWrite = hospital.door.keepWrite.bind(hospital.door)
+    const keeping = t.capture(hospital.door, 'keepWrite', async (...asked) => {
+      keeping.restore()
+      await close('before its keys')
+      return keepWrite(...asked).finally(() => close('after its keys'))
+    })
+    await close('before the write')
+    const written = await writeHere(citing())
+    t.equal(keeping.calls.length, 1)
+    const { chart, rows } = await getChartLog(hospital.client, patient.subject)
+    const versions = historyOf(chart, fromHex(written.id))
+    t.same(versions.map(levelOf), ['R'])
+    const later = rows.slice(versions[0].position).filter(({ change }) => change.kind !== 'pack')
+    t.same(later, [], 'it was never open')
+  })
+}
 
 await t.test('requests that arrive together enrol each person once', LONG, async (t) => {
   const people = ['a', 'b', 'a', 'b'].map((value, at) => ({

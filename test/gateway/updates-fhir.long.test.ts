@@ -126,7 +126,7 @@ await t.test('an overtaken transaction is stored whole or not at all', LONG, asy
   const get =
     (door, name) =>
     async (...args) => {
-      if (name === 'keepPack') await rival()
+      if (name === 'keepPack' || name === 'keepWrite') await rival()
       return door[name](...args)
     }
   const institution = { ...hospital, door: new Proxy(hospital.door, { get }) }

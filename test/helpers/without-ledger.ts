@@ -17,7 +17,13 @@ export const NO_INDEX = {
 
 const IDLE_PARTS = {
   backups: { backUp() {}, busy() {}, changed() {}, giveWay() {}, isCurrent: () => false },
-  indexer: { carryOut: () => NO_INDEX, identityChanged() {}, packKept() {}, written() {} },
+  indexer: {
+    carryOut: () => NO_INDEX,
+    expect() {},
+    identityChanged() {},
+    packKept() {},
+    written() {},
+  },
   genomes: { packKept() {} },
   tombstones: { answer: () => [] },
   mayAnswer() {},

@@ -1,0 +1,46 @@
+/** Holds the entries that came with a pack's keys until they are indexed, so that none is fetched. */
+import { LRUCache } from 'lru-cache'
+import { parseDescriptor } from '../../client/packs/descriptor.ts'
+import type { OpenPack, Plaintext } from '../../custodian-api/messages/pack-keys.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { recordTerms, type ItemTerms } from './item-terms.ts'
+
+const BYTES = { all: 32 * 1024 * 1024, overhead: 512 } as const
+/** The entries of a pack that is never registered stay in memory this long. */
+const KEPT_MS = 60_000
+
+export class FreshEntries {
+  /** By pack and slot. */
+  readonly #packs = new LRUCache<string, Map<number, Plaintext>>({
+    maxSize: BYTES.all,
+    ttl: KEPT_MS,
+    ttlAutopurge: true,
+  })
+
+  /** Call it once the key store has accepted the keys, so that only their holder can give terms. */
+  add({ pack, entries }: OpenPack): void {
+    const slots = new Map<number, Plaintext>()
+    let size = 0
+    for (const { slot, plain } of entries) {
+      if (plain === null) continue
+      slots.set(slot, plain)
+      size += BYTES.overhead + plain.descriptor.length + plain.content.length
+    }
+    if (size > 0) this.#packs.set(toHex(pack), slots, { size })
+  }
+
+  /** Gives an entry's terms once. Undefined if the entry must be read from its pack. */
+  take({ pack, slot }: ChartEntry): ItemTerms | undefined {
+    const name = toHex(pack.pack)
+    const slots = this.#packs.get(name)
+    const plain = slots?.get(slot)
+    slots?.delete(slot)
+    if (slots?.size === 0) this.#packs.delete(name)
+    return plain && recordTerms(parseDescriptor(plain.descriptor), plain.content)
+  }
+
+  clear(): void {
+    this.#packs.clear()
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * Remembers which citations of a chart have lately passed on neither a level nor a former name. It
+ * only predicts the custodian's answer: a wrong prediction costs a second pack, and opens nothing.
+ */
+import { LRUCache } from 'lru-cache'
+import { QUALIFIER } from '../../custodian-api/labels/names.ts'
+import type { LabelsAdded } from '../../custodian-api/messages/labels.ts'
+import type { PlannedResource } from '../../interop/fhir/plan.ts'
+import { toHex } from '../../primitives/bytes.ts'
+
+type Citing = Pick<PlannedResource, 'cites' | 'citedAs' | 'leaves'>
+
+/** A larger write gains little from one call less, and loses much if it must be packed again. */
+const RESOURCES_MAX = 64
+const NAMES_PER_CHART_MAX = 256
+
+/** The time limit is how long the names of an erased record can stay in memory. */
+const byAccount = new LRUCache<string, ReadonlySet<string>>({
+  maxSize: 4 * 1024 * 1024,
+  sizeCalculation: (names) => [...names].reduce((sum, name) => sum + 64 + name.length, 512),
+  ttl: 5 * 60_000,
+  ttlAutopurge: true,
+  noUpdateTTL: true,
+})
+
+export const isPlain = ({ inherited, named }: LabelsAdded): boolean =>
+  inherited.length === 0 && named.length === 0
+
+const areFewAndOpen = (resources: readonly Citing[]): boolean =>
+  resources.length <= RESOURCES_MAX && resources.every(({ leaves }) => leaves.length === 0)
+
+/** A result or a file also cites its own name, which is new with every record. */
+const othersCitedBy = ({ cites, citedAs }: Citing): string[] =>
+  cites.filter((name) => !citedAs.includes(name.replace(QUALIFIER, '')))
+
+export function seemPlain(subject: Uint8Array, resources: readonly Citing[]): boolean {
+  const names = byAccount.get(toHex(subject))
+  if (names === undefined || !areFewAndOpen(resources)) return false
+  return resources.flatMap(othersCitedBy).every((name) => names.has(name))
+}
+
+export function noteAnswer(
+  subject: Uint8Array,
+  resources: readonly Citing[],
+  added: LabelsAdded,
+): void {
+  const account = toHex(subject)
+  if (!isPlain(added) || !areFewAndOpen(resources)) return void byAccount.delete(account)
+  if (seemPlain(subject, resources)) return
+  const names = [...(byAccount.get(account) ?? []), ...resources.flatMap(othersCitedBy)]
+  byAccount.set(account, new Set(names.slice(-NAMES_PER_CHART_MAX)))
+}
