@@ -40,7 +40,7 @@ export class RequestRounds {
   ): Promise<Uint8Array> {
     const rounds = step && (this.#rounds[step] ??= new Rounds(LIMITS, (all) => this.#send(all)))
     const answer = rounds && (await rounds.join({ body, timeoutMs }, body.length))
-    return answer ?? this.#calls.one(body, timeoutMs)
+    return answer?.length ? answer : this.#calls.one(body, timeoutMs)
   }
 
   async #send(all: readonly Asked[]): Promise<(Uint8Array | undefined)[]> {

@@ -55,8 +55,8 @@ const KEY_CHANGED = ['SEAL_OPEN_FAILED', 'RECEIPT_INVALID']
 const GOES_ON_ALONE = ['CLIENT_HOLDERS_TOO_FEW', 'RPC_BODY_TOO_LARGE']
 /** After these, a round's items go alone. The ledger takes a pack's id once, so none is doubled. */
 const ROUND_FAILED = ['CLIENT_TX_FAILED', 'TX_COST_TOO_HIGH', 'TX_PROOF_INVALID']
-/** How long a staged round waits for a slow key store before it goes on without that item. */
-const KEYS_WAIT_MS = 1_000
+/** How long a staged round waits for the first item's keys to be kept, and then for the others. */
+const KEYS_WAIT_MS = { first: 10_000, others: 1_000 } as const
 
 export interface Registration extends RoundOffer {
   /** Resolves once the key store has the keys. */
@@ -311,13 +311,16 @@ export class GroupCommit {
 async function withKeysKept(items: readonly Registration[]): Promise<Registration[]> {
   const ready = new Set<Registration>()
   const keeping = items.map((each) => each.kept.then(() => ready.add(each)))
-  let timer: ReturnType<typeof setTimeout> | undefined
-  await Promise.race([
-    Promise.allSettled(keeping),
-    new Promise((resolve) => (timer = setTimeout(resolve, KEYS_WAIT_MS))),
-  ])
-  clearTimeout(timer)
+  await settledWithin(KEYS_WAIT_MS.first, [Promise.any(keeping)])
+  await settledWithin(KEYS_WAIT_MS.others, keeping)
   return items.filter((each) => ready.has(each) && each.signal?.aborted !== true)
+}
+
+async function settledWithin(ms: number, all: readonly Promise<unknown>[]): Promise<void> {
+  let timer: ReturnType<typeof setTimeout> | undefined
+  const timeout = new Promise((resolve) => (timer = setTimeout(resolve, ms)))
+  await Promise.race([Promise.allSettled(all), timeout])
+  clearTimeout(timer)
 }
 
 const committedHeight = (told: RpcTxStatus | null): number | undefined =>

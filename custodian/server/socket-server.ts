@@ -8,6 +8,7 @@ import type { Listen } from '../../custodian-api/config/link-config.ts'
 import { BODY_BYTES_MAX } from '../../custodian-api/requests.ts'
 import { doorRequest, doorAnswer, ROWS, type DoorAnswer } from '../../custodian-api/wire.ts'
 import { refusalOf, type Dispatch } from './dispatch.ts'
+import { answersInTime } from './round-answers.ts'
 import { KEEP_ALIVE, listenForGateways } from './tls-listener.ts'
 
 /** Bytes a Unix socket's path may have; Linux takes 107, macOS 103. */
@@ -80,7 +81,7 @@ export class CustodianDoor {
     const asked = decode(doorRequest, await request, { maxBytes: BODY_BYTES_MAX })
     if (isInRound && ROWS[asked.kind].step === undefined) throw new SteleError({ code: 'CUSTODIAN_REFUSED', message: 'this request cannot be part of a round' })
     if (asked.kind !== 'round') return this.#dispatch(asked)
-    return { kind: 'round', value: await Promise.all(asked.value.map((each) => this.respond(each, true))) }
+    return { kind: 'round', value: await answersInTime(asked.value.map((each) => this.respond(each, true))) }
   }
 }
 

@@ -1,4 +1,5 @@
 /** Repeats the steps of an import through a node's restart or an election. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { COMMIT_WAIT_MS } from '../../client/actions/commit-transaction.ts'
 import type { Client } from '../../client/create-client.ts'
 import { isRetryable } from '../../client/errors.ts'
@@ -28,6 +29,19 @@ export function retry<T>(
   const when = (error: unknown): boolean =>
     isRetryable(error) && !isDiskFull(error) && !awaitsRecovery(error) && client.nowMs() < deadline
   return retryStep(attempt, { when, pauseMs: IMPORT_DEFAULTS.pauseMs })
+}
+
+/** As `retry`, for work that nobody waits for. Its pauses keep no stopping process alive. */
+export async function retryUnawaited<T>(client: Client, attempt: () => Promise<T>): Promise<T> {
+  const deadline = client.nowMs() + IMPORT_DEFAULTS.patienceMs
+  for (;;) {
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!isRetryable(error) || client.nowMs() >= deadline) throw error
+    }
+    await sleep(4 * IMPORT_DEFAULTS.pauseMs, undefined, { ref: false })
+  }
 }
 
 /** For an import, which outlasts a busy custodian. Every request to the custodian may be repeated. */

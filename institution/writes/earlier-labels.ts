@@ -44,7 +44,7 @@ import { firstHalf, isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import type { Institution } from '../core/institution.ts'
 import { findRecord, recordIdOf, type RecordScope } from '../charts/record-lookup.ts'
 import { entryKeyIn, recordIdIn, RecordNames } from '../charts/record-names.ts'
-import { IMPORT_DEFAULTS, retry } from '../core/retry.ts'
+import { IMPORT_DEFAULTS, retry, retryUnawaited } from '../core/retry.ts'
 import { isPlain, noteAnswer } from './plain-citations.ts'
 
 /** The resources inherit something after all. Their pack was not registered. */
@@ -279,8 +279,7 @@ export class EarlierLabels {
   #finish(asked: Omit<FinishLabels, 'subject'>): Promise<LabelsFinished> {
     const { client, door: custodian } = this.#parts
     const finish = () => custodian.finishLabels({ ...asked, subject: this.#scope.subject })
-    // Nobody waits for a settled write, and its retries would keep a stopping process alive.
-    return this.isSettled ? finish() : retry(client, finish)
+    return this.isSettled ? retryUnawaited(client, finish) : retry(client, finish)
   }
 }
 

@@ -5,11 +5,13 @@ import t, { type Test } from 'tap'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import { CustodianLink } from '../../custodian-api/link.ts'
 import { openPackOf } from '../../custodian-api/messages/pack-keys.ts'
+import { RequestRounds } from '../../custodian-api/request-rounds.ts'
 import { doorAnswer, doorRequest } from '../../custodian-api/wire.ts'
 import { AccountLabels } from '../../custodian/labels/account-labels.ts'
 import { Lookup } from '../../custodian/lookup/lookup.ts'
 import { FreshEntries } from '../../custodian/search/fresh-entries.ts'
 import { readItems } from '../../custodian/search/read-items.ts'
+import { answersInTime } from '../../custodian/server/round-answers.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
 import { openDoor } from '../helpers/custodian-door.ts'
@@ -96,6 +98,15 @@ t.test('a round refuses a round and a malformed request, and answers the rest', 
   const { value } = decode(doorAnswer, await door.respond(round(round(), id(255), sound)))
   const kinds = value.map((each) => decode(doorAnswer, each).kind)
   t.same(kinds, ['refused', 'refused', 'relation'])
+})
+
+t.test('a request that hangs leaves its round, and is sent again alone', async (t) => {
+  const rounds = new RequestRounds({
+    many: () => answersInTime([Promise.resolve(Uint8Array.of(1)), new Promise(() => {})], 1),
+    one: async () => Uint8Array.of(2),
+  })
+  const answers = await Promise.all([0, 1].map(() => rounds.post('ask', Uint8Array.of(0), 1000)))
+  t.same(answers.map(String), ['1', '2'])
 })
 
 t.test('an older custodian gets the requests that it knows', async (t) => {

@@ -182,7 +182,8 @@ async function store(
     source: SOURCE,
     by,
     onStored: (_subject, _resource, stored) => onStored(stored),
-    onLateFailure: (error) => logger.warn({ error }, 'the labels of a write were not finished'),
+    onLateFailure: (error) =>
+      logger.warn({ account: toHex(subject), error }, 'the labels of a write were not finished'),
   })
   // The caller may not know of those records, so only the operator is told.
   if (stillOpen.length > 0) {
