@@ -22,6 +22,7 @@ import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import { defineRequest, done, either, empty, maybe, tagged } from './define-request.ts'
 import { memosAnswer, memosRequest } from './messages/alias-memos.ts'
+import { candidateList, candidatesRequest, type Question } from './messages/candidates.ts'
 import { visitsAnswer, visitsRequest } from './messages/claims.ts'
 import { repairPace } from './messages/repair-pace.ts'
 import { factAnswer, factRequest } from './messages/record-proofs.ts'
@@ -404,6 +405,17 @@ export const REQUESTS = {
     answer: tagged('visits', visitsAnswer),
     timeoutMs: TIMEOUT_MS.chart,
     ifUnknown: () => [],
+    ...NO_NEW_DATA,
+  }),
+  /** At least the live records that fit, whoever may read them. Undefined: list the chart. */
+  proposeRecords: defineRequest({
+    request: candidatesRequest,
+    answer: maybe('proposedRecords', candidateList),
+    method: (subject: Uint8Array, question: Question) => {
+      const { type = null, codes = null, identifiers = null, names = null } = question
+      return { subject, type, codes, identifiers, names }
+    },
+    ifUnknown: () => undefined,
     ...NO_NEW_DATA,
   }),
   studyRows: defineRequest({

@@ -127,6 +127,7 @@ export class Custodian {
     await this.#follower.stop()
     await this.#transport.close()
     await this.#services.indexer.close()
+    this.#services.candidates.close()
     this.#keys.stop()
     await this.#unlock?.()
     this.#unlock = undefined

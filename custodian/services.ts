@@ -1,19 +1,25 @@
 /** Constructs the custodian's services, connects them, and lists their background tasks. */
+import { equalBytes } from '../primitives/bytes.ts'
+import { VOLUME_LIMITS } from '../primitives/calls/volumes.ts'
 import type { Logger } from '../primitives/ports.ts'
+import { followChartLog } from '../client/charts/log-cache.ts'
 import type { Client } from '../client/create-client.ts'
 import { Changes } from '../host/changes.ts'
 import type { Task } from '../host/tasks.ts'
 import { announceTask } from './server/announcer.ts'
 import { Backups } from './backup/backups.ts'
+import { CandidateIndex } from './candidates/candidate-index.ts'
+import { FactStore } from './candidates/fact-store.ts'
 import { Compactor } from './compaction/compactor.ts'
 import type { CustodianConfig } from '../custodian-api/config/config.ts'
 import { dueErasuresTask } from './erasure/due-erasures.ts'
 import { withoutMergedDuplicates } from './patients/duplicates.ts'
-import { ErasureFollower } from './erasure/erasure-follower.ts'
+import { erasesOnlyCopies, ErasureFollower } from './erasure/erasure-follower.ts'
 import { foreignDealingsTask } from './repair/foreign-dealings.ts'
 import { Genomes } from './genomics/genomes.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
+import { readEntries } from './keys/read-entries.ts'
 import { Linker } from './links/linker.ts'
 import { lookupsTask } from './lookup/build.ts'
 import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
@@ -67,7 +73,11 @@ export function createServices(
     { ...options, pollMs: ERASURE_POLL_MS },
     {
       ...parts,
-      alsoErase: (erased) => indexer.erase(erased),
+      async alsoErase(erased) {
+        const ofRecords = erased.filter((each) => !erasesOnlyCopies(each))
+        candidates.erase(ofRecords.map(({ subject }) => subject))
+        await indexer.erase(erased)
+      },
       eraseLinked: (subject) => linker.eraseLinked(subject),
       onApplied(subject) {
         backups.changed(subject)
@@ -77,7 +87,17 @@ export function createServices(
     },
   )
   const tombstones = new Tombstones({ client, keys, member, backups, mayAnswer, logger, signal })
-  const indexer = new Indexer({ ...options, masterKey }, parts)
+  const candidates = new CandidateIndex({
+    ...parts,
+    store: new FactStore(directory, masterKey),
+    logOf: (subject) => followChartLog(client, subject, { signal }),
+    read: (entries) => readEntries(parts, entries),
+  })
+  function onChart(subject: Uint8Array, logBytes: number): void {
+    const isPatient = !equalBytes(subject, client.signer().id)
+    if (isPatient && logBytes > VOLUME_LIMITS.undividedBytes) candidates.changed(subject)
+  }
+  const indexer = new Indexer({ ...options, masterKey }, { ...parts, onChart })
   const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {
     updates.requireRunning()
     return respond(request)
@@ -96,6 +116,7 @@ export function createServices(
   const background: readonly Task[] = [
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...withTasks.flatMap((service) => service.background),
+    ...candidates.background,
     dueErasuresTask(config, { ...parts, onUndone }),
     foreignDealingsTask(options, { ...parts, repair }),
     tagKeysTask(config, parts),
@@ -112,6 +133,7 @@ export function createServices(
     erasures,
     tombstones,
     indexer,
+    candidates,
     updates,
     repair,
     compactor,

@@ -1442,6 +1442,8 @@ export interface RpcVisitState {
     /** the institution that registered it */
     readonly member: number
   }[]
+  /** the newest version of each of `records`, or 0 if the reader may not open it */
+  readonly versions?: readonly number[]
   /** the patient's merged accounts, the survivor first; absent if it is alone */
   readonly merged?: readonly string[]
 }
@@ -2111,6 +2113,8 @@ export interface SignedMethods {
       readonly seen?: number
       /** list the permitted format 1 records */
       readonly older?: boolean
+      /** judge these packed records, and watch the permitted ones */
+      readonly records?: readonly string[]
     }
     readonly result: RpcVisitState
   }

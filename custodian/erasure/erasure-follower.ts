@@ -40,7 +40,7 @@ const BATCH = 64
 /** The wait between attempts to confirm doubles up to this. */
 const CONFIRM_WAIT_MS_MAX = 60_000
 
-const erasesOnlyCopies = ({ all, records }: ErasureScope): boolean =>
+export const erasesOnlyCopies = ({ all, records }: ErasureScope): boolean =>
   !all && records.every((id) => equalBytes(id.subarray(0, COPY_KEY_PREFIX.length), COPY_KEY_PREFIX))
 
 export interface ErasureFollowerOptions {

@@ -59,6 +59,8 @@ export interface WriterParts {
   readonly signal: AbortSignal
   /** Called before the ledger forgets segments, so that searchers are told first. */
   readonly onReset: () => Promise<void>
+  /** Called for each chart that has changed, with the size of its log. */
+  readonly onChart?: (subject: Uint8Array, logBytes: number) => void
 }
 
 interface Missing extends PatientItems {
@@ -278,6 +280,7 @@ export class IndexWriter {
     if (this.isIndexedAt(name, revision) && !this.progress.hasGap(name, 'unreadable'))
       return { subject, revision, items: own, isPartial: false }
     const { chart, head } = await followChartLog(client, subject, { signal })
+    this.#parts.onChart?.(subject, head.bytes)
     const seen = [chart, chart.entries.length] as const
     const entries = await this.#unindexed(name, chart)
     const parts = { client, packs: keys.packs, fresh: this.fresh, signal }

@@ -51,7 +51,10 @@ const isLongAgo = (timeMs: number | undefined): boolean =>
 
 const failureOf = (error: unknown): string => (causeOf(error) ?? 'INTERNAL').slice(0, 64)
 
-export interface IndexerParts extends Pick<WriterParts, 'client' | 'logger' | 'signal'> {
+export interface IndexerParts extends Pick<
+  WriterParts,
+  'client' | 'logger' | 'signal' | 'onChart'
+> {
   readonly keys: CustodianKeys
   /** Resolves once the folder, which may be an old copy, has caught up with erasures. */
   readonly erasuresApplied: () => Promise<void>

@@ -13,6 +13,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
 import { freeBytesOf } from '../../storage/disk-space.ts'
 import type { Backups } from '../backup/backups.ts'
+import type { CandidateIndex } from '../candidates/candidate-index.ts'
 import type { Genomes } from '../genomics/genomes.ts'
 import { findDuplicates } from '../patients/duplicates.ts'
 import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
@@ -33,6 +34,7 @@ export interface HandlerParts {
   readonly backups: Backups
   readonly tombstones: Tombstones
   readonly indexer: Indexer
+  readonly candidates: CandidateIndex
   readonly genomes: Genomes
   readonly updates: Updates
   readonly repair: PackRepair
@@ -178,6 +180,7 @@ export const HANDLERS: Handlers = {
     const { findVisits } = await import('../claims/find-visits.ts')
     return findVisits({ client, packs: keys.packs }, request)
   },
+  proposeRecords: (request, { candidates }) => candidates.propose(request.subject, request),
   async studyRows(request, parts) {
     const { consenting, unreadable, cohort } = await this.studyOutcomes(request, parts)
     return { consenting, unreadable, cohort }

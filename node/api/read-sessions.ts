@@ -72,13 +72,17 @@ export class NodeReadSessions implements VisitPort {
     const watch =
       this.#current(name) ??
       ReadSessionWatch.start(parts.world.view(), use, BigInt(parts.clock.nowMs()))
+    const isResumed = watch !== undefined && watch.id === question.visit
+    const versions =
+      isResumed && question.records && watch.holdPermitted(present(), question.records.map(fromHex))
     if (watch !== undefined) this.#watches.set(name, { watch })
     return {
       visit: watch?.id ?? null,
       count: watch?.changes.length ?? 0,
-      changed: watch && watch.id === question.visit ? watch.changes.slice(question.seen) : [],
+      changed: isResumed ? watch.changes.slice(question.seen) : [],
       divided: watch !== undefined && isDivided(present().reader, subject),
       older: older.map((each) => ({ ...each, record: toHex(each.record) })),
+      ...(versions && { versions }),
       ...mergedField(subject, mergedForReader(present(), use)),
     }
   }

@@ -13,7 +13,8 @@
  * drop the watch, since it may have skipped a change.
  */
 import { randomBytes } from 'node:crypto'
-import { authorityFor, type Authority, type ChartUse } from '../../contracts/access/authority.ts'
+import { authorityFor } from '../../contracts/access/authority.ts'
+import type { Authority, ChartUse, UseSources } from '../../contracts/access/authority.ts'
 import { readEntries } from '../../contracts/charts/excerpt.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { readerOf, sourcesAt } from '../../contracts/index.ts'
@@ -36,7 +37,7 @@ export class ReadSessionWatch {
   readonly changes: string[] = []
   readonly #use: ChartUse
   readonly #rights: RightsWatch
-  /** The entry keys that permits have opened. Only their closing is told. */
+  /** The entry keys that the gateway has been given. Only their closing is told. */
   readonly #held = new Set<string>()
   /** An entry key or a citation tag → the keys of the held entries that its change may close. */
   readonly #dependants = new Map<string, Map<string, Uint8Array>>()
@@ -81,6 +82,22 @@ export class ReadSessionWatch {
       }
     }
     return true
+  }
+
+  /**
+   * Holds the permitted ones among these records, and returns their newest versions, with 0 for the
+   * others. Undefined if one cannot be held. `sources` must be at the state of the last `advance`.
+   */
+  holdPermitted(sources: UseSources, records: readonly Uint8Array[]): number[] | undefined {
+    const authority = authorityFor(sources, this.#use)
+    if (typeof authority === 'string') return undefined
+    const chart = readEntries(sources.reader, this.#use.subject)
+    const entries = records.map((record) => {
+      const entry = chart.byId(record)?.newest
+      return entry && authority.groundFor(entry) && entry
+    })
+    const permitted = entries.filter((entry) => entry !== undefined)
+    return this.hold(permitted, authority) ? entries.map((entry) => entry?.version ?? 0) : undefined
   }
 
   /** Catches up with `view`. After false, the watch must be dropped. */

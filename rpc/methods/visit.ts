@@ -3,6 +3,7 @@
  * In the RPC's released names, a read session is called `visit`.
  */
 import { Type } from 'typebox'
+import { PAGE_LIMITS } from '../../primitives/calls/chart-requests.ts'
 import { PURPOSES } from '../../primitives/calls/purposes.ts'
 import type { Purpose } from '../../primitives/calls/purposes.ts'
 import { ROW_LIMITS } from '../../primitives/row-limits.ts'
@@ -31,6 +32,7 @@ export interface ReadSessionQuestion {
   readonly visit?: string
   readonly seen?: number
   readonly older?: boolean
+  readonly records?: readonly string[]
 }
 
 export interface LinksQuestion {
@@ -65,7 +67,7 @@ const check = defineMethod({
   name: 'visit_check',
   summary: "Tells whether a reader's rights to a chart are unchanged, and which records changed.",
   description:
-    "For the node's own institution; linearizable, unless `minHeight` is reached. If the answer names another read session than the call, or none, discard everything that was kept. `changed` has the records that the reader may open now, and those of `visit_add` that have closed.",
+    "For the node's own institution; linearizable, unless `minHeight` is reached. If the answer names another read session than the call, or none, discard everything that was kept. `changed` has the records that the reader may open now, and those of `visit_add` and `records` that have closed. `versions` is absent unless the call's read session holds and can watch `records`.",
   params: {
     reader: accountId,
     subject: accountId,
@@ -75,6 +77,12 @@ const check = defineMethod({
     minHeight,
     seen: Type.Optional(Type.Integer({ minimum: 0, description: 'the last `count`' })),
     older: Type.Optional(Type.Boolean({ description: 'list the permitted format 1 records' })),
+    records: Type.Optional(
+      Type.Array(recordId, {
+        maxItems: PAGE_LIMITS.entriesMax,
+        description: 'judge these packed records, and watch the permitted ones',
+      }),
+    ),
   },
   result: visitState,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', ...FRESHNESS_ERRORS],

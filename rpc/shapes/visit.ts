@@ -15,6 +15,11 @@ export const visitState = record({
     description: 'whether the read session holds and the chart has volumes',
   }),
   older: chartRecords.properties.items,
+  versions: Type.Optional(
+    Type.Array(Type.Integer({ minimum: 0 }), {
+      description: 'the newest version of each of `records`, or 0 if the reader may not open it',
+    }),
+  ),
   ...mergedAccounts.properties,
 })
 export type VisitState = Static<typeof visitState>

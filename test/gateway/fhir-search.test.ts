@@ -279,6 +279,7 @@ t.test('a condition on an identifier opens again only what is new or may match',
   const ask = async (identifier) => {
     const opened = []
     const chart = {
+      proposed: async () => undefined,
       listing: async () => new Listing(rows),
       memo: async (name) => (memos[name] ??= new WeakMap()),
       async *open(wanted) {

@@ -39,7 +39,8 @@ export function readResource(
 /**
  * All matches, in no order. A gap is a 503, so an empty list means that the caller can see none.
  * A record whose loss was accepted counts as absent, so that a conditional write can store it again.
- * The caller checks the scope. By default a patient's identifier is looked up here only.
+ * The caller checks the scope. By default a patient's identifier is looked up here only. The
+ * references in the matches may still be as stored.
  */
 export async function findResources(
   context: GatewayContext,
@@ -51,7 +52,6 @@ export async function findResources(
   const reading = new RequestReading(context, caller, IN_SESSION)
   const known = await parametersOf(type)
   const found = await findMatches(reading, parseQuery(type, query, known), known, options)
-  await reading.link(found)
   reading.requireSettled()
   return found
 }

@@ -5,9 +5,9 @@
  *
  * Three limits apply, in this order: the ledger's decision, a granular scope's query, and the links
  * to records outside the token's scopes. A read session holds all that the ledger permits, so
- * `listing`, `open` and `version` apply the other two for each request. No content leaves in any
- * other way. `rowsOf` and `rowsInScope` return descriptors before all limits have been applied, so
- * their rows must not be served.
+ * `listing`, `proposed`, `open` and `version` apply the other two for each request. No content
+ * leaves in any other way. `rowsOf` and `rowsInScope` return descriptors before all limits have been
+ * applied, so their rows must not be served.
  *
  * The cache is used in this order:
  *
@@ -20,6 +20,7 @@
  * A `Chart` remembers the node's answer, so it must not be used for a later request.
  */
 import { LRUCache } from 'lru-cache'
+import type { Question } from '../../../custodian-api/messages/candidates.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS, type EntryPart } from '../../../primitives/calls/chart-requests.ts'
@@ -30,11 +31,13 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
 import { readableAccountsOf } from '../readable.ts'
-import { decisionsFor, inPackOrder, Listing, type Row, type Wanted } from './listing.ts'
+import type { ChartOptions } from './chart-options.ts'
+import { decisionsFor, inPackOrder, Listing, wantedOf, type Row, type Wanted } from './listing.ts'
 import { collect, DECISIONS_AT_ONCE, Permits, unavailable } from './permits.ts'
 import type { Opened, Permitted } from './permits.ts'
+import { proposedListing } from './proposals.ts'
 import { Names, type ReferenceTarget } from './references.ts'
-import type { ScopeLinks, UnlinkedChart } from './scope-links.ts'
+import type { UnlinkedChart } from './scope-links.ts'
 import { servedOf, withOnePatient, type Served } from './served.ts'
 import { readSessionName, ReadSessions, type ReadSession } from './read-sessions.ts'
 
@@ -42,24 +45,6 @@ import { readSessionName, ReadSessions, type ReadSession } from './read-sessions
 const HELD_BYTES_MAX = 128 * 1024 * 1024
 const BATCH_BYTES = 16 * 1024 * 1024
 const IDENTIFIERS_WEIGHT = 1000
-
-/** What a token's granular scopes leave of a chart. The rest is treated as withheld. */
-export interface ScopeFilter {
-  readonly name: string
-  limits(type: string): boolean
-  admits(served: Pick<Served, 'type' | 'json'>): Promise<boolean>
-}
-
-interface ChartOptions {
-  readonly usesSession: boolean
-  /** It is empty, and the ledger is not asked. */
-  readonly isClosed: boolean
-  readonly filter: ScopeFilter | undefined
-  readonly links: ScopeLinks | undefined
-  readonly mark: (served: Served) => Promise<void>
-  /** Throws, unless the answer will state the gap. */
-  readonly onFailure: (error: unknown) => undefined
-}
 
 /** Which of a read session's two listings. */
 type Extent = 'listed' | 'summary'
@@ -84,6 +69,8 @@ export class Chart implements UnlinkedChart {
   readonly unnamed = new Map<string, ReferenceTarget>()
   /** It has permitted records, and none of them opens for now. */
   isOutOfReach = false
+  /** A proposal has taken the place of the listing. */
+  isProposed = false
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #options: ChartOptions
@@ -137,6 +124,22 @@ export class Chart implements UnlinkedChart {
     ))
   }
 
+  /** The part of `listing` that may fit. Undefined if that is no gain, or cannot be had. */
+  async proposed(question: Question): Promise<Listing | undefined> {
+    if (this.isListed || this.#options.filter) return undefined
+    const { isDivided, session, older } = await this.#checkToList()
+    if (!isDivided || !session || session.listed || older?.length !== 0) return undefined
+    const describe = (ids: readonly string[]) =>
+      this.#named(session, ids.map(wantedOf), 'descriptor')
+    const parts = { context: this.#context, caller: this.#caller, subject: this.subject }
+    const found = await this.#unlessDown(proposedListing({ ...parts, session, describe }, question))
+    if (!found) return found === null ? undefined : new Listing([])
+    this.isProposed = true
+    this.#weigh(session)
+    const withheld = await this.#options.links?.withheldRows(this.hex, found.rows)
+    return withheld?.size ? new Listing(found.rows.filter(({ id }) => !withheld.has(id))) : found
+  }
+
   /** It uses a listing if there is one, and otherwise asks only for what the read session lacks. */
   async rowsInScope(ids: readonly string[]): Promise<Row[]> {
     const session = await this.#session()
@@ -145,9 +148,7 @@ export class Chart implements UnlinkedChart {
       return ids.flatMap((id) => inScope.byId.get(id) ?? [])
     }
     const known = ids.flatMap((id) => this.#known(session, id)?.row ?? [])
-    const wanted = ids
-      .filter((id) => !this.#known(session, id))
-      .map((id) => ({ id, record: fromHex(id) }))
+    const wanted = ids.filter((id) => !this.#known(session, id)).map(wantedOf)
     const pages = (await this.#unlessDown(this.#named(undefined, wanted, 'descriptor'))) ?? []
     const fetched = pages.flatMap(({ items }) => items.map(({ row }) => row))
     return [...(await this.#inScope(new Listing(known.concat(fetched)))).rows]
@@ -160,7 +161,7 @@ export class Chart implements UnlinkedChart {
 
   /** The rows of the permitted ones among these records. */
   async rowsOf(ids: readonly string[]): Promise<Row[]> {
-    const wanted = ids.map((id) => ({ id, record: fromHex(id) }))
+    const wanted = ids.map(wantedOf)
     const pages = await this.#named(undefined, wanted, 'descriptor')
     if (pages === undefined) return []
     const packed = new Listing(pages.flatMap(({ items }) => items.map(({ row }) => row)))
@@ -211,7 +212,7 @@ export class Chart implements UnlinkedChart {
   async records(records: readonly Uint8Array[]): Promise<Served[]> {
     const listing = await this.#listing
     const ids = [...new Set(records.map((record) => toHex(record)))]
-    const wanted = ids.map((id) => listing?.byId.get(id) ?? { id, record: fromHex(id) })
+    const wanted = ids.map((id) => listing?.byId.get(id) ?? wantedOf(id))
     return collect(this.open(wanted))
   }
 
@@ -368,7 +369,7 @@ export class Chart implements UnlinkedChart {
     const changed = listed && new Set([...session!.changedAfter(listed.asOf), ...awaited])
     const partAfter = (entries: number, bytes: number): EntryPart =>
       entries < bodies && bytes < HELD_BYTES_MAX / 4 ? 'body' : 'descriptor'
-    const wanted = changed && [...changed].map((id) => ({ id, record: fromHex(id) }))
+    const wanted = changed && [...changed].map(wantedOf)
     const pages = await (wanted
       ? this.#named(session, wanted, partAfter(0, 0))
       : this.#permits?.packed(
@@ -445,7 +446,7 @@ export class Chart implements UnlinkedChart {
     for (const { items, keptUntilMs } of pages) {
       for (const item of items) if (item.content) this.#held.set(item.row.id, item)
       if (session === undefined || keptUntilMs === undefined) continue
-      session.untilMs = Math.min(session.untilMs, keptUntilMs)
+      session.addPermit(keptUntilMs)
       for (const { row, content: bytes } of items)
         if (bytes instanceof Uint8Array) session.keep({ row, bytes }, asOf)
     }

@@ -1,5 +1,6 @@
 /** The descriptors of a chart's permitted records. A listing never changes, so requests share it. */
 import type { Descriptor } from '../../../client/packs/descriptor.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import type { Names } from './references.ts'
@@ -63,6 +64,8 @@ export class Listing {
 
 /** A record to open. Without a listing, its format and pack are unknown. */
 export type Wanted = Pick<Row, 'id' | 'record'> & Partial<Pick<Row, 'format' | 'pack'>>
+
+export const wantedOf = (id: string): Wanted => ({ id, record: fromHex(id) })
 
 export const inPackOrder = (wanted: readonly Wanted[]): Wanted[] =>
   [...groupBy(wanted, ({ pack }) => pack).values()].flat()

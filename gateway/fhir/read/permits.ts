@@ -32,7 +32,7 @@ import type { Served } from './served.ts'
 const RECORD_BYTES_MAX = 256 * 1024 * 1024
 export const DECISIONS_AT_ONCE = 6
 /** The heap that a row takes beyond its descriptor's text, with its names and four searches' keys. */
-const ROW_WEIGHT = 1700
+export const ROW_WEIGHT = 1700
 
 const DENIED = 'CLIENT_ACCESS_DENIED'
 /** After a permit. Either the consent has just ended or the nodes lag; a new decision tells which. */

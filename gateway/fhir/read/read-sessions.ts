@@ -27,6 +27,8 @@ const WEIGHTS = { session: 4096, change: 200, body: 300 } as const
 /** For a read session that never gets a permit, and for networks with longer permits. */
 const AGE_MS_MAX = 300_000
 const MEMOS_MAX = 4
+const PROPOSALS_MAX = 32
+const DESCRIBED_WEIGHT_MAX = 16 * 2 ** 20
 
 /** Bytes and not JSON, because serving a resource rewrites its references in place. */
 export interface Body {
@@ -49,6 +51,20 @@ export class ReadSession {
   listed: { readonly listing: Listing; readonly asOf: number } | undefined
   /** At least the records of the class `summary`, which holds the Patient. */
   summary: ReadSession['listed']
+  /** The parts of the chart that may fit the latest questions. */
+  readonly proposals = new LRUCache<string, NonNullable<ReadSession['listed']>>({
+    max: PROPOSALS_MAX,
+  })
+  /**
+   * The descriptors that proposals needed, by record. Use one only if the node has just permitted its
+   * version. Memos know a row by its identity, so a file that fits every question is opened once.
+   */
+  readonly described = new LRUCache<string, Row>({
+    maxSize: DESCRIBED_WEIGHT_MAX,
+    sizeCalculation: ({ weight }) => weight,
+  })
+  /** Whether the patient's trail shows this read session. */
+  hasPermit = false
   readonly #changedAt = new Map<string, number>()
   readonly #bodies = new Map<string, Body>()
   #bodyWeight = 0
@@ -60,8 +76,14 @@ export class ReadSession {
 
   get weight(): number {
     const own = WEIGHTS.session + WEIGHTS.change * this.#changedAt.size
-    const listings = (this.listed?.listing.weight ?? 0) + (this.summary?.listing.weight ?? 0)
-    return own + this.#bodyWeight + listings
+    const lists = [this.listed, this.summary, ...this.proposals.values()]
+    const listings = lists.reduce((sum, each) => sum + (each?.listing.weight ?? 0), 0)
+    return own + this.#bodyWeight + listings + this.described.calculatedSize
+  }
+
+  addPermit(untilMs: number): void {
+    this.hasPermit = true
+    this.untilMs = Math.min(this.untilMs, untilMs)
   }
 
   /** Answers may arrive in any order. False if this one leaves a gap. */

@@ -18,7 +18,8 @@ import { Aliases } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
 import { enrollerOf } from '../chart-facts.ts'
 import { locate } from '../locate.ts'
-import { Chart, type ScopeFilter } from './chart.ts'
+import type { ScopeFilter } from './chart-options.ts'
+import { Chart } from './chart.ts'
 import { linkFinder } from './ledger-links.ts'
 import { onePatient, patientAt } from './merged.ts'
 import { unavailable } from './permits.ts'
@@ -355,7 +356,7 @@ export class RequestReading {
     })
     // Release 0.1.0 stored practitioners under the patient. Looking for them is worth no listing.
     const mayHold = (type: string): boolean =>
-      chart.isListed || PROVIDER_TYPES.includes(type) === isInstitutionChart
+      chart.isListed || chart.isProposed || PROVIDER_TYPES.includes(type) === isInstitutionChart
     for (const each of own) open = await this.#resolverOf(each).resolve(open, mayHold)
     const outside = open.filter(({ holder }) => {
       const type = typeOfReference(holder.reference)

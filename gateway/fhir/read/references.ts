@@ -67,6 +67,18 @@ export function subjectIn(json: FhirJson): FhirJson | undefined {
   return undefined
 }
 
+const fullNameOf = (reference: string, from: string): string =>
+  fullName(reference.split('/_history/', 1)[0]!, from)
+
+/** The names under which `Names` looks for a reference that states no identifier. */
+export function namesSought(reference: string, from = ''): string[] {
+  const search = parseSearch(reference)
+  if (search !== undefined)
+    return search.identifiers[0] ? [] : [`${search.type}/${search.id ?? ''}`]
+  const full = fullNameOf(reference, from)
+  return [full, localName(full)]
+}
+
 /** Finds records by the names that their source gave them. A name of two records finds neither. */
 export class Names {
   readonly #targets = new Map<string, ReferenceTarget | null>()
@@ -98,7 +110,7 @@ export class Names {
       const name = identifiers[0] ? searchName(type, identifiers[0]) : `${type}/${id ?? ''}`
       return this.#get(name) ?? undefined
     }
-    const full = fullName(reference.split('/_history/', 1)[0]!, from)
+    const full = fullNameOf(reference, from)
     const target = this.#get(full) ?? this.#get(localName(full))
     return target && !areTwoServers(full, target.fullUrl ?? '') ? target : undefined
   }

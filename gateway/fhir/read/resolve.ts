@@ -1,8 +1,10 @@
 /** Finds the records of one chart that references name as their source did. */
+import { nameChecksumOf } from '../../../custodian-api/messages/candidates.ts'
 import { parseSearch } from '../../../interop/fhir/search.ts'
 import type { Aliases } from '../aliases.ts'
 import type { Chart } from './chart.ts'
-import { Names, type Reference, type ReferenceTarget } from './references.ts'
+import { collect } from './permits.ts'
+import { Names, namesSought, type Reference, type ReferenceTarget } from './references.ts'
 
 /** A reference, and the `fullUrl` and the writer's account of the resource that holds it. */
 export interface Open {
@@ -35,14 +37,40 @@ export class Resolver {
       const type = search?.identifiers[0] && search.type
       const key = type ?? `by ${writer}`
       if (!known.has(key)) {
-        if (!type) known.set(key, new Names(chart.unnamed.values(), await this.#namesBy(writer)))
-        else if (mayHold(type)) known.set(key, await chart.names(type))
+        if (!type) {
+          const names = (await this.#proposedNames(open, writer)) ?? (await this.#namesBy(writer))
+          known.set(key, new Names(chart.unnamed.values(), names))
+        } else if (mayHold(type)) known.set(key, await this.#identifiersOf(type))
       }
       const target = known.get(key)?.find(holder.reference, from)
       if (target === undefined) left.push(each)
       else holder.reference = `${target.type}/${target.id}`
     }
     return left
+  }
+
+  /** Only the names that these references may mean. Undefined if the chart must be listed. */
+  async #proposedNames(
+    open: readonly Open[],
+    writer: string | undefined,
+  ): Promise<Names | undefined> {
+    const chart = this.#chart
+    if (!chart.isProposed) return undefined
+    const sought = open.flatMap(({ holder, from }) => namesSought(holder.reference, from))
+    const names = new Set(sought.map(nameChecksumOf))
+    // The custodian does not know the gateway's aliases.
+    for (const [, aliases] of await this.#aliases.ofChart(chart.hex, writer))
+      for (const alias of aliases) if (names.has(nameChecksumOf(alias))) return undefined
+    const listing = await chart.proposed({ names: [...names].sort((a, b) => a - b) })
+    return listing && new Names(listing.rows.map((row) => chart.targetOf(row)))
+  }
+
+  async #identifiersOf(type: string): Promise<Names> {
+    const chart = this.#chart
+    const listing = chart.isProposed && type !== 'Patient' && (await chart.proposed({ type }))
+    if (!listing) return chart.names(type)
+    const served = await collect(chart.open(listing.ofTypes([type])))
+    return new Names(served.filter((each) => each.type === type).map(({ target }) => target))
   }
 
   /** A reference that was written before its target holds the writer's alias. */

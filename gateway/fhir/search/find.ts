@@ -3,9 +3,10 @@ import { crc32 } from 'node:zlib'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { Chart } from '../read/chart.ts'
-import type { Row } from '../read/listing.ts'
+import type { Listing, Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
+import { candidatesIn } from './candidates.ts'
 import { keepMatches, rowTest } from './filter.ts'
 import { recordsWith } from './indexes.ts'
 import { tokensOf, type Token } from './matching.ts'
@@ -17,6 +18,8 @@ import { tokensIn } from './values.ts'
 export interface FindOptions {
   /** Looks a patient's identifier up at this institution only. */
   readonly isLocal?: boolean
+  /** Asks for no proposal, because many more searches in these charts will follow. */
+  readonly listsCharts?: boolean
 }
 
 /**
@@ -26,11 +29,11 @@ export interface FindOptions {
  */
 async function* openCandidates(
   chart: Chart,
+  listing: Listing,
   { type, filters }: Query,
   { valuesOf }: TypeParameters,
   mayMatch: (row: Row) => boolean,
 ): AsyncGenerator<Served[]> {
-  const listing = await chart.listing()
   const rows = listing.ofTypes([type])
   const filter = filters.find(
     ({ parameter, modifier }) => parameter.name === 'identifier' && !modifier,
@@ -57,14 +60,16 @@ export async function findMatches(
   reading: RequestReading,
   query: Query,
   known: TypeParameters,
-  { isLocal = false }: FindOptions = {},
+  { isLocal = false, listsCharts = false }: FindOptions = {},
 ): Promise<readonly Served[]> {
   const { charts = [], served = [], codes } = await placesOf(reading, query, known, isLocal)
   const candidates = served.concat(codes ? await recordsWith(reading, query.type, codes) : [])
   const lists = [await keepMatches(reading, candidates, query, known)]
   const test = await rowTest(reading, query, known)
+  const mayMatch = (row: Row): boolean => test(row) !== null
   await forEachBounded(charts, CHARTS_AT_ONCE, async (chart) => {
-    for await (const batch of openCandidates(chart, query, known, (row) => test(row) !== null))
+    const listing = await (listsCharts ? chart.listing() : candidatesIn(reading, chart, query))
+    for await (const batch of openCandidates(chart, listing, query, known, mayMatch))
       lists.push(await keepMatches(reading, batch, query, known))
   })
   return lists.flat()

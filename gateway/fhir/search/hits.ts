@@ -31,8 +31,9 @@ export async function judgeBodies<T>(
   memo: WeakMap<Row, T>,
   judge: (batch: readonly Served[]) => Promise<(served: Served) => T>,
 ): Promise<void> {
-  const { byId } = await chart.listing()
-  for await (const batch of chart.open(rows.filter((row) => !memo.has(row)))) {
+  const due = rows.filter((row) => !memo.has(row))
+  const byId = new Map(due.map((row) => [row.id, row]))
+  for await (const batch of chart.open(due)) {
     const verdictOn = await judge(batch)
     for (const served of batch) memo.set(byId.get(toHex(served.record))!, verdictOn(served))
   }

@@ -1,12 +1,9 @@
 /** FHIR's rules for comparing tokens and dates (R4 §3.1.1.4). */
-import { asList, asObject, asText } from '../../../interop/fhir/json.ts'
+import { asList, asObject } from '../../../interop/fhir/json.ts'
+import { tokensOf, type Token } from '../../../interop/fhir/tokens.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 
-/** An undefined part matches anything. An empty system matches only a value that has none. */
-export interface Token {
-  readonly system: string | undefined
-  readonly code: string | undefined
-}
+export { tokensOf, type Token }
 
 /** In ms; `end` is exclusive. */
 export interface Range {
@@ -30,16 +27,6 @@ export function parseToken(text: string): Token | undefined {
   const parts = splitAt(text, '|').map(unescaped)
   if (parts.length > 2 || parts.join('') === '') return undefined
   return { system: parts.length === 2 ? parts[0] : undefined, code: parts.at(-1) || undefined }
-}
-
-/** Of a code, Coding, CodeableConcept or Identifier. A bare code has no system of its own. */
-export function tokensOf(value: unknown): Token[] {
-  if (typeof value === 'string' || typeof value === 'boolean')
-    return [{ system: undefined, code: String(value) }]
-  const { coding, system, code, value: identifier } = asObject(value) ?? {}
-  if (coding !== undefined) return asList(coding).flatMap(tokensOf)
-  const text = asText(code) ?? asText(identifier)
-  return text === undefined ? [] : [{ system: asText(system) ?? '', code: text }]
 }
 
 export const matchesToken = (wanted: Token, value: unknown): boolean =>

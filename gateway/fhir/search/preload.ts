@@ -18,6 +18,7 @@ export async function preload(
 ): Promise<void> {
   const wanted = new Set(candidates)
   if (wanted.size === 0 || wanted.size > PAGE_LIMITS.entriesMax) return
+  if (query.includes.length + query.joins.length === 0) return chart.preload([...wanted])
   const listing = await chart.listing()
   const included = query.count === 0 ? [] : includedTypes(reading.caller, query.includes)
   const lists = included.map((type) => listing.ofTypes([type]))

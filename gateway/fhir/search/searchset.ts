@@ -9,6 +9,7 @@ import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { entryOf, INCLUDE, MATCH, PageRequest } from './bundle.ts'
+import { candidatesIn } from './candidates.ts'
 import { decides, outlineOf, type Comparable } from './described.ts'
 import { keepMatches, rowTest } from './filter.ts'
 import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
@@ -95,7 +96,7 @@ async function keysOf(
  */
 async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all: boolean }> {
   const { reading, query, known, order, after } = search
-  const rows = (await chart.listing()).ofTypes([query.type])
+  const rows = (await candidatesIn(reading, chart, query)).ofTypes([query.type])
   const rules = [...query.filters, ...query.sort]
   const name = hash('sha256', JSON.stringify([query.type, rules]))
   // These depend on aliases and on other records, so their verdicts last for one search only.

@@ -23,6 +23,9 @@ import { OpenChart } from './chart.ts'
 import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
 
+/** Each match from a proposal takes a decision. Beyond so many, a request opens its charts at once. */
+const PROPOSED_MATCHES_MAX = 64
+
 export class Lookups {
   /** Of the patients that were looked up, by account. */
   readonly tagKeys = new Map<string, Uint8Array>()
@@ -30,6 +33,7 @@ export class Lookups {
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #answers = new Map<string, Promise<unknown>>()
+  #matches = 0
 
   constructor(context: GatewayContext, caller: Caller) {
     this.#context = context
@@ -168,7 +172,9 @@ export class Lookups {
     const search = async (): Promise<string | undefined> => {
       if (chart !== undefined && isNew(chart)) return undefined
       if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
-      const found = await findResources(this.#context, this.#caller, type, parameters)
+      const options = { isLocal: true, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
+      const found = await findResources(this.#context, this.#caller, type, parameters, options)
+      if (chart?.isInstitutionChart === false) this.#matches += found.length
       // A reference may lead into a merged account. A write has gone to its match already.
       const accounts =
         chart &&

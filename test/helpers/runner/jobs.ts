@@ -54,6 +54,7 @@ const GROUPS = [
     'fhir-write',
     'fhir-rest',
     'side-doors',
+    'candidates',
     'lifetime',
     'review-queue',
     'callers',

@@ -1,0 +1,49 @@
+/** Asks which records of one chart may fit a search (ADR 0123). */
+import { crc32 } from 'node:zlib'
+import { array, fixedBytes, optional, struct, text, u32 } from '../../primitives/codec.ts'
+import type { Infer } from '../../primitives/codec.ts'
+
+export const CANDIDATE_LIMITS = { records: 100_000, values: 10_000, textBytes: 65_536 } as const
+/** The elements of a resource whose identifiers the index has. */
+export const IDENTIFIER_ELEMENTS: readonly string[] = ['identifier', 'masterIdentifier']
+
+/** Two values with one checksum only make a further candidate. */
+export const checksumOf = (value: string): number => crc32(value)
+/** It covers only the last part, which an id shares with every form of a reference to it. */
+export const nameChecksumOf = (name: string): number => checksumOf(name.split(/[/:]/).at(-1)!)
+
+const anyText = text({ max: CANDIDATE_LIMITS.textBytes })
+const some = { max: CANDIDATE_LIMITS.values }
+
+/** Every field that is not null must fit, with any one of its values. */
+export const candidatesRequest = struct({
+  subject: fixedBytes(32),
+  type: optional(anyText),
+  /** Of the element `code`, without their systems. */
+  codes: optional(array(anyText, some)),
+  /** `checksumOf` their values. */
+  identifiers: optional(array(u32, some)),
+  /** `nameChecksumOf` the id or the `fullUrl` that a source gave the record. */
+  names: optional(array(u32, some)),
+})
+export type Question = Partial<Omit<Infer<typeof candidatesRequest>, 'subject'>>
+
+const candidate = struct({
+  record: fixedBytes(32),
+  version: u32,
+  /**
+   * These fields of its descriptor, with only the codes that were asked for. Null unless the
+   * descriptor is known and states the type that was asked for.
+   */
+  outline: optional(
+    struct({
+      date: optional(anyText),
+      elements: array(anyText, some),
+      codes: array(struct({ system: anyText, code: anyText }), some),
+    }),
+  ),
+})
+export type Candidate = Infer<typeof candidate>
+
+/** In the order of the chart. */
+export const candidateList = array(candidate, { max: CANDIDATE_LIMITS.records })

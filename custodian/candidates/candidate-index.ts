@@ -1,0 +1,175 @@
+/**
+ * Proposes the records of a large chart that may fit a search (ADR 0123).
+ *
+ * The index holds only facts about versions, which never change. Each question reads the chart's log
+ * at a linearizable state, and first opens the entries that the index lacks. An entry that does not
+ * open is always proposed. So an old, damaged or missing index costs time, and never a candidate.
+ */
+import { LRUCache } from 'lru-cache'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { CANDIDATE_LIMITS } from '../../custodian-api/messages/candidates.ts'
+import type { Candidate, Question } from '../../custodian-api/messages/candidates.ts'
+import { Changes } from '../../host/changes.ts'
+import { FULL_SPEED, gently } from '../../host/gently.ts'
+import type { Task } from '../../host/tasks.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { flagsOf, newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import type { ReadEntry } from '../keys/read-entries.ts'
+import type { Block, FactStore } from './fact-store.ts'
+import { factsOf, outlinerFor, type Facts } from './facts.ts'
+
+const BLOCK_ENTRIES = 256
+/** The facts in memory. Each takes about 600 bytes. */
+const CACHED_ENTRIES_MAX = 200_000
+/** A question that has worked this long leaves the rest to the background, and gets no proposal. */
+const WORK_MS_MAX = 4_000
+const SCHEDULE = { firstMs: 1_000, intervalMs: 1_000, retryMs: 5_000 } as const
+
+export interface CandidateParts {
+  readonly store: FactStore
+  readonly logOf: (subject: Uint8Array) => Promise<ChartLog>
+  /** Leaves out the entries that do not open. */
+  readonly read: (entries: readonly ChartEntry[]) => AsyncIterable<ReadEntry>
+  readonly erasuresApplied: () => Promise<void>
+  readonly signal: AbortSignal
+}
+
+interface Indexed {
+  readonly chart: Chart
+  /** Parallel to the chart's first entries. Null for one that was not opened. */
+  readonly facts: (Facts | null)[]
+  /** The starts of the blocks that differ from those on disk. */
+  readonly unsaved: Set<number>
+}
+
+/** A withdrawn record counts, because the withdrawal can be undone. */
+const mayBeServed = (entry: ChartEntry): boolean =>
+  entry.state !== 'erased' && newestOf(entry) === entry && !isInternal(flagsOf(entry))
+
+const blockAt = ({ subject, entries }: Chart, start: number): Block => ({
+  subject,
+  start,
+  entries: entries.slice(start, start + BLOCK_ENTRIES),
+})
+
+export class CandidateIndex {
+  readonly background: readonly Task[]
+  readonly #parts: CandidateParts
+  readonly #lock = new KeyedLock()
+  /** Boxed, because the cache takes a new size only with a new value. */
+  readonly #charts = new LRUCache<string, { readonly indexed: Indexed }>({
+    maxSize: CACHED_ENTRIES_MAX,
+    sizeCalculation: ({ indexed }) =>
+      Math.min(1 + indexed.chart.entries.length, CACHED_ENTRIES_MAX / 2),
+  })
+  readonly #due = new Set<string>()
+  readonly #changes = new Changes()
+
+  constructor(parts: CandidateParts) {
+    this.#parts = parts
+    const failure = 'the index of a large chart could not be updated'
+    const pass = (): Promise<void> => this.catchUp()
+    this.background = [{ schedule: SCHEDULE, failure, pass, changes: this.#changes }]
+  }
+
+  /** Has the chart indexed in the background, so that no question waits for that. */
+  changed(subject: Uint8Array): void {
+    this.#due.add(toHex(subject))
+    this.#changes.notify()
+  }
+
+  /** Undefined if the caller must list the chart. A listing also reports the lost records. */
+  async propose(subject: Uint8Array, question: Question): Promise<Candidate[] | undefined> {
+    const deadline = performance.now() + WORK_MS_MAX
+    const { chart, lost } = await this.#parts.logOf(subject)
+    if (lost !== undefined) return undefined
+    const indexed = this.#indexOf(chart)
+    const { facts, unsaved } = indexed
+    const end = chart.entries.length
+    const pause = gently(this.#parts.signal, FULL_SPEED)
+    while (facts.length < end && performance.now() < deadline)
+      await this.#extend(indexed).then(pause)
+    if (facts.length < end || unsaved.size > 0) this.changed(subject)
+    if (facts.length < end) return undefined
+
+    const outlineOf = outlinerFor(question)
+    const found: Candidate[] = []
+    // The log advances in place, so it may have entries beyond `end` by now.
+    chart.entries.forEach((entry, at) => {
+      if (entry.state !== 'live' || !mayBeServed(entry)) return
+      const outline = outlineOf(facts[at] ?? null)
+      if (outline !== undefined)
+        found.push({ record: recordIdOf(chart, entry), version: entry.version, outline })
+    })
+    return found.length > CANDIDATE_LIMITS.records ? undefined : found
+  }
+
+  /** Call it once the erased records' keys are destroyed, so that their facts cannot come back. */
+  erase(subjects: readonly Uint8Array[]): void {
+    for (const subject of subjects) this.#charts.delete(toHex(subject))
+    this.#parts.store.destroy(subjects)
+  }
+
+  /** Indexes and saves the charts that have changed. One that fails waits for its next use. */
+  async catchUp(): Promise<void> {
+    const { logOf, erasuresApplied, signal } = this.#parts
+    const pause = gently(signal)
+    for (const name of Array.from(this.#due)) {
+      await erasuresApplied()
+      this.#due.delete(name)
+      const { chart, head } = await logOf(fromHex(name))
+      if (head.erased) continue
+      const indexed = this.#indexOf(chart)
+      const end = chart.entries.length
+      // An erasure drops the chart from the cache. What was read before it must not be saved.
+      while (this.#charts.get(name)?.indexed === indexed) {
+        this.#save(indexed)
+        if (indexed.facts.length >= end) break
+        await this.#extend(indexed).then(pause)
+      }
+    }
+  }
+
+  close(): void {
+    this.#parts.store.close()
+  }
+
+  #indexOf(chart: Chart): Indexed {
+    const name = toHex(chart.subject)
+    const known = this.#charts.get(name)?.indexed
+    const indexed: Indexed =
+      known?.chart === chart ? known : { chart, facts: [], unsaved: new Set() }
+    this.#charts.set(name, { indexed })
+    return indexed
+  }
+
+  /** Adds the facts up to the end of the next block: from the disk, or else from the packs. */
+  #extend({ chart, facts, unsaved }: Indexed): Promise<void> {
+    const { store, read } = this.#parts
+    return this.#lock.run(toHex(chart.subject), async () => {
+      const done = facts.length % BLOCK_ENTRIES
+      const block = blockAt(chart, facts.length - done)
+      const stored = done === 0 ? store.get(block) : []
+      const entries = block.entries.slice(done)
+      const lacking = entries.filter((entry, at) => !stored[at] && mayBeServed(entry))
+      const opened = new Map<ChartEntry, Facts>()
+      for await (const { entry, descriptor, bytes } of read(lacking))
+        opened.set(entry, factsOf(descriptor, bytes))
+      entries.forEach((entry, at) => {
+        const own = entry.state === 'erased' ? null : (stored[at] ?? opened.get(entry) ?? null)
+        if (own !== stored[at]) unsaved.add(block.start)
+        facts.push(own)
+      })
+    })
+  }
+
+  #save({ chart, facts, unsaved }: Indexed): void {
+    for (const start of unsaved) {
+      this.#parts.store.put(blockAt(chart, start), facts.slice(start, start + BLOCK_ENTRIES))
+      unsaved.delete(start)
+    }
+  }
+}

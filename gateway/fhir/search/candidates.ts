@@ -1,0 +1,57 @@
+/** Finds the rows of a chart that a search must look at, from a proposal where one is enough. */
+import {
+  checksumOf,
+  IDENTIFIER_ELEMENTS,
+  type Question,
+} from '../../../custodian-api/messages/candidates.ts'
+import type { Chart } from '../read/chart.ts'
+import type { Listing } from '../read/listing.ts'
+import type { RequestReading } from '../read/reading.ts'
+import { mayHaveLinks } from '../read/scope-links.ts'
+import type { Filter } from './conditions.ts'
+import type { SearchParameter } from './parameters.ts'
+import type { Query } from './query.ts'
+import { tokensIn } from './values.ts'
+
+/** The values of which a match must have one in these elements. Undefined for any other filter. */
+function valuesIn(elements: readonly unknown[], filter: Filter): string[] | undefined {
+  const { parameter, modifier, values } = filter
+  const isCovered = parameter.paths.every((path) => path.length === 1 && elements.includes(path[0]))
+  if (parameter.type !== 'token' || modifier || !isCovered) return undefined
+  const codes = tokensIn(parameter.name, values).map(({ code }) => code)
+  return codes.every((code) => code !== undefined) ? codes : undefined
+}
+
+/** An outline lacks the time of its version, and the codes that were not asked for. */
+const needsDescriptor = ({ name, paths }: SearchParameter): boolean =>
+  name === '_lastUpdated' || (paths.length === 1 && paths[0]![0] === 'code')
+
+/** Undefined if the search needs more than outlines of one type. */
+export function questionOf(query: Query): Question | undefined {
+  const { type, filters, sort, joins, includes } = query
+  const byCode = filters.find((each) => valuesIn(['code'], each))
+  const others = [...filters.filter((each) => each !== byCode), ...sort]
+  if (joins.length + includes.length > 0) return undefined
+  if (others.some(({ parameter }) => needsDescriptor(parameter))) return undefined
+  // These can give a total with no record, so the trail must list the descriptors behind it.
+  if (query.count === 0 || query.offset > 0) return undefined
+  const identifiers = filters.map((each) => valuesIn(IDENTIFIER_ELEMENTS, each)).find(Boolean)
+  return {
+    type,
+    codes: byCode ? valuesIn(['code'], byCode)! : null,
+    identifiers: identifiers?.map(checksumOf) ?? null,
+  }
+}
+
+/** It has at least the permitted records that match. */
+export async function candidatesIn(
+  { scopeLinks }: RequestReading,
+  chart: Chart,
+  query: Query,
+): Promise<Listing> {
+  const question = questionOf(query)
+  // To follow the links of every document, one listing is cheaper than their descriptors by name.
+  const followsLinks = scopeLinks && mayHaveLinks(query.type) && !question?.identifiers
+  const proposed = question && !followsLinks ? await chart.proposed(question) : undefined
+  return proposed ?? chart.listing()
+}
