@@ -14,11 +14,20 @@ interface EarlyLog {
 }
 
 export class EarlyLogs {
+  /** By account. Undefined after a failure, as for `read`. */
+  readonly tagKeys = new Map<string, Promise<Uint8Array | undefined>>()
   readonly #context: GatewayContext
   readonly #reads = new Map<string, EarlyLog>()
 
   constructor(context: GatewayContext) {
     this.#context = context
+  }
+
+  /** Asks the node and the custodian side by side, for a chart that the request is likely to need. */
+  expect(account: string): void {
+    const tagKey = this.#context.institution.door.tagKey(fromHex(account)).catch(() => undefined)
+    this.tagKeys.set(account, tagKey)
+    void this.read(account)
   }
 
   /** Undefined after a failure. The step that needs the chart then asks, and reports its error. */

@@ -324,6 +324,7 @@ await t.test('a round of writes reads the ledger once, and obeys a suspension', 
     // A first write proves its caller, and one that meets a backup reads its chart again.
     for (let left = 5; left > 0 && reads.length > 1; left--) reads = await readsOf(count)
     t.same(reads, ['visit_rows'], `${count} writes to as many patients`)
+    if (count === 1) t.equal(methods.length, 3, 'the others are the staging and the transaction')
   }
   await currentStanding(own, account)
   methods.length = 0

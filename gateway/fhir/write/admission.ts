@@ -39,7 +39,7 @@ export class WriteAdmission {
         if (!this.#deferred.has(request)) return
         const logs = new EarlyLogs(this.#context)
         const account = PATIENT.exec(`${request.url} ${String(request.body)}`)?.[1]
-        if (account !== undefined) void logs.read(account)
+        if (account !== undefined) logs.expect(account)
         await check(request, await this.#admit(request, logs))
       },
     }

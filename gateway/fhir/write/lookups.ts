@@ -107,7 +107,10 @@ export class Lookups {
       if (!isLedgerId(id) || id === toHex(client.signer().id)) return undefined
       // The write will need the accounts, and need not wait for them then.
       const [tagKey] = await Promise.all([
-        retry(client, () => custodian.tagKey(fromHex(id))),
+        retry(
+          client,
+          async () => (await this.logs.tagKeys.get(id)) ?? custodian.tagKey(fromHex(id)),
+        ),
         this.accounts(id),
       ])
       if (tagKey !== undefined) this.tagKeys.set(id, tagKey)
