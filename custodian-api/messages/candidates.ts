@@ -31,6 +31,8 @@ export type Question = Partial<Omit<Infer<typeof candidatesRequest>, 'subject'>>
 const candidate = struct({
   record: fixedBytes(32),
   version: u32,
+  /** Of its pack in the log. A decision covers only so many packs. */
+  position: u32,
   /**
    * These fields of its descriptor, with only the codes that were asked for. Null unless the
    * descriptor is known and states the type that was asked for.

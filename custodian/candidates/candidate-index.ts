@@ -102,7 +102,12 @@ export class CandidateIndex {
       if (entry.state !== 'live' || !mayBeServed(entry)) return
       const outline = outlineOf(facts[at] ?? null)
       if (outline !== undefined)
-        found.push({ record: recordIdOf(chart, entry), version: entry.version, outline })
+        found.push({
+          record: recordIdOf(chart, entry),
+          version: entry.version,
+          position: entry.position,
+          outline,
+        })
     })
     return found.length > CANDIDATE_LIMITS.records ? undefined : found
   }

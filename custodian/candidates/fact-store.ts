@@ -80,11 +80,16 @@ export class FactStore {
   }
 
   #open(): IndexDb {
+    // Opening a damaged file empties it.
+    if (this.#db?.isDamaged === true) {
+      this.#db.close()
+      this.#db = undefined
+    }
     return (this.#db ??= IndexDb.open(this.#path, LAYOUT))
   }
 
   /** An institution without a large chart has no file. */
   #existing(): IndexDb | undefined {
-    return this.#db ?? (fileExists(this.#path) ? this.#open() : undefined)
+    return this.#db || fileExists(this.#path) ? this.#open() : undefined
   }
 }

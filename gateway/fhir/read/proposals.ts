@@ -4,7 +4,7 @@
  * 1. The custodian proposes candidates. It knows nothing of the caller.
  * 2. The own node drops those that the caller may not open, and watches the others for the read
  *    session. So no withheld record is counted, or named in a decision.
- * 3. The ledger opens the descriptors that the custodian could not outline.
+ * 3. The ledger opens the descriptors that the custodian could not outline, or found by a code.
  *
  * A row that was made from an outline is good only for the question's filters and for the order by
  * date. Whatever is served comes from a permit. If any step is in doubt, there is no proposal, and
@@ -81,17 +81,27 @@ async function firstDraft(parts: ProposalParts, question: Question): Promise<Dra
     const ids = some.map(({ record }) => toHex(record))
     const versions = await permittedVersions(parts, ids)
     if (versions === undefined) return undefined
-    some.forEach(({ record, version, outline }, at) => {
+    some.forEach(({ record, version, position, outline }, at) => {
       const id = ids[at]!
       if (versions[at] === 0) return
       const described = parts.session.described.get(id)
       if (described && described.version === versions[at]) return void rows.push(described)
-      if (outline === null || versions[at] !== version) return void due.push(id)
+      // A total by code would tell a diagnosis, so the trail must list each record behind it.
+      if (question.codes || outline === null || versions[at] !== version) return void due.push(id)
       const { date, codes, elements } = outline
       const resourceType = question.type!
       const descriptor = { resourceType, codes, elements, ...(date !== null && { date }) }
       const weight = ROW_WEIGHT
-      rows.push({ record, id, version, descriptor, weight, format: 2, timeMs: undefined, pack: '' })
+      rows.push({
+        record,
+        id,
+        version,
+        descriptor,
+        weight,
+        format: 2,
+        timeMs: undefined,
+        pack: String(position),
+      })
     })
   }
   return { rows, due }
