@@ -15,6 +15,8 @@ import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { entriesInPack, openEntry } from '../../privacy/packs/pack-format.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
+import { fileCipher } from '../../storage/file-cipher.ts'
+import { IndexDb } from '../../storage/index-db.ts'
 import { Sightings, wordsIn } from './words.ts'
 
 const valueBytesMax = 0xffff_ffff
@@ -47,8 +49,22 @@ async function searchFolder(seen, root, keyOf, special = {}, folder = root) {
     const path = join(folder, each.name)
     if (each.isDirectory()) await searchFolder(seen, root, keyOf, special, path)
     if (!each.isFile()) continue
-    if (!WITHOUT_CONTENT.test(each.name)) seen.unopened.push(join(place, each.name))
+    if (each.name === 'candidates.db') searchCandidates(seen, path, keyOf(name))
+    else if (!WITHOUT_CONTENT.test(each.name) && !each.name.startsWith('candidates.db-'))
+      seen.unopened.push(join(place, each.name))
     seen.add(join(place, each.name), readFileSync(path))
+  }
+}
+
+/** SQLite also reads the rows that are still in its write-ahead log. */
+function searchCandidates(seen, path, masterKey) {
+  const { decrypt } = fileCipher(masterKey, valueBytesMax)
+  const db = IndexDb.read(path, { version: 1 })
+  try {
+    for (const { patient, facts } of db.all('SELECT patient, facts FROM blocks'))
+      seen.add('custodian/search/candidates.db', decrypt(toHex(patient), facts).value)
+  } finally {
+    db.close()
   }
 }
 
