@@ -59,7 +59,8 @@ function rowsOf({ reader }, { subject, pack }) {
 t.test('each item gets the result and the rows that it would get alone', async (t) => {
   const seen = new Set()
   const property = fc.property(fc.array(anyItem, { minLength: 1, maxLength: 7 }), (drawn) => {
-    const [{ world, itemOf }, { world: plain }] = [scene(), scene()]
+    const { world, itemOf } = scene()
+    const { world: plain } = scene()
     const items = drawn.map(itemOf)
     const args = argsOf(world, items)
     const { receipt, results } = send(world, args)
