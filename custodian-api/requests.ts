@@ -159,6 +159,19 @@ export const REQUESTS = {
     account: ({ account }) => account,
     needsBackup: ({ tagKey }) => tagKey !== null,
   }),
+  /** Sends a kept enrolment with the first backup. Without a height, the caller does each step. */
+  enrolNewcomer: defineRequest({
+    request: struct({
+      subject: id,
+      transaction,
+      identity: identitySchema,
+      notes: optional(notesSchema),
+    }),
+    answer: maybe('newcomerEnrolled', u64),
+    timeoutMs: TIMEOUT_MS.backup,
+    ifUnknown: () => undefined,
+    needsBackup: false,
+  }),
   enrolment: defineRequest({
     request: struct({ card: id }),
     answer: tagged('enrolment', struct({ transaction: optional(transaction) })),

@@ -2001,6 +2001,8 @@ export interface SignedMethods {
         readonly subject: string
         /** ciphertext of up to 512 KiB, as base64 */
         readonly blob: string
+        /** the encoded enrolment, if the round makes the account */
+        readonly newcomer?: string
       }[]
       /** one sealed message for each holder */
       readonly shares: readonly {

@@ -18,8 +18,10 @@
  */
 import { PACK_RECEIPT_VERSION } from '../../primitives/calls/charts.ts'
 import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
+import { newcomerOf } from '../../primitives/calls/newcomers.ts'
 import type { LabelKind } from '../../primitives/calls/pack-labels.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
+import type { Transaction } from '../../primitives/transaction.ts'
 import { memorySpool } from '../cipher-spool.ts'
 import type { CipherSpool } from '../cipher-spool.ts'
 import type { Client, SignedOptions } from '../create-client.ts'
@@ -54,6 +56,8 @@ export interface ImportInput {
   readonly id?: Uint8Array
   /** How many packs of these same entries are already pending under `id`. They are left out. */
   readonly pending?: number
+  /** The `identity.enrollUnclaimed` that makes `subject`. It joins the round, or else is sent first. */
+  readonly enrolment?: Transaction
 }
 
 export interface StoreOptions extends SignedOptions {
@@ -100,7 +104,7 @@ export async function storeEntries(
   }: StoreOptions = {},
 ): Promise<StoredPack[]> {
   const plan = planPacks(input.entries)
-  const { id = client.random.bytes(16), pending: first = 0, revision } = input
+  const { id = client.random.bytes(16), pending: first = 0, revision, enrolment } = input
   if (first >= plan.length) return []
   const group = groupOf(client, signed)
   const findHolders = () => attempt(() => group.holders(signed.signal))
@@ -120,7 +124,9 @@ export async function storeEntries(
   const inRound = async (pack: EncryptedPack): Promise<Registered | undefined> => {
     const { args, keys, blob, kept, holders } = pack
     if (plan.length > 1 || blob === undefined || args.originals.length > 0) return undefined
-    const item = { ...args, revision, importId: id }
+    if (enrolment && holders.nodes.length < holders.voters.length) return undefined
+    const newcomer = enrolment && newcomerOf(enrolment.body)
+    const item = { ...args, revision, importId: id, newcomer }
     const registration = { item, keys, blob, kept, signal: signed.signal }
     return (await both(kept, group.register(registration, holders, attempt)))[1]
   }
@@ -173,6 +179,11 @@ export async function storeEntries(
     report(firstPack.args.pack, first, registered)
     return stored
   }
+  if (enrolment)
+    await both(
+      firstPack.kept,
+      attempt(() => group.commit(enrolment, signed.signal)),
+    )
   let staged = await stage(firstPack)
   for (let part = first + 1; part < plan.length; part++) {
     staged = (await both(commit(staged), encrypt(part).then(stage)))[1]

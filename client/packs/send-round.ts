@@ -9,9 +9,10 @@
  */
 import { toBase64, toHex } from '../../primitives/bytes.ts'
 import type { chartsEvents } from '../../primitives/calls/charts.ts'
+import { newcomer } from '../../primitives/calls/newcomers.ts'
 import { columnsOf, revealResults, roundReceiptBytes } from '../../primitives/calls/rounds.ts'
 import type { RoundArgs, RoundItem } from '../../primitives/calls/rounds.ts'
-import type { Infer } from '../../primitives/codec.ts'
+import { encode, type Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
 import { verify } from '../../primitives/signature.ts'
@@ -32,9 +33,17 @@ export interface RoundOffer {
 }
 
 /** Encoded sizes in the transaction, at most. */
-const ARGUMENT_BYTES = { round: 256, holder: 112, item: 179, root: 34, tag: 18, entry: 26 } as const
+const ARGUMENT_BYTES = {
+  round: 256,
+  holder: 112,
+  item: 179,
+  newcomer: 130,
+  root: 34,
+  tag: 18,
+  entry: 26,
+} as const
 /** The same in the request, before base64. */
-const REQUEST_BYTES = { item: 80, set: 256, entry: 68 } as const
+const REQUEST_BYTES = { item: 80, newcomer: 220, set: 256, entry: 68 } as const
 
 /** The part of a round that an offer takes, of its transaction or its request. Above 1, it fits in none. */
 export function shareOfRound(
@@ -48,9 +57,11 @@ export function shareOfRound(
   const labelBytes = tag * tags.length + entry * keys.length + indexBytes
   const room = TRANSACTION_LIMITS.argumentBytesMax - round - holder * voters
   const shareBytes = voters * (REQUEST_BYTES.set + REQUEST_BYTES.entry * keys.length)
+  const fixed = (bytes: { item: number; newcomer: number }): number =>
+    bytes.item + (item.newcomer ? bytes.newcomer : 0)
   return Math.max(
-    (ARGUMENT_BYTES.item + root * voters + labelBytes) / room,
-    (4 * (REQUEST_BYTES.item + blob.length + shareBytes)) / (3 * requestMax),
+    (fixed(ARGUMENT_BYTES) + root * voters + labelBytes) / room,
+    (4 * (fixed(REQUEST_BYTES) + blob.length + shareBytes)) / (3 * requestMax),
   )
 }
 
@@ -80,7 +91,11 @@ export async function stageRound(
     return { node, sealed: toBase64(await sealRound(chain.id, key, own.sets)) }
   })
   const params = {
-    items: offers.map(({ item, blob }) => ({ subject: toHex(item.subject), blob: toBase64(blob) })),
+    items: offers.map(({ item, blob }) => ({
+      subject: toHex(item.subject),
+      blob: toBase64(blob),
+      ...(item.newcomer && { newcomer: toHex(encode(newcomer, item.newcomer)) }),
+    })),
     shares: await Promise.all(sealing),
   }
   const options = { timeoutMs: GROUP_LIMITS.stageMsMax, ...signed }
@@ -100,6 +115,9 @@ export async function stageRound(
   const isOutdated = String(told.voters) !== String(voters.map(({ node }) => node))
   if (isOutdated || signers.length < Math.max(threshold, told.receipts.length))
     return { refused: told.refused }
+  // Holders keep a box only for an account that exists.
+  const newcomers = items.flatMap((item, at) => (item.newcomer ? at : []))
+  if (signers.length < voters.length && newcomers.length > 0) return { refused: newcomers }
 
   // With every voter among the signers, this sends nothing.
   const completing = sets.map((own, at) => {

@@ -5,11 +5,15 @@
  * The receipt must tell a patient nothing about the others: the items emit no events, their results
  * are masked, and the cost shown is constant.
  */
+import { equalBytes } from '../../primitives/bytes.ts'
 import { chartsCalls, chartsEvents, signersOf } from '../../primitives/calls/charts.ts'
 import type { RegisterPackArgs } from '../../primitives/calls/charts.ts'
+import { newcomerId, type Newcomer } from '../../primitives/calls/newcomers.ts'
 import { hideResults, isRoundWellFormed, packsOf } from '../../primitives/calls/rounds.ts'
 import { roundReceiptBytes, type RoundArgs } from '../../primitives/calls/rounds.ts'
 import type { SignatureItem } from '../../primitives/signature.ts'
+import { accounts } from '../identity/accounts.ts'
+import { unclaimedAccount } from '../identity/unclaimed.ts'
 import { nodes } from '../membership/tables.ts'
 import { call, pass, type ApplyContext, type Call } from '../runtime/contract.ts'
 import { COST } from '../runtime/cost.ts'
@@ -58,6 +62,24 @@ const mayReadChart = (reader: Reader, subject: Uint8Array): boolean =>
   (reader.get(subjectAlarmCounts, subject) ?? 0) > 0 ||
   (isDivided(reader, subject) && backlogBytes(reader, subject) > 0)
 
+/** Enrols the subject for `register`, and takes that back unless it registers her pack (ADR 0126). */
+function withAccount(
+  context: ApplyContext,
+  subject: Uint8Array,
+  newcomer: Newcomer | null,
+  register: () => string,
+): string {
+  if (newcomer === null || context.get(accounts, subject) !== undefined) return register()
+  const { caller, block } = context
+  const isOwn = equalBytes(subject, newcomerId(block.chainId, caller.account, newcomer))
+  // Whoever has seen the enrolment expire relies on it, and enrols the patient under another id.
+  if (!isOwn || newcomer.validUntil < block.timeMs) return 'ALONE'
+  context.put(accounts, [subject], unclaimedAccount(caller.member, newcomer.sealKey, block.height))
+  const code = register()
+  if (code !== 'OK') context.delete(accounts, subject)
+  return code
+}
+
 export function registerRoundWith(packCall: Call<unknown, unknown>): Call<unknown, unknown> {
   const registerPack = packCall as Call<RegisterPackArgs, Appendix>
 
@@ -91,7 +113,11 @@ export function registerRoundWith(packCall: Call<unknown, unknown>): Call<unknow
     },
     apply(context, round) {
       const inner = itemContext(context)
-      const codes = packsOf(round).map((item, at) => register(inner, item, at === 0))
+      const codes = packsOf(round).map((item, at) =>
+        withAccount(inner, item.subject, round.items.newcomer[at]!, () =>
+          register(inner, item, at === 0),
+        ),
+      )
       context.emit('round', chartsEvents.round, { results: hideResults(round, codes) })
     },
   })

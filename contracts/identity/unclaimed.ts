@@ -1,12 +1,21 @@
 /** Accounts of patients who have no wallet yet. Without a signing key, nobody can consent for them. */
 import { identityCalls, identityEvents } from '../../primitives/calls/identity.ts'
 import { keyIdToPublicKey } from '../../primitives/signature.ts'
-import { call, pass, refuserOf } from '../runtime/contract.ts'
-import { accounts } from './accounts.ts'
+import { call, pass, refuserOf, type Call } from '../runtime/contract.ts'
+import { accounts, type Account } from './accounts.ts'
 import { IDENTITY_CODES, IDENTITY_V2_CODES } from './codes.ts'
 import { noteKeyHandover } from './handovers.ts'
 
 const refuse = refuserOf({ ...IDENTITY_CODES, ...IDENTITY_V2_CODES })
+
+export function unclaimedAccount(
+  member: number,
+  sealKey: Uint8Array,
+  createdHeight: bigint,
+): Account {
+  const sealKeys = [{ key: sealKey, from: createdHeight + 1n }]
+  return { kind: 'patient', member, suspended: false, createdHeight, signKeys: [], sealKeys }
+}
 
 export const enrollUnclaimed = call({
   args: identityCalls.enrollUnclaimed,
@@ -14,11 +23,17 @@ export const enrollUnclaimed = call({
     caller.kind === 'institution' ? pass(caller.member) : refuse('CALLER_NOT_INSTITUTION'),
   apply(context, { sealKey }, member) {
     const account = context.transactionId
-    const createdHeight = context.block.height
-    const sealKeys = [{ key: sealKey, from: createdHeight + 1n }]
-    const row = { kind: 'patient', member, suspended: false, createdHeight } as const
-    context.put(accounts, [account], { ...row, signKeys: [], sealKeys })
+    context.put(accounts, [account], unclaimedAccount(member, sealKey, context.block.height))
     context.emit('enrolled', identityEvents.enrolled, { account, kind: 'patient', member })
+  },
+})
+
+/** A round may have enrolled the account before, and its owner may have claimed it since. */
+export const unlessEnrolled = (earlier: Call<unknown, unknown>): Call<unknown, unknown> => ({
+  ...earlier,
+  apply(context, args, prepared) {
+    if (context.get(accounts, context.transactionId) === undefined)
+      earlier.apply(context, args, prepared)
   },
 })
 

@@ -2,6 +2,7 @@
 import { defineContract } from '../runtime/contract.ts'
 import { clientKeyRows, newClientKeys, reportClientKey } from './client-keys.ts'
 import { countingResumptions } from './resumptions.ts'
+import { unlessEnrolled } from './unclaimed.ts'
 import { identityV3 } from './version-3.ts'
 
 export const identityV4 = defineContract({
@@ -9,6 +10,7 @@ export const identityV4 = defineContract({
   version: 4,
   calls: {
     ...identityV3.calls,
+    enrollUnclaimed: unlessEnrolled(identityV3.calls['enrollUnclaimed']!),
     resume: countingResumptions(identityV3.calls['resume']!),
     reportClientKey,
   },

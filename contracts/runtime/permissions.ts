@@ -71,6 +71,8 @@ export const PERMISSIONS = {
     'charts.citations': 'write', 'charts.olderCitations': 'write',
     'charts.losses': 'write', 'charts.lossCounts': 'write', 'charts.lossLists': 'write',
     ...CONSENT_READS, 'membership.nodes': 'read', 'membership.roster': 'read', 'records.records': 'read',
+    // Only to add the account of a round's newcomer.
+    'identity.accounts': 'write',
     'charts.heads': 'write', 'charts.rows': 'write', 'charts.packs': 'write', 'charts.dealings': 'write', 'charts.marks': 'write', 'charts.prefixes': 'write',
     'charts.subjectCounts': 'write', 'charts.subjects': 'write', 'charts.erasures': 'write', 'charts.erasureCount': 'write', 'charts.erasureList': 'write',
     'membership.proposals': 'read', 'membership.ballots': 'read',

@@ -4,6 +4,7 @@
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { concatBytes, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import {
   COPY_KEY_PREFIX,
@@ -105,6 +106,25 @@ export const markDigest = (tagKey: Uint8Array, identity: PatientIdentity): strin
 /** Each copy is a record of its own, so that an old one can be erased after the next is stored. */
 export const newCopyId = (subject: Uint8Array, random: Pick<Random, 'bytes'>): Uint8Array =>
   idInChart(subject, concatBytes(COPY_KEY_PREFIX, random.bytes(16 - COPY_KEY_PREFIX.length)))
+
+/** A copy as a new entry of the subject's chart. */
+export const copyEntry = (
+  subject: Uint8Array,
+  copy: BackupCopy,
+  { tags, note }: { readonly tags: readonly Uint8Array[]; readonly note: Uint8Array },
+  random: Pick<Random, 'bytes'>,
+): EntryInput => ({
+  record: newCopyId(subject, random),
+  version: 1,
+  class: 'clinical',
+  confidentiality: 'V',
+  summary: false,
+  internal: true,
+  tags,
+  descriptor: new Uint8Array(0),
+  content: encodeCopy(copy),
+  note,
+})
 
 /** The copies that are not erased, oldest first. */
 export const copiesOf = (chart: Chart): ChartEntry[] =>

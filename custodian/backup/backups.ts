@@ -18,15 +18,16 @@ import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { CHART_LIMITS } from '../../primitives/calls/charts.ts'
 import { errorCode } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { ROUNDS_PROTOCOL } from '../../primitives/protocol.ts'
 import { retry } from '../../primitives/retry.ts'
+import type { Transaction } from '../../primitives/transaction.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import {
   copiesOf,
+  copyEntry,
   digestOf,
   divideFile,
-  encodeCopy,
   markDigest,
-  newCopyId,
   OLD_COPIES_MAX,
   withoutErased,
 } from './backup-copy.ts'
@@ -35,6 +36,8 @@ import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
 import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
 import type { AccountLabels, Mark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
+import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { enrolNewcomer } from './enrol-newcomer.ts'
 import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { blocksOf, sealBlocks, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -47,6 +50,8 @@ export const BACKUP_TIMES = {
   pollMs: 2_000,
   /** How long a new pack gives way to a backup of its chart. */
   yieldMs: 2_000,
+  /** How long a newcomer's round may take. Lookups of her wait for it, and give up after 10 s. */
+  enrolMs: 8_000,
 } as const
 
 /** How often a backup starts again because the chart changed under it. */
@@ -106,6 +111,7 @@ export class Backups {
   #inBackground: { readonly name: string; readonly done: Promise<unknown> } | undefined
   #busyAt = performance.now()
   #isScanned = false
+  #protocol = 0
 
   constructor(
     { member, ...times }: { member: number } & Partial<Record<keyof typeof BACKUP_TIMES, number>>,
@@ -170,6 +176,22 @@ export class Backups {
 
   #unflagIfCurrent(subject: Uint8Array): Promise<boolean> {
     return this.#parts.keys.unsaved.unflagIf(subject, () => this.isCurrent(subject))
+  }
+
+  /** `enrolNewcomer`, in turn with the other backups of the account. It needs protocol 4. */
+  async enrol(enrolment: Transaction, claim: PatientIdentity): Promise<number | undefined> {
+    const { client, signal } = this.#parts
+    if (this.#protocol < ROUNDS_PROTOCOL)
+      this.#protocol = (await client.call('node_info', {}, { signal })).protocol ?? 1
+    if (this.#protocol < ROUNDS_PROTOCOL) return undefined
+    return this.#locks.run(enrolment.key, async () => {
+      const parts = { ...this.#parts, member: this.#member, timeoutMs: this.#times.enrolMs }
+      const height = await enrolNewcomer(parts, enrolment, claim)
+      if (height === undefined) return undefined
+      this.#due.delete(enrolment.key)
+      if (!(await this.#unflagIfCurrent(enrolment.id))) this.changed(enrolment.id)
+      return height
+    })
   }
 
   /** Call it before keeping a pack, so that a steady feed cannot outrun the background task. */
@@ -352,20 +374,8 @@ export class Backups {
     note: Uint8Array = NO_NOTE,
   ): Promise<Uint8Array[]> {
     const { client, keys, signal } = this.#parts
-    const entries = parts.map(
-      (part) =>
-        ({
-          record: newCopyId(subject, client.random),
-          version: 1,
-          class: 'clinical',
-          confidentiality: 'V',
-          summary: false,
-          internal: true,
-          tags,
-          descriptor: new Uint8Array(0),
-          content: encodeCopy({ ...part, replaces }),
-          note,
-        }) as const,
+    const entries = parts.map((part) =>
+      copyEntry(subject, { ...part, replaces }, { tags, note }, client.random),
     )
     await withRoom(client, subject, { signal }, () =>
       storeEntries(

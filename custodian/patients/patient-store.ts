@@ -76,6 +76,8 @@ export class PatientStore {
   readonly #files: IndexedFiles<PatientNote>
   readonly #index: IndexedFiles
   readonly #locks = new KeyedLock()
+  /** Index key → the end of the enrolment that is taking it. */
+  readonly #reserved = new Map<string, Promise<void>>()
   readonly #beforeChange: (account: Uint8Array) => Promise<void>
 
   /** `beforeChange` is awaited before anything is written that a backup must hold. */
@@ -159,6 +161,7 @@ export class PatientStore {
 
   /** A patient who has lost her file would be unknown, and be enrolled again. */
   async #restoreListed(claim: PatientIdentity): Promise<void> {
+    await Promise.all(this.#reservations(claim))
     if (this.restoreFile === undefined) return
     const listed = await Promise.all(indexKeys(claim).map((key) => this.#listed(key)))
     for (const account of distinctAccounts(listed.flat())) await this.restoreFile(account, true)
@@ -224,30 +227,82 @@ export class PatientStore {
   }
 
   #claim(account: Uint8Array, sent: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
-    // Claims take turns across all accounts, because two accounts may claim one identifier.
-    return this.#locks.run('claims', () =>
-      this.#locks.run(toHex(account), async () => {
-        const file = await this.#file(account)
-        const known = mode === 'replace' ? NO_IDENTITY : file.identity
-        const others =
-          sent.notes &&
-          (await this.#match(sent)).filter((each) => !equalBytes(each.account, account))
-        const claim = others ? narrow(sent, others).claim : sent
-        const compared = await this.#compare(account, known, claim)
-        const owners = await Promise.all(compared.owners.map((owner) => this.#file(owner)))
-        const result = { ...compared, isOwnerDead: owners.some((each) => each.identity.deceased) }
-        if (
-          mode === 'confirm' ||
-          mode === 'correct' ||
-          (mode !== 'check' && !isContradiction(result))
-        ) {
-          const merged = (mode === 'correct' ? correctIdentity : mergeIdentities)(known, claim)
-          const deceased = merged.deceased && mode !== 'alive'
-          await this.#writeIdentity(account, file, storedForm({ ...merged, deceased }))
-        }
-        return result
-      }),
-    )
+    return this.#inTurn(account, sent, async () => {
+      const file = await this.#file(account)
+      const known = mode === 'replace' ? NO_IDENTITY : file.identity
+      const { claim, result } = await this.#judge(account, known, sent)
+      if (
+        mode === 'confirm' ||
+        mode === 'correct' ||
+        (mode !== 'check' && !isContradiction(result))
+      ) {
+        const merged = (mode === 'correct' ? correctIdentity : mergeIdentities)(known, claim)
+        const deceased = merged.deceased && mode !== 'alive'
+        await this.#writeIdentity(account, file, storedForm({ ...merged, deceased }))
+      }
+      return result
+    })
+  }
+
+  /**
+   * Lists a new account in the index, and runs `enrol` with the identity that a claim would store.
+   * Lookups and claims of its keys wait until that ends. Does nothing if it has a file, or the
+   * claim would fail.
+   */
+  async reserve<T>(
+    account: Uint8Array,
+    sent: PatientIdentity,
+    enrol: (identity: PatientIdentity) => Promise<T>,
+  ): Promise<T | undefined> {
+    await this.#restoreListed(sent)
+    const ended = Promise.withResolvers<void>()
+    let keys: readonly string[] = []
+    try {
+      const identity = await this.#inTurn(account, sent, async () => {
+        const { claim, result } = await this.#judge(account, NO_IDENTITY, sent)
+        if (isContradiction(result) || (await this.hasFile(account))) return undefined
+        const stored = storedForm(mergeIdentities(NO_IDENTITY, claim))
+        keys = [...new Set(indexKeys(stored))]
+        for (const key of keys) this.#reserved.set(key, ended.promise)
+        await this.#listUnder(keys, account)
+        return stored
+      })
+      return identity && (await enrol(identity))
+    } finally {
+      for (const key of keys) this.#reserved.delete(key)
+      ended.resolve()
+    }
+  }
+
+  #reservations(claim: PatientIdentity): Promise<void>[] {
+    return indexKeys(claim).flatMap((key) => this.#reserved.get(key) ?? [])
+  }
+
+  /** Claims take turns across all accounts, because two accounts may claim one identifier. */
+  async #inTurn<T>(account: Uint8Array, sent: PatientIdentity, work: () => Promise<T>): Promise<T> {
+    for (;;) {
+      const done = await this.#locks.run('claims', async () =>
+        this.#reservations(sent).length > 0
+          ? undefined
+          : { value: await this.#locks.run(toHex(account), work) },
+      )
+      if (done !== undefined) return done.value
+      await this.#restoreListed(sent)
+    }
+  }
+
+  async #judge(
+    account: Uint8Array,
+    known: PatientIdentity,
+    sent: PatientIdentity,
+  ): Promise<{ claim: PatientIdentity; result: ClaimResult }> {
+    const others =
+      sent.notes && (await this.#match(sent)).filter((each) => !equalBytes(each.account, account))
+    const claim = others ? narrow(sent, others).claim : sent
+    const compared = await this.#compare(account, known, claim)
+    const owners = await Promise.all(compared.owners.map((owner) => this.#file(owner)))
+    const isOwnerDead = owners.some((each) => each.identity.deceased)
+    return { claim, result: { ...compared, isOwnerDead } }
   }
 
   /** Adds to the labels remembered for an account, and returns them all, as earlier importers ask. */
@@ -368,11 +423,8 @@ export class PatientStore {
     const after = new Set(indexKeys(identity))
     const others = async (key: string): Promise<Uint8Array[]> =>
       (await this.#listed(key)).filter((holder) => !equalBytes(holder, account))
-    // Together, so that they share one sync.
     const added = [...after].filter((key) => !before.has(key))
-    await forEachBounded(added, KEYS_AT_ONCE, async (key) =>
-      this.#list(key, [...(await others(key)), account]),
-    )
+    await this.#listUnder(added, account)
     await this.#write(account, file, { ...file, identity })
     for (const key of before) if (!after.has(key)) await this.#list(key, await others(key))
   }
@@ -405,6 +457,15 @@ export class PatientStore {
   async #listed(key: string): Promise<Uint8Array[]> {
     const bytes = await this.#index.get(sha256(utf8Bytes(key)))
     return bytes === undefined ? [] : decode(accountList, bytes)
+  }
+
+  /** Together, so that they share one sync. */
+  #listUnder(keys: readonly string[], account: Uint8Array): Promise<void> {
+    return forEachBounded(keys, KEYS_AT_ONCE, async (key) => {
+      const listed = await this.#listed(key)
+      if (!listed.some((each) => equalBytes(each, account)))
+        await this.#list(key, [...listed, account])
+    })
   }
 
   async #list(key: string, accounts: readonly Uint8Array[]): Promise<void> {

@@ -8,9 +8,10 @@ import { isContradiction, type ClaimResult } from '../../custodian-api/patients/
 import { splitNotes } from '../../custodian-api/patients/patient-identity.ts'
 import type { RequestName, RequestResult, RequestValue } from '../../custodian-api/wire.ts'
 import { checkNode } from '../../institution/core/health-checks.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { Logger } from '../../primitives/ports.ts'
+import { inspectTransaction } from '../../primitives/transaction.ts'
 import { freeBytesOf } from '../../storage/disk-space.ts'
 import type { Backups } from '../backup/backups.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
@@ -73,6 +74,15 @@ export const HANDLERS: Handlers = {
     // The tag key first: an enrolment that is remembered has it.
     if (tagKey !== null) await keys.putTagKey(account, tagKey)
     await keys.enrolments.put(card, transaction)
+  },
+  async enrolNewcomer({ subject, transaction, identity, notes }, parts) {
+    const enrolment = inspectTransaction(transaction)
+    if (!equalBytes(enrolment.id, subject) || enrolment.body.call !== 'enrollUnclaimed')
+      return undefined
+    const height = await parts.backups.enrol(enrolment, notes ? { ...identity, notes } : identity)
+    if (height === undefined) return undefined
+    await identityChanged(subject, notes !== null, parts)
+    return BigInt(height)
   },
   enrolment: async ({ card }, { keys }) => ({
     transaction: (await keys.enrolments.get(card)) ?? null,
@@ -201,21 +211,28 @@ export const HANDLERS: Handlers = {
   reachesNode: async (_, { client }) => (await checkNode(client)).ok,
 }
 
+async function identityChanged(
+  subject: Uint8Array,
+  isNoted: boolean,
+  { keys, backups, indexer }: HandlerParts,
+): Promise<void> {
+  for (const other of isNoted ? await keys.patients.spreadShared(subject) : []) {
+    backups.changed(other)
+    indexer.identityChanged(other)
+  }
+  indexer.identityChanged(subject)
+}
+
 async function claim(
   request: RequestValue<'claimIdentity' | 'claimNoted'>,
-  { keys, backups, indexer, logger }: HandlerParts,
+  parts: HandlerParts,
 ): Promise<ClaimResult> {
+  const { keys, logger } = parts
   const { subject, mode } = request
   const isNoted = 'notes' in request
   const identity = isNoted ? { ...request.identity, notes: request.notes } : request.identity
   const result = await keys.patients.claim(subject, identity, mode)
-  if (mode !== 'check') {
-    for (const other of isNoted ? await keys.patients.spreadShared(subject) : []) {
-      backups.changed(other)
-      indexer.identityChanged(other)
-    }
-    indexer.identityChanged(subject)
-  }
+  if (mode !== 'check') await identityChanged(subject, isNoted, parts)
   const logged = { account: toHex(subject), fields: result.differing }
   if (mode === 'correct') logger.info(logged, 'a patient identity was corrected')
   else if (isContradiction(result)) {

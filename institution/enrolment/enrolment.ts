@@ -41,6 +41,15 @@ const OVER: ReadonlySet<string | undefined> = new Set(['TX_EXPIRED', 'TX_CANCELL
  * Throws CUSTODIAN_* (for a patient nothing was sent then), `CARD_ENROLLED` for another kind than before, `CARD_FOREIGN`, CLIENT_*.
  */
 export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, onForgetful: () => void = () => {}): Promise<Enrolled> {
+  return complete(desk.client, await begin(desk, kind, card, onForgetful))
+}
+
+async function complete(client: Client, begun: Enrolled | Transaction): Promise<Enrolled> {
+  return 'body' in begun ? { ...await send(client, begun), isNew: true } : begun
+}
+
+/** The account of an earlier try, or else a new transaction that the custodian has kept. */
+async function begin(desk: EnrolDesk, kind: EnrolledKind, card: Card | UnclaimedCard, onForgetful: () => void = () => {}): Promise<Enrolled | Transaction> {
   if (card.account !== undefined) return recognise(desk, kind, card, card.account)
   const { client, door } = desk
   const { chain } = client
@@ -55,7 +64,7 @@ export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card | Un
     ? buildTransaction({ ...from, call: 'enrollUnclaimed', args: { sealKey } }, client)
     : buildTransaction({ ...from, call: 'enroll', args: { kind, signKey: card.signKey, sealKey } }, client)
   if (memory !== undefined) await door.keepEnrolment({ card: id, account: transaction.id, transaction: transaction.bytes, tagKey: kind === 'patient' ? tagKey : null })
-  return { ...await send(client, transaction), isNew: true }
+  return transaction
 }
 
 /**
@@ -63,12 +72,14 @@ export async function enrol(desk: EnrolDesk, kind: EnrolledKind, card: Card | Un
  * `samePerson` is set, or of a dead patient stops it before any account exists: it throws
  * `PATIENT_MISMATCH` until that review is approved. A patient who has the identifier at another
  * institution is told; `elsewhere` says if that check could not run. Safe to repeat, like `enrol`.
+ * If nothing is in doubt, `inRound` may send the enrolment and store the identity, and returns the height if it has.
  */
 export async function enrolPatient(
   desk: EnrolDesk & { readonly door: Pick<CustodianDoorClient, 'claimIdentity' | 'reviews' | 'identity'> },
   card: Card | UnclaimedCard,
   identity: PatientIdentity,
   samePerson: boolean,
+  inRound?: (enrolment: Transaction) => Promise<number | undefined>,
 ): Promise<Enrolled & { readonly elsewhere: CheckResult }> {
   const { client, door } = desk
   const about = cardId(card)
@@ -88,7 +99,12 @@ export async function enrolPatient(
     await requireApproval(door, doubts.at(-1)!)
   }
 
-  const enrolled = await enrol(desk, 'patient', card)
+  const begun = await begin(desk, 'patient', card)
+  if ('body' in begun && doubts.length === 0 && !samePerson) {
+    const height = await inRound?.(begun)
+    if (height !== undefined) return { account: begun.id, height, isNew: true, elsewhere: await tellPatients(desk, begun.id, lookup) }
+  }
+  const enrolled = await complete(client, begun)
   // An erasure finds a review by its account.
   for (const doubt of doubts) await door.reviews('open', { ...doubt, account: enrolled.account })
   const isApproved = reason !== undefined && (samePerson || result.differing.length === 0)

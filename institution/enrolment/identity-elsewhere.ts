@@ -19,6 +19,7 @@ import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { SharedSearch, type Matches, type Searched } from './shared-search.ts'
 
 export interface CheckParts {
   readonly member: number
@@ -32,12 +33,8 @@ const LOOKUP_MS = 30_000
 /** In place of an error code: no other institution has an index yet. */
 export const NO_OTHER_INDEX = 'no-other-index'
 
-export interface Lookup {
+export interface Lookup extends Matches {
   readonly terms: readonly string[]
-  readonly living: readonly SearchHandle[]
-  readonly isDead: boolean
-  /** Why some institution was not searched, as an error code. */
-  readonly deferred: string | undefined
 }
 
 export interface CheckResult {
@@ -47,6 +44,9 @@ export interface CheckResult {
   readonly deferred: string | undefined
 }
 
+/** A client signs for one institution. */
+const searches = new WeakMap<Client, SharedSearch>()
+
 /** Searches for the identifiers that were not checked for this account. A failure only defers. */
 export async function lookElsewhere(
   { member: own, client, door: custodian }: CheckParts,
@@ -55,10 +55,24 @@ export async function lookElsewhere(
 ): Promise<Lookup> {
   const { terms: checked } = await custodian.reviews('check', { account })
   const terms = identity.deceased ? [] : identityTerms(identity).filter((t) => !checked.includes(t))
+  if (terms.length === 0) return { terms, living: [], isDead: false, deferred: undefined }
+  const shared =
+    searches.get(client) ?? new SharedSearch((...asked) => searchOthers(client, own, ...asked))
+  searches.set(client, shared)
+  return { terms, ...(await shared.find(terms, AbortSignal.timeout(LOOKUP_MS))) }
+}
+
+async function searchOthers(
+  client: Client,
+  own: number,
+  terms: readonly string[],
+  signal: AbortSignal,
+): Promise<Searched> {
   const handles: SearchHandle[] = []
-  const signal = AbortSignal.timeout(LOOKUP_MS)
+  let isRefused = false
 
   async function look(): Promise<string | undefined> {
+    signal.throwIfAborted()
     const hospitals = (await provenHospitals(client, undefined, { signal }))
       .filter(
         ({ source, index, gap }) =>
@@ -77,13 +91,14 @@ export async function lookElsewhere(
     return failure
   }
   const onFailure = (error: unknown): string => {
+    isRefused = true
     if (signal.aborted) return 'CLIENT_TIMED_OUT'
     if (error instanceof SteleError) return causeOf(error)
     throw error
   }
-  const deferred = terms.length === 0 ? undefined : await look().catch(onFailure)
+  const deferred = await look().catch(onFailure)
   const living = handles.filter(({ flagged }) => !flagged)
-  return { terms, living, isDead: living.length < handles.length, deferred }
+  return { living, isDead: living.length < handles.length, deferred, isRefused }
 }
 
 /** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */

@@ -11,6 +11,7 @@ import {
 import { concatBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
 import { sha256 } from '../../primitives/hash.ts'
+import type { Transaction } from '../../primitives/transaction.ts'
 import { sealPublicKey } from '../../privacy/seal.ts'
 import { enrolPatient } from './enrolment.ts'
 import type { Institution } from '../core/institution.ts'
@@ -33,13 +34,27 @@ export async function enrolUnclaimed(
     sealKey: sealPublicKey(new Uint8Array(randomBytes(32))),
     tagKey: new Uint8Array(randomBytes(32)),
   }
-  const { account } = await enrolPatient(institution, card, identity, isConfirmed).catch(
+  let height: number | undefined
+  const inRound = async (enrolment: Transaction): Promise<number | undefined> =>
+    (height = await enrolInRound(institution, enrolment, identity))
+  const { account } = await enrolPatient(institution, card, identity, isConfirmed, inRound).catch(
     explainMissingVote,
   )
   await carryOptOut(institution, account)
   // Records that came before the patient file would be nobody's after the loss of the custodian.
-  await retry(institution.client, () => institution.door.backUp(account))
+  if (height === undefined) await retry(institution.client, () => institution.door.backUp(account))
   return account
+}
+
+/** Has the custodian enrol her, keep her identity and back it up. Undefined if it has not done all. */
+async function enrolInRound(
+  { client, door: custodian }: Parts,
+  { id: subject, bytes: transaction }: Transaction,
+  { notes, ...identity }: PatientIdentity,
+): Promise<number | undefined> {
+  const request = { subject, transaction, identity, notes: notes ?? null }
+  const height = await retry(client, () => custodian.enrolNewcomer(request))
+  return height === undefined ? undefined : Number(height)
 }
 
 /** The custodian gives an account the opt-out of her former ones before it names those. */

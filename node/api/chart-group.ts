@@ -2,6 +2,7 @@
 import { setMaxListeners } from 'node:events'
 import { fromHex, maybeFromBase64, toHex } from '../../primitives/bytes.ts'
 import { chartsEvents } from '../../primitives/calls/charts.ts'
+import { newcomer, type Newcomer } from '../../primitives/calls/newcomers.ts'
 import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { GROUP_LIMITS } from '../../primitives/group-limits.ts'
@@ -62,6 +63,7 @@ export async function stageRound(
 ): Promise<Pick<StagedRound, 'receipts' | 'refused'>> {
   const { receipts, refused } = await stager.stage({
     subjects: items.map(({ subject }) => fromHex(subject)),
+    newcomers: items.map((item, i) => parseNewcomer(item.newcomer, i)),
     blobs: items.map(({ blob }, i) => decoded(blob, `items/${i}/blob`, GROUP_LIMITS.blobBytesMax)),
     shares: new Map(
       shares.map(({ node, sealed }, s) => [
@@ -73,6 +75,15 @@ export async function stageRound(
   return {
     receipts: receipts.map((each) => ({ ...each, signature: toHex(each.signature) })),
     refused,
+  }
+}
+
+function parseNewcomer(hex: string | undefined, at: number): Newcomer | null {
+  try {
+    return hex === undefined ? null : decode(newcomer, fromHex(hex))
+  } catch (cause) {
+    const message = `the parameter \`items/${at}/newcomer\` is not an encoded enrolment`
+    throw new SteleError({ code: 'RPC_PARAMS_INVALID', message, cause })
   }
 }
 

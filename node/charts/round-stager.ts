@@ -1,6 +1,7 @@
 /** Brings the dealing and the ciphertext of a round to each holder, for one receipt (ADR 0122). */
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import { ROUND_ITEMS_MAX } from '../../primitives/calls/charts.ts'
+import { newcomer } from '../../primitives/calls/newcomers.ts'
 import { array, bytes, decode, encode, fixedBytes } from '../../primitives/codec.ts'
 import { optional, struct, u32, type Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -20,6 +21,7 @@ const PER_ITEM = { max: ROUND_ITEMS_MAX } as const
 
 const parcel = struct({
   subjects: array(fixedBytes(32), { ...PER_ITEM, min: 1 }),
+  newcomers: array(optional(newcomer), PER_ITEM),
   sealed: bytes({ max: SEALED_ROUND_BYTES_MAX }),
   /** One for each item, or none. */
   blobs: array(bytes({ max: GROUP_LIMITS.blobBytesMax }), PER_ITEM),
@@ -63,12 +65,14 @@ export class RoundStager {
   }
 
   /** Gives no receipt unless enough members have the ciphertext on disk. */
-  async stage({ subjects, blobs, shares: sealed }: NewRound): Promise<RoundReceipts> {
+  async stage({ subjects, newcomers, blobs, shares: sealed }: NewRound): Promise<RoundReceipts> {
     const { parts, shares, vault } = this.#with
     const { config, executor, rules, world } = parts
     // Holders wait for an enrolment that they have not seen, which would hold up the other items.
     const reader = readerOf(executor.tip.layer ?? world.view())
-    const unknown = subjects.flatMap((subject, at) => (readAccount(reader, subject) ? [] : at))
+    const unknown = subjects.flatMap((subject, at) =>
+      newcomers[at] || readAccount(reader, subject) ? [] : at,
+    )
     if (unknown.length > 0 || !sealed.has(config.node)) return { receipts: [], refused: unknown }
 
     const voters = rules.members.voters.map(({ node }) => node)
@@ -78,6 +82,7 @@ export class RoundStager {
     const keepers = [config.node, ...vault.replicator.choose(seed, peers)]
     const parcelFor = (node: number): Parcel => ({
       subjects,
+      newcomers,
       sealed: sealed.get(node)!,
       blobs: keepers.includes(node) ? blobs : [],
     })
@@ -119,12 +124,12 @@ export class RoundStager {
     }
   }
 
-  async #take(from: number, { subjects, sealed, blobs }: Parcel): Promise<Outcome> {
+  async #take(from: number, { subjects, newcomers, sealed, blobs }: Parcel): Promise<Outcome> {
     const { parts, holder, logger } = this.#with
     const member = parts.rules.members.voters.find(({ node }) => node === from)?.member
     if (member === undefined || ![0, subjects.length].includes(blobs.length)) return FAILED
     try {
-      return await holder.acceptRound(member, { subjects, sealed }, () =>
+      return await holder.acceptRound(member, { subjects, newcomers, sealed }, () =>
         this.#keep(from, member, blobs),
       )
     } catch (error) {

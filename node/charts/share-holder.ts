@@ -22,10 +22,12 @@ import { custodianMember } from '../../contracts/charts/read.ts'
 import { dealings, heads, packs as packRows } from '../../contracts/charts/tables.ts'
 import { readAccount, readerOf } from '../../contracts/index.ts'
 import type { Reader } from '../../contracts/index.ts'
+import { members } from '../../contracts/membership/tables.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { OpenedPack } from '../../primitives/calls/chart-requests.ts'
 import { dealingHash, shareReceiptBytes } from '../../primitives/calls/charts.ts'
 import type { Dealing } from '../../primitives/calls/charts.ts'
+import { newcomerId, type Newcomer } from '../../primitives/calls/newcomers.ts'
 import { isIdInChart } from '../../primitives/calls/pack-labels.ts'
 import { roundReceiptBytes, type HeldRound } from '../../primitives/calls/rounds.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -64,6 +66,13 @@ export interface Delivery {
   readonly subject: Uint8Array
   readonly pack: Uint8Array
   readonly number: number
+  readonly sealed: Uint8Array
+}
+
+/** One holder's sealed shares of a round. The lists are parallel. */
+interface RoundDelivery {
+  readonly subjects: readonly Uint8Array[]
+  readonly newcomers: readonly (Newcomer | null)[]
   readonly sealed: Uint8Array
 }
 
@@ -149,7 +158,7 @@ export class ShareHolder {
    */
   async acceptRound(
     member: number,
-    { subjects, sealed }: { readonly subjects: readonly Uint8Array[]; readonly sealed: Uint8Array },
+    { subjects, newcomers, sealed }: RoundDelivery,
     keepBlobs: () => Promise<HeldRound['blobs']>,
   ): Promise<{ signature: Uint8Array | null; refused: number[] }> {
     const { chain } = this.#parts.rules
@@ -168,7 +177,10 @@ export class ShareHolder {
     // All writes start together, so that they share a sync.
     const taking = subjects.map(async (subject, at) => {
       try {
-        await this.#requireKeeper(member, subject, packs[at]!)
+        const newcomer = newcomers[at]
+        if (newcomer && readAccount(this.#reader, subject) === undefined)
+          this.#requireEnroller(member, subject, packs[at]!, newcomer)
+        else await this.#requireKeeper(member, subject, packs[at]!)
         await this.#add(subject, held[at]!)
       } catch (error) {
         if (errorCode(error) !== 'SHARES_REFUSED') throw error
@@ -180,6 +192,13 @@ export class ShareHolder {
     const roots = held.map((each) => each.roots.root)
     const message = roundReceiptBytes(chain, { member, threshold, packs, roots, blobs })
     return { signature: this.#signer.sign(message), refused }
+  }
+
+  #requireEnroller(member: number, subject: Uint8Array, pack: Uint8Array, fields: Newcomer): void {
+    const sender = this.#reader.get(members, member)?.account
+    const id = sender && newcomerId(this.#parts.rules.chain, sender, fields)
+    if (id === undefined || !equalBytes(id, subject) || !isIdInChart(subject, pack))
+      throw refusal(pack, 'the sender does not enrol the patient of this pack')
   }
 
   async #requireKeeper(member: number, subject: Uint8Array, pack: Uint8Array): Promise<void> {

@@ -6,6 +6,7 @@ import { domainBytes, hash } from '../hash.ts'
 import { accountId, hash32, memberId, nodeId, signature64, transactionId } from '../ids.ts'
 import { sealKey } from '../seal-key.ts'
 import { compactionEvent, perEntry } from './compactions.ts'
+import { newcomer } from './newcomers.ts'
 import { LABEL_KINDS, PACK_LIMITS, packLabels } from './pack-labels.ts'
 import { RECORD_LIMITS, storageReceipt } from './records.ts'
 
@@ -108,6 +109,7 @@ export const chartsCalls = {
     ),
     items: struct({
       subject: perItem(accountId),
+      newcomer: perItem(optional(newcomer)),
       revision: perItem(u32),
       import: perItem(halfId),
       pack: perItem(halfId),

@@ -4,6 +4,7 @@ import type { Infer } from '../codec.ts'
 import { domainBytes, hash } from '../hash.ts'
 import { ROUND_ITEMS_MAX, signersOf } from './charts.ts'
 import type { chartsCalls, RegisterPackArgs } from './charts.ts'
+import type { Newcomer } from './newcomers.ts'
 import { firstHalf, idInChart, LABEL_KINDS } from './pack-labels.ts'
 
 export type RoundArgs = Infer<typeof chartsCalls.registerRound>
@@ -14,10 +15,13 @@ export interface RoundItem extends Pick<
   'subject' | 'revision' | 'pack' | 'root' | 'blob' | 'size' | 'slots' | 'labels'
 > {
   readonly importId: Uint8Array
+  /** Enrols the subject, if she has no account yet. */
+  readonly newcomer?: Newcomer | undefined
 }
 
 export const columnsOf = (items: readonly RoundItem[]): RoundArgs['items'] => ({
   subject: items.map(({ subject }) => subject),
+  newcomer: items.map(({ newcomer }) => newcomer ?? null),
   revision: items.map(({ revision }) => revision),
   import: items.map(({ importId }) => importId),
   pack: items.map(({ pack }) => firstHalf(pack)),

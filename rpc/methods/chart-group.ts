@@ -25,8 +25,14 @@ const offeredPack = record({
 })
 export type OfferedPack = Static<typeof offeredPack>
 
+const offeredItem = record({
+  subject: accountId,
+  blob: base64('ciphertext of up to 512 KiB'),
+  newcomer: Type.Optional(hexUpTo(256, 'the encoded enrolment, if the round makes the account')),
+})
+
 const offeredRound = record({
-  items: Type.Array(record({ subject: accountId, blob: base64('ciphertext of up to 512 KiB') }), {
+  items: Type.Array(offeredItem, {
     minItems: 1,
     maxItems: ROUND_ITEMS_MAX,
     description: 'up to 64 packs without files, of any patients',

@@ -14,6 +14,7 @@ import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { until } from '../helpers/cluster.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startedVaults, startServingNodes } from '../helpers/serving-nodes.ts'
+import { enrolInRounds } from './enrolment-steps.ts'
 
 t.setTimeout(290_000)
 const { cluster, institutions, enrol, grant } = await startChartNetwork(t, 4, startServingNodes)
@@ -136,6 +137,10 @@ t.test(
       t.ok(stored.every(({ copies }) => copies.length === 3 && copies.includes(1)))
     }
   },
+)
+
+t.test('a new patient is one item of a round, and one account after any fault', (t) =>
+  enrolInRounds(t, withRounds),
 )
 
 t.test('an item that the key store, the holders or the contract refuse fails alone', async (t) => {

@@ -8,8 +8,9 @@ import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
 import * as stele from '../../client/index.ts'
 import { listNotices } from '../../client/emergency/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
-import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
+import { identityTerms, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { cardOf } from '../../institution/enrolment/card-file.ts'
+import { enrolUnclaimed } from '../../institution/enrolment/unclaimed.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 import { saveWallet } from '../../keystore/wallet-store.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -213,6 +214,25 @@ t.test('a death elsewhere stops an enrolment, and an outage defers the check', a
 
   t.match(await lake.identity('review', 'approve', review.id), { code: 0 })
   t.match(await mal.enrol('--identifier', ssn('ben')), { code: 0 })
+})
+
+t.test('among newcomers who arrive together, a death stops only its own', async (t) => {
+  const enrol = (value) => {
+    const identifiers = [
+      { system: SSN, value },
+      { system: 'urn:mrn', value: `m${value}` },
+    ]
+    return enrolUnclaimed(lake, toIdentity({ identifiers }), false).then(() => 'enrolled', String)
+  }
+  const dead = '999-85-1749'
+  await enrolUnclaimed(
+    city,
+    toIdentity({ identifiers: [{ system: SSN, value: dead }], deceased: true }),
+    false,
+  )
+  await city.indexed()
+  const outcomes = await Promise.all([NUMBERS.none, dead, '999-96-2850'].map(enrol))
+  t.match(outcomes, [/^enrolled$/, /another institution records as dead/, /^enrolled$/])
 })
 
 t.test('no block holds an identifier or a plain hash of one', async (t) => {

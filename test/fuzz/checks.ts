@@ -55,8 +55,12 @@ export class Checks {
       if (call.startsWith('access.'))
         this.#request(result, sent, results.length === 1 && proposal.cost)
       if (code === 'OK') facts.apply(sent)
-      for (const item of events.round ? registeredBy(result) : [])
+      for (const item of events.round ? registeredBy(result) : []) {
+        const { subject } = plain(item)
+        if (item.isNew && !facts.accounts.has(subject))
+          facts.apply({ ...sent, call: 'identity.enrollUnclaimed', id: subject })
         facts.apply({ ...sent, call: 'charts.registerPack', args: plain(item) })
+      }
     }
     if (included.some(({ call, code }) => code === 'OK' && changesShares(call)))
       checkShares(facts, this.#scene.reader)

@@ -27,5 +27,7 @@ export function roundArgs(packs, { chain, secret, member = 1, sign = byNode }) {
 /** The items that a round has registered, as arguments of `registerPack`. */
 export function registeredBy({ args, events }) {
   const results = revealResults(args, events.round.results)
-  return packsOf(args).filter((_, at) => results[at] === 'OK')
+  return packsOf(args)
+    .map((item, at) => ({ ...item, isNew: args.items.newcomer[at] !== null }))
+    .filter((_, at) => results[at] === 'OK')
 }

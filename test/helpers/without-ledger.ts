@@ -16,7 +16,14 @@ export const NO_INDEX = {
 }
 
 const IDLE_PARTS = {
-  backups: { backUp() {}, busy() {}, changed() {}, giveWay() {}, isCurrent: () => false },
+  backups: {
+    backUp() {},
+    enrol() {},
+    busy() {},
+    changed() {},
+    giveWay() {},
+    isCurrent: () => false,
+  },
   indexer: {
     carryOut: () => NO_INDEX,
     expect() {},

@@ -11,7 +11,10 @@ import { listHeldMessages } from '../../client/portal/feed.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
 import { enrolUnclaimed } from '../../institution/enrolment/unclaimed.ts'
-import { toHex } from '../../primitives/bytes.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { chartsCalls } from '../../primitives/calls/charts.ts'
+import { decode } from '../../primitives/codec.ts'
+import { inspectTransaction } from '../../primitives/transaction.ts'
 import { RollbackScene } from '../gateway/rollback-scene.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
@@ -91,13 +94,17 @@ function send(part, connections) {
 
 async function patientsEnrolled() {
   const { client } = hospital
-  const name = Buffer.from('enrollUnclaimed')
-  let count = 0
+  const enrolled = new Set()
   for (let { height } = (await client.call('chain_head', {})).final; height > 0; height--) {
     const { transactions } = await client.callSigned('chain_block', { height, bodies: true })
-    count += transactions.filter((each) => Buffer.from(each, 'hex').includes(name)).length
+    for (const { key, body } of transactions.map((each) => inspectTransaction(fromHex(each)))) {
+      if (body.call === 'enrollUnclaimed') enrolled.add(key)
+      if (body.call !== 'registerRound') continue
+      const { subject, newcomer } = decode(chartsCalls.registerRound, body.args).items
+      for (const id of subject.filter((_, at) => newcomer[at])) enrolled.add(toHex(id))
+    }
   }
-  return count
+  return enrolled.size
 }
 
 let printed

@@ -6,10 +6,12 @@ import { shareOfRound } from '../../../client/packs/send-round.ts'
 import { readRows } from '../../../contracts/charts/read.ts'
 import { dealings, heads, packs, rows } from '../../../contracts/charts/tables.ts'
 import { progress } from '../../../contracts/charts/volumes/tables.ts'
+import { accounts } from '../../../contracts/identity/accounts.ts'
 import { mayProve } from '../../../node/api/proof-rights.ts'
 import { roundPacksOf } from '../../../node/chain/round-packs.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { chartsCalls, chartsEvents } from '../../../primitives/calls/charts.ts'
+import { newcomerOf } from '../../../primitives/calls/newcomers.ts'
 import { LABEL_KINDS } from '../../../primitives/calls/pack-labels.ts'
 import { hideResults, revealResults } from '../../../primitives/calls/rounds.ts'
 import { decode, encode } from '../../../primitives/codec.ts'
@@ -28,6 +30,17 @@ function send(world, args, by = world.hospital) {
   if (receipt.code !== 'OK') return { results: [receipt.code] }
   const hidden = decode(chartsEvents.round, receipt.events[0].data).results
   return { receipt, results: revealResults(args, hidden) }
+}
+
+/** An item for a patient who has no account yet. */
+function newcomerIn(world, { by = world.hospital, revision = 0, ...changes } = {}) {
+  const args = { sealKey: world.fresh() }
+  const enrolment = world.transaction(by, 'identity', 'enrollUnclaimed', args, {
+    salt: 0,
+    ...changes,
+  })
+  const item = world.packArgs(['a'], { subject: enrolment.id, revision })
+  return { ...item, enrolment, newcomer: newcomerOf(enrolment.body) }
 }
 
 /** Besides the world's patient: two plain charts, a large one, an erased one and a foreign one. */
@@ -89,7 +102,8 @@ function viewOf(before, after) {
   const subject = world.patient.account
   const own = world.packArgs(['a', 'b'])
   const request = world.requestArgs()
-  const items = [...before.map(itemOf), own, ...after.map(itemOf)]
+  const newcomers = after.slice(0, 2).map(({ revision }) => newcomerIn(world, { revision }))
+  const items = [...before.map(itemOf), own, ...after.map(itemOf), ...newcomers]
   const { receipt } = send(world, argsOf(world, items))
   const callers = [
     { account: toHex(subject), kind: 'patient', member: 1 },
@@ -173,9 +187,10 @@ t.test('a chart with a backlog runs only as the first item', async (t) => {
 
 t.test('what the client puts into one round fits in a transaction', async (t) => {
   const world = new ChartWorld()
-  function fill(entries, tags, voters) {
+  function fill(entries, tags, voters, isNew) {
     const tagged = names(entries).map((name) => ({ name, tags: names(tags, `${name}-`) }))
     const item = world.packArgs(tagged, { revision: 2 ** 31, size: 2n ** 19n })
+    if (isNew) item.newcomer = newcomerIn(world).newcomer
     item.labels.kinds = [...LABEL_KINDS]
     item.slots = item.slots.map((slot) => 300 + slot)
     item.dealing.holders = names(voters).map((_, i) => ({ node: 300 + i, root: item.root }))
@@ -186,7 +201,51 @@ t.test('what the client puts into one round fits in a transaction', async (t) =>
     return count
   }
   const upTo = (max) => fc.integer({ min: 1, max })
-  const property = fc.property(upTo(40), upTo(32), upTo(64), (...sizes) => fill(...sizes) > 0)
+  const property = fc.property(
+    upTo(40),
+    upTo(32),
+    upTo(64),
+    fc.boolean(),
+    (...sizes) => fill(...sizes) > 0,
+  )
   fc.assert(property, { seed: 62, numRuns: 40 })
   t.equal(fill(1, 32, 4), 64, 'and so do 64 records with 32 tags each, among four members')
+})
+
+t.test('an item enrols its patient with her pack, or not at all', async (t) => {
+  const world = new ChartWorld()
+  const plain = newcomerIn(world)
+  const stale = newcomerIn(world, { revision: 1 })
+  const expired = newcomerIn(world, { validUntil: world.timeMs })
+  const foreign = newcomerIn(world, { by: world.institution(2) })
+  const other = { ...newcomerIn(world), newcomer: plain.newcomer }
+  const items = [stale, expired, foreign, other, plain]
+  const { results } = send(world, argsOf(world, items))
+  t.same(results, ['CHART_CHANGED', 'ALONE', 'ALONE', 'ALONE', 'OK'])
+  t.same(
+    items.filter(({ subject }) => world.reader.get(accounts, subject)),
+    [plain],
+  )
+})
+
+t.test('a round and the enrolment make one account, and neither replaces it', async (t) => {
+  const steps = [
+    (world, item) => send(world, argsOf(world, [item])).results[0],
+    (world, item) => world.run(item.enrolment).code,
+  ]
+  const made = [steps, steps.toReversed()].map(([first, second]) => {
+    const world = new ChartWorld()
+    const item = newcomerIn(world)
+    const row = () => world.reader.get(accounts, item.subject)
+    t.equal(first(world, item), 'OK')
+    const enrolled = row()
+    const keys = { account: item.subject, signKey: item.newcomer.signer, sealKey: world.fresh() }
+    t.equal(world.call(world.hospital, 'identity', 'claim', keys).code, 'OK')
+    const claimed = row()
+    t.equal(second(world, item), 'OK')
+    t.same(send(world, argsOf(world, [item])).results, ['ALONE'])
+    t.same(row(), claimed)
+    return enrolled
+  })
+  t.same(...made)
 })

@@ -1,0 +1,71 @@
+/**
+ * Lets concurrent newcomers share one search at the other institutions (ADR 0126).
+ *
+ * A match does not say whose identifier it has. So a shared search can only clear all its patients,
+ * and after a match each is searched alone.
+ */
+import { Rounds } from '../../client/packs/rounds.ts'
+import type { SearchHandle } from '../../client/search/types.ts'
+import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
+import { errorCode } from '../../primitives/error.ts'
+
+export interface Matches {
+  readonly living: readonly SearchHandle[]
+  readonly isDead: boolean
+  /** Why some institution was not searched, as an error code. */
+  readonly deferred: string | undefined
+}
+
+export interface Searched extends Matches {
+  /** The search ended in an error, which one of fewer terms might not meet. */
+  readonly isRefused?: boolean
+}
+
+type Search = (terms: readonly string[], signal: AbortSignal) => Promise<Searched>
+
+/** Sizes count terms. */
+const LIMITS = {
+  itemsMax: SEARCH_LIMITS.termsMax,
+  bytesMax: SEARCH_LIMITS.termsMax,
+  patienceMs: 100,
+  runningMax: 8,
+  waitingMax: 32,
+} as const
+/** A repeated term counts twice in the day's budget. So after a match, this many terms go alone. */
+const ALONE_TERMS = 16 * SEARCH_LIMITS.termsMax
+
+const isConclusive = ({ living, isDead, isRefused }: Searched): boolean =>
+  living.length === 0 && !isDead && isRefused !== true
+
+export class SharedSearch {
+  readonly #search: Search
+  readonly #rounds: Rounds<readonly string[], { found: Searched; isOwn: boolean }>
+  #aloneTerms = 0
+
+  /** `search` reports its failures, and an aborted signal, as `deferred`. */
+  constructor(search: Search) {
+    this.#search = async (terms, signal) => {
+      const found = await search(terms, signal)
+      this.#aloneTerms = isConclusive(found) ? this.#aloneTerms - terms.length : ALONE_TERMS
+      return found
+    }
+    this.#rounds = new Rounds(LIMITS, async (all, signal) => {
+      const found = await this.#search([...new Set(all.flat())], signal)
+      return all.map(() => ({ found, isOwn: all.length === 1 }))
+    })
+  }
+
+  /** The matches of one patient's terms. */
+  async find(terms: readonly string[], signal: AbortSignal): Promise<Matches> {
+    // A death that the first of several searches finds must outlast a timeout in a later one.
+    if (this.#aloneTerms > 0 || terms.length > LIMITS.bytesMax) return this.#search(terms, signal)
+    const shared = await this.#rounds.join(terms, terms.length, signal).catch((error: unknown) => {
+      if (!signal.aborted && errorCode(error) !== 'CLIENT_BUSY') throw error
+    })
+    if (shared && (shared.isOwn || isConclusive(shared.found))) return shared.found
+    const own = await this.#search(terms, signal)
+    // The death may be hers, until a whole search says otherwise.
+    const mayBeDead = shared?.found.isDead === true && own.deferred !== undefined
+    return { ...own, isDead: own.isDead || mayBeDead }
+  }
+}
