@@ -56,7 +56,7 @@ class Fuzzer {
       case 'array': {
         const length = Math.min(shape.max, Math.max(shape.min, this.below(4)))
         const items = Array.from({ length }, () => this.value(shape.of, name))
-        if (name === 'tags') return Array.from({ length: 16 }, (_, i) => tagOf(String(i))).sort(compareBytes)
+        if (name === 'tags' && shape.of.kind !== 'array') return Array.from({ length: 16 }, (_, i) => tagOf(String(i))).sort(compareBytes)
         return name === 'custodians' || name === 'sections' && shape.of.kind === 'u32' ? [...new Set(items as number[])].sort((a, b) => a - b) : items
       }
       case 'variant': {
