@@ -69,6 +69,7 @@ async function searchOthers(
   signal: AbortSignal,
 ): Promise<Searched> {
   const handles: SearchHandle[] = []
+  const failedAt: number[] = []
   let isRefused = false
 
   async function look(): Promise<string | undefined> {
@@ -86,6 +87,7 @@ async function searchOthers(
       const asked = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
       const found = await allHandles(await openSearch(client, asked, { signal }))
       handles.push(...found.handles)
+      failedAt.push(...found.failed.map(({ member }) => member))
       failure ??= found.failed[0]?.code
     }
     return failure
@@ -98,7 +100,8 @@ async function searchOthers(
   }
   const deferred = await look().catch(onFailure)
   const living = handles.filter(({ flagged }) => !flagged)
-  return { living, isDead: living.length < handles.length, deferred, isRefused }
+  const deadAt = handles.filter(({ flagged }) => flagged).map(({ member }) => member)
+  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt }
 }
 
 /** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */

@@ -19,6 +19,9 @@ export interface Matches {
 export interface Searched extends Matches {
   /** The search ended in an error, which one of fewer terms might not meet. */
   readonly isRefused?: boolean
+  /** The members that have a dead match, and those that could not be searched. */
+  readonly deadAt?: readonly number[]
+  readonly failedAt?: readonly number[]
 }
 
 type Search = (terms: readonly string[], signal: AbortSignal) => Promise<Searched>
@@ -64,8 +67,10 @@ export class SharedSearch {
     })
     if (shared && (shared.isOwn || isConclusive(shared.found))) return shared.found
     const own = await this.#search(terms, signal)
-    // The death may be hers, until a whole search says otherwise.
-    const mayBeDead = shared?.found.isDead === true && own.deferred !== undefined
+    // The death may be hers, until the members that reported it have cleared her.
+    const isUncleared =
+      own.isRefused || own.failedAt?.some((at) => shared?.found.deadAt?.includes(at))
+    const mayBeDead = shared?.found.isDead === true && isUncleared === true
     return { ...own, isDead: own.isDead || mayBeDead }
   }
 }

@@ -48,3 +48,12 @@ t.test('strangers share one search, but not just after a match', async (t) => {
   await find([['d'], ['e']])
   t.same(asked, [['living'], ['d'], ['e']])
 })
+
+t.test("another's death stops her only while the member that reported it fails", async (t) => {
+  for (const failing of [2, 3]) {
+    const outage = { deferred: 'DOWN', deadAt: [2], failedAt: [failing] }
+    const shared = new SharedSearch(async (terms) => ({ ...matchesOf(terms), ...outage }))
+    const [found] = await Promise.all([['a'], ['dead']].map((each) => shared.find(each, signal)))
+    t.equal(found.isDead, failing === 2)
+  }
+})
