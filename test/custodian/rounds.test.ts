@@ -82,7 +82,7 @@ t.test('a refused write does not fail its round', async (t) => {
   t.match(
     await Promise.allSettled(range(3).map((n) => client.keepWrite(keysOf(n), [ENTRY], LABELS))),
     [
-      { reason: { details: { code: 'CHART_ERASED' } } },
+      { reason: { details: { code: /^CHART_ERASED$/ } } },
       { reason: { details: { code: 'KEY_STORE_CONFLICT' } } },
       { status: 'fulfilled' },
     ],
