@@ -255,7 +255,8 @@ export class PatientStore {
     enrol: (identity: PatientIdentity) => Promise<T>,
   ): Promise<T | undefined> {
     await this.#restoreListed(sent)
-    const ended = Promise.withResolvers<void>()
+    let end = (): void => {}
+    const ended = new Promise<void>((resolve) => (end = resolve))
     let keys: readonly string[] = []
     try {
       const identity = await this.#inTurn(account, sent, async () => {
@@ -263,14 +264,14 @@ export class PatientStore {
         if (isContradiction(result) || (await this.hasFile(account))) return undefined
         const stored = storedForm(mergeIdentities(NO_IDENTITY, claim))
         keys = [...new Set(indexKeys(stored))]
-        for (const key of keys) this.#reserved.set(key, ended.promise)
+        for (const key of keys) this.#reserved.set(key, ended)
         await this.#listUnder(keys, account)
         return stored
       })
       return identity && (await enrol(identity))
     } finally {
       for (const key of keys) this.#reserved.delete(key)
-      ended.resolve()
+      end()
     }
   }
 
