@@ -34,9 +34,10 @@ t.test('the client bundles for browsers with no Node built-in and with the porta
   t.notOk(inputs.some((path) => path.endsWith('-native.ts') || path.includes('sodium-native')))
   t.same(inputs.filter((path) => /^(rpc|node|state|p2p|vault|consensus|contracts|interop)\//.test(path)), [], 'only client, primitives and privacy')
   const { bytes, hpke, rare } = await bytesAtStart()
-  t.ok(bytes < 375_500, `${bytes} bytes minified`)
+  t.ok(bytes < 367_500, `${bytes} bytes minified`)
   const onSearch = result.outputFiles[0]!.contents.length - bytes - hpke - rare
   t.ok(onSearch < 565_000, `${onSearch} bytes more for a search`)
+  t.ok(rare < 43_000, `${rare} bytes for the rarely used actions`)
   t.ok(bytes + hpke + rare + onSearch < 1_000_000, `the whole client, with ${hpke} bytes for HPKE`)
 
   // The browser's globals and nothing else: a reference to Buffer or process would fail here.
