@@ -96,7 +96,11 @@ export async function configureGateways(
 }
 
 /** The process ends with this one at the latest. */
-export async function startDevGateway(folder: string, signal?: AbortSignal): Promise<DevGateway> {
+export async function startDevGateway(
+  folder: string,
+  signal?: AbortSignal,
+  launch = startChild,
+): Promise<DevGateway> {
   const config = pathIn(folder)
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8').trim()
   const settings = loadGatewayConfig(config)
@@ -109,7 +113,7 @@ export async function startDevGateway(folder: string, signal?: AbortSignal): Pro
     rmSync(join(folder, UNSENT_FEED))
   }
   const args = ['gateway', '--config', config, '--json']
-  const child = await startChild('gateway', args, folder, { signal, tied: true })
+  const child = await launch('gateway', args, folder, { signal, tied: true })
   const { member, portal, fhir } = child.ready as Pick<DevGateway, 'member' | 'portal' | 'fhir'>
   return { member, portal, fhir, token: read('gateway-token'), config, child }
 }

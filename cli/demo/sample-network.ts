@@ -11,7 +11,7 @@ import { setYamlValue } from '../../host/yaml-writer.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { Child } from '../devnet/children.ts'
+import type { Child, startChild } from '../devnet/children.ts'
 import { startDevNetwork } from '../devnet/dev-network.ts'
 import type { DevNode } from '../devnet/dev-network.ts'
 import { mustBeFree } from '../devnet/free-ports.ts'
@@ -38,6 +38,8 @@ export interface SampleOptions {
   readonly configure?: ((folders: readonly string[]) => Promise<void>) | undefined
   /** Gives the staff of a new network a held message and a likely duplicate. */
   readonly hasFeed?: boolean
+  /** Starts each service, in place of `startChild`. Tests run several in one process. */
+  readonly launch?: typeof startChild
   readonly signal: AbortSignal
   readonly onProgress: (text: string) => void
   readonly onWarning: (text: string) => void
@@ -71,6 +73,7 @@ export class SampleNetwork {
     consensus,
     configure,
     hasFeed = false,
+    launch,
     signal,
     onProgress,
     onWarning,
@@ -92,6 +95,7 @@ export class SampleNetwork {
       signal,
       onProgress,
       tied: true,
+      launch,
       async beforeStart() {
         await configureGateways(folders, isNew ? portBase : undefined)
         for (const folder of consensus === undefined ? [] : folders)
@@ -106,7 +110,7 @@ export class SampleNetwork {
     const started = await Promise.allSettled(
       this.nodes.map(async ({ folder, id }) => {
         await this.#placeSocket(folder, id)
-        return startCustodian(folder, signal)
+        return startCustodian(folder, signal, launch)
       }),
     )
     for (const each of started) if (each.status === 'fulfilled') this.custodians.push(each.value)
@@ -126,7 +130,9 @@ export class SampleNetwork {
 
     onProgress('starting their gateways')
     listSamples(directory, this.people)
-    const gateways = await Promise.allSettled(folders.map((each) => startDevGateway(each, signal)))
+    const gateways = await Promise.allSettled(
+      folders.map((each) => startDevGateway(each, signal, launch)),
+    )
     for (const each of gateways) if (each.status === 'fulfilled') this.gateways.push(each.value)
     for (const each of gateways) if (each.status === 'rejected') throw each.reason
   }

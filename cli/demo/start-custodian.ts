@@ -8,11 +8,15 @@ import { startChild } from '../devnet/children.ts'
 import type { Child } from '../devnet/children.ts'
 
 /** `folder` is the member's. The process ends with this one at the latest. */
-export async function startCustodian(folder: string, signal?: AbortSignal): Promise<Child> {
+export async function startCustodian(
+  folder: string,
+  signal?: AbortSignal,
+  launch = startChild,
+): Promise<Child> {
   const path = join(folder, 'custodian.yaml')
   const config = loadCustodianConfig(path)
   // The passphrase is stored next to the key, so a slow key derivation would protect nothing.
   await masterKeyOf(config, readFileSync(config.passphraseFile!, 'utf8').trim(), KEYSTORE_TEST_COST)
   const args = ['custodian', '--config', path, '--json']
-  return startChild('custodian', args, folder, { signal, tied: true })
+  return launch('custodian', args, folder, { signal, tied: true })
 }

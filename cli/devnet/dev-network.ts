@@ -35,10 +35,12 @@ export interface DevOptions {
   readonly tied?: boolean
   /** Runs when the configuration files exist, before any node starts. */
   readonly beforeStart?: () => Promise<void>
+  /** Starts each node, in place of `startChild`. */
+  readonly launch?: typeof startChild | undefined
 }
 
 /** Makes (or finds) a network of local nodes and starts each in a process of its own. Throws `DEV_PORT_IN_USE`, `DEV_FOLDER_TAKEN` or `CHILD_FAILED`; nothing is left running then. */
-export async function startDevNetwork({ nodes: count, directory, portBase, names = MEMBER_NAMES, parameters, onProgress = () => {}, signal, tied, beforeStart }: DevOptions): Promise<DevNetwork> {
+export async function startDevNetwork({ nodes: count, directory, portBase, names = MEMBER_NAMES, parameters, onProgress = () => {}, signal, tied, beforeStart, launch }: DevOptions): Promise<DevNetwork> {
   const genesisPath = join(directory, 'genesis.json')
   if (!existsSync(genesisPath)) await createDevNetwork(count, directory, portBase, names, onProgress, parameters)
   else if (portBase !== undefined) onProgress('reusing the existing network, with its members and ports')
@@ -46,7 +48,7 @@ export async function startDevNetwork({ nodes: count, directory, portBase, names
   await beforeStart?.()
   signal?.throwIfAborted()
   onProgress(`starting ${genesis.members.length} nodes`)
-  const started = await Promise.allSettled(genesis.members.map(({ name, member }) => startNode(member, name, directory, signal, tied)))
+  const started = await Promise.allSettled(genesis.members.map(({ name, member }) => startNode(member, name, directory, signal, tied, launch)))
   const nodes = started.flatMap((node) => (node.status === 'fulfilled' ? [node.value] : []))
   const failed = started.find((node) => node.status === 'rejected')
   const stop = async (): Promise<void> => { await Promise.all(nodes.map(({ child }) => child.stop())) }
@@ -87,10 +89,10 @@ function moveInto(directory: string): void {
 const nameOf = (names: readonly string[], i: number): string => names[i] ?? MEMBER_NAMES[i] ?? `member-${i + 1}`
 
 /** Starts one node of a network made before; also the way to start a killed one again. */
-export async function startNode(id: number, name: string, directory: string, signal?: AbortSignal, tied?: boolean): Promise<DevNode> {
+export async function startNode(id: number, name: string, directory: string, signal?: AbortSignal, tied?: boolean, launch = startChild): Promise<DevNode> {
   const folder = join(directory, name)
   const config = join(folder, 'config.yaml')
-  const child = await startChild('node', ['start', '--config', config, '--json'], folder, { signal, tied })
+  const child = await launch('node', ['start', '--config', config, '--json'], folder, { signal, tied })
   const { rpc, metrics, p2p } = child.ready as { rpc: string; metrics: string; p2p: string[] }
   return { id, name, rpc, metrics, p2p: p2p[0] ?? '', pid: child.pid, data: loadConfig(config).dataDir, child, folder }
 }

@@ -1,3 +1,4 @@
+import { channel } from 'node:diagnostics_channel'
 import type { Logger } from '../../primitives/ports.ts'
 import { STOP_MS_MAX } from '../../host/shutdown.ts'
 import { EXIT, explain, say } from './output.ts'
@@ -24,6 +25,8 @@ export function stopOnSignal(running: Running, logger: Logger): void {
   }
   process.on('SIGTERM', onSignal)
   process.on('SIGINT', onSignal)
+  // A process that runs several services learns here how to stop only one.
+  channel('stele:service').publish(running)
 }
 
 /** Ends the process over a broken invariant or a failed disk: nothing is written any more, the data on disk are sound. */

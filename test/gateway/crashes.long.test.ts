@@ -44,6 +44,8 @@ const RANDOM_KILLS = bySize({ usual: 0, full: 20 })
 const LONG = { timeout: bySize({ usual: 600_000, full: 3_600_000 }) }
 /** The other files of the group leave this hospital little to compact or recover. */
 const MEMBER = 3
+/** The other members whose nodes may be killed, besides the fourth. */
+const MORE_HOLDERS = bySize({ usual: [], full: [1, 2] })
 const WRITERS = 16
 /** The writes that the gateway admits at once, until its first crash. */
 const ADMITTED = bySize({ usual: 32, full: LOAD_LIMITS.requests })
@@ -77,33 +79,36 @@ function withPreload(name, start) {
 }
 
 const kill = (child) => (child.process.kill('SIGKILL'), child.exited)
+const stop = (child) => child.stop()
 const custodian = () => network.custodians[MEMBER - 1]
 const startCompactor = bySize({
   usual: () => withPreload('prompt-compaction.js', () => startCustodian(folder)),
   full: () => startCustodian(folder),
 })
 
-async function crashNode(id) {
+async function restartNode(id, end) {
   const { child, name } = network.nodes[id - 1]
-  await kill(child)
+  await end(child)
   network.nodes[id - 1] = await startNode(id, name, network.directory, undefined, true)
+}
+
+async function restartCustodian(end) {
+  await end(custodian())
+  network.custodians[MEMBER - 1] = await startCompactor()
 }
 
 const CRASHES = {
   gateway: () => net.restartGateway(MEMBER),
-  node: () => crashNode(MEMBER),
-  holder: () => crashNode(faults.pick([1, 2, 4])),
-  async custodian() {
-    await kill(custodian())
-    network.custodians[MEMBER - 1] = await startCompactor()
-  },
+  node: () => restartNode(MEMBER, kill),
+  holder: () => restartNode(faults.pick([...MORE_HOLDERS, 4]), kill),
+  custodian: () => restartCustodian(kill),
 }
 
-if (DUE_ENTRIES < PACK_LIMITS.slots) {
-  t.teardown(preload(`small-loads.js?entries=${DUE_ENTRIES}`))
-  await Promise.all([CRASHES.node(), CRASHES.custodian()])
-  assert.ok(await allReady(network.nodes, LONG.timeout))
-}
+if (DUE_ENTRIES < PACK_LIMITS.slots) t.teardown(preload(`small-loads.js?entries=${DUE_ENTRIES}`))
+// These move into processes of their own, which have the preloaded modules.
+await Promise.all([restartNode(MEMBER, stop), restartCustodian(stop)])
+for (const id of MORE_HOLDERS) await restartNode(id, stop)
+assert.ok(await allReady(network.nodes, LONG.timeout))
 await withPreload(`few-writes.js?requests=${ADMITTED}`, CRASHES.gateway)
 
 /** What was acknowledged, as `lineOf` gives it. */

@@ -9,6 +9,7 @@ import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { takeLock } from '../../host/lock.ts'
 import { plainYaml, setYamlValue } from '../../host/yaml-writer.ts'
+import { ServiceHosts } from './service-hosts.ts'
 
 const RUN_FOLDER = process.env['STELE_TEST_RUN_FOLDER']
 const LOCK_PAUSE_MS = 200
@@ -28,7 +29,7 @@ export async function copyEnrolledFolder(directory, options) {
   await moveToFreePorts(directory)
 }
 
-const isLog = (path) => /\/(?:node|custodian|gateway)\.log$/.test(path)
+const isLog = (path) => /\/all-(?:nodes|others)\.log$/.test(path)
 
 /** The other lane may be enrolling. The kernel releases its lock even if it is killed. */
 async function waitForLock(path) {
@@ -46,10 +47,11 @@ async function enrol(original, options) {
   const unfinished = `${original}.new`
   rmSync(unfinished, { recursive: true, force: true })
   const network = new SampleNetwork(unfinished)
+  const hosts = new ServiceHosts()
   try {
-    await network.start(options)
+    await network.start({ ...options, launch: hosts.start })
   } finally {
-    await network.stop()
+    await network.stop().finally(() => hosts.end())
   }
   renameSync(unfinished, original)
 }

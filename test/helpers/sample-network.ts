@@ -2,7 +2,7 @@
 // sample people.
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { startDevGateway } from '../../cli/demo/sample-gateways.ts'
 import { SampleNetwork } from '../../cli/demo/sample-network.ts'
 import { createClient } from '../../client/create-client.ts'
@@ -14,12 +14,33 @@ import { openWallet } from '../../keystore/wallet-store.ts'
 import { eventually } from './dev.ts'
 import { copyEnrolledFolder } from './enrolled-folder.ts'
 import './home.ts'
+import { ServiceHosts } from './service-hosts.ts'
 import { shared } from './shared.ts'
 
 const read = (path) => readFileSync(path, 'utf8').trim()
 
 /** A file with the output of `stele up --json`. It saves starting a network for each try of a test. */
 const RUNNING = process.env['STELE_TEST_UP']
+
+/**
+ * A service that a test kills needs a process of its own. The first two gateways always have one,
+ * and these files need more.
+ */
+const KILLED = {
+  'crashes.long.test.ts': ['gateway 3', 'node 4'],
+  'features.browser.ts': ['gateway 4'],
+  'staff.browser.ts': ['node 1', 'node 2'],
+  'studies.long.test.ts': ['gateway 3', 'gateway 4'],
+}
+
+/** The command line names every file of a group, also those that have not begun. */
+function killedServices() {
+  const args = read('/proc/self/cmdline').split('\0')
+  return ['gateway 1', 'gateway 2', ...args.flatMap((arg) => KILLED[basename(arg)] ?? [])]
+}
+
+const isServing = (child) =>
+  child.isRunning ?? (child.process.exitCode === null && child.process.signalCode === null)
 
 /** Another process may have the id by now. */
 function isRunning({ pid, config }) {
@@ -55,16 +76,18 @@ function running(file) {
 
 /**
  * A network that no other file shares. A `directory` is kept, and can be started again.
+ * Without `hosts`, each service has a process of its own.
  *
  * The nodes do two thirds of the work of a write, so a file that stops no node should ask for two
  * `members`. It then has City Hospital and Lakeside Clinic with their people: Ana, Ben, Adler,
  * Weber, Rao and Moreau.
  */
-export async function startOwnNetwork(t, { directory, members = 4 } = {}) {
+export async function startOwnNetwork(t, { directory, members = 4, hosts } = {}) {
   const network = RUNNING === undefined ? new SampleNetwork(directory) : running(RUNNING)
   let institutions = []
   t.teardown(async () => {
     await Promise.all(institutions.map((each) => each.close()))
+    await hosts?.end()
     await network.stop()
     network.removeFolder()
   })
@@ -74,7 +97,7 @@ export async function startOwnNetwork(t, { directory, members = 4 } = {}) {
   const options = { members, consensus, signal, onProgress: () => {}, onWarning: console.error }
   const isNew = !existsSync(join(network.directory, 'genesis.json'))
   if (isNew) await copyEnrolledFolder(network.directory, options)
-  await network.start(options)
+  await network.start({ ...options, launch: hosts?.start })
   const folderOf = (member) => network.nodes[member - 1].folder
   const urls = network.nodes.map(({ rpc }) => rpc)
   institutions = await Promise.all(
@@ -94,23 +117,27 @@ export async function startOwnNetwork(t, { directory, members = 4 } = {}) {
     return { wallet, id: account.id, client: createClient({ chain, transport, account }) }
   }
 
-  /** Kills a gateway with SIGKILL, sets top-level keys of its configuration, and starts it again. */
-  async function restartGateway(member, changes = {}) {
+  /** Stops a gateway, sets top-level keys of its configuration, and starts it in the same process. */
+  async function reopenGateway(member, changes = {}) {
     const { child, config } = gateway(member)
-    child.process.kill('SIGKILL')
-    await child.exited
+    await (child.isRunning && child.hasPresentFlags ? child.stopService() : child.stop())
     for (const [key, value] of Object.entries(changes)) await setYamlValue(config, [key], value)
-    network.gateways[member - 1] = await startDevGateway(folderOf(member))
+    network.gateways[member - 1] = await startDevGateway(folderOf(member), undefined, hosts?.start)
+  }
+
+  /** Kills a gateway with SIGKILL, and starts it again. With `changes`, it is only reopened. */
+  async function restartGateway(member, changes) {
+    if (changes === undefined) gateway(member).child.process.kill('SIGKILL')
+    await reopenGateway(member, changes)
   }
 
   const configs = network.gateways.map(({ config }) => readFileSync(config, 'utf8'))
   /** Gives each gateway that an earlier file has stopped or reconfigured its first configuration. */
   async function restoreGateways() {
     for (const [i, { config, child }] of network.gateways.entries()) {
-      const isStopped = child.process.exitCode !== null || child.process.signalCode !== null
-      if (!isStopped && readFileSync(config, 'utf8') === configs[i]) continue
+      if (isServing(child) && readFileSync(config, 'utf8') === configs[i]) continue
       writeFileSync(config, configs[i])
-      await restartGateway(i + 1)
+      await reopenGateway(i + 1)
     }
   }
 
@@ -134,8 +161,8 @@ export async function startOwnNetwork(t, { directory, members = 4 } = {}) {
   }
 
   const institution = (member = 1) => institutions[member - 1]
-  const byMember = { folderOf, gateway, institution, restartGateway, restoreGateways, fhir }
-  return { network, chain, transport, person, ...byMember }
+  const byMember = { folderOf, gateway, institution, reopenGateway, restartGateway, fhir }
+  return { network, chain, transport, person, restoreGateways, ...byMember }
 }
 
 const startOrJoin = shared(startOwnNetwork)
@@ -145,7 +172,7 @@ const startOrJoin = shared(startOwnNetwork)
  * the same network, with what the earlier ones left on its ledger.
  */
 export async function startSampleNetwork(t, { members = 4 } = {}) {
-  const net = await startOrJoin(t, { members })
+  const net = await startOrJoin(t, { members, hosts: new ServiceHosts(killedServices()) })
   if (RUNNING === undefined)
     assert.equal(net.network.nodes.length, members, 'the files of a group ask for the same members')
   await net.restoreGateways()
