@@ -21,8 +21,7 @@ export async function writingSteps(t, network, openDevice) {
   async function open(name, member, path, viewport) {
     const page = await openDevice(network.gateway(member).portal, viewport)
     pages.push(page)
-    await signInAs(page, name)
-    await goTo(page, path)
+    await signInAs(page, name, path)
     return page
   }
   async function startNote(person, name, member) {

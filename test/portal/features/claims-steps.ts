@@ -20,9 +20,9 @@ export async function claimSteps(t, network, openDevice) {
     openDevice(network.gateway(4).portal, DESKTOP),
   ])
   await Promise.all([
-    signInAs(phone, 'Ana Silva'),
-    signInAs(hospital, 'Kim Adler'),
-    signInAs(payer, 'Lou Diaz'),
+    signInAs(phone, 'Ana Silva', '/more'),
+    signInAs(hospital, 'Kim Adler', '/more'),
+    signInAs(payer, 'Lou Diaz', '/more'),
   ])
   await open(phone, 'Bills')
   await see(phone, 'You have no bills')

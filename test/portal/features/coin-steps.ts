@@ -44,7 +44,11 @@ async function runStudy(network) {
 export async function coinSteps(t, network, openDevice) {
   const { portal } = network.gateway(1)
   const [phone, office] = await Promise.all([openDevice(portal), openDevice(portal, DESKTOP)])
-  await Promise.all([signInAs(phone, 'Ben'), signInAs(office, 'Adler'), runStudy(network)])
+  await Promise.all([
+    signInAs(phone, 'Ben', '/more'),
+    signInAs(office, 'Adler', '/more'),
+    runStudy(network),
+  ])
   await goTo(phone, '/coins')
   await see(phone, 'You have no coins yet')
   await phone.getByText('Show my address').click()

@@ -43,8 +43,10 @@ export async function drugSteps(t, network, openDevice) {
     openDevice(network.gateway(1).portal),
     openDevice(network.gateway(1).portal, DESKTOP),
   ])
-  await Promise.all([signInAs(phone, 'Ana Silva'), signInAs(office, 'Adler')])
-  await goTo(phone, '/medicines')
+  await Promise.all([
+    signInAs(phone, 'Ana Silva', '/medicines'),
+    signInAs(office, 'Adler', '/more'),
+  ])
   await see(phone, 'None of the medicines')
   t.same(await optionalMenuItems(phone), ['#/proofs', '#/coins', '#/bills', '#/medicines'])
   await check(phone, 'Code on the box', 'aspirin', 'We could not read that code')

@@ -12,7 +12,7 @@ const VCF = [
 export async function genomeSteps(t, network, openDevice) {
   const { portal, fhir, token } = network.gateway(1)
   const page = await openDevice(portal)
-  await signInAs(page, 'Ana Silva')
+  await signInAs(page, 'Ana Silva', '/more')
   const open = async (text) => {
     await goTo(page, '/more')
     await page.getByRole('heading', { name: 'Your genes' }).waitFor({ state: 'hidden' })

@@ -80,8 +80,7 @@ export async function studySteps(t, net, openDevice) {
   await addVolunteers(net.network.directory, VOLUNTEERS)
   const open = async (member, name, path) => {
     const page = await openDevice(net.gateway(member).portal, DESKTOP)
-    await signInAs(page, name)
-    await goTo(page, path)
+    await signInAs(page, name, path)
     return page
   }
   const ben = await open(1, 'Ben Okafor', '/research')

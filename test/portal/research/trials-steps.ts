@@ -38,7 +38,7 @@ export async function trialSteps(t, network, openDevice) {
     openDevice(network.gateway(1).portal),
     openDevice(network.gateway(4).portal, DESKTOP),
   ])
-  await Promise.all([signInAs(phone, 'Ana Silva'), signInAs(office, 'Lindqvist')])
+  await Promise.all([signInAs(phone, 'Ana Silva', '/more'), signInAs(office, 'Lindqvist', '/more')])
   const reopen = async () => {
     await goTo(phone, '/more')
     await phone.getByRole('link', { name: 'Trials' }).first().click()
