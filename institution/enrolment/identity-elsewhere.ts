@@ -69,7 +69,7 @@ async function searchOthers(
   signal: AbortSignal,
 ): Promise<Searched> {
   const handles: SearchHandle[] = []
-  const failedAt: number[] = []
+  const failed: { member: number; code: string }[] = []
   let isRefused = false
 
   async function look(): Promise<string | undefined> {
@@ -81,16 +81,14 @@ async function searchOthers(
       )
       .map(({ source }) => source.member)
     if (hospitals.length === 0) return NO_OTHER_INDEX
-    let failure: string | undefined
     for (let at = 0; at < terms.length; at += SEARCH_LIMITS.termsMax) {
       const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
       const asked = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
       const found = await allHandles(await openSearch(client, asked, { signal }))
       handles.push(...found.handles)
-      failedAt.push(...found.failed.map(({ member }) => member))
-      failure ??= found.failed[0]?.code
+      failed.push(...found.failed)
     }
-    return failure
+    return failed[0]?.code
   }
   const onFailure = (error: unknown): string => {
     isRefused = true
@@ -101,7 +99,7 @@ async function searchOthers(
   const deferred = await look().catch(onFailure)
   const living = handles.filter(({ flagged }) => !flagged)
   const deadAt = handles.filter(({ flagged }) => flagged).map(({ member }) => member)
-  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt }
+  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failed }
 }
 
 /** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */
