@@ -52,7 +52,7 @@ const profile = profileOf({ id: 'candidates', name: 'Sifter', role: 'physician',
 const logger = createLogger('error')
 const range = (length, from = 0) => Array.from({ length }, (_, n) => from + n)
 
-/** A gateway in this process that has just started. `fault` takes its proposals away. */
+/** A gateway in this process that has just started. `fault` takes its proposals or its records away. */
 function startGateway(fault) {
   const calls = []
   const transport = {
@@ -63,6 +63,8 @@ function startGateway(fault) {
       calls.push(method)
       if (fault === 'old node' && method === 'visit_check' && (await params()).records)
         throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
+      if (fault === 'no ciphertext' && method === 'chart_entries')
+        throw new SteleError({ code: 'VAULT_UNAVAILABLE', message: 'no holder answers' })
       return hospital.client.transport.request(method, params, ...rest)
     },
   }
@@ -170,6 +172,16 @@ await t.test(
     t.has(latest, { proposals: 1, volumes: 0, transactions: 3 }, 'two pages of the latest ten')
   },
 )
+
+await t.test('proposed records of which none opens do not pass for an empty chart', async (t) => {
+  const { id, observation, add } = await newPatient()
+  await add(range(2).map((n) => observation(n)))
+  const gateway = startGateway('no ciphertext')
+  t.equal((await gateway.search(`Condition?patient=${id}`))[0].total, 0)
+  for (const filter of ['', '&status=final'])
+    await t.rejects(gateway.search(`Observation?patient=${id}${filter}`), /could not be read/)
+  t.equal(gateway.count('volume_next'), 0, 'the chart was not listed')
+})
 
 /** As an importer stores it: under the id that its source gave it, or as a plain file. */
 async function storeRaw(subject, descriptor, text, confidentiality = 'N') {

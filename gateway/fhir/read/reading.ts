@@ -227,9 +227,15 @@ export class RequestReading {
     if (gap !== undefined) throw unavailable(gap)
   }
 
-  /** For an answer that is empty: a chart of which nothing opens for now must not look empty. */
-  requireInReach(): void {
-    if ([...this.#charts.values()].some(({ isOutOfReach }) => isOutOfReach)) this.requireSettled()
+  /**
+   * For an answer that is empty: a chart of which nothing opens for now must not look empty.
+   * Proposed records are counted without being opened, so their `total` proves nothing.
+   */
+  requireInReach(total = 0): void {
+    const looksEmpty = ({ isOutOfReach, isProposed, missing }: Chart): boolean =>
+      (isOutOfReach && total === 0) ||
+      (isProposed && [...missing.values()].some((code) => code !== RECORD_LOST))
+    if ([...this.#charts.values()].some(looksEmpty)) this.requireSettled()
   }
 
   /** Throws if the request for a whole chart failed. */

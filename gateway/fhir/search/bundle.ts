@@ -59,7 +59,7 @@ export class PageRequest {
       const query = new URLSearchParams({ ...(count && { _count: count }), _cursor: cursor })
       link.push({ relation: 'next', url: `${this.#url}?${query.toString()}` })
     }
-    if (entries.length === 0 && !total) this.#reading.requireInReach()
+    if (entries.length === 0) this.#reading.requireInReach(total)
     const { issues } = this.#reading
     const outcome = issues.length > 0 && outcomeOf(issues)
     // Each entry of a history must have a request and a response, and may have no `search`.
