@@ -6,12 +6,14 @@ import { isObject, joined, listOf, lookUp, objectOf, textAt, textOf, textsAt } f
 import { valuesAt, type Json } from './json.ts'
 
 /** 0.004 must not become 0, and 1125 must not look like 1.125 to a reader of decimal commas. */
-const NUMBER = new Intl.NumberFormat('en', {
+const NUMBER = {
   useGrouping: false,
   maximumFractionDigits: 2,
   maximumSignificantDigits: 4,
   roundingPriority: 'morePrecision',
-})
+} as const
+/** Made on first use, because the first format of a process loads the locale data. */
+let numberFormat: Intl.NumberFormat | undefined
 const DATE = /^(\d{4})(-\d\d)?(-\d\d)?(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/
 export const DAY_MS = 86_400_000
 
@@ -32,7 +34,11 @@ export function humanize(name: string): string {
 }
 
 export const numberWords = (value: unknown): string =>
-  typeof value === 'number' ? NUMBER.format(value).replace('.', text.decimalSign) : textOf(value)
+  typeof value === 'number'
+    ? (numberFormat ??= new Intl.NumberFormat('en', NUMBER))
+        .format(value)
+        .replace('.', text.decimalSign)
+    : textOf(value)
 
 /** The clock time as written, taken as UTC, so that no reader's time zone moves the day. */
 export function writtenMs(date: string): number {

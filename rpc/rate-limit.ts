@@ -1,4 +1,5 @@
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../primitives/cache-limit.ts'
 import type { Clock } from '../primitives/ports.ts'
 import { rpcError } from './refuse.ts'
 import type { RateClass } from './registry.ts'
@@ -18,7 +19,7 @@ export class RateLimiter {
   constructor(rates: Readonly<Record<RateClass, number>>, collaborators: { readonly clock: Clock }) {
     this.#rates = rates
     this.#clock = collaborators.clock
-    const cache = () => new LRUCache<string, Bucket>({ max: CALLERS_MAX })
+    const cache = () => new LRUCache<string, Bucket>(entriesUpTo(CALLERS_MAX))
     this.#buckets = { read: cache(), write: cache(), heavy: cache(), bulk: cache() }
   }
 

@@ -80,15 +80,18 @@ export function methodDefiner<Ports>() {
 /** The parts of a definition that do not depend on its parameter types, for lists of unlike methods. */
 export type AnyMethod<Ports = never> = Omit<MethodDefinition<Ports>, 'handle' | 'params'> & { readonly params: TObject; readonly handle: (ports: Ports, params: never, context: CallContext) => unknown }
 
-/** Compiles the schema of a method (about 1 ms each, once) and ties its handler to the node's ports. */
+/** Ties a method's handler to the node's ports. Its schema is compiled at the first call, in about 1 ms. */
 export function bindMethod<Ports>(definition: AnyMethod<Ports>, ports: Ports): BoundMethod {
   const { name, access, rateClass, timeoutMs, rest, params } = definition
+  let compiled: Validator | undefined
   return {
     name, access, rateClass, timeoutMs, rest,
     positions: Object.keys(params.properties),
     required: new Set<string>(params.required ?? []),
     meanings: new Map(Object.entries(params.properties).flatMap(([param, schema]) => ('description' in schema && typeof schema.description === 'string' ? [[param, schema.description] as const] : []))),
-    validator: Compile(params),
+    get validator() {
+      return (compiled ??= Compile(params))
+    },
     // The validator has checked `value` against this very schema before, so the erased type is the true one.
     handle: (value, context) => definition.handle(ports, value as never, context),
   }

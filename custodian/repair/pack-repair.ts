@@ -1,6 +1,7 @@
 /** Deals fresh shares for the packs that the node lists as needing them (docs/operators/keys.md#key-shares-recovery-and-succession). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../primitives/cache-limit.ts'
 import { sendAndWait } from '../../client/actions/wait-for-receipt.ts'
 import type { Client } from '../../client/create-client.ts'
 import { bytesOf } from '../../client/hex.ts'
@@ -91,7 +92,7 @@ export class PackRepair {
   readonly #dealt = {
     since: 0,
     voters: '',
-    counts: new LRUCache<string, number>({ max: COUNTED_MAX }),
+    counts: new LRUCache<string, number>(entriesUpTo(COUNTED_MAX)),
   }
   /** The node's state after a pass that left packs unrepaired. */
   #stuck: { readonly state: string; readonly until: number } | undefined

@@ -3,6 +3,7 @@
  * the set. The caller runs one at a time.
  */
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../primitives/cache-limit.ts'
 import { bytesToText, compareBytes, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { SEARCH_LIMITS } from '../../primitives/calls/search.ts'
 import type { StoredSegment } from '../../primitives/calls/search.ts'
@@ -191,7 +192,7 @@ export class SegmentWriter {
   }
 
   #begin(chosen: readonly KeptSegment[]): Draft {
-    const outputs = new LRUCache<string, Uint8Array>({ max: OUTPUTS_REMEMBERED })
+    const outputs = new LRUCache<string, Uint8Array>(entriesUpTo(OUTPUTS_REMEMBERED))
     const outputOf: Draft['outputOf'] = (field, input) => {
       const name = field + bytesToText(input)
       const output = outputs.get(name) ?? this.#with.outputOf(field, input)

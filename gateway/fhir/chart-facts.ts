@@ -3,6 +3,7 @@
  * stored. A caller learns them only for records that the ledger has opened to that caller.
  */
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../primitives/cache-limit.ts'
 import { getStateProof } from '../../client/actions/get-state-proof.ts'
 import { getStateProofs } from '../../client/actions/get-state-proofs.ts'
 import { provenAccount } from '../../client/charts/sources.ts'
@@ -42,8 +43,8 @@ async function proven(context: GatewayContext, key: Uint8Array): Promise<Uint8Ar
 
 /** Proven facts that never change. Keys and accounts are in hex. */
 class Settled {
-  readonly subjects = new LRUCache<string, string>({ max: 20_000 })
-  readonly enrollers = new LRUCache<string, number>({ max: 20_000 })
+  readonly subjects = new LRUCache<string, string>(entriesUpTo(20_000))
+  readonly enrollers = new LRUCache<string, number>(entriesUpTo(20_000))
 }
 
 /** The member that enrolled an account that exists. */

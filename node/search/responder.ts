@@ -1,5 +1,6 @@
 /** This node's own answers to the two steps of a search. */
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../primitives/cache-limit.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { sourcesAt } from '../../contracts/access/sources.ts'
 import { indexes } from '../../contracts/search/tables.ts'
@@ -75,7 +76,7 @@ export class SearchResponder {
   readonly node: number
   readonly #with: ResponderParts
   /** Search id → the query that it was used for. */
-  readonly #queries = new LRUCache<string, Uint8Array>({ max: QUERIES_REMEMBERED })
+  readonly #queries = new LRUCache<string, Uint8Array>(entriesUpTo(QUERIES_REMEMBERED))
   readonly #cursors = new SearchCursors()
 
   constructor(collaborators: ResponderParts) {

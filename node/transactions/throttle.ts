@@ -3,6 +3,7 @@
  * accounts waiting. Such work is in no block, so nothing else limits how often it is asked for.
  */
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../primitives/cache-limit.ts'
 import { AUTHORISATION_CODES } from '../../contracts/index.ts'
 import type { AuthorisationCode } from '../../contracts/index.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -32,9 +33,9 @@ interface Removal {
 export class Throttle {
   readonly #clock: Pick<Clock, 'monotonicMs'>
   /** By `KnownSender.scope`. */
-  readonly #penalties = new LRUCache<string, Penalty>({ max: REMEMBERED_MAX })
+  readonly #penalties = new LRUCache<string, Penalty>(entriesUpTo(REMEMBERED_MAX))
   /** By transaction key. */
-  readonly #removals = new LRUCache<string, Removal>({ max: REMEMBERED_MAX })
+  readonly #removals = new LRUCache<string, Removal>(entriesUpTo(REMEMBERED_MAX))
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock

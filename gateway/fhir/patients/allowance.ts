@@ -1,5 +1,6 @@
 /** Limits each caller's searches by name, so that nobody pages through the register unnoticed. */
 import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../../primitives/cache-limit.ts'
 import { Refusal } from '../../core/refusal.ts'
 
 /** Each costs a time, and a caller may be a minute ahead: 300 searches at once, then 5 a second. */
@@ -7,7 +8,7 @@ export const COST_MS = { search: 200, patient: 20 } as const
 const AHEAD_MS_MAX = 60_000
 
 export class SearchAllowance {
-  readonly #paidAtMs = new LRUCache<string, number>({ max: 100_000 })
+  readonly #paidAtMs = new LRUCache<string, number>(entriesUpTo(100_000))
 
   admit(caller: string, nowMs = performance.now()): void {
     const retryAfterMs = (this.#paidAtMs.get(caller) ?? 0) + COST_MS.search - nowMs - AHEAD_MS_MAX
