@@ -48,11 +48,11 @@ export const BUGS: readonly PlantedBug[] = [
     ],
   },
   {
-    name: 'vote-not-recorded', item: '3', profile: 'swarm', seed: 15, story: 'a vote is given and not persisted (nebula#3415)',
+    name: 'vote-not-recorded', item: '3', profile: 'swarm', seed: 29, story: 'a vote is given and not persisted (nebula#3415)',
     edits: [{ file: core('state'), find: '    this.vote = candidate\n    this.hardStateDirty = true\n', put: '    this.vote = candidate\n' }],
   },
   {
-    name: 'commit-local-last', item: '4', profile: 'swarm', seed: 4, story: 'a follower commits its own tail as far as the leader has committed (CCF#8172, scylladb#9965, ra#508)',
+    name: 'commit-local-last', item: '4', profile: 'swarm', seed: 10, story: 'a follower commits its own tail as far as the leader has committed (CCF#8172, scylladb#9965, ra#508)',
     edits: [
       // Appends of this core always reach to the end of what they have shown, so only a heartbeat can carry the leader's index to a divergent tail.
       {
@@ -68,7 +68,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: core('progress'), find: '      if (rejected <= this.match) return false\n', put: '      this.match = Math.min(this.match, hint)\n' }],
   },
   {
-    name: 'truncate-without-conflict', item: '7', profile: 'leaders', seed: 24, story: 'a late append removes acknowledged entries although nothing conflicts (CCF#5927, rollback_safety)',
+    name: 'truncate-without-conflict', item: '7', profile: 'leaders', seed: 67, story: 'a late append removes acknowledged entries although nothing conflicts (CCF#5927, rollback_safety)',
     edits: [
       { file: core('follower'), find: 'log.findConflict(message.entries)', put: 'message.entries.find(({ index }) => index > log.commitSeen)' },
       { file: core('follower'), find: '!state.claims.mayReplace(message.from, first.index)', put: 'false' },
@@ -146,7 +146,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: core('release'), find: 'head.index > executed', put: 'false' }],
   },
   {
-    name: 'notice-overtakes-blocks', item: '§5.6', profile: 'behind', seed: 8, halts: true, story: 'an append without entries overtakes the blocks before it, is rejected, and all of them are sent again, for ever (found here)',
+    name: 'notice-overtakes-blocks', item: '§5.6', profile: 'behind', seed: 10, halts: true, story: 'an append without entries overtakes the blocks before it, is rejected, and all of them are sent again, for ever (found here)',
     edits: [
       { file: 'consensus/append-sender.ts', find: "'append'", put: "append.entries.length > 0 ? 'append' : 'control'" },
       // What spares a slow line the repetitions would hide it, so that goes too.
@@ -159,7 +159,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: core('log'), find: 'own === 0 || own > batch', put: 'own === 0' }],
   },
   {
-    name: 'slot-ignored', item: '§5.8', profile: 'disk', seed: 307, story: 'records that the slot vouches for are cut like a torn tail (NATS 2.12, Jepsen 2025)',
+    name: 'slot-ignored', item: '§5.8', profile: 'disk', seed: 335, story: 'records that the slot vouches for are cut like a torn tail (NATS 2.12, Jepsen 2025)',
     edits: [{ file: 'state/ledger/replay.ts', find: 'slot.ordinal > this.end.ordinal', put: 'false' }],
   },
   {
@@ -171,7 +171,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: 'node/repair/ledger.ts', find: '      await mendAll(repair, source, ports)\n', put: "      throw new SteleError({ code: 'LEDGER_UNREPAIRABLE', message: 'planted' })\n" }],
   },
   {
-    name: 'joint-tallied-as-union', item: '8', profile: 'members', seed: 25, story: 'a joint configuration decides by a majority of the union of both halves (CCF#3837, async-raft#62)',
+    name: 'joint-tallied-as-union', item: '8', profile: 'members', seed: 47, story: 'a joint configuration decides by a majority of the union of both halves (CCF#3837, async-raft#62)',
     edits: [{ file: core('quorum'), find: 'Math.min(majorityCommitted(voters.incoming, acked), majorityCommitted(voters.outgoing, acked))', put: 'majorityCommitted([...new Set([...voters.incoming, ...voters.outgoing])], acked)' }],
   },
   {
@@ -199,7 +199,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: 'node/chain/chain-rules.ts', find: 'this.#at(BigInt(height)).set', put: 'this.members' }],
   },
   {
-    name: 'certified-by-majority', item: '§5.7', profile: 'liar', seed: 3, story: 'a simple majority makes a certificate, so one liar between two halves makes two',
+    name: 'certified-by-majority', item: '§5.7', profile: 'liar', seed: 22, story: 'a simple majority makes a certificate, so one liar between two halves makes two',
     edits: [{ file: 'primitives/member-set.ts', find: 'Math.ceil((voters + faultyMax(voters) + 1) / 2)', put: 'Math.floor(voters / 2) + 1' }],
   },
   {
@@ -211,7 +211,7 @@ export const BUGS: readonly PlantedBug[] = [
     edits: [{ file: 'node/sync/snapshot-join.ts', find: '{ ...hardState, commit: index }', put: '{ ...hardState, vote: 0, commit: index }' }],
   },
   {
-    name: 'stuck-in-snapshot', item: '31', profile: 'snapshots', seed: 3, halts: true, story: 'a follower that was offered a snapshot is never looked at again (etcd#10308, raft#31)',
+    name: 'stuck-in-snapshot', item: '31', profile: 'snapshots', seed: 5, halts: true, story: 'a follower that was offered a snapshot is never looked at again (etcd#10308, raft#31)',
     edits: [{ file: core('elections'), find: "state.config.retrySnapshots && peer.state === 'snapshot'", put: 'false' }],
   },
   {
