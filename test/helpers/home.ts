@@ -30,7 +30,12 @@ const V8_FLAGS = [
   '--single-threaded-gc',
 ]
 /** For each process that runs commands. */
-export const NODE_FLAGS = [preload('./remember-keys.js'), preload('./short-life.js'), ...V8_FLAGS]
+export const NODE_FLAGS = [
+  preload('./compile-ahead.js'),
+  preload('./remember-keys.js'),
+  preload('./short-life.js'),
+  ...V8_FLAGS,
+]
 /** For a demo or a simulator that a test runs from its sources. It then loads as fast as a test file. */
 export const SCRIPT_FLAGS = [preload('./bundles/use-libraries.ts'), ...HEAP_FLAGS]
 

@@ -154,10 +154,11 @@ export const fitsSpareLane = (job) =>
 export const fitsMemory = (job) =>
   job.every((file) => tierOf(file) !== 'short' && !ON_DISK.test(file))
 
-/** Files of one pool may share a process. The medium tier has a pool for each folder. */
+/** Files of one pool may share a process. Medium files that start nodes have a pool for each folder. */
 function poolOf(file) {
   if (ALONE.test(file)) return file
-  return { short: 'short', medium: `medium ${file.split('/')[1]}` }[tierOf(file)] ?? file
+  const part = fitsSpareLane([file]) && fitsMemory([file]) ? 'without network' : file.split('/')[1]
+  return { short: 'short', medium: `medium ${part}` }[tierOf(file)] ?? file
 }
 
 /** Divides a pool into even runs of neighbours, which load much the same modules. */
