@@ -19,7 +19,8 @@ export type DoorRequest = {
   [Name in RequestName]: { kind: Name; value: RequestValue<Name> }
 }[RequestName]
 export type DoorAnswer =
-  ReturnType<Requests[RequestName]['answer']['wrap']> | { kind: 'refused'; value: Refusal }
+  | ReturnType<Requests[RequestName]['answer']['wrap']>
+  | { kind: 'refused'; value: Refusal }
 
 type AnyMethod = 'custom' | ((...args: unknown[]) => unknown)
 type AnyRow = Definition<unknown, unknown, DoorAnswer, AnyMethod, unknown>

@@ -91,7 +91,8 @@ export interface Hints {
   readonly text?: 'whole' | 'excerpt' | 'addendum' | undefined
   /** The result that it follows from: its order's number, and its code and OBX-4 if known. */
   readonly source?:
-    { identifier: unknown; code: string; subId?: string; setId?: number | undefined } | undefined
+    | { identifier: unknown; code: string; subId?: string; setId?: number | undefined }
+    | undefined
   /** The sender says that it changes something sent before. */
   readonly isChange?: boolean
   /** It is no snapshot, whatever its sender's setting. */

@@ -9,6 +9,9 @@ t.setTimeout(290_000)
 t.test('the type-level tests compile', async (t) => {
   const tsc = join(import.meta.dirname, '../node_modules/.bin/tsc')
   const project = join(import.meta.dirname, 'tsconfig.types.json')
-  const { status, stdout, stderr } = spawnSync(tsc, ['-p', project], { encoding: 'utf8' })
+  // Each further thread would infer the same types again.
+  const args = ['-p', project, '--singleThreaded']
+  const env = { GOGC: '400', ...process.env }
+  const { status, stdout, stderr } = spawnSync(tsc, args, { env, encoding: 'utf8' })
   t.strictSame({ status, output: stdout + stderr }, { status: 0, output: '' })
 })

@@ -26,7 +26,8 @@ export interface LinkingOptions extends FamilyEverywhereOptions {
 
 /** What happened at one patient account. If it has an `error`, make the same call again. */
 export type FamilyOutcome<T> = { readonly member: number; readonly account: Uint8Array } & (
-  { readonly value: T; readonly error?: undefined } | { readonly error: SteleError }
+  | { readonly value: T; readonly error?: undefined }
+  | { readonly error: SteleError }
 )
 
 /** All accounts of one person. */

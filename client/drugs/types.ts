@@ -17,7 +17,12 @@ export const hasDrugRole = (task: keyof typeof DRUG_ROLES, role: Role | undefine
   role !== undefined && DRUG_ROLES[task].includes(role)
 
 export type Verdict =
-  'genuine' | 'unknown' | 'duplicate' | 'already dispensed' | 'expired' | 'recalled'
+  | 'genuine'
+  | 'unknown'
+  | 'duplicate'
+  | 'already dispensed'
+  | 'expired'
+  | 'recalled'
 
 export interface Verification {
   readonly verdict: Verdict

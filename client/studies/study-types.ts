@@ -1,7 +1,14 @@
 /** What the gateway says about studies. */
 
 export type StudyEvent =
-  'diagnosis' | 'medicine' | 'result' | 'procedure' | 'vaccination' | 'visit' | 'death' | 'allergy'
+  | 'diagnosis'
+  | 'medicine'
+  | 'result'
+  | 'procedure'
+  | 'vaccination'
+  | 'visit'
+  | 'death'
+  | 'allergy'
 
 /** Days from the index event, both included. Day 0 is its own day, and -1 the day before. */
 export interface StudyWindow {

@@ -12,7 +12,8 @@ export interface FhirSources {
   readonly sources: readonly string[]
   readonly labeller: Labeller
   readonly onProgress?:
-    ((phase: string, done: number, total: number | undefined) => void) | undefined
+    | ((phase: string, done: number, total: number | undefined) => void)
+    | undefined
   /** Warnings name files and resource ids, so they are not part of the report. */
   readonly onWarning?: ((text: string) => void) | undefined
 }

@@ -48,7 +48,13 @@ export interface ReadOptions {
  * - `period-or-text`: the same if the column holds any, else text.
  */
 export type Expectation =
-  ColumnType | 'generalised' | 'published' | 'category' | 'age' | 'period' | 'period-or-text'
+  | ColumnType
+  | 'generalised'
+  | 'published'
+  | 'category'
+  | 'age'
+  | 'period'
+  | 'period-or-text'
 
 export interface ColumnRequest {
   readonly name: string

@@ -26,7 +26,8 @@ async function startWorker(): Promise<Worker> {
     trustedTypes?: { createPolicy(name: string, rules: Policy): unknown }
   }
   const policy = trustedTypes?.createPolicy('pdf', { createScriptURL: () => url }) as
-    Policy | undefined
+    | Policy
+    | undefined
   return new Worker(policy?.createScriptURL(url) ?? url, { type: 'module' })
 }
 

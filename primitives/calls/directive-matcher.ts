@@ -46,7 +46,8 @@ export interface OtherAccount extends Omit<RuleUse['requester'], 'others'> {
 
 /** What one directive says, and the position of the rule that decided. */
 export type Ruling =
-  { readonly effect: 'permit' | 'deny'; readonly rule: number } | { readonly effect: 'none' }
+  | { readonly effect: 'permit' | 'deny'; readonly rule: number }
+  | { readonly effect: 'none' }
 
 export interface DirectiveMatcher {
   /** For each directive: `deny` if it refuses every entry, `permit` if it could open one. */

@@ -5,7 +5,10 @@ import { strToU8, zipSync } from 'fflate'
 export const STYLE = { date: 1, fiveDigits: 2, twoPlaces: 3 }
 
 export type Cell =
-  string | number | null | { value: string | number; style?: number; type?: string }
+  | string
+  | number
+  | null
+  | { value: string | number; style?: number; type?: string }
 
 const STYLES =
   '<styleSheet><numFmts><numFmt numFmtId="164" formatCode="00000"/></numFmts><cellXfs>' +
