@@ -104,12 +104,12 @@ await storeEntries(
 const ask = (who, patient, more = {}) =>
   requestChart(who.client, { subject: patient.id, purpose: 'TREAT', details: DETAILS, ...more })
 
-/** Until every node lists the request with its proof. */
+/** Until every node lists the patient's newest request with its proof. */
 const settled = (patient, { request }) =>
   Promise.all(
     cluster.nodes.map((_, i) =>
       eventually(
-        () => listAudit(atNode(patient.client, i)),
+        () => listAudit(atNode(patient.client, i), { limit: 1 }),
         ({ entries }) =>
           entries.some((each) => each.bundle && toHex(each.decision.request) === toHex(request)),
       ),
@@ -209,7 +209,7 @@ await t.test('alerts come live, from every node alike, and outlast a restart', a
     (count) => count === 1,
   )
   await cluster.kill(0)
-  await cluster.restart(0)
+  await cluster.restart(0, { isApart: false })
   await Promise.all(Array.from({ length: 210 }, () => ask(rao, ben)))
   await eventually(
     async () => seen.length,

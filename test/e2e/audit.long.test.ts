@@ -51,7 +51,7 @@ t.setTimeout(290_000)
 
 const PASSPHRASE = 'correct horse battery staple'
 const folder = testDirectory(t)
-const start = servingNodes({ apart: [3], loggerOf: fileLogger })
+const start = servingNodes({ loggerOf: fileLogger })
 const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t, 4, start)
 const [hospital, clinic] = institutions
 const commands = new CommandLine(folder, { STELE_PASSPHRASE: PASSPHRASE, NO_COLOR: '1' })
@@ -208,7 +208,7 @@ await t.test('changes at the same time all stay, also on nodes that lost them', 
   const people = await Promise.all([1, 2, 3, 4].map(() => enrol(2, 'researcher')))
   // If the fourth node leads, a node that lacks the enrolments would not get them until an election.
   await cluster.catchUp()
-  await cluster.kill(3)
+  await cluster.stopNode(3)
   await Promise.all(
     people.map(({ id }, i) =>
       publishDirectory(clinic, { add: [{ account: id, name: `Kim ${i}` }] }),

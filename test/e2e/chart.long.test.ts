@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
-import { startChild } from '../../cli/devnet/children.ts'
 import {
   certifyAttribute,
   enrolAccount,
@@ -29,7 +28,6 @@ import { webRandom } from '../../client/platform.ts'
 import { webSocket } from '../../client/transports/web-socket.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
-import { masterKeyOf } from '../../custodian/stores/master-key.ts'
 import { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
@@ -46,6 +44,7 @@ import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { observation, storeResources } from '../helpers/chart-resources.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
+import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { servingNodes } from '../helpers/serving-nodes.ts'
 
@@ -59,15 +58,9 @@ const folder = dirname(cluster.genesis)
 
 const configPath = join(first.folder, 'custodian.yaml')
 const config = loadCustodianConfig(configPath)
-const passphrase = readFileSync(join(first.folder, 'passphrase'), 'utf8').trim()
-await masterKeyOf(config, passphrase, KEYSTORE_TEST_COST)
-const custodian = await startChild(
-  'custodian',
-  ['custodian', '--config', configPath, '--json'],
-  first.folder,
-)
+const custodian = await startCustodianHere(first.folder)
 const door = new CustodianDoorClient({ socket: config.socket })
-const stopCustodian = () => (door.close(), custodian.process.kill('SIGKILL'), custodian.exited)
+const stopCustodian = () => (door.close(), custodian.stop())
 t.teardown(stopCustodian)
 
 const line = new CommandLine(folder, { STELE_PASSPHRASE: 'secret' })
@@ -610,7 +603,7 @@ t.test('notes outlive a node, and end everywhere with their consent', async (t) 
     holder: { name: 'Bo Late' },
   })
   await heldBy(revoked.consent, 1)
-  await cluster.restart(0)
+  await cluster.restart(0, { isApart: false })
   await heldBy(sent.accounts[0].consents[0], 4)
   for (const { consent } of [revoked, erased, expiring]) await heldBy(consent, 0)
   t.same(

@@ -36,6 +36,7 @@ import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { watchRemnants } from '../helpers/remnants.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
@@ -55,12 +56,13 @@ const path = join(cluster.nodes[0].folder, 'custodian.yaml')
 const config = loadCustodianConfig(path)
 const masterKey = await masterKeyOf(config, passphraseOf(cluster.nodes[0]), KEYSTORE_TEST_COST)
 const door = new CustodianDoorClient({ socket: config.socket })
-const startCustodian = (file = path) =>
-  startChild('custodian', ['custodian', '--config', file, '--json'], dirname(file))
-let custodian = await startCustodian()
-const killCustodian = () => (custodian.process.kill('SIGKILL'), custodian.exited)
+let custodian = await startChild(
+  'custodian',
+  ['custodian', '--config', path, '--json'],
+  dirname(path),
+)
 const line = new CommandLine(dirname(path))
-t.teardown(() => Promise.all([door.close(), killCustodian(), line.stop()]))
+t.teardown(() => Promise.all([door.close(), custodian.stop(), line.stop()]))
 
 const disks = await Promise.all(
   cluster.nodes.map(async (node) => {
@@ -186,7 +188,8 @@ let imported
 
 t.test('the custodian compacts by itself, and an erasure takes both copies', async (t) => {
   await eventually(full.compaction, ({ state }) => state === 'active')
-  await killCustodian()
+  custodian.process.kill('SIGKILL')
+  await custodian.exited
   await full.readsWhole(t, 1)
   await full.erase(0)
   t.same(await copiesOf(full.entries[0], full.entries[1]), [0, 2])
@@ -268,7 +271,7 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
     call: 'deal',
     args: { dealings: [{ pack, dealing }] },
   })
-  custodian = await startCustodian()
+  custodian = await startCustodianHere(dirname(path))
   // For the next tests, so that both delays pass together.
   imported = await importedChart()
   await eventually(full.compaction, ({ state }) => state === 'final')
@@ -311,7 +314,7 @@ t.test('a study reads a compacted chart of volumes', async (t) => {
 t.test('a recovery brings back the keys and labels of a compacted chart of volumes', async (t) => {
   const { subject, write } = imported
   await write(0, 1, 'amended')
-  await killCustodian()
+  await custodian.stop()
 
   const knowledge = async () => {
     const keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
@@ -378,7 +381,7 @@ t.test('a successor takes over a final compaction, and undoes an open one', asyn
   const report = await govern(2, 'custody', 'recover')
   t.match(report, { state: /^complete$/ })
 
-  custodian = await startCustodian(own)
+  custodian = await startCustodianHere(dirname(own))
   await eventually(byHand.compaction, ({ state }) => state === 'undone')
   await eventually(
     () => hospital.callSigned('custody_status', { consistency: 'linearizable' }),

@@ -51,13 +51,14 @@ import { DiskDriver } from '../../vault/blobs/disk-driver.ts'
 import { ShareStore } from '../../vault/shares/share-store.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
+import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { servingNodes } from '../helpers/serving-nodes.ts'
 import { objectsIn } from '../vault/object-files.ts'
 
 t.setTimeout(590_000)
 
-const start = servingNodes({ apart: [0, 3] })
+const start = servingNodes()
 const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t, 4, start)
 const [hospital, clinic] = institutions
 const folder = dirname(cluster.genesis)
@@ -69,22 +70,25 @@ async function custodianAt(node) {
   const config = loadCustodianConfig(path)
   const masterKey = await masterKeyOf(config, passphraseOf(node), KEYSTORE_TEST_COST)
   const door = new CustodianDoorClient({ socket: config.socket })
-  let child
+  let running
   const custodian = {
     path,
     door,
     dataDir: config.dataDir,
     keys: new CustodianKeys({ directory: config.dataDir }, masterKey),
     async start() {
-      child = await startChild('custodian', ['custodian', '--config', path, '--json'], node.folder)
+      running = await startCustodianHere(node.folder)
     },
-    async kill() {
+    stop: () => running.stop(),
+    async killAsItStarts() {
+      const args = ['custodian', '--config', path, '--json']
+      const child = await startChild('custodian', args, node.folder)
       child.process.kill('SIGKILL')
       await child.exited
     },
   }
   await custodian.start()
-  t.teardown(() => (door.close(), custodian.kill()))
+  t.teardown(() => (door.close(), custodian.stop()))
   return custodian
 }
 const custodians = await Promise.all(cluster.nodes.slice(0, 2).map(custodianAt))
@@ -295,9 +299,9 @@ t.test('without a terminal or with an unknown record, nothing is erased', async 
 })
 
 t.test('with a node and the custodian down, the status names who is missing', async (t) => {
-  await own.kill()
+  await own.stop()
   copy(own.dataDir, backup)
-  await cluster.kill(3)
+  await cluster.stopNode(3)
   const args = ['record', 'erase', '--yes', '--json', '--record', ...erased.map(toHex)]
   const first = JSON.parse((await asPatient(...args)).stdout)
   t.match(first, { isNew: true, complete: false, erasures: [{ by: /^patient$/ }] })
@@ -318,8 +322,10 @@ t.test('with a node and the custodian down, the status names who is missing', as
 })
 
 t.test('both catch up, also when they are killed as they start', async (t) => {
-  await Promise.all([own.start(), cluster.restart(3)])
-  await Promise.all([own.kill(), cluster.kill(3)])
+  await Promise.all([
+    own.killAsItStarts(),
+    cluster.restart(3, { isApart: true }).then(() => cluster.kill(3)),
+  ])
   await Promise.all([own.start(), cluster.restart(3)])
   await eventually(
     () => getErasureStatus(patient, erasure),
@@ -354,7 +360,7 @@ t.test('the other entries of the pack and the other old record still open', asyn
 })
 
 t.test('a custodian started from an older copy serves nothing until it has erased', async (t) => {
-  await Promise.all([own.kill(), cluster.kill(0)])
+  await Promise.all([own.stop(), cluster.stopNode(0)])
   rmSync(own.dataDir, { recursive: true })
   copy(backup, own.dataDir)
   t.same(await search(secret.record), ['custodian 1'], 'the copy has the key')
@@ -466,7 +472,7 @@ t.test('the governance key brings back a chart that the operator key attacked', 
   await t.rejects(own.door.keepPack({ subject, pack, entries: noise }), conflict)
   await t.rejects(own.door.keepRelation(subject, random(32)), conflict)
   // Without a custodian nobody completes an erasure, however slow this machine is.
-  await Promise.all(custodians.map((each) => each.kill()))
+  await Promise.all(custodians.map((each) => each.stop()))
 
   const { value } = await getStateProof(hospital, { key: dealings.keyOf(pack) })
   const { number } = decode(dealings.value, value).current

@@ -21,13 +21,15 @@ import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { eventually, startProcesses } from '../helpers/dev.ts'
+import { startCustodianHere } from '../helpers/custodian-here.ts'
+import { eventually } from '../helpers/dev.ts'
 import { storeFirstPack } from '../helpers/first-pack.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
 const directory = shortFolder(t)
-const network = await startProcesses(directory, 3)
+const network = await servingNodes({ apart: [2] })(directory, 3)
 const [own, , third] = network.nodes
 const { folder } = own
 const passphrase = readFileSync(join(folder, 'passphrase'), 'utf8').trim()
@@ -67,7 +69,7 @@ const governing = ({ folder }) => [
 ]
 let custodian
 async function startOwnCustodian() {
-  running.push((custodian = await startCustodian(folder)))
+  running.push((custodian = await startCustodianHere(folder)))
   await probed(custodianPort, /^200 ready\n$/)
 }
 await startOwnCustodian()
@@ -174,7 +176,7 @@ t.test('a node moves to another address and keeps its keys', SLOW, async (t) => 
 })
 
 t.test('with its node down, the doctor still checks the clock and the peers', SLOW, async (t) => {
-  await network.kill(0)
+  await network.stopNode(0)
   t.match(await probed(custodianPort, /^503/), /\[-\]node CLIENT_UNREACHABLE/)
   const { code, text } = await doctor(/node \| fail \| is not running/, '--rpc', third.rpc)
   t.equal(code, 3)

@@ -32,7 +32,7 @@ const {
   institutions: [hospital],
   enrol,
   grant,
-} = await startChartNetwork(t, 4, servingNodes({ apart: [2, 3] }))
+} = await startChartNetwork(t, 4, servingNodes())
 const [patient, doctor] = await Promise.all([
   enrol(1, 'patient'),
   enrol(2, 'clinician'),
@@ -182,12 +182,12 @@ t.test('after a revocation a final permit gets neither ciphertext nor enough sha
 t.test(
   'with one node down charts are stored and read; with two the error counts the members',
   async (t) => {
-    await cluster.kill(3)
+    await cluster.stopNode(3)
     const later = entryOf('Observation', random(10))
     await store([later])
     t.same((await read(doctor)).found, expected([...observations, later]))
     const decision = await requestChart(doctor.client, asked)
-    await cluster.kill(2)
+    await cluster.stopNode(2)
     await t.rejects(openChartPage(doctor.client, decision, { keyWaitMs: 0 }), {
       code: 'CLIENT_SHARES_TOO_FEW',
       details: {

@@ -1,22 +1,21 @@
-// `stele policy` on four node processes, which must agree on decisions under many matching rules.
+// `stele policy` on four nodes, which must agree on decisions under many matching rules. The last
+// has its own process, and so its own instance of the engine.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import t from 'tap'
 import { checkPolicy } from '../../cedar/check.ts'
-import { createNetwork } from '../../cli/devnet/create-network.ts'
-import { freePorts } from '../../cli/devnet/free-ports.ts'
 import {
   getDeclaredAttributes,
   getPolicy,
   proposePolicy,
   requestChart,
 } from '../../client/actions/index.ts'
-import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { observation, storeResources } from '../helpers/chart-resources.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
-import { callRpc, eventually, startProcesses } from '../helpers/dev.ts'
+import { callRpc, eventually } from '../helpers/dev.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 
@@ -25,23 +24,11 @@ const example = readFileSync(
   'utf8',
 )
 
-async function startWithExample(directory, count) {
-  const ports = await freePorts(3 * count)
-  const members = Array.from({ length: count }, (_, i) => {
-    const [rpc, admin, p2p] = ports.slice(3 * i)
-    return { name: `clinic-${i + 1}`, node: { host: '127.0.0.1', rpc, admin, p2p } }
-  })
-  const { policy } = checkPolicy(example)
-  const plan = {
-    network: 'test',
-    kind: 'development',
-    timeMs: Date.now(),
-    cost: KEYSTORE_TEST_COST,
-  }
-  await createNetwork({ ...plan, directory, members, policy })
-  return startProcesses(directory, count)
-}
-
+const startWithExample = servingNodes({
+  names: ['clinic-1', 'clinic-2', 'clinic-3', 'clinic-4'],
+  apart: [3],
+  policy: checkPolicy(example).policy,
+})
 const { cluster, institutions, enrol, grant } = await startChartNetwork(t, 4, startWithExample)
 const directory = dirname(cluster.genesis)
 const cli = new CommandLine(directory)

@@ -1,5 +1,5 @@
 // Goal: damage neither ends a node nor lets it serve: it says what is wrong, repairs itself through kill -9, and serves again (REQUIREMENTS L3, DESIGN §5.8).
-// Method: three real processes; one bit of one node's ledger is flipped while it is down, and another while it runs.
+// Method: three nodes, of which one is a real process; one bit of its ledger is flipped while it is down, and another while it runs.
 import { spawn } from 'node:child_process'
 import type { ChildProcess } from 'node:child_process'
 import { openSync, readFileSync } from 'node:fs'
@@ -9,13 +9,14 @@ import { toHex } from '../../primitives/bytes.ts'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { verifyData } from '../../node/verify/data.ts'
 import { enrolmentOf } from '../helpers/calls.ts'
-import { callRpc, eventually, startProcesses } from '../helpers/dev.ts'
+import { callRpc, eventually } from '../helpers/dev.ts'
 import { flipBit, recordsIn } from '../helpers/flip.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
 const SICK = 2
-const processes = await startProcesses(testDirectory(t), 3)
+const processes = await servingNodes({ apart: [SICK] })(testDirectory(t), 3)
 const sick = processes.nodes[SICK]!
 let child: ChildProcess | undefined
 t.teardown(async () => {
@@ -57,7 +58,7 @@ t.test('a node with a damaged block stays up, says which height, serves nothing,
   await flipBlock(3)
   const height = await write(0)
   t.ok(height > 6, 'the others go on')
-  await Promise.all([processes.kill(0), processes.kill(1)])
+  await Promise.all([processes.stopNode(0), processes.stopNode(1)])
   for (const attempt of [1, 2]) {
     const started = startSick()
     const { status, text } = await eventually(readiness, (answer) => answer.text.includes('repair'), 60_000)
@@ -104,7 +105,7 @@ t.test('damage met while running: nothing wrong is served, and the same process 
 
 t.test('SIGTERM ends a node in repair mode with exit code 0', async (t) => {
   await flipBlock(4)
-  await Promise.all([processes.kill(0), processes.kill(1)])
+  await Promise.all([processes.stopNode(0), processes.stopNode(1)])
   const started = startSick()
   await eventually(readiness, (answer) => answer.text.includes('repair'))
   const exit = gone(started)

@@ -1,5 +1,5 @@
 // Goal: a node that is new to a busy chain joins by snapshot while load goes on, deletes old blocks and their files, and serves them again from a member's archive; in the end all have the same state.
-// Method: node processes with a snapshot every few blocks. The last is stopped at the beginning and comes back when the others have gone far; it is killed once on its way. It prunes, the others do not.
+// Method: nodes with a snapshot every few blocks. The last, a process of its own, is stopped at the beginning and comes back when the others have gone far; it is killed once on its way. It prunes, the others do not.
 import { appendFileSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -14,7 +14,7 @@ import { enrolmentOf } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { readStoredState } from '../helpers/offline.ts'
-import { startQuietProcesses } from '../helpers/quiet-network.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 import { bySize } from '../helpers/size.ts'
 
 const NODES = bySize({ usual: 3, full: 4 })
@@ -61,7 +61,8 @@ async function fill(processes: ProcessCluster, bytes: number): Promise<void> {
 
 t.test('a late node joins by snapshot under load, prunes, and serves what it lacks from an archive', async (t) => {
   const directory = testDirectory(t)
-  const processes = await startQuietProcesses(directory, NODES, { snapshotBlocks: 20, lifetimeMsMax: LIFETIME_MS, permitMsMax: LIFETIME_MS })
+  const parameters = { snapshotBlocks: 20, lifetimeMsMax: LIFETIME_MS, permitMsMax: LIFETIME_MS }
+  const processes = await servingNodes({ apart: [LATE], parameters })(directory, NODES)
   t.teardown(() => processes.stop())
   await eventually(() => callRpc(processes.nodes[0]!.rpc, 'cluster_status'), ({ leader }) => leader !== null)
   await processes.kill(LATE)

@@ -1,33 +1,40 @@
-// Four nodes in this process, whose packs a test can destroy, with custodians and gateways for two.
+// Four nodes whose packs a test can destroy, with custodians and gateways for two. All run in this process.
 import { randomUUID } from 'node:crypto'
-import { mkdirSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { approveDevClients } from '../../cli/demo/approve-clients.ts'
 import { listSamples } from '../../cli/demo/enrol-samples.ts'
-import { configureGateways, startDevGateway } from '../../cli/demo/sample-gateways.ts'
+import { configureGateways } from '../../cli/demo/sample-gateways.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
-import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { packs } from '../../contracts/charts/tables.ts'
 import { readerOf } from '../../contracts/index.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
+import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { setYamlValue } from '../../host/yaml-writer.ts'
-import { VaultService } from '../../node/records/vault-service.ts'
+import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { startChartNetwork } from './chart-network.ts'
 import { until } from './cluster.ts'
+import { startCustodianHere } from './custodian-here.ts'
+import { startGatewayHere } from './gateway-here.ts'
 import './home.ts'
-import { startServingNodes } from './serving-nodes.ts'
+import { startedVaults, startServingNodes } from './serving-nodes.ts'
 
-// A node keeps its vault to itself.
-const vaults = []
-const { start } = VaultService.prototype
-VaultService.prototype.start = function () {
-  vaults.push(this)
-  return start.call(this)
+/** Makes the gateway's key and approves its clients, as `stele up` does. */
+async function prepareGateway({ folder, passphrase }) {
+  const config = loadGatewayConfig(join(folder, 'gateway.yaml'))
+  await approveDevClients(config, await gatewayKeyOf(config, passphrase, KEYSTORE_TEST_COST), true)
+  return {
+    fhir: `${config.fhir.url}/fhir`,
+    token: readFileSync(join(folder, 'gateway-token'), 'utf8').trim(),
+    dataDir: config.file(config.dataDir),
+  }
 }
 
 export async function startDamagedNetwork(t) {
   const network = await startChartNetwork(t, 4, startServingNodes)
   const { nodes } = network.cluster
+  const vaults = startedVaults.slice(-nodes.length)
   const folders = nodes.map(({ folder }) => folder)
   await configureGateways(folders, undefined)
   mkdirSync(join(folders[0], '../people'))
@@ -43,14 +50,13 @@ export async function startDamagedNetwork(t) {
     role: 'physician',
     tokenFile: 'narrow-token',
   })
-  const custodians = await Promise.all(folders.slice(0, 2).map((each) => startCustodian(each)))
-  const gateways = await Promise.all(folders.slice(0, 2).map((each) => startDevGateway(each)))
-  t.teardown(() =>
-    Promise.all([...custodians, ...gateways.map(({ child }) => child)].map((each) => each.stop())),
-  )
+  const custodians = await Promise.all(folders.slice(0, 2).map(startCustodianHere))
+  const sites = await Promise.all(nodes.slice(0, 2).map(prepareGateway))
+  const gateways = await Promise.all(folders.slice(0, 2).map(startGatewayHere))
+  t.teardown(() => Promise.all([...gateways, ...custodians].map((each) => each.stop())))
 
   async function fhir(member, method, path, body, headers = {}) {
-    const { fhir: base, token } = gateways[member - 1]
+    const { fhir: base, token } = sites[member - 1]
     const response = await fetch(path.startsWith('http') ? path : `${base}/${path}`, {
       method,
       body: typeof body === 'object' ? JSON.stringify(body) : body,
@@ -84,16 +90,14 @@ export async function startDamagedNetwork(t) {
 
   /** Calls `change` with the data folder of the first gateway while that is stopped. */
   async function restartGateway(change) {
-    await gateways[0].child.stop()
-    const config = loadGatewayConfig(gateways[0].config)
-    change(config.file(config.dataDir))
-    gateways[0] = await startDevGateway(folders[0])
+    await gateways[0].stop()
+    change(sites[0].dataDir)
+    gateways[0] = await startGatewayHere(folders[0])
   }
 
   return {
     ...network,
     nodes,
-    gateways,
     /** Of a client of member 2 that may read only Conditions. */
     narrowToken,
     mllpPort: port,
@@ -106,6 +110,6 @@ export async function startDamagedNetwork(t) {
         ({ change }) => change.value.pack ?? [],
       ),
     stopCustodian: () => custodians[0].stop(),
-    startCustodian: async () => (custodians[0] = await startCustodian(folders[0])),
+    startCustodian: async () => (custodians[0] = await startCustodianHere(folders[0])),
   }
 }

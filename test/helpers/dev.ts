@@ -51,16 +51,21 @@ export interface ProcessCluster {
   stop(): Promise<void>
 }
 
+/** The institution of each node, signing with the operator key in its folder. */
+export function institutionsOf(chain: Uint8Array, nodes: readonly Pick<DevNode, 'id' | 'folder'>[]): Promise<Party[]> {
+  return Promise.all(nodes.map(async ({ id, folder }) => {
+    const { sign } = await readKeys(join(folder, 'operator.json'), 'operator', readFileSync(join(folder, 'passphrase'), 'utf8').trim())
+    return institution(chain, id, createSigner(sign))
+  }))
+}
+
 /** A network of real processes, as `stele dev` starts it, whose nodes can be killed one by one. */
 export async function startProcesses(directory: string, count: number, parameters: Partial<ChainParameters> = {}): Promise<ProcessCluster> {
   const network = await startDevNetwork({ nodes: count, directory, parameters })
   const chain = chainIdOf(readGenesis(network.genesis))
   const nodes = [...network.nodes]
   const dead = new Set<number>()
-  const members = await Promise.all(nodes.map(async ({ id, folder }) => {
-    const { sign } = await readKeys(join(folder, 'operator.json'), 'operator', readFileSync(join(folder, 'passphrase'), 'utf8').trim())
-    return institution(chain, id, createSigner(sign))
-  }))
+  const members = await institutionsOf(chain, nodes)
   const endings = new Map<number, number>()
   const watch = (i: number, { child }: DevNode): void => {
     endings.delete(i)

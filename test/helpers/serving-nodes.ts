@@ -1,25 +1,21 @@
 // Whole nodes with their vaults and RPC servers in this process, so that a test can reach inside them.
 // They also cost less than processes, because they load and optimize their code once.
 import { randomInt } from 'node:crypto'
-import { appendFileSync, readFileSync } from 'node:fs'
+import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
 import { MEMBER_NAMES, startNode } from '../../cli/devnet/dev-network.ts'
-import { readKeys } from '../../keystore/keys.ts'
 import { ChartService } from '../../node/charts/chart-service.ts'
-import { loadConfig } from '../../node/config/config.ts'
-import { NodeProcess } from '../../node/node-process.ts'
 import { VaultService } from '../../node/records/vault-service.ts'
 import { equalBytes } from '../../primitives/bytes.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { holderKeys } from '../../privacy/packs/share-messages.ts'
-import { LEAN, until } from './cluster.ts'
-import { callRpc, eventually } from './dev.ts'
+import { until } from './cluster.ts'
+import { callRpc, eventually, institutionsOf } from './dev.ts'
+import { startNodeHere } from './node-here.ts'
 import { createQuietNetwork } from './quiet-network.ts'
 
 const NAMES = ['hospital-a', 'clinic-b', 'lab-c', 'institute-d']
-/** The nodes share one event loop, so a burst of work must not look like a lost leader. */
-const consensus = { tickMs: 300, electionTicks: 10 }
 
 // A node keeps its chart service to itself.
 const services = []
@@ -44,21 +40,11 @@ export function fileLogger(folder) {
   return { debug: write, info: write, warn: write, error: write }
 }
 
-async function startHere({ member, name, config, folder, passphraseFile }, genesis, logger, clock) {
-  const passphrase = readFileSync(passphraseFile, 'utf8').trim()
-  const keys = await readKeys(join(folder, 'node.json'), 'node', passphrase)
-  const settings = { config: { ...loadConfig(config), ...LEAN, consensus }, genesis, keys }
-  const fatal = (error) =>
-    process.nextTick(() => {
-      throw error
-    })
-  const running = new NodeProcess(settings, logger, fatal, undefined, clock)
-  const { rpc, metrics } = await running.start()
-  const { publicKey } = holderKeys(keys.attestation)
+async function startHere({ member, name, config, folder }, logger, clock) {
+  const node = await startNodeHere(config, logger, clock)
+  const { publicKey } = holderKeys(node.keys.attestation)
   const charts = services.findLast(({ holder }) => equalBytes(holder.announcement.key, publicKey))
-  const { parts } = running.node
-  const stop = () => running.stop()
-  return { id: member, name, rpc, metrics, folder, passphrase, keys, parts, charts, stop }
+  return { ...node, id: member, name, folder, charts }
 }
 
 /** Fits `startChartNetwork`. The nodes at the indexes `apart` are processes, and can be killed. */
@@ -73,14 +59,14 @@ export async function startServingNodes(
     ...plan
   } = {},
 ) {
-  const { members, genesis } = await createQuietNetwork(directory, count, { names, ...plan })
+  const { members, chain } = await createQuietNetwork(directory, count, { names, ...plan })
   const running = new Set()
   const nodes = []
-  async function start(i) {
+  async function start(i, { isApart = apart.includes(i) } = {}) {
     const { member, name, folder } = members[i]
-    nodes[i] = apart.includes(i)
+    nodes[i] = isApart
       ? await startNode(member, name, directory)
-      : await startHere(members[i], genesis, loggerOf(folder), clockOf(i))
+      : await startHere(members[i], loggerOf(folder), clockOf(i))
     running.add(i)
   }
   const live = () => [...running].map((i) => nodes[i])
@@ -96,13 +82,21 @@ export async function startServingNodes(
 
   return {
     genesis: join(directory, 'genesis.json'),
+    chain,
     nodes,
+    members: await institutionsOf(chain, nodes),
     /** Sends SIGKILL to a node that runs apart, and resolves when it is gone. */
     async kill(i) {
       running.delete(i)
       nodes[i].child.process.kill('SIGKILL')
       await nodes[i].child.exited
     },
+    /** Stops a node in this process, for a test that needs only its absence. */
+    async stopNode(i) {
+      running.delete(i)
+      await nodes[i].stop()
+    },
+    /** The node runs where it first did, unless `isApart` says otherwise. */
     restart: start,
     /** Resolves when every block that a running node has committed is final on all of them. */
     async catchUp() {
@@ -117,6 +111,7 @@ export async function startServingNodes(
       // No successor is left, and a leader would wait a whole election timeout for one.
       for (const { driver } of here()) driver.stop()
       await Promise.all(live().map((node) => node.stop?.()))
+      running.clear()
     },
   }
 }

@@ -106,6 +106,9 @@ const GROUPS = [
   ['packs', 'policy', 'audit', 'audit-regulators', 'chart', 'erasure', 'compaction'].map(
     (name) => `test/e2e/${name}.long.test.ts`,
   ),
+  ['custody', 'health', 'lost-records', 'share-races', 'repair-process', 'snapshot'].map(
+    (name) => `test/e2e/${name}.long.test.ts`,
+  ),
   ['newcomer', 'patient-identity', 'consent', 'import', 'pack-import'].map(
     (name) => `test/e2e/${name}.long.test.ts`,
   ),
