@@ -1,10 +1,12 @@
 // Runs HAPI FHIR's validator, which shares no code with ours. Needs a JDK 17 or later, and Maven.
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
+import { promisify } from 'node:util'
 import { shared } from '../helpers/shared.ts'
 import { installed, run } from './cache.ts'
 
@@ -12,8 +14,24 @@ const POM = join(import.meta.dirname, 'hapi/pom.xml')
 const SOURCES = ['Validate', 'Client'].map((name) => join(import.meta.dirname, `hapi/${name}.java`))
 const IPS = 'hl7.fhir.uv.ips@2.0.0'
 const COPY_JARS = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies'
-/** The quick compiler and the simple collector use least CPU in a run this short. */
-export const JVM_FLAGS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-Dfile.encoding=UTF-8']
+const OID_REGISTRY = 'oidregistry.csv'
+export const JVM_FLAGS = [
+  // The quick compiler and the simple collector use least CPU in a run this short.
+  '-XX:TieredStopAtLevel=1',
+  '-XX:+UseSerialGC',
+  // Each growth of the heap or of the space for classes would cost a full collection.
+  '-Xms1g',
+  '-XX:MetaspaceSize=256m',
+  // HAPI keeps the definitions that it loads, so copying them between young spaces is wasted.
+  '-XX:MaxTenuringThreshold=0',
+  '-XX:+UseTransparentHugePages',
+  '-XX:+UnlockDiagnosticVMOptions',
+  '-XX:-BytecodeVerificationRemote',
+  // The JVM's warnings must stay out of the answers.
+  '-XX:+DisplayVMOutputToStderr',
+  '-Xlog:disable',
+  '-Dfile.encoding=UTF-8',
+]
 
 async function install(folder: string): Promise<void> {
   // A repository of its own, because Maven does not lock the shared one.
@@ -38,13 +56,34 @@ export const installIpsProfiles = (): Promise<string> =>
     await run('tar', ['-xzf', archive, '-C', folder, '--strip-components=1'])
   })
 
+/**
+ * HAPI parses its whole registry of OIDs again for each resource, which takes a third of its time,
+ * and only asks whether the resource's OIDs are in it. So `folder` goes first on the class path,
+ * with a copy that `narrowTo` cuts down to the OIDs of a text.
+ */
+async function copyOidRegistry(t, hapi: string) {
+  const folder = await mkdtemp(join(tmpdir(), 'stele-oids-'))
+  t.teardown(() => rm(folder, { recursive: true }))
+  const jar = (await readdir(hapi)).find((name) => name.startsWith('org.hl7.fhir.utilities-'))
+  await promisify(execFile)('jar', ['xf', join(hapi, jar), OID_REGISTRY], { cwd: folder })
+  const path = join(folder, OID_REGISTRY)
+  const [heading, ...rows] = (await readFile(path, 'utf8')).split('\n')
+  function narrowTo(input: string): Promise<void> {
+    const oids = new Set(input.match(/\d+(?:\.\d+)*/g))
+    const needed = rows.filter((row) => oids.has(row.split(',', 1)[0].trim()))
+    return writeFile(path, [heading, ...needed].join('\n'))
+  }
+  return { folder, narrowTo }
+}
+
 /** The JVM reads one line of resources, and answers with one line of errors. */
 const startHapi = shared(async (t) => {
   const [hapi, profiles] = await Promise.all([installHapi(), installIpsProfiles()])
+  const registry = await copyOidRegistry(t, hapi)
   const jvm = spawn('java', [
     ...JVM_FLAGS,
     '-cp',
-    `${hapi}:${join(hapi, '*')}`,
+    `${registry.folder}:${hapi}:${join(hapi, '*')}`,
     'Validate',
     profiles,
   ])
@@ -54,7 +93,9 @@ const startHapi = shared(async (t) => {
   const ended = once(jvm, 'close')
   t.teardown(() => jvm.kill() && ended)
   return async (resources) => {
-    jvm.stdin.write(`${JSON.stringify(resources)}\n`)
+    const input = JSON.stringify(resources)
+    await registry.narrowTo(input)
+    jvm.stdin.write(`${input}\n`)
     const { done, value } = await answers.next()
     if (done) throw new Error(`HAPI ended:\n${(await log).slice(-4000)}`)
     return JSON.parse(value)

@@ -63,7 +63,7 @@ const GROUPS = [
     ...['journey', 'second-file', 'devices', 'feed', 'clients', 'apps', 'join'].map(
       (name) => `test/portal/${name}.browser.ts`,
     ),
-    ...['validator', 'hl7v2', 'ccda', 'gateway', 'clients'].map(
+    ...['validator', 'hl7v2', 'ccda', 'clients', 'gateway'].map(
       (name) => `test/outside/${name}.interop.ts`,
     ),
   ],
