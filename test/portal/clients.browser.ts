@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import t from 'tap'
 import { listFhirClients } from '../../client/portal/index.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, DESKTOP, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { newClientKeys, signInSystem } from '../helpers/fhir-clients.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -12,8 +12,7 @@ await t.test('an administrator manages a client', { timeout: 900_000 }, async (t
   const { gateway, institution } = await startSampleNetwork(t, { members: 2 })
   const at = { member: 1, portal: gateway(1).portal }
   const page = await (await startBrowser(t))(at.portal, DESKTOP)
-  await signInAs(page, 'Kim Adler')
-  await goTo(page, '/clients')
+  await signInAs(page, 'Kim Adler', '/clients')
   const id = 'ward-board'
   const pair = await newClientKeys()
   const click = (name, within = page) => within.getByRole('button', { name, exact: true }).click()

@@ -1,6 +1,6 @@
 // Invitations, locking, more hospitals and devices, and recovery, on a real network.
 import { execFile } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
+import { argon2Sync, randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -82,15 +82,20 @@ async function enterPassphrase(page, passphrase) {
 const storedIn = async (page) =>
   JSON.stringify(await page.context().storageState({ indexedDB: true }))
 
-/** Opens a browser's wallet as the page does. */
+/** Opens a browser's wallet as the page does, but with Node's quicker Argon2id. */
 async function keyringOf(page) {
   const { origins } = JSON.parse(await storedIn(page))
   const { passphrase: lock, box } = origins.flatMap((each) => each.indexedDB)[0].stores[0]
     .records[0].value
-  const key = await sdk.openBox(
-    await sdk.passphraseKey(PASSPHRASE, fromHex(lock.salt), lock),
-    lock.box,
-  )
+  const secret = argon2Sync('argon2id', {
+    message: PASSPHRASE,
+    nonce: fromHex(lock.salt),
+    memory: lock.memoryKiB,
+    passes: lock.passes,
+    parallelism: 1,
+    tagLength: 32,
+  })
+  const key = await sdk.openBox(secret, lock.box)
   return JSON.parse(Buffer.from(await sdk.openBox(key, box)).toString())
 }
 
