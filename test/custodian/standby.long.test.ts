@@ -45,6 +45,7 @@ async function stele({ folder, passphrase }, line) {
 const net = await startProduction(t, shortFolder(t), {
   members: 2,
   serving: [1],
+  isHere: (_member, role) => role === 'node',
   async configure({ site, configOf }) {
     mkdirSync(loadCustodianConfig(configOf(1, 'custodian')).dataDir, { recursive: true })
     await stele(site(), `${ADD} --url ${urls.join(' ')}`)

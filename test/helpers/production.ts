@@ -1,4 +1,4 @@
-// Four institutions on a production network: TLS, a status token each, and twelve real processes.
+// Four institutions on a production network: TLS, a status token each, and up to twelve real processes.
 import { randomUUID } from 'node:crypto'
 import { cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -32,6 +32,13 @@ const COMMANDS = {
   node: ['start', 'config.yaml'],
   custodian: ['custodian', 'custodian.yaml'],
   gateway: ['gateway', 'gateway.yaml'],
+}
+/** Loaded on first use, because most tests run every service as a process. */
+const START_HERE = {
+  node: async (folder) =>
+    (await import('./node-here.ts')).startNodeHere(join(folder, 'config.yaml')),
+  custodian: async (folder) => (await import('./custodian-here.ts')).startCustodianHere(folder),
+  gateway: async (folder) => (await import('./gateway-here.ts')).startGatewayHere(folder),
 }
 /** A role's name stands for its health port. */
 const PORTS = [...ROLES, 'p2p', 'rpc', 'portal', 'fhir', 'mllp']
@@ -107,8 +114,10 @@ async function writeSite(site, sites, authority) {
 class ProductionNetwork {
   #institutions = []
   #tokens = new Map()
+  #isHere
 
-  constructor(sites, authority) {
+  constructor(sites, authority, isHere) {
+    this.#isHere = isHere
     const { ca } = authority
     Object.assign(this, { sites, authority, ca, env: { STELE_TLS_CA: ca } })
   }
@@ -127,7 +136,9 @@ class ProductionNetwork {
   async start(member, role) {
     const { folder, children } = this.site(member)
     const args = [COMMANDS[role][0], '--config', this.configOf(member, role), '--json']
-    children[role] = await startChild(role, args, folder, { env: this.env, tied: true })
+    children[role] = this.#isHere(member, role)
+      ? await START_HERE[role](folder)
+      : await startChild(role, args, folder, { env: this.env, tied: true })
   }
 
   async kill(member, role) {
@@ -217,20 +228,27 @@ class ProductionNetwork {
   async stop() {
     await Promise.all(this.#institutions.map((each) => each.close()))
     await Promise.all(
-      this.sites.flatMap(({ member }) => ROLES.map((role) => this.kill(member, role))),
+      this.sites.flatMap(({ member }) => ROLES.map((role) => this.#end(member, role))),
     )
+  }
+
+  #end(member, role) {
+    if (!this.#isHere(member, role)) return this.kill(member, role)
+    const service = this.child(member, role)
+    return role === 'node' ? service?.halt() : service?.stop()
   }
 }
 
 /**
  * `t` needs only `teardown`. Members that are not in `serving` run only a node, and a test that needs
  * no such node may ask for fewer `members`. `configure(net)` may change the files before anything
- * starts. This process trusts the network's authority meanwhile.
+ * starts. This process trusts the network's authority meanwhile. A service for which
+ * `isHere(member, role)` holds runs in this process, where it costs less but cannot be killed.
  */
 export async function startProduction(
   t,
   directory,
-  { members = MEMBERS.length, serving = MEMBERS, protocol, configure } = {},
+  { members = MEMBERS.length, serving = MEMBERS, protocol, configure, isHere = () => false } = {},
 ) {
   const authority = createAuthority(directory)
   const sites = []
@@ -240,7 +258,7 @@ export async function startProduction(
   for (const { folder } of sites)
     writeGenesis(join(folder, 'genesis.json'), { ...genesis, v: protocol ?? genesis.v })
 
-  const net = new ProductionNetwork(sites, authority)
+  const net = new ProductionNetwork(sites, authority, isHere)
   const trusted = getCACertificates()
   setDefaultCACertificates([...trusted, readFileSync(authority.ca, 'utf8')])
   t.teardown(async () => {

@@ -45,13 +45,20 @@ const configure = (net) =>
     role: 'nurse',
     readBack: true,
   })
-const net = await startProduction(t, directory, { serving: [1, 2], configure })
+const isHere = (member) => member !== 1
+const net = await startProduction(t, directory, { serving: [1, 2], configure, isHere })
 const scene = new RollbackScene(net, 'scene')
 const { folder, ports, children, portal } = net.site(1)
 const hospital = net.institution(1)
 const clerk = await newClerk(hospital)
 net.person = async () => ({ client: clerk })
-const run = newRun(net, simulate(SEED, bySize({ usual: 90, full: 3_000 })))
+/** The usual plots depend on what the hospital knows of identities. hospital.long.test.ts plays all. */
+const SIZE = bySize({
+  usual: { messages: 90, plots: /merge|number change|wrong patient|doubt/ },
+  full: { messages: 3_000, plots: /./ },
+})
+const isPlayed = ({ events: [plot] }) => SIZE.plots.test(plot)
+const run = newRun(net, simulate(SEED, SIZE.messages).filter(isPlayed))
 /** The messages of many connections share blocks. */
 const allLines = Array.from({ length: 12 }, () => new Connection(net, ports.mllp))
 t.teardown(() => allLines.forEach((line) => line.close()))
