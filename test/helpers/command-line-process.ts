@@ -5,7 +5,8 @@ const { runCli } = await importProgram(findProgram().url)
 
 process.stdout.setMaxListeners(0)
 
-process.on('message', ({ id, args }: { id: number; args: readonly string[] }) => {
+process.on('message', ({ id, args, folder }: { id: number; args: readonly string[]; folder?: string }) => {
+  if (folder !== undefined) process.chdir(folder)
   const said = { stdout: '', stderr: '' }
   const writes = { stdout: process.stdout.write, stderr: process.stderr.write }
   for (const stream of ['stdout', 'stderr'] as const) {

@@ -22,7 +22,12 @@ export class CommandLine {
   }
 
   run(...args: readonly string[]): Promise<Outcome> {
-    const outcome = this.#before.then(() => Promise.race([this.#ask(args), this.#ended]))
+    return this.runIn(undefined, ...args)
+  }
+
+  /** Changes to `folder` first and stays there, as a shell does. */
+  runIn(folder: string | undefined, ...args: readonly string[]): Promise<Outcome> {
+    const outcome = this.#before.then(() => Promise.race([this.#ask(args, folder), this.#ended]))
     // Only for the order: the failure itself goes to the caller of this command.
     this.#before = outcome.catch(() => undefined)
     return outcome
@@ -34,7 +39,7 @@ export class CommandLine {
     await this.#ended.catch(() => undefined)
   }
 
-  #ask(args: readonly string[]): Promise<Outcome> {
+  #ask(args: readonly string[], folder: string | undefined): Promise<Outcome> {
     const id = ++this.#commands
     return new Promise((resolve) => {
       const onAnswer = (answer: Outcome & { readonly id: number }): void => {
@@ -43,7 +48,7 @@ export class CommandLine {
         resolve(answer)
       }
       this.#child.on('message', onAnswer)
-      this.#child.send({ id, args })
+      this.#child.send({ id, args, folder })
     })
   }
 }

@@ -1,9 +1,8 @@
 // What operators do on the command line: back up, restore by the printed steps, and change members.
 import assert from 'node:assert/strict'
-import { execFile } from 'node:child_process'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import { LAUNCHER } from '../../cli/devnet/children.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { MEMBERS } from '../helpers/production.ts'
 import { PATIENCE_MS } from '../hospital/engine.ts'
@@ -14,6 +13,7 @@ const KEPT_SAFE = ['passphrase', 'status-token', 'tls', 'governance.json']
 
 export class Operator {
   #net
+  #line
 
   constructor(net) {
     this.#net = net
@@ -27,17 +27,16 @@ export class Operator {
 
   /** Returns what the command printed. */
   async #stele(cwd, args, expected = 0) {
-    const options = { cwd, env: { ...process.env, ...this.#net.env } }
-    const { code, stdout, stderr } = await new Promise((resolve) =>
-      execFile(LAUNCHER, args, options, (error, stdout, stderr) =>
-        resolve({ code: error === null ? 0 : error.code, stdout, stderr }),
-      ),
-    )
+    const { env, ca } = this.#net
+    this.#line ??= new CommandLine(cwd, { ...env, NODE_EXTRA_CA_CERTS: ca })
+    const { code, stdout, stderr } = await this.#line.runIn(cwd, ...args)
     assert.equal(code, expected, `stele ${args.join(' ')}\n${stdout}${stderr}`)
     return stdout.trim()
   }
 
   #at = (member, ...rest) => this.#stele(this.#net.folderOf(member), ...rest)
+
+  stop = () => this.#line?.stop()
 
   membership = () => this.#net.institution().client.call('cluster_membership', {})
 

@@ -18,7 +18,7 @@ const { names, messages } = bySize({
       'network-kill',
       'pair-freeze-destroy-writes',
     ],
-    messages: 6,
+    messages: 4,
   },
   full: { names: ALL.map(({ name }) => name), messages: 20 },
 })

@@ -131,6 +131,7 @@ export async function runOutages(t, { outages, folder, seed, share, protocol }, 
 
   const pairs = outages.filter(({ loss }) => loss !== undefined)
   const operator = new Operator(net)
+  t.teardown(operator.stop)
   const firstBackups = {}
   for (const { victim } of pairs.filter(({ loss }) => loss === 'rewind'))
     firstBackups[victim] ??= await operator.backUp(victim)
