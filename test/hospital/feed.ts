@@ -24,16 +24,25 @@ const CRASHES = Object.entries({
     network.custodians[HOSPITAL - 1] = await startCustodian(folderOf(HOSPITAL))
   },
   node: (net) => crashNode(net, HOSPITAL),
-  'other node': (net, random) => crashNode(net, random.pick([2, 3, 4])),
+  'other node': crashNode,
 })
 
-async function crashInTurn({ net, counts }, { seed = 1, kills = 0 }) {
+/** Each crash comes once its `share` of the messages is sent. Its `service` is like `node 3`. */
+export function planCrashes({ seed = 1, kills = 0 }) {
   const random = new SeededRandom(seed)
-  for (let n = 0; n < kills; n++) {
-    const moment = (counts.messages * (n + random.next())) / (kills + 1)
-    while (counts.sent < moment) await sleep(50)
+  return Array.from({ length: kills }, (_, n) => {
+    const share = (n + random.next()) / (kills + 1)
     const [name, crash] = CRASHES[n % CRASHES.length]
-    await crash(net, random)
+    const [role, member] =
+      name === 'other node' ? ['node', random.pick([2, 3, 4])] : [name, HOSPITAL]
+    return { share, name, crash, member, service: `${role} ${member}` }
+  })
+}
+
+async function crashInTurn({ net, counts }, options) {
+  for (const { share, name, crash, member } of planCrashes(options)) {
+    while (counts.sent < share * counts.messages) await sleep(50)
+    await crash(net, member)
     counts.killed.push(name)
   }
 }

@@ -3,9 +3,10 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { startOwnNetwork } from '../helpers/sample-network.ts'
+import { ServiceHosts } from '../helpers/service-hosts.ts'
 import { compare } from './compare.ts'
 import { HOSPITAL } from './engine.ts'
-import { feed } from './feed.ts'
+import { feed, planCrashes } from './feed.ts'
 
 const PROGRESS_MS = 10_000
 
@@ -33,8 +34,9 @@ export function newRun(net, stories, say = () => {}) {
 export async function runHospital(stories, options, say) {
   const { counts, faults, fault } = newRun(undefined, stories, say)
   const { messages } = counts
+  const isLong = messages > 2000
   // Unlike the processes of a test, those of a long run gain from V8's best compiler.
-  if (messages > 2000)
+  if (isLong)
     process.env['STELE_NODE_FLAGS'] = process.env['STELE_NODE_FLAGS'].replace('--max-opt=2', '')
   const planted = join(options.folder, 'planted')
   if (options.without !== undefined) {
@@ -53,9 +55,12 @@ export async function runHospital(stories, options, say) {
   let stop
   try {
     say(`Starting four hospitals in ${options.folder}`)
+    // In a short run, only the services that are killed have their own processes.
+    const killed = planCrashes(options).map(({ service }) => service)
+    const hosts = isLong ? undefined : new ServiceHosts(killed)
     const net = await startOwnNetwork(
       { teardown: (work) => (stop = work) },
-      { directory: options.folder },
+      { directory: options.folder, hosts },
     )
     // The last two hospitals take part only with their nodes.
     await Promise.all(net.network.gateways.slice(2).map(({ child }) => child.stop()))
