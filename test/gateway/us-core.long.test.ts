@@ -18,7 +18,6 @@ import { casesOf, searchesOf, valuesOf } from '../helpers/us-core.ts'
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
 const CORPUS = corpusPath('us-core')
-/** The other files leave few charts here, and some searches look in all. */
 const HOME = 1
 const AWAY = 2
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' }

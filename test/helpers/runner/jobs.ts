@@ -32,6 +32,8 @@ const ALONE = /^test\/(?:e2e|sim|compat|package)\/|\/(?:yamux-windows|announcer\
  */
 const GROUPS = [
   [
+    // Its searches without a patient open every chart of the hospital, and allow at most 100.
+    'us-core',
     'feeds',
     'fhir-read',
     'fhir-joins',
@@ -42,8 +44,6 @@ const GROUPS = [
     'updates-fhir',
     'patient-index',
     'ihe',
-    // Its searches without a patient need a network of at most 100 charts.
-    'us-core',
     'moved-visits',
     'feed-cases',
     'reread',
