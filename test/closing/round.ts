@@ -130,7 +130,7 @@ async function plantAndClose(scene, stories) {
   judge(stories, 'closed', 'an earlier export', PARTIAL_READER, await earlier.download())
   await earlier.remove()
   // A start does what the hourly sweep does, and empties the gateway's memory.
-  await scene.net.restartGateway(1)
+  await scene.net.reopenGateway(1)
   await lookInStores(scene, stories, 'closed')
   await kept?.remove()
 }

@@ -110,7 +110,7 @@ export async function startScene(t) {
     rmSync(loadCustodianConfig(config).dataDir, { recursive: true })
     const recovery = await command('custody', 'recover', '--governance', governance)
     assert.equal(recovery.code, 0, recovery.stdout + recovery.stderr)
-    custodians[0] = await startCustodian(folder)
+    custodians[0] = await startCustodian(folder, undefined, net.launch)
     const { id } = await net.person('ana')
     await eventually(() => net.institution(1).door.tagKey(id), Boolean)
   }

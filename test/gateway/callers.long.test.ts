@@ -257,7 +257,7 @@ t.test("the gateway never undoes an administrator's act", LONG, async (t) => {
   const trail = await (await staff(names[2], names[2], 'privacy-officer'))('GET', TRAIL)
   t.match(trail.text, /audit trails need/, "the ledger's role counts, not the token's")
   rmSync(join(folder, 'gateway', 'callers'), { recursive: true })
-  await net.restartGateway(MEMBER)
+  await net.reopenGateway(MEMBER)
   await check('after the store was lost', 'nurse')
   t.equal((await attributesOf(left)).role.value, ROLES.nurse, 'it still knows its own rows')
 
@@ -316,7 +316,7 @@ t.test('only an administrator renames a person, and entries keep their name', LO
   await read('Colleague Gran')
   t.same(await trail(), { listed: ['Siri Vik'], stated: ['Siri Vik'] })
   await publishDirectory(operator, { add: [{ account, name: 'Siri Aas' }] })
-  await net.restartGateway(MEMBER)
+  await net.reopenGateway(MEMBER)
   await read('Siri Vik')
   t.same(await trail(), { listed: ['Siri Aas', 'Siri Vik'], stated: ['Siri Aas', 'Siri Vik'] })
 })
@@ -352,7 +352,7 @@ t.test("an invitation names its author, and ends with the author's role", LONG, 
   const store = await storeOf('invitations')
   const { author: _author, ...released } = await store.get(older.id)
   await store.put(older.id, released)
-  await net.restartGateway(MEMBER)
+  await net.reopenGateway(MEMBER)
   const authors = async () =>
     Object.fromEntries(
       (await invitations.listInvitations(operator, at)).map((each) => [each.name, each.author]),

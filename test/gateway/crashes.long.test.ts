@@ -455,7 +455,7 @@ await t.test('the custodian recovers right after acknowledged writes', LONG, asy
   t.match(JSON.parse(run.stdout), { state: /^complete$/ })
   assert.deepEqual(await Promise.all(patients.map(knowledgeOf)), before)
 
-  network.custodians[MEMBER - 1] = await startCustodian(folder)
+  network.custodians[MEMBER - 1] = await startCustodian(folder, undefined, net.launch)
   await net.restartGateway(MEMBER)
   await areHeld()
   const queue = await settledQueue(...clerk)

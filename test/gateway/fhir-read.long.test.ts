@@ -525,7 +525,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
         { type: 'Observation', alias: RUN, id: b.id },
       ])
       // A running gateway does not expect another process in its folder.
-      await net.restartGateway(1)
+      await net.reopenGateway(1)
       t.equal((await get(1, `Observation/${b.id}`, tokens.narrow)).json.id, b.id, 'only its own')
       t.match((await get(1, `Observation/${c.id}`)).json, {
         subject: { reference: `Patient/${RUN}` },

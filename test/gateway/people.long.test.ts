@@ -320,7 +320,7 @@ t.test('the administrator is warned before a certification ends', LONG, async (t
   for (const [attribute, value] of Object.entries({ role: 'nurse', licence: 'active' }))
     await stele.certifyAttribute(operator, { account: renewed.account, attribute, value, untilMs })
   const automatic = await newSignIn('Ada Auto')
-  await net.restartGateway(MEMBER)
+  await net.reopenGateway(MEMBER)
   const listed = async () => (await portal.searchStaff(admin.client, at, '')).staff
   await eventually(async () => {
     const ids = (await listed()).map(({ account }) => account)

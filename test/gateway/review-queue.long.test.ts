@@ -28,10 +28,8 @@ const LONG = { timeout: 600_000 }
 const HELD = 'AA MESSAGE_HELD'
 const SENDER = 'LAB at North'
 
-const { fhir, folderOf, gateway, institution, person, restartGateway } = await startSampleNetwork(
-  t,
-  { members: 2 },
-)
+const net = await startSampleNetwork(t, { members: 2 })
+const { fhir, folderOf, gateway, institution, person, reopenGateway, restartGateway } = net
 const [port] = await freePorts(1)
 await restartGateway(1, { mllp: { port, client: 'development' } })
 const { client: office, door } = institution()
@@ -197,13 +195,13 @@ t.test('a message that fails stays visible, until its patient is erased', LONG, 
     ['senders'],
     [{ name: 'North lab', application: 'LAB', processingIds: ['T'] }],
   )
-  await restartGateway(1).finally(() => writeFileSync(settings, before))
+  await reopenGateway(1).finally(() => writeFileSync(settings, before))
   await decide('patient', account)
   const [failed] = await held()
   t.match(failed, { controlId: '31', state: 'failed', reason: /MSH-11/, behind: 1 })
 
   await erase(account)
-  await restartGateway(1)
+  await reopenGateway(1)
   await eventually(held, ({ length }) => length === 0)
   t.match((await feed.listHeldDecisions(...staff)).items, [
     { choice: 'erased' },
@@ -223,7 +221,7 @@ t.test("a doubtful message outlasts the erasure of its number's owner", LONG, as
     HELD,
   ])
   await erase(await accountOf(number))
-  await restartGateway(1)
+  await reopenGateway(1)
   for (const controlId of ['41', '42']) {
     const [first] = await held()
     t.match(first, { controlId })

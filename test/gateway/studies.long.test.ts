@@ -313,7 +313,7 @@ await t.test('an erased patient is no longer known as a case', LONG, async (t) =
     () => api.listPatientStudies(client, at(2)),
     (items) => items.length === 0,
   )
-  await net.restartGateway(2)
+  await net.reopenGateway(2)
   t.notOk(await eventually(isCase, (is) => !is))
 })
 

@@ -97,7 +97,8 @@ export async function startOwnNetwork(t, { directory, members = 4, hosts } = {})
   const options = { members, consensus, signal, onProgress: () => {}, onWarning: console.error }
   const isNew = !existsSync(join(network.directory, 'genesis.json'))
   if (isNew) await copyEnrolledFolder(network.directory, options)
-  await network.start({ ...options, launch: hosts?.start })
+  const launch = hosts?.start
+  await network.start({ ...options, launch })
   const folderOf = (member) => network.nodes[member - 1].folder
   const urls = network.nodes.map(({ rpc }) => rpc)
   institutions = await Promise.all(
@@ -122,7 +123,7 @@ export async function startOwnNetwork(t, { directory, members = 4, hosts } = {})
     const { child, config } = gateway(member)
     await (child.isRunning && child.hasPresentFlags ? child.stopService() : child.stop())
     for (const [key, value] of Object.entries(changes)) await setYamlValue(config, [key], value)
-    network.gateways[member - 1] = await startDevGateway(folderOf(member), undefined, hosts?.start)
+    network.gateways[member - 1] = await startDevGateway(folderOf(member), undefined, launch)
   }
 
   /** Kills a gateway with SIGKILL, and starts it again. With `changes`, it is only reopened. */
@@ -162,7 +163,7 @@ export async function startOwnNetwork(t, { directory, members = 4, hosts } = {})
 
   const institution = (member = 1) => institutions[member - 1]
   const byMember = { folderOf, gateway, institution, reopenGateway, restartGateway, fhir }
-  return { network, chain, transport, person, restoreGateways, ...byMember }
+  return { network, chain, transport, person, launch, restoreGateways, ...byMember }
 }
 
 const startOrJoin = shared(startOwnNetwork)
