@@ -12,6 +12,7 @@ import { createLabeller } from '../../interop/labels/labeller.ts'
 import { historyOf, tagsOf } from '../../primitives/calls/chart-log.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
+import { skipDelay } from '../helpers/erasure.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
@@ -353,8 +354,14 @@ await t.test('leaves the shared gateway as it was', LONG, async () => {
 })
 
 await t.test('a drug that went with its prescription returns with the next', LONG, async (t) => {
+  async function hurryErasures() {
+    const erasures = await stele.listErasures(client, { subject: idIn(treated) })
+    for (const { id, waiting } of erasures)
+      if (waiting) await skipDelay(client, net.folderOf(1), id)
+    return erasures
+  }
   await eventually(
-    () => stele.listErasures(client, { subject: idIn(treated) }),
+    hurryErasures,
     (erasures) => erasures.flatMap(({ records, waiting }) => (waiting ? [] : records)).length === 4,
   )
   const now = new Date(Date.now() + 60_000).toISOString()

@@ -14,6 +14,7 @@ import { flagsOf, historyOf } from '../../primitives/calls/chart-log.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import { claim } from '../e2e/tombstone-steps.ts'
 import { eventually } from '../helpers/dev.ts'
+import { skipDelay } from '../helpers/erasure.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { generateExport, KNOWN, levelIn, NEWCOMERS, SKIPPED } from './export.ts'
 import { holdUploads, openRoutes } from './routes.ts'
@@ -36,7 +37,9 @@ const recordNumber = ({ resource: { identifier = [] } }) =>
   identifier.filter(({ system }) => system.endsWith('/mrn'))
 
 async function erase(account) {
-  await erasePatient(await claim(hospital, account))
+  // The erasure of an account that was just claimed would wait for 20 seconds.
+  const { erasures } = await erasePatient(await claim(hospital, account))
+  for (const { id } of erasures) await skipDelay(client, net.folderOf(1), id)
   await eventually(
     () => custodian.tagKey(account),
     (key) => key === undefined,
@@ -120,7 +123,7 @@ async function eraseDuringUploads(t) {
   t.same(await custodian.findAccounts(identityOf(erased)), [])
 }
 
-// Together, so that the waits for their erasures overlap.
+// Together, so that their writes share blocks.
 const late = t.test(
   'a patient erased during an upload stays out',
   { timeout: 300_000 },
