@@ -466,9 +466,12 @@ t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t)
     Object.values(again).every(({ genome }) => genome === 'unchanged'),
     'found by identifier alone',
   )
-  const [, ...expected] = readFileSync(join(corpus, 'made-up/expected.csv'), 'utf8')
+  const [, ...rows] = readFileSync(join(corpus, 'made-up/expected.csv'), 'utf8')
     .trim()
     .split(/\r?\n/)
+  t.equal(rows.length, 220)
+  // Every eleven rows have substitutions, an insertion, a deletion and a site with two alleles.
+  const expected = bySize({ usual: [...rows.slice(0, 22), ...rows.slice(-22)], full: rows })
   const found = []
   for (const row of expected) {
     const [referenceName, pos, start, referenceBases, alternateBases, , called] = row.split(',')
@@ -481,7 +484,6 @@ t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t)
       [referenceName, pos, start, referenceBases, alternateBases, alleles, called, carriers].join(),
     )
   }
-  t.equal(found.length, 220)
   t.strictSame(found, expected)
 })
 

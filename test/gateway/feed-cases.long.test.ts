@@ -15,7 +15,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
-t.jobs = 8
+t.jobs = 16
 const CASES = join(import.meta.dirname, '../cases/feed')
 const HOSPITAL = corpusPath('hl7v2/simulated-hospital/messages.hl7')
 const LONG = { timeout: 1_200_000 }
