@@ -8,13 +8,12 @@ import { setYamlValue } from '../../host/yaml-writer.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { verifyData } from '../../node/verify/data.ts'
 import { startInstitution } from '../node/backup/institution.ts'
-import { startSeaweed } from '../outside/seaweed.ts'
+import { sharedSeaweed } from './server.ts'
 
 t.setTimeout(0)
 
 t.test('a backup in a bucket', { timeout: 600_000 }, async (t) => {
-  const seaweed = await startSeaweed()
-  t.teardown(() => seaweed.stop())
+  const seaweed = await sharedSeaweed(t)
   const { cluster, at, store, grow, putBlob, run, backup } = await startInstitution(t)
   await grow(2)
   await putBlob(17)

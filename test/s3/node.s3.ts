@@ -17,9 +17,10 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { bySize } from '../helpers/size.ts'
 import { spawnStele } from '../helpers/stele.ts'
-import { startSeaweed } from '../outside/seaweed.ts'
 import { filesBelow } from '../vault/fixtures.ts'
 import { objectsIn } from '../vault/object-files.ts'
+import { restartWith } from './restart-with.ts'
+import { sharedSeaweed } from './server.ts'
 import { archivedTrail } from './trail-case.ts'
 
 const MIB = 1024 * 1024
@@ -30,15 +31,11 @@ const PEAK_MIB_MAX = 512
 const COMMAND_MIB_MAX = Math.min(FILE_MIB, PEAK_MIB_MAX)
 const RESOURCES = 29
 
-// The flags of other tests trade memory for time, and this test measures a user's memory.
-process.env['STELE_NODE_FLAGS'] = ''
-
 t.setTimeout(0)
 t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
+  const seaweed = await sharedSeaweed(t)
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
-  const seaweed = await startSeaweed()
-  cleanup.add(() => seaweed.stop())
   const site = await openSite(cleanup)
   const { network, hospital } = site
   const { folder, data, rpc } = network.nodes[0].process
@@ -75,8 +72,8 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
     stderr: /VAULT_ELSEWHERE/,
   })
   t.match(await commands.run(...move), { code: 0, stdout: /on s3/, stderr: /copy: (\d+) of \1 / })
-  await network.restart(0)
-  await network.leader()
+  // The flags of other tests trade memory for time, and this test measures a user's memory.
+  await restartWith(network, [])
 
   const [subject, added] = await site.importConsenting(2, RESOURCES)
   const written = createHash('sha256')

@@ -7,20 +7,22 @@ import { S3Client } from '../../host/s3/client.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { ObjectLog } from '../../storage/object-log.ts'
 import { eventually } from '../helpers/dev.ts'
+import { NODE_FLAGS } from '../helpers/home.ts'
+import { restartWith } from './restart-with.ts'
+
+const PRELOADS = ['./later-clock.js', './prompt-archive.js'].map(
+  (path) => `--import=${import.meta.resolve(path)}`,
+)
 
 export async function archivedTrail(t, { site, seaweed, commands, config }) {
   const { network, hospital } = site
   const { folder, data, rpc } = network.nodes[0].process
   const { chain, transport } = hospital.client
   const { now } = Date
-  const { env } = process
   t.teardown(() => void (Date.now = now))
   config.set('prune', { keepBlocks: 1 })
   writeFileSync(join(folder, 'config.yaml'), config.toString())
-  const preload = `--import=${join(import.meta.dirname, 'later-clock.js')}`
-  process.env = { ...env, STELE_NODE_FLAGS: `${env.STELE_NODE_FLAGS} ${preload}` }
-  await network.restart(0).finally(() => (process.env = env))
-  await network.leader()
+  await restartWith(network, [...NODE_FLAGS, ...PRELOADS])
 
   async function run(...args) {
     const { code, stdout, stderr } = await commands.run(...args, '--config', 'custodian.yaml')

@@ -102,6 +102,8 @@ const GROUPS = [
   ['equivocation', 'hand-over', 'lying-leader', 'refuses-alone', 'two-histories', 'races'].map(
     (name) => `test/e2e/${name}.medium.test.ts`,
   ),
+  // These share a SeaweedFS server, which the last one kills.
+  ['node', 'backup'].map((name) => `test/s3/${name}.s3.ts`),
   // These start their own nodes, and share the loading of the modules.
   ['packs', 'policy', 'audit', 'audit-regulators', 'chart', 'erasure', 'compaction'].map(
     (name) => `test/e2e/${name}.long.test.ts`,
@@ -125,7 +127,8 @@ const WITHOUT_NETWORK = [
 ]
 
 /** The slower files that need a real disk, or that show how the product works on one. */
-const ON_DISK = /^test\/(?:deploy|docs|outages|package|s3|storage|node\/backup\/schedule)[/.]/
+const ON_DISK =
+  /^test\/(?:deploy|docs|outages|package\/(?!install)\w+|storage|node\/backup\/schedule)[/.]/
 
 const SOURCES = globSync('test/**/*.{ts,tsx,js,mjs,mts}', { cwd: ROOT }).sort()
 const textOf = (file) => readFileSync(join(ROOT, file), 'utf8')
