@@ -23,11 +23,20 @@ const lines = (name) =>
     .split('\n')
     .filter((line) => /^[^#]/.test(line))
 
-/** As in Docker, the last rule that matches the path or a parent decides. */
-function isSent(rules, path) {
-  const parents = path.split('/').map((_, i, parts) => parts.slice(0, i + 1).join('/'))
-  const matches = (rule) => parents.some((each) => matchesGlob(each, rule.replace(/^!/, '')))
-  return rules.findLast(matches)?.startsWith('!') ?? true
+/** Returns whether a path is sent. As in Docker, the last rule that matches it or a parent decides. */
+function senderOf(rules) {
+  // Each match compiles its pattern, which takes seconds over all the files.
+  const matches = (path, pattern) =>
+    /[*?[\\]/.test(pattern) ? matchesGlob(path, pattern) : path === pattern
+  const decided = new Map([['.', -1]])
+  function lastRuleOf(path) {
+    if (!decided.has(path)) {
+      const own = rules.findLastIndex((rule) => matches(path, rule.replace(/^!/, '')))
+      decided.set(path, Math.max(own, lastRuleOf(dirname(path))))
+    }
+    return decided.get(path)
+  }
+  return (path) => rules[lastRuleOf(path)]?.startsWith('!') ?? true
 }
 
 /** Hard links where the file system allows them. */
@@ -57,7 +66,7 @@ export async function buildImage(folder, { reusesPortal }) {
   const bin = join(folder, 'bin')
   mkdirSync(bin)
   link(process.execPath, join(bin, 'node'))
-  const rules = lines('.dockerignore')
+  const isSent = senderOf(lines('.dockerignore'))
   const { NODE_OPTIONS: _preloads, npm_config_local_prefix: _prefix, ...inherited } = process.env
   const stages = {}
   let stage
@@ -79,9 +88,9 @@ export async function buildImage(folder, { reusesPortal }) {
       link(join(stages[words[0].slice('--from='.length)].root, words[1]), target)
     } else if (word === 'COPY') {
       const target = words.pop()
-      const filter = (path) => isSent(rules, relative(ROOT, path))
+      const filter = (path) => isSent(relative(ROOT, path))
       for (const source of words) {
-        if (!isSent(rules, source)) throw new Error(`.dockerignore hides ${source}`)
+        if (!isSent(source)) throw new Error(`.dockerignore hides ${source}`)
         const to = join(stage.cwd, target, target.endsWith('/') ? source : '')
         cpSync(join(ROOT, source), to, { recursive: true, filter })
       }
