@@ -3,7 +3,6 @@
 import { join } from 'node:path'
 import t from 'tap'
 import { mustHold } from '../../cli/support/membership-change.ts'
-import { upgradeProtocol } from '../../cli/commands/member/protocol-upgrade.ts'
 import { formatClusterStatus, formatNodeInfo } from '../../cli/commands/status/status-text.ts'
 import {
   erasePatient,
@@ -17,9 +16,15 @@ import { fromHex } from '../../primitives/bytes.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { startChartNetwork } from '../helpers/chart-network.ts'
 import { until } from '../helpers/cluster.ts'
+import { editOnLoad } from '../helpers/edit-on-load.js'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
+
+// Every block that is left for the vote must be filled, and on a busy network those are hundreds.
+// test/compat/rolling-upgrade.interop.ts runs with the real limits.
+editOnLoad(/\/protocol-upgrade\.ts$/, '{ min: 100, max: 3_200 }', '{ min: 24, max: 96 }')
+const { upgradeProtocol } = await import('../../cli/commands/member/protocol-upgrade.ts')
 
 const { cluster, institutions, enrol } = await startChartNetwork(t, 4, (directory, count) =>
   startServingNodes(directory, count, { protocol: 1 }),
