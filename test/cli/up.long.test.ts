@@ -1,28 +1,14 @@
-// Runs `stele up` as a user does: killed during its setup, started again, used by name, stopped.
+// What `stele up` does with a taken port, a half-made folder and the folder of another network.
+// up-cases.ts has the cases that need its whole network.
 import { once } from 'node:events'
-import {
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  renameSync,
-  writeFileSync,
-} from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
 import t from 'tap'
-import { UNSENT_FEED } from '../../cli/demo/sample-feed.ts'
 import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
-import { readContexts } from '../../cli/support/context-file.ts'
-import { chainFromGenesis, createClient, http } from '../../client/index.ts'
-import * as portal from '../../client/portal/index.ts'
-import { readGenesis } from '../../host/genesis-file.ts'
-import { openWallet } from '../../keystore/wallet-store.ts'
-import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { eventually } from '../helpers/dev.ts'
-import { processesOf, SLOW_HEARTBEAT, startUp } from '../helpers/up.ts'
+import { SLOW_HEARTBEAT, startUp } from '../helpers/up.ts'
 
 t.setTimeout(290_000)
 const SLOW = { timeout: 280_000 }
@@ -32,151 +18,13 @@ const contexts = join(folder, 'contexts.json')
 const temporary = join(folder, 'tmp')
 mkdirSync(temporary)
 const env = { ...SLOW_HEARTBEAT, STELE_CONTEXTS: contexts, TMPDIR: temporary }
-/** Too deep for the custodians' sockets. */
-const data = join(folder, 'a-folder-with-a-long-name'.repeat(3))
+const directory = join(folder, 'other')
 
-const until = (holds: () => boolean) => eventually(async () => holds(), Boolean, 200_000)
-const nothingRuns = () => processesOf(`${folder}/`).length === 0
-
-t.test(
-  'a kill during the setup leaves no process, and the next start finishes',
-  SLOW,
-  async (t) => {
-    const killed = startUp(t, ['--data', data], env)
-    await until(() => existsSync(join(data, 'people/ana/city-hospital.fhir.json')))
-    killed.child.kill('SIGKILL')
-    await until(nothingRuns)
-    t.notOk(existsSync(join(data, 'people/accounts.json')), 'the setup was not complete')
-
-    const up = startUp(t, ['--data', data, '--json'], env)
-    const ready = JSON.parse(await up.printed(/\n/))
-    t.match(ready, {
-      genesis: join(data, 'genesis.json'),
-      context: { name: 'dev', file: contexts },
-      nodes: { length: 4, 0: { rpc: /^http:\/\/127\.0\.0\.1:/ } },
-      members: {
-        length: 4,
-        1: { member: 2, name: 'lakeside-clinic', custodian: /custodian\.yaml$/ },
-      },
-      people: [{ name: 'ana', kind: /^patient$/, accounts: [{ member: 1 }, { member: 3 }] }],
-    })
-    const accountOf = (name: string): string =>
-      ready.people.find((each: { name: string }) => each.name === name).accounts[0].account
-    const cli = new CommandLine(folder, env)
-    t.teardown(() => cli.stop())
-    const json = async (...args: string[]) => {
-      const { code, stdout, stderr } = await cli.run(...args, '--json')
-      if (code !== 0) throw new Error(`${args.join(' ')}: ${stderr}`)
-      return JSON.parse(stdout)
-    }
-
-    await t.test('the records are stored once, and some are restricted', async (t) => {
-      const records: { version: number; sections: { confidentiality: string }[] }[] = await json(
-        'record',
-        'list',
-      )
-      t.strictSame([...new Set(records.map(({ version }) => version))], [1])
-      t.ok(records.some(({ sections }) => sections.at(-1)!.confidentiality !== 'N'))
-      const again = ['record', 'put', '--fhir', join(data, 'people/ana/city-hospital.fhir.json')]
-      t.match(await cli.run(...again), { code: 0, stderr: /using context dev as city-hospital/ })
-      t.equal((await json('record', 'list')).length, records.length)
-    })
-
-    await t.test('the records office has one held message and one likely duplicate', async (t) => {
-      const adler = ready.people.find(({ name }) => name === 'adler')
-      const wallet = await openWallet(
-        adler.wallet,
-        readFileSync(adler.passphraseFile, 'utf8').trim(),
-      )
-      const chain = chainFromGenesis(readGenesis(ready.genesis))
-      const transport = http(ready.nodes[0].rpc)
-      t.teardown(() => transport.close())
-      const client = createClient({ chain, transport, account: wallet.account(0) })
-      const at = { member: 1, portal: ready.portal }
-      t.match((await portal.listHeldMessages(client, at)).items, {
-        length: 1,
-        0: { state: 'doubt' },
-      })
-      t.equal((await portal.suggestDuplicatePatients(client, at)).items.length, 1)
-      t.notOk(existsSync(join(data, 'city-hospital', UNSENT_FEED)), 'a restart has nothing to send')
-    })
-
-    await t.test('an institution finds its patients through the custodian', async (t) => {
-      await json('identity', 'patient', '--account', 'ben', '--name', 'Ben Silva')
-      for (const text of ['mrn-1001', 'urn:example:mrn|MRN-1001', accountOf('ana').slice(0, 8)]) {
-        t.match(await json('identity', 'patient', '--account', text), { account: accountOf('ana') })
-      }
-      t.match(await cli.run('identity', 'suspend', '--account', 'Silva'), {
-        code: 2,
-        stderr: /USAGE_NAME_AMBIGUOUS[^]*Ana Silva[^]*Ben Okafor/,
-      })
-      const listed = await json('record', 'list', '--as', 'city-hospital', '--subject', 'mrn-1001')
-      t.strictSame(listed, await json('record', 'list', '--as', 'ana'))
-      const elsewhere = ['identity', 'patient', '--as', 'lakeside-clinic', '--account', 'ana']
-      t.match(await cli.run(...elsewhere), { code: 2, stderr: /USAGE_NAME_UNKNOWN/ })
-    })
-
-    await t.test('staff are found in the directories, and ids by their prefixes', async (t) => {
-      await json('staff', 'add', '--as', 'st-brigid', '--account', 'castellano', '--name', 'Dr Ito')
-      const grant = ['consent', 'grant', '--purpose', 'TREAT', '--days', '2', '--account']
-      const granted = await eventually(() => json(...grant, 'ito'), Boolean)
-      const [listed] = await eventually(
-        () => json('consent', 'list'),
-        (list) => list.length > 0,
-      )
-      t.match(listed, { id: granted.consent, grantee: { account: accountOf('castellano') } })
-      t.match(await cli.run(...grant, 'Dr'), { code: 2, stderr: /USAGE_NAME_AMBIGUOUS[^]*Dr Rao/ })
-
-      const { record } = (await json('record', 'list')).find(
-        ({ sections }: { sections: { confidentiality: string }[] }) =>
-          sections.at(-1)!.confidentiality === 'N',
-      )
-      const get = ['record', 'get', '--as', 'castellano', '--subject', 'ana@city-hospital']
-      t.match(
-        await cli.run(...get, '--record', record.slice(0, 10), '--reason', 'rash', '--out', 'r'),
-        {
-          code: 0,
-        },
-      )
-      const trail = await eventually(
-        () => json('audit', '--as', 'weber', '--subject', 'ana'),
-        (entries) => entries.length === 2,
-      )
-      t.match(
-        trail[0],
-        { details: { reason: 'rash' }, sentence: /^Dr Ito, / },
-        'the auditor sees why',
-      )
-      t.match(await json('consent', 'revoke', granted.consent.slice(0, 6)), {
-        consent: granted.consent,
-      })
-      t.match(await cli.run('consent', 'revoke', '0'.repeat(12)), { code: 2 })
-    })
-
-    await t.test('the context is not used with the nodes of another network', async (t) => {
-      const other = await startDevNetwork({ nodes: 1, directory: join(folder, 'other') })
-      t.teardown(other.stop)
-      const rpc = ['--rpc', other.nodes[0]!.rpc]
-      t.match(await cli.run('consent', 'list', ...rpc), { code: 2, stderr: /required option/ })
-      t.match(await cli.run('consent', 'list', '--as', 'ana', ...rpc), {
-        code: 2,
-        stderr: /belongs to another network/,
-      })
-      t.match(await cli.run('consent', 'list', '--rpc', ready.nodes[2].rpc), { code: 0 })
-    })
-
-    t.match(await startUp(t, ['--data', data], env).ended, { code: 1, stderr: /already running/ })
-    t.match(await startUp(t, ['--data', join(folder, 'other')], env).ended, {
-      code: 2,
-      stderr: /did not create/,
-    })
-
-    up.child.kill('SIGINT')
-    t.match(await up.ended, { code: 0, stdout: /^[^\n]+\n$/ })
-    t.ok(nothingRuns())
-    t.match(readContexts(contexts), { current: null, contexts: [{ name: 'dev' }] })
-  },
-)
+t.test('the folder of another network is refused', SLOW, async (t) => {
+  const other = await startDevNetwork({ nodes: 1, directory })
+  await other.stop()
+  t.match(await startUp(t, ['--data', directory], env).ended, { code: 2, stderr: /did not create/ })
+})
 
 t.test('a taken port is named, and nothing starts', async (t) => {
   const [port] = await freePorts(1)
@@ -194,7 +42,6 @@ t.test('a taken port is named, and nothing starts', async (t) => {
 })
 
 t.test('a start that was killed while it moved the new folders is finished', SLOW, async (t) => {
-  const directory = join(folder, 'other')
   mkdirSync(join(directory, '.making'))
   renameSync(join(directory, 'genesis.json'), join(directory, '.making/genesis.json'))
   writeFileSync(join(directory, 'city-hospital/kept'), '')

@@ -56,7 +56,7 @@ writeFileSync(earlier.genesis, '')
 await changeContexts(() => ({ current: null, contexts: [earlier] }), contexts)
 // Without the flags of tests, every process starts as it does for a user.
 const env = { TMPDIR: folder, STELE_CONTEXTS: contexts, STELE_NODE_FLAGS: '' }
-const up = startUp(t, [], env, true)
+const up = startUp(t, [], env, { through: 'npm' })
 const printed = await up.printed(/^ready/m)
 const exports = printed.match(/^ {2}export .*$/gm)!
 

@@ -20,19 +20,33 @@ export function useSlowHeartbeat(t: Test): void {
   t.teardown(() => void Object.assign(process.env, { STELE_NODE_FLAGS }))
 }
 
-export function startUp(t: Test, args: string[], env: NodeJS.ProcessEnv, throughNpm = false) {
+const COMMANDS = {
+  launcher: [join(ROOT, 'node/stele'), 'up'],
+  npm: ['npm', 'start', '--silent', '--no-update-notifier', '--'],
+  npx: ['npx', '--no-install', 'stele', 'up'],
+  package: ['node_modules/.bin/stele', 'up'],
+}
+
+/** Through `npx` or `package`, it runs the package that is installed in `cwd`. */
+export function startUp(
+  t: Test,
+  args: string[],
+  env: NodeJS.ProcessEnv,
+  { through = 'launcher', cwd = ROOT } = {},
+) {
   const { NODE_OPTIONS: _preloads, ...inherited } = process.env
-  const [file, ...first] = throughNpm
-    ? ['npm', 'start', '--silent', '--no-update-notifier', '--']
-    : [join(ROOT, 'node/stele'), 'up']
-  const child = spawn(file!, [...first, ...args], { cwd: ROOT, env: { ...inherited, ...env } })
+  const [file, ...first] = COMMANDS[through]
+  // npx passes no signal on, so its whole group gets one, as from a terminal.
+  const detached = through === 'npx'
+  const child = spawn(file, [...first, ...args], { cwd, env: { ...inherited, ...env }, detached })
   const output = { stdout: '', stderr: '' }
   for (const stream of ['stdout', 'stderr'] as const) {
     child[stream].setEncoding('utf8').on('data', (text: string) => (output[stream] += text))
   }
   const ended = once(child, 'close').then(([code]) => ({ code, ...output }))
   t.teardown(async () => {
-    child.kill()
+    if (detached && child.exitCode === null) process.kill(-child.pid!, 'SIGINT')
+    else child.kill()
     await ended
   })
 

@@ -30,11 +30,13 @@ const folder = mkdtempSync(join(tmpdir(), 'st-package-'))
 t.teardown(() => rmSync(folder, { recursive: true, force: true }))
 
 // Without what `npm run` and tap add: the checkout's Node 24 must not stand in for the user's.
-const env = Object.fromEntries(
-  Object.entries({ ...process.env, ...SLOW_HEARTBEAT }).filter(
-    ([name]) => !/^(?:NODE_OPTIONS|npm_config_(?:local_)?prefix)$/.test(name),
-  ),
-)
+const env = {
+  ...process.env,
+  ...SLOW_HEARTBEAT,
+  NODE_OPTIONS: undefined,
+  npm_config_prefix: undefined,
+  npm_config_local_prefix: undefined,
+}
 env.PATH = env.PATH.split(':')
   .filter((path) => !path.includes('node_modules'))
   .join(':')
@@ -147,24 +149,25 @@ t.test('installed from a tarball', async (t) => {
     followGuide(t, guide, { restores: bySize({ usual: false, full: true }) }),
   )
 
-  await t.test('every process and thread runs, and so do the examples', async (t) => {
-    const { rpc, custodian } = await useProgram(t, project, env)
-    const examples = ['first-consent.ts', 'first-record.ts']
-    for (const name of examples)
-      copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
-    const forBundler = ['--module', 'preserve', '--moduleResolution', 'bundler', '--noEmit']
-    await tsc(project, ...forBundler, ...examples)
-    await tsc(project, '--module', 'nodenext', ...examples)
+  // No network runs meanwhile, because even an idle one takes processor time.
+  const examples = ['first-consent.ts', 'first-record.ts']
+  for (const name of examples) copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
+  const forBundler = ['--module', 'preserve', '--moduleResolution', 'bundler', '--noEmit']
+  await tsc(project, ...forBundler, ...examples)
+  await tsc(project, '--module', 'nodenext', ...examples)
 
+  await t.test('every process and thread runs, and so do the examples', async (t) => {
+    const { net, rpc, custodian, stop } = await useProgram(t, project, env)
     for (const node of ['node', join(project, 'node_modules/.bin/node')]) {
       const version = (await run(project, node, '--version')).trim()
-      t.match(await run(project, node, 'first-consent.js', rpc, 'net'), /^receipt valid$/m, version)
+      t.match(await run(project, node, 'first-consent.js', rpc, net), /^receipt valid$/m, version)
       t.match(
         JSON.parse(await run(project, node, 'first-record.js', custodian)),
         { resourceType: 'Observation' },
         version,
       )
     }
+    await stop()
   })
 
   await t.test('the SDK has the thread that reads a PDF', async (t) => {

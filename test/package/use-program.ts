@@ -1,10 +1,11 @@
 // Uses the installed program on the network of `npx stele up`, until each kind of thread has run.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setYamlValue } from '../../host/yaml-writer.ts'
+import { upAfterKill, useByName } from '../cli/up-cases.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startPostgres } from '../helpers/postgres.ts'
 import { processesOf } from '../helpers/up.ts'
@@ -29,13 +30,13 @@ function exportOf(id, length) {
 }
 
 /** Resolves with the line of JSON that a service prints when it is ready. */
-async function serve(t, command, args, options, stop) {
+async function serve(t, command, args, options) {
   const child = spawn(command, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
   let log = ''
   child.stderr.on('data', (text) => (log += text))
   const closed = once(child, 'close')
   t.teardown(async () => {
-    stop(child)
+    child.kill()
     await closed
   })
   const failed = closed.then(([code]) => [JSON.stringify({ error: { code, log } })])
@@ -45,21 +46,23 @@ async function serve(t, command, args, options, stop) {
   return ready
 }
 
-/** The network runs until `t` ends. Returns the address and the custodian of its first member. */
+/** Returns the network's folder, the address and the custodian of its first member, and `stop`. */
 export async function useProgram(t, project, inherited) {
   const threadsLog = join(project, 'threads.log')
   const preload = `--import=${import.meta.resolve('./record-threads.js')}`
   const flags = `${inherited.STELE_NODE_FLAGS} ${preload}`
-  const env = { ...inherited, STELE_NODE_FLAGS: flags, THREADS_LOG: threadsLog }
+  const env = {
+    ...inherited,
+    STELE_NODE_FLAGS: flags,
+    STELE_CONTEXTS: join(project, 'contexts.json'),
+    THREADS_LOG: threadsLog,
+  }
   const launcher = join(project, 'node_modules/.bin/stele')
   const stele = (line) => runIn(project, env, launcher, ...line.split(' '))
 
-  const net = join(project, 'net')
-  mkdirSync(net)
-  // npx passes no signal on, so the whole group gets it, as from a terminal.
-  const interrupt = (child) => child.exitCode === null && process.kill(-child.pid, 'SIGINT')
-  const up = ['--no-install', 'stele', 'up', '--data', net, '--json']
-  const ready = await serve(t, 'npx', up, { cwd: project, env, detached: true }, interrupt)
+  const { ready, stop } = await upAfterKill(t, project, env)
+  await t.test('the sample people are used by name', (t) => useByName(t, ready, project, env))
+  const net = ready.keys
   const [{ name, rpc }] = ready.nodes
   const folder = join(net, name)
   const custodian = join(folder, 'custodian.yaml')
@@ -92,7 +95,7 @@ export async function useProgram(t, project, inherited) {
     await setYamlValue(config, ['database'], database)
     await stele(`gateway move --config ${config}`)
     const args = ['gateway', '--config', config, '--json']
-    await serve(t, launcher, args, { env }, (child) => child.kill())
+    await serve(t, launcher, args, { env })
     const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/fhir+ndjson' }
     const metadata = () => fetch(`${fhir}/metadata`, { signal: AbortSignal.timeout(10_000) })
     await eventually(metadata, ({ ok }) => ok)
@@ -112,5 +115,5 @@ export async function useProgram(t, project, inherited) {
     threadsOfSources(),
     'each kind of thread has run, and none has failed',
   )
-  return { rpc, custodian }
+  return { net, rpc, custodian, stop }
 }
