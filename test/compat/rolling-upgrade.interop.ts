@@ -19,6 +19,8 @@ import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
 const WRITERS = 3
 const WRITES_PER_STAGE = bySize({ usual: 3, full: 9 })
 const PAUSE_MS = bySize({ usual: 2000, full: 500 })
+/** The node that is upgraded last has every block that the others had, and those of mixed versions. */
+const VERIFIED = bySize({ usual: [2], full: [0, 1, 2, 3] })
 const expected = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'expected.json'), 'utf8'))
 
 /** Enrols accounts until it is stopped. A write whose outcome is unknown is not acknowledged. */
@@ -124,10 +126,10 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
   for (const at of [3, 0, 1, 2]) {
     const config = `${MEMBERS[at]}/config.yaml`
     await before.stop([config])
-    t.ok(
-      (await before.json('verify', '--data', MEMBERS[at])).sound,
-      `${MEMBERS[at]} is stopped and sound`,
-    )
+    if (VERIFIED.includes(at)) {
+      const { sound } = await before.json('verify', '--data', MEMBERS[at])
+      t.ok(sound, `${MEMBERS[at]} is stopped and sound`)
+    }
     await load.advance()
     const { metrics } = await after.start('start', config)
     await waitUntil('the upgraded node to be ready', () => isReady(metrics))
