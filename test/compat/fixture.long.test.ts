@@ -22,7 +22,7 @@ import type { Expected } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, shortenVotes, waitUntil } from './network.ts'
 import { unpackFolder } from './archive.ts'
 import { RELEASE, RELEASE_FOLDER } from './release.ts'
-import { SteleWithSharedCommands } from './shared-commands.ts'
+import { SteleInSharedProcesses } from './shared-processes.ts'
 
 const TIMEOUT = { timeout: 290_000 }
 const GENESIS = ['--genesis', 'genesis.json']
@@ -37,7 +37,7 @@ process.env['STELE_NODE_FLAGS'] +=
 t.test(`today's code reads a network of ${RELEASE}`, TIMEOUT, async (t) => {
   // Not tap's test directory: that path can be too long for the custodian's Unix socket.
   const folder = mkdtempSync(join(tmpdir(), 'stele-compat-'))
-  const stele = new SteleWithSharedCommands(folder)
+  const stele = new SteleInSharedProcesses(folder)
   t.teardown(() => stele.stop().finally(() => rmSync(folder, { recursive: true })))
   unpackFolder(join(RELEASE_FOLDER, 'network.tar.gz'), folder)
 

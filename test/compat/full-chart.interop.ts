@@ -25,6 +25,7 @@ import {
 import { importFrom, THIS_CHECKOUT } from './release.ts'
 import { createReleasedNetwork, openReleasedHospital, PACK_ENTRIES } from './released-hospital.ts'
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
+import { SteleInSharedProcesses } from './shared-processes.ts'
 
 /** With two members, each block and each read needs both nodes, whichever release they run. */
 const MEMBERS = ALL_MEMBERS.slice(0, bySize({ usual: 2, full: 4 }))
@@ -76,7 +77,7 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
   const checkout = await installRelease('4deff9f4')
   const folder = mkdtempSync(join(tmpdir(), 'stele-full-'))
   const before = new Stele(checkout, folder)
-  const after = new Stele(THIS_CHECKOUT, folder)
+  const after = new SteleInSharedProcesses(folder)
   let released
   let transport
   t.teardown(async () => {
@@ -172,7 +173,9 @@ t.test('a chart that 4deff9f4 has filled', options, async (t) => {
   const votes = MEMBERS.slice(0, 3).map((name, at) => {
     after.configure(`${name}/custodian.yaml`, { rpc: nodes[at].rpc })
     const keys = ['--config', `${name}/custodian.yaml`, '--governance', `${name}/governance.json`]
-    return after.json('member', 'upgrade', '--wait', '--confirm-all', ...keys)
+    // The commands wait for each other, so only one can run in the shared process.
+    const stele = at === 0 ? after : new Stele(THIS_CHECKOUT, folder)
+    return stele.json('member', 'upgrade', '--wait', '--confirm-all', ...keys)
   })
   for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 4 })
 

@@ -125,6 +125,11 @@ export class Stele {
     return this.#serve('up', ['up', '--data', '.', ...flags])
   }
 
+  /** Stops one service that `up` has started, given its configuration file and its process. */
+  stopPartOfUp(_config: string, pid: number): Promise<void> {
+    return stopProcess(pid)
+  }
+
   async #serve<T>(name: string, args: string[]): Promise<T> {
     const child = spawn(this.#launcher, [...args, '--json'], {
       cwd: this.#folder,

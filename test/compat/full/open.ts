@@ -11,7 +11,7 @@ import { unpackFolder } from '../archive.ts'
 import { Stele } from '../network.ts'
 import { setClock } from '../past-clock.js'
 import { folderOf, importFrom, THIS_CHECKOUT, type Release } from '../release.ts'
-import { SteleWithSharedCommands } from '../shared-commands.ts'
+import { SteleInSharedProcesses } from '../shared-processes.ts'
 import { loadDatabases } from './database.ts'
 
 export const archiveOf = (release: Release): string => join(folderOf(release), 'network.tar.gz')
@@ -51,7 +51,7 @@ export class Fixture {
   private constructor(checkout: string) {
     this.stele =
       checkout === THIS_CHECKOUT
-        ? new SteleWithSharedCommands(this.folder)
+        ? new SteleInSharedProcesses(this.folder)
         : new Stele(checkout, this.folder)
     process.env['STELE_CONTEXTS'] = join(this.folder, 'contexts.json')
   }
@@ -65,7 +65,7 @@ export class Fixture {
     return Object.assign(new Fixture(checkout), { sdk, portal, credentials, node })
   }
 
-  /** Moves every listener to a free port, and starts the twelve processes. */
+  /** Moves every listener to a free port, and starts the twelve services. */
   async start(beforeUp = async () => {}): Promise<void> {
     await this.#relocate()
     await beforeUp()
@@ -87,6 +87,16 @@ export class Fixture {
     // `stele up` would reuse the saved context, with the ports of this run.
     rmSync(join(this.folder, 'contexts.json'), { force: true })
     this.running = this.#transport = undefined
+  }
+
+  stopNode(member: number): Promise<void> {
+    const { name, pid } = this.running.nodes[member - 1]
+    return this.stele.stopPartOfUp(`${name}/config.yaml`, pid)
+  }
+
+  stopCustodian(member: number): Promise<void> {
+    const { name, custodianPid } = this.running.members[member - 1]
+    return this.stele.stopPartOfUp(`${name}/custodian.yaml`, custodianPid)
   }
 
   /** Stops the network and deletes its folder. */

@@ -3,7 +3,7 @@ import { readdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { startReceiver } from '../../helpers/receiver.ts'
 import { sha256 } from '../fixture.ts'
-import { stopProcess, waitUntil } from '../network.ts'
+import { waitUntil } from '../network.ts'
 import { MEMBERS, type Fixture } from './open.ts'
 import { call, codeOf, omit, pick, reading, resourcesOf, stored, type Readings } from './reading.ts'
 import { askBeacon, BACKUP_PASSPHRASE, DISPENSED_PACK, ORDER } from './requests.ts'
@@ -246,7 +246,7 @@ export const ONLINE: Readings = {
   ]),
   // Last, because the custodian stays down.
   'key shares, without the custodian': reading(['Okafor'], async (f) => {
-    await stopProcess(f.running.members[0].custodianPid)
+    await f.stopCustodian(1)
     return chartOf(f, 'rao', 'ben --type Patient Condition')
   }),
 }

@@ -6,7 +6,7 @@ import { MEMBERS, type Fixture } from '../full/open.ts'
 import { omit, pick, reading, resourcesOf, stored, type Readings } from '../full/reading.ts'
 import { OFFLINE as OF_EARLIER_RELEASE, restoreBackup } from '../full/readings.ts'
 import { BACKUP_PASSPHRASE, weightOf } from '../full/requests.ts'
-import { stopProcess, waitUntil } from '../network.ts'
+import { waitUntil } from '../network.ts'
 import { CODES, erase, get, holderSets, openLink, PASSCODE, readChart } from './requests.ts'
 import { refresh, STORES, valuesAt, valuesIn } from './requests.ts'
 
@@ -141,8 +141,8 @@ export const ONLINE: Readings = {
   // Last, because a node and the custodian stay down. The pack then needs the new share of node 4.
   'a pack with three holders is repaired': reading(['[68.25]', '"missing":[]'], async (f) => {
     await waitUntil('the repair', async () => (await holderSets(f)).join(' ') === '1,2,3,4')
-    await stopProcess(f.running.members[0].custodianPid)
-    await stopProcess(f.running.nodes[2].pid)
+    await f.stopCustodian(1)
+    await f.stopNode(3)
     const { resources, missing } = await readChart(f, 'rao', 'ben')
     return { stored: f.notes.holderSets, values: valuesIn(resources, CODES.threeHolders), missing }
   }),
