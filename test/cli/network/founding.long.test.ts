@@ -16,13 +16,16 @@ import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import t from 'tap'
 import { formatCode, parseCode } from '../../../cli/commands/network/code.ts'
+import { INSTITUTIONS } from '../../../cli/demo/people.ts'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { portsOf } from '../../../cli/setup/site.ts'
 import { poll, retry, sleep } from '../../../primitives/retry.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
-import { SLOW_HEARTBEAT } from '../../helpers/up.ts'
+import { ServiceHosts } from '../../helpers/service-hosts.ts'
+import { useSlowHeartbeat } from '../../helpers/up.ts'
 
 t.setTimeout(600_000)
+useSlowHeartbeat(t)
 const STELE = resolve(import.meta.dirname, '../../../node/stele')
 const root = mkdtempSync(join(tmpdir(), 'join-'))
 const stops: (() => Promise<unknown>)[] = []
@@ -52,7 +55,7 @@ async function succeeds(name: string, line: string): Promise<string> {
 
 /** Starts a command in a process of its own. */
 function stele(name: string, line: string) {
-  const env = { ...process.env, ...SLOW_HEARTBEAT, ...passphraseOf(name), NODE_OPTIONS: '' }
+  const env = { ...process.env, ...passphraseOf(name), NODE_OPTIONS: '' }
   const child = spawn(STELE, line.split(' '), { cwd: join(root, name), env })
   let output = ''
   let isClosed = false
@@ -88,6 +91,19 @@ const FOUND = 'network found --dir . --network region'
 const JOIN = 'network join --dir .'
 const joins = (name: string, rest: string) => stele(name, `${JOIN} ${rest}`)
 const genesisOf = (name: string): string => join(root, name, 'genesis.json')
+
+/** Starts their nodes, which share a process, and the first one's custodian. */
+async function startFounders(): Promise<void> {
+  const hosts = new ServiceHosts()
+  stops.push(() => hosts.end())
+  // The hosts keep their logs in a folder of this name.
+  const logs = join(root, INSTITUTIONS[0].slug)
+  mkdirSync(logs)
+  const start = (kind: string, command: string, config: string) =>
+    hosts.start(kind, [command, '--config', join(root, config), '--json'], logs)
+  await Promise.all(FOUNDERS.map((name) => start('node', 'start', `${name}/config.yaml`)))
+  await start('custodian', 'custodian', 'city/custodian.yaml')
+}
 
 t.before(async () => {
   for (const name of [...FOUNDERS, 'east']) {
@@ -159,10 +175,7 @@ await t.test('four institutions end with one genesis file', async (t) => {
 
 await t.test('a fifth is invited, becomes a voter, and gets key shares', async (t) => {
   for (const name of FOUNDERS) renameSync(join(root, name, 'offline'), join(root, `${name}-safe`))
-  await Promise.all(
-    FOUNDERS.map((name) => stele(name, 'start --config config.yaml --json').says(/"rpc":/)),
-  )
-  await stele('city', 'custodian --config custodian.yaml --json').says(/"socket":/)
+  await startFounders()
   const health = `http://127.0.0.1:${portsOf({ portBase: bases.get('city')! }).custodianHealth}/readyz`
   await retry(async () => assert((await fetch(health)).ok), {
     attempts: 240,
