@@ -1,4 +1,4 @@
-// Loses a custodian, a node's shares, a node and a member, on real processes. Every record survives.
+// Loses a custodian, a node's shares, a node and a member. Every record survives.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -24,6 +24,7 @@ import { silentLogger } from '../../primitives/ports.ts'
 import { createSealKeyPair } from '../../privacy/seal.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
 import { passphraseOf } from '../helpers/institutions.ts'
 import { QuietTown } from '../helpers/quiet-town.ts'
@@ -31,33 +32,11 @@ import { QuietTown } from '../helpers/quiet-town.ts'
 t.setTimeout(290_000)
 delete process.env['NODE_OPTIONS']
 
-/** Votes in the one command line process, which saves starting Node for each. */
-class QuickTown extends QuietTown {
-  async decide([first, ...others], ...change) {
-    const { proposal } = await stele('member', 'propose', ...change, ...governing(first))
-    for (const member of others)
-      await stele('member', 'vote', proposal, ...governing(member), '--rpc', this.urls[0])
-    // The last vote went through another node, and the next steps ask the first one.
-    await eventually(
-      () => this.membership(),
-      ({ proposals }) =>
-        proposals.some((each) => each.proposal === proposal && each.state === 'passed'),
-    )
-  }
-
-  membership() {
-    return stele('member', 'list', '--rpc', this.urls[0])
-  }
-
-  async settled() {
-    return (await stele('member', 'wait', '--rpc', this.urls[0], '--seconds', '120')).voters
-  }
-}
-
 const custodians = new Map()
 const desks = []
 const directory = shortFolder(t)
-const town = new QuickTown(directory)
+// The node of a member that is removed ends its process.
+const town = new QuietTown(directory, { stele, apart: [2] })
 const cli = new CommandLine(directory)
 t.teardown(async () => {
   await Promise.all([cli.stop(), ...desks.map((desk) => desk.close())])
@@ -87,6 +66,13 @@ async function stele(...args) {
 }
 
 async function startCustodian(member) {
+  custodians.set(member, await startCustodianHere(town.post(member).folder))
+}
+
+const stopCustodian = (member) => custodians.get(member).stop()
+
+/** Only such a custodian can be killed. */
+async function startCustodianApart(member) {
   const { folder } = town.post(member)
   custodians.set(
     member,
@@ -223,7 +209,7 @@ async function knowledge(member, subjects) {
 
 const hospital = await openInstitution(configOf(1), passphraseOf(town.post(1).folder))
 desks.push(hospital)
-await Promise.all([1, 2].map((member) => keysOf(member).then(() => startCustodian(member))))
+await Promise.all([1, 2].map(startCustodian))
 writeFileSync(
   join(directory, 'why.json'),
   JSON.stringify({ who: 'Dr Rao', device: 'ward', reason: 'care' }),
@@ -260,9 +246,9 @@ t.test('an import costs no backup unless the identity is new', async (t) => {
 t.test(
   'a node that returns without its disk raises the alarm until it is dealt shares',
   async (t) => {
-    await town.kill(4)
+    await town.retire(4)
     await put(1, 'ana', ['a3'])
-    await killCustodian(1)
+    await stopCustodian(1)
     rmSync(join(town.post(4).folder, 'data', 'shares'), { recursive: true })
     await town.boot(town.post(4))
     await eventually(problemsOfFirst, (text) => text.includes('packs cannot spare a holder'))
@@ -279,7 +265,7 @@ t.test(
       '3',
     )
     t.match(json.warnings.join(), /packs of member 1 would have too few holders/)
-    await startCustodian(1)
+    await startCustodianApart(1)
     await heldBy([1, 2, 3, 4], 3)
     await eventually(problemsOfFirst, (text) => text === '')
     t.equal((await cli.run('custody', 'status', ...as(1))).code, 0)
@@ -374,8 +360,8 @@ t.test("a custodian's whole folder is recovered, without what was erased", async
 })
 
 t.test('after a node is replaced and a fifth member joins, five hold every pack', async (t) => {
-  await killCustodian(1)
-  await town.kill(3)
+  await stopCustodian(1)
+  await town.retire(3)
   await town.replace(3, 5, [1, 2, 4])
   t.same(await town.settled(), [1, 2, 4, 5])
   await town.join(5, 6, [1, 2, 4])
@@ -386,7 +372,7 @@ t.test('after a node is replaced and a fifth member joins, five hold every pack'
   const path = town.post(1).custodian
   const usual = readFileSync(town.post(1).custodian, 'utf8')
   writeFileSync(path, `${usual}\nrepairPacksPerSecond: 1\n`)
-  await startCustodian(1)
+  await startCustodianApart(1)
   writeFileSync(path, usual)
   const { repair } = await eventually(
     () => readStatus(hospital),
@@ -401,7 +387,7 @@ t.test('after a node is replaced and a fifth member joins, five hold every pack'
 })
 
 t.test('with another node down, old and new records open under a new consent', async (t) => {
-  await town.kill(4)
+  await town.retire(4)
   await put(1, 'ana', ['a4'])
   await put(1, 'cy', ['c1'])
   const terms = ['--account', rao, '--type', 'Observation', '--purpose', 'TREAT', '--days', '30']
@@ -427,7 +413,7 @@ t.test(
         '1',
       )
     t.equal((await vote(1)).json.error.code, 'USAGE_MEMBERSHIP')
-    await killCustodian(2)
+    await stopCustodian(2)
     writeFileSync(
       town.post(3).custodian,
       readFileSync(town.post(3).custodian, 'utf8').replace(/^rpc:.*/m, `rpc: ${town.post(3).rpc}`),
@@ -458,7 +444,7 @@ t.test(
     }
     t.equal(await settledGap(), 'backlog', 'a search by identifier is told that it may miss bo')
 
-    await custodians.get(1).stop()
+    await stopCustodian(1)
     t.match(await stele('custody', 'recover', ...governing(1)), {
       state: /^complete$/,
       charts: 4,
@@ -481,7 +467,7 @@ t.test('a change that a crash left without a backup is found, and old copies go'
   const { client } = hospital
   const subject = fromHex(cy)
   const keys = await keysOf(1)
-  await killCustodian(1)
+  await stopCustodian(1)
   await keys.start()
   const backups = new Backups(
     { member: 1, quietMs: 0 },

@@ -1,5 +1,5 @@
 // Goal: an institution that joined by vote is as good as one of genesis: it enrols, keeps records, releases keys; and what was written before a change of members is read and proved after it.
-// Method: real processes and the command line, as its staff would use them.
+// Method: the newcomer has real processes and the command line, as its staff would use them.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
@@ -22,7 +22,7 @@ t.test('a patient of a newcomer: enrolled, written about, read by a physician, b
     if (code !== 0) throw new Error(`stele ${args.join(' ')} exited with ${code}: ${stdout}${stderr}`)
     return JSON.parse(stdout.trim().split('\n').at(-1)!)
   }
-  const town = new QuietTown(directory)
+  const town = new QuietTown(directory, { stele: run, apart: [4] })
   t.teardown(() => town.stop())
   await town.start(3)
   await town.join(4, 4, [1, 2])
