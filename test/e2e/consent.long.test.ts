@@ -22,7 +22,7 @@ t.setTimeout(290_000)
 
 const contexts = join(testDirectory(t), 'contexts.json')
 const env = { STELE_PASSPHRASE: 'secret', STELE_CONTEXTS: contexts }
-const scene = await startImportScene(t, { members: 2, env })
+const scene = await startImportScene(t, { members: 2, env, isApart: false })
 const { directory, network, hospital, run, shell: line } = scene
 const { chain, transport } = hospital.client
 const { folder } = network.nodes[1]

@@ -3,7 +3,6 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { startChild } from '../../cli/devnet/children.ts'
 import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
 import { sendUntilAccepted } from '../../client/consent-sequence.ts'
 import * as family from '../../client/family/index.ts'
@@ -13,16 +12,23 @@ import { openInstitution } from '../../institution/core/institution.ts'
 import { KEYSTORE_TEST_COST } from '../../keystore/keystore.ts'
 import { openWallet, saveWallet } from '../../keystore/wallet-store.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import { PETITION_TIMES } from '../../primitives/calls/guardians.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { observation, storeResources } from '../helpers/chart-resources.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { ruleOf, termsOf } from '../helpers/consent-world.ts'
 import { signerOf } from '../helpers/contract-world.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(290_000)
+
+// The tests only wait this delay out. Both nodes run in this process, so they agree on it.
+const { developmentFixedDelayMs } = PETITION_TIMES
+PETITION_TIMES.developmentFixedDelayMs = 2_000n
+t.teardown(() => Object.assign(PETITION_TIMES, { developmentFixedDelayMs }))
 
 const PASSPHRASE = 'correct horse battery staple'
 const WRONG = '0000-0000-0000-0000-0000-0000'
@@ -34,8 +40,7 @@ const urls = network.nodes.map(({ rpc }) => rpc)
 const hospitals = await Promise.all(
   network.nodes.map(async (node) => {
     const config = join(node.folder, 'custodian.yaml')
-    const args = ['custodian', '--config', config, '--json']
-    const custodian = await startChild('custodian', args, node.folder)
+    const custodian = await startCustodianHere(node.folder)
     t.teardown(() => custodian.stop())
     const passphrase = readFileSync(join(node.folder, 'passphrase'), 'utf8').trim()
     const institution = await openInstitution(loadCustodianConfig(config), passphrase, urls)

@@ -2,18 +2,35 @@
 // network. The full size runs each whole program, which must also leave no process or folder behind.
 import t from 'tap'
 import { Stage } from '../../cli/demo/stage.ts'
+import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { listEmergencyReviews, reviewEmergency } from '../../client/emergency/index.ts'
 import { setScene as setEmergencyScene } from '../../examples/emergency/scene.ts'
 import { STEPS as EMERGENCY_STEPS } from '../../examples/emergency/steps.ts'
 import { startNodesWithLiar } from '../../examples/search/liar.ts'
 import { HOSPITALS, setScene as setSearchScene } from '../../examples/search/scene.ts'
 import { STEPS as SEARCH_STEPS } from '../../examples/search/steps.ts'
+import { ServiceHosts } from '../helpers/service-hosts.ts'
 import { bySize } from '../helpers/size.ts'
 import { useSlowHeartbeat } from '../helpers/up.ts'
 import { runDemoProgram } from './demo-program.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
+
+/** No step kills a custodian, so they share one process. */
+class LeanStage extends Stage {
+  #hosts = new ServiceHosts()
+
+  async restartCustodian(member) {
+    const { folder } = this.nodes[member - 1]
+    this.custodians[member - 1] = await startCustodian(folder, undefined, this.#hosts.start)
+  }
+
+  async stop() {
+    await this.#hosts.end()
+    await super.stop()
+  }
+}
 
 async function play(t, scene, steps) {
   const said = []
@@ -26,7 +43,7 @@ async function play(t, scene, steps) {
 /** The search comes first, because the emergency demo votes the default policy out. */
 async function runSteps(t) {
   useSlowHeartbeat(t)
-  const stage = new Stage()
+  const stage = new LeanStage()
   t.teardown(async () => {
     await stage.stop()
     stage.removeFolder()

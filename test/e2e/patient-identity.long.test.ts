@@ -3,7 +3,6 @@ import { createHash } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { startChild } from '../../cli/devnet/children.ts'
 import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
 import * as stele from '../../client/index.ts'
 import { listNotices } from '../../client/emergency/index.ts'
@@ -16,6 +15,7 @@ import { saveWallet } from '../../keystore/wallet-store.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
 
@@ -27,21 +27,14 @@ const PASSPHRASE = 'correct horse battery staple'
 const details = { who: 'Dr Rao', device: 'ward 3', reason: 'referral' }
 
 const directory = shortFolder(t)
-const network = await startServingNodes(join(directory, 'n'), 3, {
-  names: MEMBER_NAMES,
-  apart: [2],
-})
+const network = await startServingNodes(join(directory, 'n'), 3, { names: MEMBER_NAMES })
 t.teardown(() => network.stop())
 const shell = new CommandLine(directory, { STELE_PASSPHRASE: PASSPHRASE })
 t.teardown(() => shell.stop())
 
 async function startHospital({ folder }) {
   const config = join(folder, 'custodian.yaml')
-  const custodian = await startChild(
-    'custodian',
-    ['custodian', '--config', config, '--json'],
-    folder,
-  )
+  const custodian = await startCustodianHere(folder)
   t.teardown(() => custodian.stop())
   const passphrase = readFileSync(join(folder, 'passphrase'), 'utf8').trim()
   const institution = await openInstitution(loadCustodianConfig(config), passphrase)
@@ -194,7 +187,7 @@ t.test('a death elsewhere stops an enrolment, and an outage defers the check', a
   t.match(review, { reason: 'deceased-elsewhere', account: null })
 
   // Two of three nodes can commit, but a search needs all three.
-  await network.kill(2)
+  await network.stopNode(2)
   t.match(await mal.enrol('--identifier', ssn('ben')), STOPPED)
   t.match(await kim.enrol('--identifier', ssn('cem')), { code: 0, stderr: /not yet checked/ })
   await network.restart(2)

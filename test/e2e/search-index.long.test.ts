@@ -248,7 +248,7 @@ t.test(
 
 /** Runs an indexer with tiny parts in the custodian's place. `onCall` sees its requests. */
 function withIndexer(onCall, work, part = 2) {
-  return scene.crashCustodian(async () => {
+  return scene.withoutCustodian(async () => {
     const keys = new CustodianKeys({ directory: config.dataDir }, master)
     async function callSigned(method, ...rest) {
       await onCall(method)

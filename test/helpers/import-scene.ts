@@ -1,4 +1,4 @@
-// A network with one custodian process, a physician, and patients enrolled on demand.
+// A network with one custodian, a physician, and patients enrolled on demand.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startChild } from '../../cli/devnet/children.ts'
@@ -9,12 +9,16 @@ import { openInstitution } from '../../institution/core/institution.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { CommandLine } from './command-lines.ts'
 import { shortFolder } from './custodian-door.ts'
+import { startCustodianHere } from './custodian-here.ts'
 import { startServingNodes } from './serving-nodes.ts'
 
 const DETAILS = { who: 'Dr Rao', device: 'ward 3', reason: 'follow-up' }
 
-/** Every node executes every write, so ask for no more members than the test needs. `env` is the shell's. */
-export async function startImportScene(t, { members = 1, env } = {}) {
+/**
+ * Every node executes every write, so ask for no more members than the test needs. `env` is the
+ * shell's. The custodian has its own process if it `isApart`, which a crash and its whole log need.
+ */
+export async function startImportScene(t, { members = 1, env, isApart = true } = {}) {
   const directory = shortFolder(t)
   const network = await startServingNodes(join(directory, 'network'), members, {
     names: MEMBER_NAMES,
@@ -24,7 +28,7 @@ export async function startImportScene(t, { members = 1, env } = {}) {
   const config = join(folder, 'custodian.yaml')
   const startCustodian = () =>
     startChild('custodian', ['custodian', '--config', config, '--json'], folder)
-  let custodian = await startCustodian()
+  let custodian = await (isApart ? startCustodian() : startCustodianHere(folder))
   t.teardown(() => custodian.stop())
   const passphrase = readFileSync(join(folder, 'passphrase'), 'utf8').trim()
   const hospital = await openInstitution(loadCustodianConfig(config), passphrase)
@@ -76,11 +80,17 @@ export async function startImportScene(t, { members = 1, env } = {}) {
     hospital,
     doctor,
     /** Sends SIGKILL at once, and resolves when a new custodian is running. */
-    async crashCustodian(meanwhile) {
+    async crashCustodian() {
       custodian.process.kill('SIGKILL')
       await custodian.exited
-      await meanwhile?.()
       custodian = await startCustodian()
+    },
+    /** Kills or stops the custodian, runs `meanwhile`, and starts the next one in this process. */
+    async withoutCustodian(meanwhile) {
+      custodian.process?.kill('SIGKILL')
+      await custodian.stop()
+      await meanwhile()
+      custodian = await startCustodianHere(folder)
     },
     records,
     read,
