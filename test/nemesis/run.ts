@@ -61,7 +61,7 @@ async function faultAndJudge(options: Options, cluster: NemesisCluster, faults: 
     say(`${(atMs / 1000).toFixed(1).padStart(6)} s  ${text}`)
   }
   const urls = cluster.files.members.map((_, node) => cluster.url(node))
-  const sender = new Sender(urls, chooser(options.seed + 1))
+  const sender = new Sender(urls, chooser(options.seed + 1), signal)
   const workload = new Workload(cluster.files.chain, cluster.members, sender)
   const path = join(directory, 'history.ndjson')
   const recorder = new Recorder(path)

@@ -22,15 +22,17 @@ export class Sender {
   failures = 0
   readonly #choose: (below: number) => number
   readonly #urls: readonly string[]
+  readonly #interrupted: AbortSignal
 
-  constructor(urls: readonly string[], choose: (below: number) => number) {
+  constructor(urls: readonly string[], choose: (below: number) => number, interrupted: AbortSignal) {
+    this.#interrupted = interrupted
     this.#urls = urls
     this.#choose = choose
   }
 
   anyUrl(): string { return this.#urls[this.#choose(this.#urls.length)]! }
 
-  /** The same bytes go to one node after the other until one knows what became of them or `patienceMs` have passed. */
+  /** The same bytes go to one node after the other until one knows what became of them, `patienceMs` have passed or the run is interrupted. */
   async send(transaction: Transaction, patienceMs: number): Promise<Fate> {
     this.sent.add(toHex(transaction.id))
     const deadlineMs = performance.now() + patienceMs
@@ -42,7 +44,7 @@ export class Sender {
       onlyRefused = false
       const fate = this.#fateOf(status)
       if (fate !== undefined) return fate
-    } while (performance.now() < deadlineMs)
+    } while (performance.now() < deadlineMs && !this.#interrupted.aborted)
     return { kind: onlyRefused ? 'none' : 'unknown' }
   }
 
