@@ -43,9 +43,9 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     const subject = ana.wallet.account(relation).id
     return readChart(rao.client, { subject, purpose: 'TREAT', details })
   }
-  const open = async (name, member = 1) => {
+  const open = async (name, member = 1, path) => {
     const opened = await openDevice(net.gateway(member).portal)
-    await signInAs(opened, name)
+    await signInAs(opened, name, path)
     return opened
   }
 
@@ -58,7 +58,8 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
   /** Reaches the control with the Tab key alone, and presses a key on it. */
   async function press(control, key = 'Enter') {
     await control.waitFor()
-    for (let n = 0; !(await control.evaluate((each) => each === document.activeElement)); n++) {
+    const focused = control.and(page.locator(':focus'))
+    for (let n = 0; (await focused.count()) === 0; n++) {
       if (n > 150) throw new Error(`the keyboard cannot reach ${control}`)
       await page.keyboard.press('Tab')
     }
@@ -228,8 +229,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     })
     await sendAccessRequest(castellano.client, at, terms)
 
-    const desk = await open('Dr Rao', 2)
-    await goTo(desk, '/ask')
+    const desk = await open('Dr Rao', 2, '/ask')
     await desk.getByLabel('Hospital that knows').selectOption('All hospitals')
     await desk.getByLabel('Patient identifier').fill('MRN-1001')
     await desk.getByLabel('Period').selectOption('1 month')
@@ -376,6 +376,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
       t.strictSame(page.faults, [])
     },
   )
+  await page.context().close()
   await stopAll()
   t.strictSame(await groups(), [], 'refusals and institutions can be stopped too')
   await t.test('is told what is left out', LONG, (t) => safetySteps(t, net, openDevice))

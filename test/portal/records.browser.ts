@@ -19,6 +19,7 @@ import {
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { checkScreen, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { CommandLine } from '../helpers/command-lines.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
@@ -104,8 +105,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
   }
   async function open(name, member, path) {
     const page = await openDevice(gateway(member).portal)
-    await signInAs(page, name)
-    await goTo(page, path)
+    await signInAs(page, name, path)
     return page
   }
   await store(ana.id, HOSTILE)
@@ -296,6 +296,15 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await checkScreen(t, doctor, 'emergency-summary')
     await tab(doctor, 'All records')
     t.equal(await heading(doctor, 'Test results').count(), 0)
+    // The full chart then asks for reviews every second, instead of every 15 seconds.
+    await doctor.evaluate(() => {
+      const { setInterval } = window
+      window.setInterval = (work, ms) => {
+        if (ms !== 15_000) return setInterval(work, ms)
+        window.setInterval = setInterval
+        return setInterval(work, 1000)
+      }
+    })
     await button(doctor, 'Open the full chart').click()
     await button(doctor.getByRole('dialog'), 'Open the full chart').click()
     await heading(doctor, 'Test results').waitFor()
@@ -453,7 +462,13 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     const rpc = ['--rpc', network.nodes[0].rpc]
     const program = join(import.meta.dirname, '../../node/stele')
     const run = promisify(execFile)
-    const record = async (...args) => (await run(program, ['record', ...args, ...rpc])).stdout
+    const commands = new CommandLine(folder)
+    t.teardown(() => commands.stop())
+    async function record(...args) {
+      const { code, stdout, stderr } = await commands.run('record', ...args, ...rpc)
+      if (code !== 0) throw new Error(stderr)
+      return stdout
+    }
 
     const [letter, file] = await postLetter('Misfiled letter')
     t.match(

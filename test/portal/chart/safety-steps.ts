@@ -10,8 +10,8 @@ import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { checkScreen, goTo } from '../../helpers/browser.ts'
+import { CommandLine } from '../../helpers/command-lines.ts'
 import { addPasskeyDevice, identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
-import { spawnStele } from '../../helpers/stele.ts'
 
 const note = (id, contentType, text) => ({
   resourceType: 'DocumentReference',
@@ -138,7 +138,9 @@ export async function safetySteps(t, net, openDevice) {
   ]
   const config = join(net.folderOf(1), 'custodian.yaml')
   const asked = ['--config', config, '--subject', invited.account, '--fhir', ...files]
-  const relabel = (...more) => spawnStele(['record', 'relabel', ...asked, ...more])
+  const commands = new CommandLine(net.network.directory)
+  t.teardown(() => commands.stop())
+  const relabel = (...more) => commands.run('record', 'relabel', ...asked, ...more)
   t.match(await relabel(), {
     stdout: /DocumentReference +R to N/,
     stderr: /1 record closed without a topic[^]*add --yes/,
