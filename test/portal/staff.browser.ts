@@ -76,8 +76,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
   )
   const open = async (name, path, viewport) => {
     const page = await openDevice(at.portal, viewport)
-    await signInAs(page, name)
-    await goTo(page, path)
+    await signInAs(page, name, path)
     return page
   }
   const family = `Quill${Date.now()
