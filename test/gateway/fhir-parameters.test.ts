@@ -21,7 +21,7 @@ const reading = {
     secret: () => new Uint8Array(32),
     service: () => ({}),
   },
-  issues: [],
+  issues: [], requireInReach() {},
   link: async () => {},
   linksOf: () => new Map(),
 }
