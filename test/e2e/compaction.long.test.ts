@@ -56,11 +56,10 @@ const path = join(cluster.nodes[0].folder, 'custodian.yaml')
 const config = loadCustodianConfig(path)
 const masterKey = await masterKeyOf(config, passphraseOf(cluster.nodes[0]), KEYSTORE_TEST_COST)
 const door = new CustodianDoorClient({ socket: config.socket })
-let custodian = await startChild(
-  'custodian',
-  ['custodian', '--config', path, '--json'],
-  dirname(path),
-)
+const startCustodian = () =>
+  startChild('custodian', ['custodian', '--config', path, '--json'], dirname(path))
+let custodian = await startCustodian()
+const killCustodian = () => (custodian.process.kill('SIGKILL'), custodian.exited)
 const line = new CommandLine(dirname(path))
 t.teardown(() => Promise.all([door.close(), custodian.stop(), line.stop()]))
 
@@ -188,8 +187,7 @@ let imported
 
 t.test('the custodian compacts by itself, and an erasure takes both copies', async (t) => {
   await eventually(full.compaction, ({ state }) => state === 'active')
-  custodian.process.kill('SIGKILL')
-  await custodian.exited
+  await killCustodian()
   await full.readsWhole(t, 1)
   await full.erase(0)
   t.same(await copiesOf(full.entries[0], full.entries[1]), [0, 2])
@@ -271,7 +269,7 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
     call: 'deal',
     args: { dealings: [{ pack, dealing }] },
   })
-  custodian = await startCustodianHere(dirname(path))
+  custodian = await startCustodian()
   // For the next tests, so that both delays pass together.
   imported = await importedChart()
   await eventually(full.compaction, ({ state }) => state === 'final')
@@ -314,7 +312,7 @@ t.test('a study reads a compacted chart of volumes', async (t) => {
 t.test('a recovery brings back the keys and labels of a compacted chart of volumes', async (t) => {
   const { subject, write } = imported
   await write(0, 1, 'amended')
-  await custodian.stop()
+  await killCustodian()
 
   const knowledge = async () => {
     const keys = new CustodianKeys({ directory: config.dataDir }, masterKey)
