@@ -21,7 +21,8 @@ const reading = {
     secret: () => new Uint8Array(32),
     service: () => ({}),
   },
-  issues: [], requireInReach() {},
+  issues: [],
+  requireInReach() {},
   link: async () => {},
   linksOf: () => new Map(),
 }
