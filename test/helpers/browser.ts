@@ -154,9 +154,6 @@ async function changeFragment(path) {
   await new Promise((resolve) => addEventListener('hashchange', resolve, { once: true }))
 }
 
-/** The looks of text whose contrast axe has accepted in this process. See `findFaults`. */
-const legibleLooks = new Set()
-
 /** Asserts that the screen passes axe, fits its width, shows no hex id, and has had no fault. */
 export async function checkScreen(t, page, name) {
   await page.waitForFunction(
@@ -169,9 +166,7 @@ export async function checkScreen(t, page, name) {
     await page.setViewportSize(viewport)
     await page.emulateMedia({ colorScheme })
     const view = `${viewport.width}-${colorScheme}`
-    const found = await page.evaluate(findFaults, [...legibleLooks].join())
-    faults.push(...found.faults.map((fault) => `${view}: ${fault}`))
-    for (const look of found.legible) legibleLooks.add(look)
+    faults.push(...(await page.evaluate(findFaults)).map((fault) => `${view}: ${fault}`))
     if (SCREENSHOTS === undefined) continue
     mkdirSync(SCREENSHOTS, { recursive: true })
     await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
@@ -180,50 +175,17 @@ export async function checkScreen(t, page, name) {
   t.strictSame(faults, [], `${name} is accessible in both widths and themes`)
 }
 
-/**
- * Runs in the page. Contrast takes over half of axe's time, so it is not measured again for text
- * whose look has passed before. A look is a hash of the page's width, and of the tag, classes,
- * colours and font of the element and of each of its ancestors.
- */
-async function findFaults(knownLooks) {
-  const STYLES = ['color', 'background', 'opacity', 'fontSize', 'fontWeight', 'textShadow']
-  const known = new Set(knownLooks.split(',').map(Number))
-  const looks = new Map()
-  function lookOf(element) {
-    if (element === null) return innerWidth
-    if (looks.has(element)) return looks.get(element)
-    const style = getComputedStyle(element)
-    const own = [element.tagName, element.classList, ...STYLES.map((name) => style[name])].join()
-    let hash = lookOf(element.parentElement)
-    for (let i = 0; i < own.length; i++) hash = Math.imul(hash ^ own.charCodeAt(i), 0x01000193)
-    looks.set(element, hash)
-    return hash
-  }
-
-  const contrast = window.axe.utils.getRule('color-contrast')
-  const { matches } = contrast
-  const legible = new Set()
-  contrast.matches = (element, ...more) => {
-    if (known.has(lookOf(element)) || !matches.call(contrast, element, ...more)) return false
-    legible.add(lookOf(element))
-    return true
-  }
-  const { violations, incomplete } = await window.axe.run(document, {
-    resultTypes: ['violations', 'incomplete'],
-    elementRef: true,
-    selectors: false,
+/** Runs in the page. */
+async function findFaults() {
+  const { violations } = await window.axe.run(document, {
+    resultTypes: ['violations'],
     preload: false,
     rules: { 'target-size': { enabled: true } },
   })
-  contrast.matches = matches
-  const doubts = [...violations, ...incomplete].filter(({ id }) => id === contrast.id)
-  for (const { element } of doubts.flatMap(({ nodes }) => nodes)) legible.delete(looks.get(element))
-
   const faults = violations.map(
     ({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`,
   )
   if (document.documentElement.scrollWidth > innerWidth) faults.push('the page scrolls sideways')
   const id = /\b(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{12,}\b/.exec(document.body.innerText)
-  if (id !== null) faults.push(`a hex id is in view: ${id[0]}`)
-  return { faults, legible: [...legible] }
+  return id === null ? faults : [...faults, `a hex id is in view: ${id[0]}`]
 }
