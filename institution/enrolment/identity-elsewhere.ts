@@ -69,7 +69,7 @@ async function searchOthers(
   signal: AbortSignal,
 ): Promise<Searched> {
   const handles: SearchHandle[] = []
-  const failed: { member: number; code: string }[] = []
+  const failedAt: number[] = []
   let isRefused = false
 
   async function look(): Promise<string | undefined> {
@@ -81,14 +81,16 @@ async function searchOthers(
       )
       .map(({ source }) => source.member)
     if (hospitals.length === 0) return NO_OTHER_INDEX
+    let failure: string | undefined
     for (let at = 0; at < terms.length; at += SEARCH_LIMITS.termsMax) {
       const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
       const asked = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
       const found = await allHandles(await openSearch(client, asked, { signal }))
       handles.push(...found.handles)
-      failed.push(...found.failed)
+      failedAt.push(...found.failed.map(({ member }) => member))
+      failure ??= found.failed[0]?.code
     }
-    return failed[0]?.code
+    return failure
   }
   const onFailure = (error: unknown): string => {
     isRefused = true
@@ -99,7 +101,7 @@ async function searchOthers(
   const deferred = await look().catch(onFailure)
   const living = handles.filter(({ flagged }) => !flagged)
   const deadAt = handles.filter(({ flagged }) => flagged).map(({ member }) => member)
-  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failed }
+  return { living, isDead: deadAt.length > 0, deferred, isRefused, deadAt, failedAt }
 }
 
 /** Sends a claim for each living match, and records the identifiers as checked if nothing failed. */

@@ -19,9 +19,9 @@ export interface Matches {
 export interface Searched extends Matches {
   /** The search ended in an error, which one of fewer terms might not meet. */
   readonly isRefused?: boolean
-  /** The members that have a dead match, and those that could not be searched in full. */
+  /** The members that have a dead match, and those that could not be searched. */
   readonly deadAt?: readonly number[]
-  readonly failed?: readonly { readonly member: number; readonly code: string }[]
+  readonly failedAt?: readonly number[]
 }
 
 type Search = (terms: readonly string[], signal: AbortSignal) => Promise<Searched>
@@ -67,11 +67,9 @@ export class SharedSearch {
     })
     if (shared && (shared.isOwn || isConclusive(shared.found))) return shared.found
     const own = await this.#search(terms, signal)
-    // The death may be hers, until the members that reported it have cleared her. An index that
-    // lacks its newest patients still holds the dead match, so it can clear her.
-    const unanswered = own.failed?.filter(({ code }) => code !== 'SEARCH_INDEX_INCOMPLETE')
+    // The death may be hers, until the members that reported it have cleared her.
     const isUncleared =
-      own.isRefused || unanswered?.some(({ member }) => shared?.found.deadAt?.includes(member))
+      own.isRefused || own.failedAt?.some((at) => shared?.found.deadAt?.includes(at))
     const mayBeDead = shared?.found.isDead === true && isUncleared === true
     return { ...own, isDead: own.isDead || mayBeDead }
   }

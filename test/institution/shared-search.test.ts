@@ -50,14 +50,10 @@ t.test('strangers share one search, but not just after a match', async (t) => {
 })
 
 t.test("another's death stops her only while the member that reported it fails", async (t) => {
-  for (const [member, code, isDead] of [
-    [2, 'CLIENT_SEARCH_UNANSWERED', true],
-    [3, 'CLIENT_SEARCH_UNANSWERED', false],
-    [2, 'SEARCH_INDEX_INCOMPLETE', false],
-  ]) {
-    const outage = { deferred: code, deadAt: [2], failed: [{ member, code }] }
+  for (const failing of [2, 3]) {
+    const outage = { deferred: 'DOWN', deadAt: [2], failedAt: [failing] }
     const shared = new SharedSearch(async (terms) => ({ ...matchesOf(terms), ...outage }))
     const [found] = await Promise.all([['a'], ['dead']].map((each) => shared.find(each, signal)))
-    t.has(found, { isDead, deferred: code })
+    t.equal(found.isDead, failing === 2)
   }
 })
