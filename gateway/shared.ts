@@ -56,7 +56,7 @@ export async function serveShared(
       ending,
     )
     const handlers: Handlers = {
-      ...(config.mllp && { mllp: answerFrames(context) }),
+      ...(config.mllp && { mllp: answerFrames(context), 'mllp-as': answerFrames(context) }),
       health: (_request, response) =>
         context.spawn('a probe', async () => void response.end(JSON.stringify(await health()))),
     }

@@ -5,12 +5,15 @@ import { errorCode, SteleError } from '../primitives/error.ts'
 import { noteCertificates } from './certificate-expiry.ts'
 import { onReload } from './reload.ts'
 import { readTextFile } from './text.ts'
+import { anchorPem, lowestAuthorities } from './trust-anchors.ts'
 
 /** Absolute paths. */
 export interface ServerTlsFiles {
   readonly certificate: string
   readonly key: string
   readonly clientCa?: string
+  /** Whether to ignore the authorities in `clientCa` that are above another one there. */
+  readonly trustsLowestOnly?: boolean
 }
 
 /** PEM texts, under the names of `node:tls`. */
@@ -79,8 +82,20 @@ export function describe({ cert }: Pem): { readonly serial: string; readonly val
   return { serial: serialNumber, validTo: validToDate.toISOString() }
 }
 
-function readServerTls({ certificate, key, clientCa }: ServerTlsFiles): Pem {
-  const authority = clientCa !== undefined && { ca: readCertificates(clientCa) }
+function readAnchors(path: string, trustsLowestOnly = false): string {
+  const text = readCertificates(path)
+  const all = text.match(CERTIFICATE)!.map((block) => new X509Certificate(block))
+  if (!trustsLowestOnly)
+    return text.replaceAll(CERTIFICATE, (block) => anchorPem(new X509Certificate(block), all))
+  const lowest = lowestAuthorities(all)
+  // Without any authority, Node would trust the public ones.
+  if (lowest.length === 0)
+    throw invalidTls("the authorities certify each other; keep only the callers' issuer", { path })
+  return lowest.map((each) => anchorPem(each, lowest)).join('')
+}
+
+function readServerTls({ certificate, key, clientCa, trustsLowestOnly }: ServerTlsFiles): Pem {
+  const authority = clientCa !== undefined && { ca: readAnchors(clientCa, trustsLowestOnly) }
   return { ...readKeyPair(certificate, key), ...authority }
 }
 

@@ -547,7 +547,10 @@ const fhir: Rows = {
   'DELETE /fhir/:type/:id': ['client', '(for a record that it can read)'],
   'PATCH /fhir/:type': ['client', '(for a record that it can read)'],
   'PATCH /fhir/:type/:id': ['client', '(for a record that it can read)'],
-  MLLP: ['client', '(the one that `mllp.client` names, for every sender that reaches the port)'],
+  MLLP: [
+    'client',
+    '(the one that `mllp.certificates` names for the sender; without that list, `mllp.client` for all)',
+  ],
 
   'GET /fhir/$export': READ,
   'POST /fhir/$export': READ,

@@ -11,10 +11,11 @@ import { Refusal, refusalOf } from '../core/refusal.ts'
 import { sendRefusal } from '../fhir/http.ts'
 import { acknowledgementsOf } from '../mllp/acknowledge.ts'
 import { frameOf, FrameReader } from '../mllp/frames.ts'
-import { senderGrant } from '../mllp/listener.ts'
-import { FRAME_BYTES_MAX, messagesOf, receive } from '../mllp/receive.ts'
+import { receiveAs, type AnswerFrame } from '../mllp/listener.ts'
+import { FRAME_BYTES_MAX, messagesOf } from '../mllp/receive.ts'
 import { interrupted, type Relay } from './relay.ts'
 
+const CLIENT_HEADER = 'stele-client'
 const HOP_BY_HOP = new Set(['connection', 'keep-alive', 'upgrade', 'te', 'trailer'])
 const endToEnd = (headers: IncomingHttpHeaders): IncomingHttpHeaders =>
   Object.fromEntries(Object.entries(headers).filter(([name]) => !HOP_BY_HOP.has(name)))
@@ -52,14 +53,21 @@ export function forwardHttp(
   })
 }
 
-export const forwardFrames = (relay: Relay): typeof receive =>
-  async function* (_context, _grant, frame) {
+export const forwardFrames = (relay: Relay): AnswerFrame =>
+  async function* ({ config }, client, frame) {
+    const service = client === config.mllp!.client ? 'mllp' : 'mllp-as'
+    const headers = { [CLIENT_HEADER]: encodeURIComponent(client) }
     const path = frame.isTooLarge ? '/too-large' : '/'
     const reader = new FrameReader(FRAME_BYTES_MAX)
     const body = Readable.from([frame.bytes])
     let isAnswered = false
     try {
-      for await (const chunk of await relay.send('mllp', { method: 'POST', path, body })) {
+      for await (const chunk of await relay.send(service, {
+        method: 'POST',
+        path,
+        headers,
+        body,
+      })) {
         isAnswered = true
         for (const { bytes } of reader.read(chunk as Buffer)) yield bytes
       }
@@ -78,8 +86,11 @@ export const answerFrames =
   (request, response) => {
     async function* acknowledgements(): AsyncGenerator<Uint8Array> {
       const frame = { bytes: await buffer(request), isTooLarge: request.url === '/too-large' }
-      const grant = senderGrant(context.config, context.config.mllp!)
-      for await (const ack of receive(context, grant, frame)) yield frameOf(ack)
+      const named = request.headers[CLIENT_HEADER]
+      // A gateway of release 0.3.0 names no client.
+      const client =
+        typeof named === 'string' ? decodeURIComponent(named) : context.config.mllp!.client
+      for await (const ack of receiveAs(context, client, frame)) yield frameOf(ack)
     }
     context.spawn('an MLLP frame', () => pipeline(acknowledgements, response))
   }

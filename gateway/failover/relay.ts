@@ -17,7 +17,11 @@ const WAIT_MS_MAX = 10_000
 /** Room for the link's own headers beside the largest that a listener takes. */
 const maxHeaderSize = 32 * 1024
 
-export type Service = 'portal' | 'fhir' | 'mllp' | 'health'
+/**
+ * `mllp-as` carries the frames of another client than `mllp.client`. Release 0.3.0 refuses that
+ * service, whereas it would ignore a header and store them with the rights of `mllp.client`.
+ */
+export type Service = 'portal' | 'fhir' | 'mllp' | 'mllp-as' | 'health'
 
 export interface Relayed {
   readonly method?: string

@@ -2,6 +2,8 @@
 export const MLLP_ERRORS = {
   MLLP_NOT_FRAMED:
     'A connection sent data outside an MLLP frame, and was closed. Start each message with the byte 0x0B, and end it with 0x1C 0x0D.',
+  MLLP_SENDER_UNLISTED:
+    "A sender's certificate is valid but not listed, so its connection was closed. If it may send, add its subject or fingerprint to `mllp.certificates`.",
   MESSAGE_HELD:
     'A warning: the message is accepted, but waits until staff have confirmed its patient in the portal. Do not send it again.',
   MESSAGE_SETTLED:

@@ -1,7 +1,7 @@
 /** The MLLP listener: TLS, the limits on connections, and one message at a time on each. */
 import { once } from 'node:events'
 import { createServer, type Server, type Socket } from 'node:net'
-import { createServer as createTlsServer } from 'node:tls'
+import { createServer as createTlsServer, TLSSocket } from 'node:tls'
 import { resolveFiles } from '../../host/tls-config.ts'
 import { ServerTls } from '../../host/tls.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
@@ -11,6 +11,7 @@ import { invalidConfig, type GatewayConfig } from '../config/config.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { HANDSHAKE_MS_MAX, isLoopback } from '../core/listener.ts'
 import type { MllpConfig } from '../config/mllp.ts'
+import { clientsByCertificate } from './certificates.ts'
 import { frameOf, FrameReader, type Frame } from './frames.ts'
 import { FRAME_BYTES_MAX, receive } from './receive.ts'
 
@@ -20,21 +21,41 @@ const IDLE_MS_MAX = 600_000
 
 export function senderGrant({ clients }: GatewayConfig, mllp: Pick<MllpConfig, 'client'>): Grant {
   const client = clients.find(({ id }) => id === mllp.client)
-  if (client === undefined) throw invalidConfig('mllp.client', 'must be an id in `clients`')
+  if (client === undefined)
+    throw invalidConfig('clients', `must have the id ${mllp.client}, which an MLLP sender acts as`)
   return { profile: profileOf(client), scope: client.scopes }
 }
+
+/** Yields the acknowledgements of a frame whose sender acts as `client`. */
+export type AnswerFrame = (
+  context: GatewayContext,
+  client: string,
+  frame: Frame,
+) => AsyncIterable<Uint8Array>
+
+export const receiveAs: AnswerFrame = (context, client, frame) =>
+  receive(context, senderGrant(context.config, { client }), frame)
 
 /** Resolves once it listens, with the function that closes it. */
 export async function serveMllp(
   context: GatewayContext,
   mllp: MllpConfig,
-  answer = receive,
+  answer: AnswerFrame = receiveAs,
 ): Promise<() => Promise<void>> {
-  const grant = senderGrant(context.config, mllp)
-  const accept = (socket: Socket): void =>
+  const clientOf = clientsByCertificate(context.config, mllp)
+  const accept = (socket: Socket): void => {
+    const certificate = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined
+    const client = clientOf(certificate)
+    if (client === undefined) {
+      // The subject may be a person's name, so it stays out of the log.
+      const fields = { code: 'MLLP_SENDER_UNLISTED', fingerprint: certificate?.fingerprint256 }
+      context.logger.warn(fields, "an MLLP sender's certificate is not in mllp.certificates")
+      return void socket.destroy()
+    }
     context.spawn('an MLLP connection', () =>
-      converse(socket, (frame) => answer(context, grant, frame)),
+      converse(socket, (frame) => answer(context, client, frame)),
     )
+  }
   const tls = mutualTlsFor(context.config, mllp)
   // A sender may close its side and still wait for the acknowledgements.
   const options = { allowHalfOpen: true, noDelay: true, keepAlive: true }
@@ -47,8 +68,10 @@ export async function serveMllp(
   server.on('connection', (socket) => {
     sockets.add(socket.once('close', () => sockets.delete(socket)))
   })
-  server.on('tlsClientError', (error: unknown, socket: Socket) => {
-    context.logger.warn({ code: errorCode(error) }, 'an MLLP sender failed the TLS handshake')
+  server.on('tlsClientError', (error: unknown, socket: TLSSocket) => {
+    // Node reports a certificate that it has refused as a reset, and leaves the cause on the socket.
+    const code = socket.authorizationError ?? errorCode(error)
+    context.logger.warn({ code }, 'an MLLP sender failed the TLS handshake')
     socket.destroy()
   })
   const { host, port } = mllp
@@ -67,14 +90,16 @@ export async function serveMllp(
 /** MLLP has no sign-in of its own, so beyond loopback the client certificate is the credential. */
 function mutualTlsFor(
   config: GatewayConfig,
-  { host, clientCa }: MllpConfig,
+  { host, clientCa, certificates }: MllpConfig,
 ): ServerTls | undefined {
   if (clientCa === undefined && isLoopback(host)) return undefined
   if (clientCa === undefined || config.tls === undefined) {
     const message = 'MLLP needs both `tls` and `mllp.clientCa`, or loopback without `clientCa`'
     throw new SteleError({ code: 'GATEWAY_TLS_REQUIRED', message, details: { host } })
   }
-  return new ServerTls('mllp', resolveFiles({ ...config.tls, clientCa }, config.file))
+  const files = resolveFiles({ ...config.tls, clientCa }, config.file)
+  // Another authority under the same root could issue a listed subject too.
+  return new ServerTls('mllp', { ...files, trustsLowestOnly: certificates !== undefined })
 }
 
 /** Reads nothing while a message is being stored, which keeps the order and slows the sender. */

@@ -102,6 +102,26 @@ t.test('certificates that are good, about to expire, expired or damaged', async 
   t.match(await all('certificates'), [/^fail: .*no PEM certificate/])
 })
 
+t.test('MLLP gets a warning until its senders are listed', async (t) => {
+  const { folder, custodian, all } = await institution(t)
+  const [port, mllpPort] = await freePorts(2)
+  for (const [certificates, expected] of [
+    [undefined, /^warn: any certificate .* as the client engine → .*mllp.certificates/],
+    [[{ subject: 'CN=engine' }], /^ok: /],
+    [[{ subject: 'CN=engine', client: 'lab' }], /^fail: .*mllp.certificates.0.client/],
+  ]) {
+    const gateway = {
+      version: 1,
+      custodian,
+      fhir: { port, url: `http://127.0.0.1:${port}` },
+      mllp: { port: mllpPort, client: 'engine', clientCa: 'ca.pem', certificates },
+      clients: [{ id: 'engine', name: 'Engine', scopes: 'system/*.c' }],
+    }
+    writeFileSync(join(folder, 'gateway.yaml'), JSON.stringify(gateway))
+    t.match(await all('mllp'), [expected])
+  }
+})
+
 t.test('the clock is judged against the majority of the other nodes', async (t) => {
   const { all } = await institution(t)
   const [right, alsoRight, ahead, alsoAhead, behind] = await Promise.all(

@@ -21,13 +21,19 @@ policy = any
 commonName = supplied
 `
 
-/** Writes `NAME.pem` and `NAME.key` into `folder`. `ca` is the path of the certificate. */
-export function createAuthority(folder: string, name = 'ca') {
+/**
+ * Writes `NAME.pem` and `NAME.key` into `folder`. `ca` is the path of the certificate. With
+ * `parent`, the name of another authority in that folder, it is an intermediate.
+ */
+export function createAuthority(folder: string, name = 'ca', parent?: string) {
   const openssl = (line: string) =>
     execFileSync('openssl', line.split(' '), { cwd: folder, stdio: 'pipe' })
   writeFileSync(join(folder, `${name}.cnf`), SETTINGS(name))
   writeFileSync(join(folder, `${name}.index`), '')
-  openssl(`req -x509 ${NEW_KEY} -days 30 -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`)
+  const issuer = parent === undefined ? '' : ` -CA ${parent}.pem -CAkey ${parent}.key`
+  openssl(
+    `req -x509${issuer} ${NEW_KEY} -days 30 -subj /CN=${name} -keyout ${name}.key -out ${name}.pem`,
+  )
 
   /**
    * A certificate for servers and clients, valid for loopback and `hosts`, from and until so many

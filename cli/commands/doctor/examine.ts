@@ -6,6 +6,7 @@ import { checkClock } from './clock.ts'
 import { checkDurability } from './durability.ts'
 import { checkCertificates, checkDisks, checkPermissions } from './files.ts'
 import type { Finding } from './finding.ts'
+import { checkMllp } from './mllp.ts'
 import { checkKeyStore, checkPeers, checkShares, checkVersions } from './network.ts'
 import { checkProcesses } from './processes.ts'
 import { loadSite } from './site.ts'
@@ -33,6 +34,7 @@ export async function examine(
     ...checkDisks(site),
     ...checkPermissions(site),
     ...checkCertificates(site),
+    ...checkMllp(site),
     ...(await checkBackup(site)),
     ...peers,
     ...checkShares(metrics),
