@@ -112,5 +112,7 @@ function newAgent(connect: object): Dispatcher {
   const shared: unknown = Reflect.get(globalThis, Symbol.for('undici.globalDispatcher.1'))
   if (!(shared instanceof Object) || !/^(EnvHttpProxy)?Agent$/.test(shared.constructor.name))
     throw invalidTls('the default agent of `fetch` was replaced; pass a `fetch` of your own', {})
-  return new (shared.constructor as new (options: object) => Dispatcher)({ connect })
+  // Through a proxy, undici ignores `connect` and takes the server's settings from `requestTls`.
+  const options = { connect, requestTls: connect }
+  return new (shared.constructor as new (options: object) => Dispatcher)(options)
 }

@@ -1,12 +1,17 @@
 /** A JWK Set at a URL, cached for no longer than its response allows. */
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose'
 import { errorCode } from '../../primitives/error.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 import { NotPublic, type fetchPublic } from '../clients/public-fetch.ts'
 import { Refusal } from '../core/refusal.ts'
 
-const CACHED_MS_MAX = 600_000
+/** An older set is used only while it cannot be fetched again. */
+const REFRESH_MS = 600_000
+const LIFETIME_MS_MAX = DAY_MS
 /** An unknown `kid` fetches the set again, but a stranger must not cause a fetch with each token. */
 const REFETCH_PAUSE_MS = 30_000
+/** The pause after a failure that leaves no keys. It is short, because nobody can sign in. */
+const KEYLESS_PAUSE_MS = 2_000
 const FETCH_MS_MAX = 5_000
 const BYTES_MAX = 1024 * 1024
 const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(?:GET_ISSUER|VERIFY)|CERT_UNTRUSTED/
@@ -24,27 +29,57 @@ export function remoteKeySet(
   get: typeof fetchPublic = (at, init) => fetch(at, { ...init, redirect: 'manual' }),
 ): JWTVerifyGetKey {
   let cached: Fetched | undefined
-  let fetching: Promise<Fetched> | undefined
-  const refetch = (): Promise<Fetched> =>
-    (fetching ??= fetchKeySet(url, get)
-      .then((fetched) => (cached = fetched))
-      .catch((error: unknown) => {
-        const cause = causeOf(error)
-        onFailure(cause)
-        const message = `the key set at ${url.origin} could not be fetched: ${cause}`
-        throw new Refusal(503, 'GATEWAY_KEYS_UNAVAILABLE', message)
-      })
-      .finally(() => (fetching = undefined)))
+  let fetching: Promise<Fetched | Refusal> | undefined
+  /** Set while the latest fetch has failed. */
+  let failed: { readonly refusal: Refusal; readonly atMs: number } | undefined
+
+  const ageMs = (): number => performance.now() - (cached?.askedMs ?? 0)
+  const unexpired = (): Fetched | undefined =>
+    cached && ageMs() < cached.lifetimeMs ? cached : undefined
+
+  async function fetchOnce(): Promise<Fetched | Refusal> {
+    try {
+      cached = await fetchKeySet(url, get)
+      failed = undefined
+      return cached
+    } catch (error) {
+      const cause = causeOf(error)
+      onFailure(cause)
+      if (error instanceof Withdrawn) cached = undefined
+      const message = `the key set at ${url.origin} could not be fetched: ${cause}`
+      const refusal = new Refusal(503, 'GATEWAY_KEYS_UNAVAILABLE', message)
+      failed = { refusal, atMs: performance.now() }
+      return refusal
+    }
+  }
+
+  async function refetch(): Promise<Fetched | Refusal> {
+    const hasKeys = unexpired() !== undefined
+    const pauseMs = hasKeys ? REFETCH_PAUSE_MS : KEYLESS_PAUSE_MS
+    if (failed && performance.now() - failed.atMs < pauseMs) return failed.refusal
+    // During an outage, only one request waits for the server.
+    if (failed && fetching && hasKeys) return failed.refusal
+    return (fetching ??= fetchOnce().finally(() => (fetching = undefined)))
+  }
 
   return async (header, token) => {
-    const ageMs = performance.now() - (cached?.askedMs ?? 0)
-    if (cached === undefined || ageMs >= cached.lifetimeMs)
-      return (await refetch()).keys(header, token)
+    const known = unexpired()
+    if (known && ageMs() < REFRESH_MS) {
+      try {
+        return await known.keys(header, token)
+      } catch (error) {
+        if (!(error instanceof errors.JWKSNoMatchingKey) || ageMs() < REFETCH_PAUSE_MS) throw error
+      }
+    }
+    const fetched = await refetch()
+    if (!(fetched instanceof Refusal)) return fetched.keys(header, token)
+    const lastGood = unexpired()
+    if (lastGood === undefined) throw fetched
     try {
-      return await cached.keys(header, token)
+      return await lastGood.keys(header, token)
     } catch (error) {
-      if (!(error instanceof errors.JWKSNoMatchingKey) || ageMs < REFETCH_PAUSE_MS) throw error
-      return (await refetch()).keys(header, token)
+      // The key may be a new one, so the token is not called invalid.
+      throw error instanceof errors.JWKSNoMatchingKey ? fetched : error
     }
   }
 }
@@ -55,16 +90,18 @@ export function lifetimeMsOf(headers: Headers): number {
   if (/\bno-(?:store|cache)\b/i.test(control)) return 0
   const maxAges = [...control.matchAll(/(?:^|[,\s])max-age="?([^,"\s]*)/gi)]
   const expires = headers.get('expires')
-  let statedMs = CACHED_MS_MAX
+  let statedMs = REFRESH_MS
   if (maxAges.length > 0) statedMs = 1000 * Math.min(...maxAges.map(([, text]) => Number(text)))
   else if (expires !== null)
     statedMs = Date.parse(expires) - (Date.parse(headers.get('date') ?? '') || Date.now())
   const leftMs = statedMs - 1000 * Math.max(Number(headers.get('age')), 0)
   // A value that cannot be read makes this NaN, and the response stale.
-  return leftMs > 0 ? Math.min(leftMs, CACHED_MS_MAX) : 0
+  return leftMs > 0 ? Math.min(leftMs, LIFETIME_MS_MAX) : 0
 }
 
 class BadAnswer extends Error {}
+/** The owner has taken the set down, which is no outage. */
+class Withdrawn extends BadAnswer {}
 
 async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> {
   const askedMs = performance.now()
@@ -74,7 +111,8 @@ async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> 
   })
   if (status !== 200) {
     await body?.cancel()
-    throw new BadAnswer(`the server answered with the status ${status}`)
+    const message = `the server answered with the status ${status}`
+    throw status === 404 || status === 410 ? new Withdrawn(message) : new BadAnswer(message)
   }
   const chunks: Uint8Array[] = []
   let bytes = 0
@@ -91,10 +129,20 @@ async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> 
   }
 }
 
+/** Node's `fetch` gives the status of a refused tunnel only in the text of a nested error. */
+function proxyStatusOf(error: unknown): string | undefined {
+  if (!(error instanceof Error)) return undefined
+  if (errorCode(error) === 'ERR_PROXY_TUNNEL' && 'statusCode' in error)
+    return String(error.statusCode)
+  return /^Proxy response \((\d+)\)/.exec(error.message)?.[1] ?? proxyStatusOf(error.cause)
+}
+
 function causeOf(error: unknown): string {
   if (error instanceof BadAnswer) return error.message
   const { name, cause } = error as Error
   if (name === 'TimeoutError') return `the server did not answer in ${FETCH_MS_MAX / 1000} seconds`
+  const proxyStatus = proxyStatusOf(cause)
+  if (proxyStatus !== undefined) return `the proxy answered with the status ${proxyStatus}`
   const code = errorCode(cause) ?? name
   if (cause instanceof NotPublic) return 'its address is not public; register the JWK Set itself'
   if (UNTRUSTED.test(code))

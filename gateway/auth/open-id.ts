@@ -51,9 +51,18 @@ function isIdToken(headerType: string | undefined, claims: JWTPayload): boolean 
   return has('nonce') || (!has('scope') && !has('scp') && SIGN_IN_CLAIMS.some(has))
 }
 
+/** Entra ID then refers to its directory, which the gateway never asks. */
+const hasGroupOverage = (claims: JWTPayload, roleClaim: string): boolean =>
+  claimAt(claims, `_claim_names.${roleClaim}`) !== undefined ||
+  (roleClaim === 'groups' && claims['hasgroups'] !== undefined)
+
 function roleOf(claims: JWTPayload, { roleClaim, roles }: OpenIdConfig): Role {
   const stated = claimAt(claims, roleClaim)
   if (stated === undefined) {
+    if (hasGroupOverage(claims, roleClaim))
+      throw forbidden(
+        'this person has too many groups for a token, so the provider left them out (group overage); assign app roles, and set openId.roleClaim to roles',
+      )
     const advice = 'realm_access' in claims ? ', which for Keycloak is realm_access.roles' : ''
     throw forbidden(`the token has no claim ${roleClaim}; check openId.roleClaim${advice}`)
   }

@@ -1,8 +1,10 @@
 /** Fetches an address that somebody typed, without letting it reach the institution's own network. */
 import { lookup } from 'node:dns'
-import { get } from 'node:https'
+import https from 'node:https'
 import { BlockList, isIP, type LookupFunction } from 'node:net'
 import { Readable } from 'node:stream'
+
+const TUNNEL_MS_MAX = 10_000
 
 export class NotPublic extends Error {}
 
@@ -57,16 +59,30 @@ export function fetchPublic(
     const fail = (cause: Error): void =>
       reject(signal.aborted ? signal.reason : new TypeError('fetch failed', { cause }))
     if (!mayBePublic(url)) return fail(notPublic())
-    const options = { headers: { ...headers, 'user-agent': 'stele' }, signal, agent: false }
-    get(url, { ...options, lookup: publicLookup }, (response) =>
-      resolve({
-        status: response.statusCode!,
-        headers: new Headers(response.headers as Record<string, string>),
-        body: Readable.toWeb(response) as Response['body'],
-      }),
-    )
-      .on('error', fail)
-      // An answer that switches protocols gives neither a response nor an error.
-      .on('close', () => fail(new Error('the connection closed')))
+    // Node sets this if the process is to use a proxy.
+    const { proxyEnv } = https.globalAgent.options
+    const send = (): void => {
+      // A request's own signal does not reach a tunnel that is still being opened.
+      const settings = { proxyEnv, signal, timeout: TUNNEL_MS_MAX, lookup: publicLookup }
+      const options = { headers: { ...headers, 'user-agent': 'stele' }, signal }
+      https
+        .get(url, { ...options, agent: new https.Agent(settings) }, (response) =>
+          resolve({
+            status: response.statusCode!,
+            headers: new Headers(response.headers as Record<string, string>),
+            body: Readable.toWeb(response) as Response['body'],
+          }),
+        )
+        .on('error', fail)
+        // An answer that switches protocols gives neither a response nor an error.
+        .on('close', () => fail(new Error('the connection closed')))
+    }
+    if (proxyEnv === undefined) return send()
+    signal.addEventListener('abort', () => reject(signal.reason), { once: true })
+    // A proxy resolves the name itself, and a machine behind one often knows only internal names.
+    // So a name that does not resolve here is left to the proxy's own rules (ADR 0128).
+    new Promise((settle) => publicLookup(url.hostname, {}, settle))
+      .then((error) => (error instanceof NotPublic ? fail(error) : send()))
+      .catch(fail)
   })
 }

@@ -15,8 +15,13 @@ import { cohortCountsSchema } from './studies.ts'
 import { mllpSchema } from './mllp.ts'
 
 const path = (description: string) => Type.String({ minLength: 1, description })
-const origin = (description: string) =>
-  Type.String({ pattern: '^https?://[A-Za-z0-9.:\\[\\]-]+$', description })
+const ORIGIN = 'https?://[A-Za-z0-9.:\\[\\]-]+'
+const origin = (description: string) => Type.String({ pattern: `^${ORIGIN}$`, description })
+const fhirUrl = Type.String({
+  pattern: `^${ORIGIN}(/[A-Za-z0-9_-][A-Za-z0-9._~-]*)*$`,
+  description:
+    'Public origin of the FHIR API, with an optional path. The FHIR base is this plus `/fhir`. Other host names are refused.',
+})
 
 const listener = (what: string) => ({
   host: Type.String({
@@ -67,7 +72,7 @@ export const gatewayConfigSchema = Type.Object(
         CLOSED,
       ),
     ),
-    fhir: Type.Optional(Type.Object({ ...listener('the FHIR API') }, CLOSED)),
+    fhir: Type.Optional(Type.Object({ ...listener('the FHIR API'), url: fhirUrl }, CLOSED)),
     mllp: Type.Optional(mllpSchema),
     beacon: beaconSchema,
     admin: Type.Optional(adminSchema),
@@ -136,6 +141,8 @@ export function loadGatewayConfig(configPath: string): GatewayConfig {
   const file = (relative: string): string => resolve(dirname(resolve(configPath)), relative)
   if (parsed.portal === undefined && parsed.fhir === undefined)
     throw invalidConfig('portal', 'or `fhir` must be set')
+  if (/[^/]\/fhir$/.test(parsed.fhir?.url ?? ''))
+    throw invalidConfig('fhir.url', 'must not end with /fhir, which the gateway adds')
   if (parsed.claimTimeZone !== undefined && !isTimeZone(parsed.claimTimeZone))
     throw invalidConfig('claimTimeZone', 'must be an IANA time zone, such as America/Chicago')
   return deepFreeze({ ...parsed, file })

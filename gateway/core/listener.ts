@@ -20,6 +20,19 @@ const routing = () => ({
 export const isLoopback = (host: string): boolean =>
   ['localhost', '::1', '[::1]'].includes(host) || /^127(?:\.\d{1,3}){3}$/.test(host)
 
+/** The path of a listener's public `url`. It is empty for an origin. */
+export const mountPathOf = (url: string): string => new URL(url).pathname.replace(/\/$/, '')
+
+/** Routes, hooks and the relay see a request without the path of the public `url`. */
+function unmounting(url: string): Pick<FastifyServerOptions, 'rewriteUrl'> {
+  const path = mountPathOf(url)
+  if (path === '') return {}
+  return {
+    rewriteUrl: ({ url: asked = '/' }) =>
+      asked.startsWith(`${path}/`) ? asked.slice(path.length) : asked,
+  }
+}
+
 /** Undefined for plain text, which only loopback allows. */
 function tlsFor(config: GatewayConfig, listener: ListenerConfig): ServerTls | undefined {
   const { host, url, tls = config.tls } = listener
@@ -45,6 +58,7 @@ export function createListener(
   const settings = {
     ...errors,
     ...routing(),
+    ...unmounting(url),
     requestTimeout: REQUEST_MS_MAX,
     forceCloseConnections: true,
     // A loopback listener with a public name can only be reached through a proxy on this machine.

@@ -7,6 +7,7 @@ import { errors, Provider, type Adapter, type AdapterPayload, type JWK } from 'o
 import { Clients, type ClientConfig } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS } from '../core/lifetime.ts'
+import { mountPathOf } from '../core/listener.ts'
 import { refusalOf } from '../core/refusal.ts'
 import { Authorizations, hasScope, personalScope } from './authorizations.ts'
 import { issuerUrlOf } from './discovery.ts'
@@ -185,7 +186,10 @@ export async function createProvider(
       },
     })
   provider.proxy = true
+  const mountPath = mountPathOf(context.config.fhir!.url)
   provider.use((ctx, next) => {
+    // The path of the cookie that resumes a request comes from this.
+    Object.assign(ctx, { mountPath })
     // For `response_mode=form_post`, the provider adds the hash of its script.
     ctx.set('content-security-policy', "default-src 'none'; frame-ancestors 'none'; script-src")
     return next()

@@ -95,9 +95,10 @@ t.test('behind nginx', { timeout: 600_000 }, async (t) => {
   await startNginx(t, folder, ports, issue('proxy', { hosts: [NODE, PORTAL, FHIR] }))
 
   /** `from` is the client's loopback address. With `port`, the request bypasses nginx. */
-  async function send(host, path, { body, from = '127.0.0.2', claims, port } = {}) {
+  async function send(host, path, { body, from = '127.0.0.2', claims, port, token } = {}) {
     const headers = { host, 'content-type': 'application/json' }
     if (claims !== undefined) headers['x-forwarded-for'] = claims
+    if (token !== undefined) headers.authorization = `Bearer ${token}`
     const target = { host: '127.0.0.1', port: port ?? nginx, localAddress: from, path, headers }
     const options = { ...target, method: body ? 'POST' : 'GET', agent: false, ca: read(ca) }
     const sent = (port ? plainRequest : tlsRequest)(options).end(body && JSON.stringify(body))
@@ -115,6 +116,11 @@ t.test('behind nginx', { timeout: 600_000 }, async (t) => {
     t.match(await send('localhost', '/'), { status: 421 })
     const log = async () => read(folder, 'stele.log')
     t.notMatch(await eventually(log, (all) => all.includes(`${FHIR} GET 401`)), 'Secret')
+  })
+
+  await t.test('a token as large as one with 200 groups reaches the gateway', async (t) => {
+    const answer = await send(FHIR, '/fhir/Patient/1', { token: 'a'.repeat(13_000) })
+    t.match(answer, { status: 401, text: /OperationOutcome/ })
   })
 
   await t.test('RPC limits count the client, whatever address it claims', async (t) => {

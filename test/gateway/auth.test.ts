@@ -17,6 +17,7 @@ import { Tokens } from '../../gateway/auth/tokens.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { createListener } from '../../gateway/core/listener.ts'
+import { NetworkMarks } from '../../gateway/rollback/network-marks.ts'
 import { createLogger } from '../../host/logger.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -70,7 +71,7 @@ async function gatewayIn(t, folder, changes = {}) {
     }).toString()
     return (await app.inject({ method: 'POST', url: '/auth/token', payload })).json()
   }
-  return { app, ask, verify: (token) => tokens.verify(`Bearer ${token}`) }
+  return { app, ask, context, verify: (token) => tokens.verify(`Bearer ${token}`) }
 }
 
 const nowS = () => Math.floor(Date.now() / 1000)
@@ -227,7 +228,8 @@ t.test('a key set is cached only as long as its response allows', async (t) => {
   const date = 'Thu, 01 Jan 2026 10:00:00 GMT'
   for (const [headers, seconds] of [
     [{}, 600],
-    [{ 'cache-control': 'public, max-age=86400' }, 600],
+    [{ 'cache-control': 'public, max-age=86400' }, 86_400],
+    [{ 'cache-control': 'max-age=5000000' }, 86_400],
     [{ 'cache-control': 'max-age=60', age: '45' }, 15],
     [{ 'cache-control': 'max-age=60, No-Cache' }, 0],
     [{ 'cache-control': 'max-age=soon' }, 0],
@@ -236,6 +238,68 @@ t.test('a key set is cached only as long as its response allows', async (t) => {
     [{ date, expires: '0' }, 0],
   ])
     t.equal(lifetimeMsOf(new Headers(headers)), seconds * 1000, JSON.stringify(headers))
+})
+
+t.test('staff sign in while the provider is away, for the lifetime of its keys', async (t) => {
+  const served = await serveKeys(t)
+  const keys = [{ ...(await exportJWK(provider.publicKey)), kid: 'old' }]
+  Object.assign(served, { keys, headers: { 'cache-control': 'max-age=86400' } })
+  const openId = { ...OPEN_ID, keys: served.url }
+  const { verify } = await gatewayIn(t, testDirectory(t), { openId })
+  let nowMs = performance.now()
+  t.capture(performance, 'now', () => nowMs)
+  for (const [what, laterS, changes, status, fetches, kid = 'old'] of [
+    ['at first', 0, {}, 200, 1],
+    ['away', 660, { status: 503 }, 200, 1],
+    ['in the pause', 29, {}, 200, 0],
+    ['an unknown key', 0, {}, 503, 0, 'new'],
+    ['after the pause', 2, {}, 200, 1],
+    ['past the lifetime', 86_000, {}, 503, 1],
+    ['in the short pause', 1, {}, 503, 0],
+    ['back', 2, { status: 200 }, 200, 1],
+    ['a withdrawn key stops after ten minutes', 601, { keys: [] }, 401, 1],
+    ['a new key is fetched', 31, { keys }, 200, 1],
+    ['the set is taken down', 601, { status: 404 }, 503, 1],
+    ['no-cache', 3, { status: 200, headers: { 'cache-control': 'no-cache' } }, 200, 1],
+    ['no-cache, and away', 0, { status: 503 }, 503, 1],
+  ]) {
+    nowMs += laterS * 1000
+    Object.assign(served, changes, { fetches: 0 })
+    const token = await staffToken({}, { ...provider, header: { kid } })
+    const got = await verify(token).then(
+      () => 200,
+      (error) => error.status,
+    )
+    t.same([got, served.fetches], [status, fetches], what)
+  }
+})
+
+// These claims are made up in the providers' documented form. Neither provider issued them.
+t.test('the recipes for Entra ID and Okta take such tokens, and name an overage', async (t) => {
+  const page = readFileSync(
+    new URL('../../docs/integrators/signing-in.md', import.meta.url),
+    'utf8',
+  )
+  async function verify(heading, claims, changes) {
+    const recipe = parse(/```yaml\n(.*?)```/s.exec(page.split(`### ${heading}`)[1])[1]).openId
+    const openId = { ...recipe, keys: 'provider.json', ...changes }
+    const gateway = await gatewayIn(t, testDirectory(t), { openId })
+    // With `idClaim`, the gateway asks whether the network knows her by her `sub`.
+    gateway.context.institution.door = { enrolment: async () => undefined }
+    gateway.context.service(NetworkMarks).has = async () => false
+    return gateway.verify(await staffToken({ iss: openId.issuer, aud: openId.audience, ...claims }))
+  }
+  const entra = { tid: 'tenant', oid: 'o1', ver: '2.0', scp: 'user.all.read' }
+  const okta = { jti: 'AT.1', uid: '00u1', auth_time: nowS(), scp: ['openid', 'user/*.rs'] }
+  const physician = { profile: { name: 'Dr Kim', role: 'physician' } }
+  const overage = { _claim_names: { groups: 'src1' } }
+  t.match(await verify('Entra ID', { ...entra, ...overage, roles: ['Physician'] }), physician)
+  t.match(await verify('Okta', { ...okta, groups: ['stele-physicians'] }), physician)
+  for (const mark of [overage, { hasgroups: true }]) {
+    const refusal = { status: 403, message: /group overage.*app roles/ }
+    await t.rejects(verify('Entra ID', { ...entra, ...mark }, { roleClaim: 'groups' }), refusal)
+    await t.rejects(verify('Entra ID', { ...entra, ...mark }), /no claim roles/)
+  }
 })
 
 t.test('a key set that cannot be fetched is reported with its cause', async (t) => {
@@ -341,6 +405,8 @@ t.test('unsafe settings stop the start, and other host names are refused', async
     { code: 'GATEWAY_TLS_REQUIRED' },
   )
   await refuses({ fhir: { port: 8600, url: 'http://a.example' } }, { code: 'GATEWAY_TLS_REQUIRED' })
+  for (const path of ['/', '/a/', '/a/../b', '/a?b', '/fhir', '/a/fhir'])
+    await refuses({ fhir: { port: 8600, url: ORIGIN + path } }, { code: 'CONFIG_INVALID' })
   await refuses({ tls: { certificate: 'lab.json', key: 'lab.json' } }, { code: 'TLS_INVALID' })
   const { app } = await gatewayIn(t, folder)
   const url = '/fhir/.well-known/smart-configuration'

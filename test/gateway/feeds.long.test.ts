@@ -46,7 +46,12 @@ const other = {
   endpoints: ['loopback'],
   tokenFile: 'other-token',
 }
-await restartGateway(2, { clients: [development, other] })
+// Member 2 serves under a path, which every address in its answers must have.
+const listener = loadGatewayConfig(gateway(2).config).fhir
+await restartGateway(2, {
+  clients: [development, other],
+  fhir: { ...listener, url: `${listener.url}/apis/stele` },
+})
 
 async function newPatient() {
   const keys = keysFromSeeds(randomBytes(32), randomBytes(32))

@@ -54,6 +54,27 @@ test('a launch by GET or POST gives tokens, the patient and a signed identity', 
   }
 })
 
+t.test('with a path in fhir.url, the addresses and the cookie lie under it', async (t) => {
+  const url = `${ORIGIN}/apis/stele`
+  const aud = `${url}/fhir`
+  await world.restart({ fhir: { port: 8600, url } })
+  const found = (await get(`${aud}/.well-known/smart-configuration`)).json()
+  t.has(found, { issuer: aud, token_endpoint: `${url}/auth/token` })
+  t.equal((await get(found.jwks_uri)).statusCode, 200)
+  t.equal((await get(`${url}2/auth/jwks`)).statusCode, 404)
+  t.match((await authorize({ aud })).cookies, [{ path: /^\/apis\/stele\/auth\/authorize\/./ }])
+  t.match((await approve({ aud })).next, `${url}/auth/authorize/`)
+  const tokens = await connect({ aud })
+  t.has(decodeJwt(tokens.id_token), { iss: aud, fhirUser: `${aud}/Patient/ana` })
+  t.has(paramsOf(await authorize({ aud: BASE })), { error: 'invalid_request' })
+  t.has(await systemToken('lab', 'user/*.rs'), INVALID_CLIENT)
+  const signed = await signedBy('lab', 'ES384', found.token_endpoint)
+  t.has(
+    await post('token', { grant_type: 'client_credentials', scope: 'user/*.rs', ...signed }),
+    OK,
+  )
+})
+
 test('scopes are narrowed to the registration, the approval and the refresh', async (t) => {
   const labs = 'patient/Observation.rs?category=http://example.org/kinds|laboratory'
   const scope = ` ${labs}  patient/Condition.read user/*.cruds system/*.rs email launch`

@@ -3,6 +3,7 @@ import { Readable } from 'node:stream'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { mountPathOf } from '../../core/listener.ts'
 import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, refuseApplications } from '../http.ts'
 import { ExportJobs, type ExportJob } from './jobs.ts'
@@ -28,6 +29,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
     if (!/\brespond-async\b/i.test(prefer))
       throw badRequest('an export needs the header Prefer: respond-async')
     const url = new URL(request.url, baseUrl)
+    url.pathname = mountPathOf(context.config.fhir!.url) + url.pathname
     const posted = postedParameters(request.body as Buffer | undefined)
     const params = new URLSearchParams([...url.searchParams, ...posted])
     const isLenient = /\bhandling\s*=\s*"?lenient\b/i.test(prefer)
