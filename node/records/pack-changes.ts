@@ -93,7 +93,7 @@ export class PackChanges {
         this.small.delete(subject, position)
       } else if (position < reader.get(heads, subject)!.revision && reader.get(dealings, pack)) {
         this.#place(pack)
-        this.#noteIfSmall(subject, position, wasUndone)
+        this.#noteIfSmall(reader, subject, position, wasUndone)
       }
     }
   }
@@ -135,18 +135,18 @@ export class PackChanges {
   *#placeImport(subject: Uint8Array, revision: number): Generator<void> {
     let id: Uint8Array | undefined
     for (let position = revision - 1; position >= 0; position--) {
-      const logged = packAt(this.#state(), subject, position)
+      const reader = remembering(this.#state())
+      const logged = packAt(reader, subject, position)
       if (logged === undefined || !equalBytes((id ??= logged.import), logged.import)) return
-      if (isRetired(this.#state(), logged.pack)) continue
-      this.#use('pack', logged.pack)
-      this.#place(logged.pack)
-      this.#noteIfSmall(subject, position, false)
+      if (isRetired(reader, logged.pack)) continue
+      this.uses.add(reader, { kind: 'pack', key: logged.pack })
+      this.#place(logged.pack, reader)
+      this.#noteIfSmall(reader, subject, position, false)
       yield
     }
   }
 
-  #noteIfSmall(subject: Uint8Array, position: number, wasUndone: boolean): void {
-    const reader = this.#state()
+  #noteIfSmall(reader: Reader, subject: Uint8Array, position: number, wasUndone: boolean): void {
     const pack = packAt(reader, subject, position)!
     if (!isMovable(reader, pack)) return
     const enroller = readAccount(reader, subject)!.member
@@ -157,8 +157,7 @@ export class PackChanges {
     this.uses.add(this.#state(), { kind, key })
   }
 
-  #place(pack: Uint8Array): void {
-    const reader = this.#state()
+  #place(pack: Uint8Array, reader: Reader = this.#state()): void {
     const { number, threshold, holders } = reader.get(dealings, pack)!.current
     const nodes = holders.map(({ node }) => node)
     this.index.set(toHex(pack), {
@@ -179,6 +178,18 @@ export class PackChanges {
   /** Has the node look for its shares of this pack again. */
   queueCheck(pack: Uint8Array): void {
     this.#db.sql.run('INSERT INTO unchecked (pack) VALUES (?)', pack)
+  }
+}
+
+/** Reads and decodes each row once. It must not be kept across a pause, in which the state may change. */
+function remembering(reader: Reader): Reader {
+  const rows = new Map<string, unknown>()
+  return {
+    get(table, ...key) {
+      const name = toHex(table.keyOf(...key))
+      if (!rows.has(name)) rows.set(name, reader.get(table, ...key))
+      return rows.get(name) as Infer<typeof table.value> | undefined
+    },
   }
 }
 
