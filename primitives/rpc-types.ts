@@ -2265,6 +2265,12 @@ export interface SignedMethods {
       readonly records?: readonly string[]
       /** only these patients, without records */
       readonly subjects?: readonly string[]
+      /** list only these records of these patients */
+      readonly charts?: readonly {
+        /** account id */
+        readonly subject: string
+        readonly records: readonly string[]
+      }[]
     }
     readonly result: RpcReadableCharts
   }

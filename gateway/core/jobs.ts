@@ -16,6 +16,8 @@ import type { Store } from './store.ts'
 const RESTARTS_MAX = 3
 /** The expiry of a cancelled job. If the gateway stops before the removal, a sweep finishes it. */
 const CANCELLED = 0
+/** An expiry moves by at least this much, so that steady use seldom writes the row. */
+const EXTENSION_MS_MIN = 60_000
 
 export interface Job {
   readonly id: string
@@ -151,6 +153,13 @@ export class JobTable<J extends Job, Row = J> {
   /** Stores the job as it is now, unless it has been removed. */
   save(job: J): Promise<void> {
     return this.#change(job, {})
+  }
+
+  /** Keeps a stored job as if it had ended now. One that has expired or was cancelled stays gone. */
+  async extend(job: J): Promise<void> {
+    const expiresMs = Date.now() + this.#kind.keptMs
+    if (!isExpired(job) && expiresMs - (job.expiresMs ?? Infinity) >= EXTENSION_MS_MIN)
+      await this.#change(job, { expiresMs })
   }
 
   /** Changes and stores a job, if it still exists. An erasure takes data out of a job in this way. */

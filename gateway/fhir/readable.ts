@@ -11,6 +11,7 @@ interface Selection {
   /** An account id in hex. Default: every patient of the network. */
   readonly subject?: string
   readonly subjects?: string[]
+  readonly charts?: { subject: string; records: string[] }[]
   /** Lists each chart's permitted records that changed above this height; 0 lists all. */
   readonly changedAfter?: number
 }

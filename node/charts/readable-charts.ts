@@ -39,11 +39,15 @@ export async function readableCharts(
     return { items: item === undefined ? [] : [item], next: null }
   }
   const items: Item[] = []
-  if (query.subjects !== undefined) {
+  const named =
+    query.subjects?.map((each) => ({ subject: each })) ??
+    query.charts?.map((each) => ({ ...each, changedAfter: 0 }))
+  if (named !== undefined) {
     const { reader, purpose } = query
-    for (const each of query.subjects) {
+    for (const each of named) {
       await pause()
-      const item = await readable(sources, { reader, purpose }, fromHex(each), pause)
+      const asked = { ...each, reader, purpose }
+      const item = await readable(sources, asked, fromHex(each.subject), pause)
       if (item !== undefined) items.push(item)
     }
     return { items, next: null }

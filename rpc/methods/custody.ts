@@ -35,6 +35,7 @@ export interface ReadableQuery {
   readonly from?: SubjectPlace
   readonly changedAfter?: number
   readonly records?: readonly string[]
+  readonly charts?: readonly { readonly subject: string; readonly records: readonly string[] }[]
 }
 
 export interface CustodyPort extends CompactionPort, CustodyWaitPort, DamagePort {
@@ -168,6 +169,15 @@ const readable = defineMethod({
     ),
     subjects: Type.Optional(
       Type.Array(accountId, { maxItems: 512, description: 'only these patients, without records' }),
+    ),
+    charts: Type.Optional(
+      Type.Array(
+        Type.Object(
+          { subject: accountId, records: Type.Array(hash('record id'), { maxItems: 512 }) },
+          { additionalProperties: false },
+        ),
+        { maxItems: 64, description: 'list only these records of these patients' },
+      ),
     ),
   },
   result: readableCharts,

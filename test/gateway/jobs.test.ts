@@ -206,3 +206,29 @@ t.test("the portal's imports are read and written as release 0.3.0 stores them",
   t.match(await store.get('02'), { ...row, starts: 4, end: { status: await ask('02') } })
   await t.rejects(ask('03'), { status: 404 })
 })
+
+t.test('use keeps an ended job, also across a restart, and brings none back', async (t) => {
+  let nowMs = Date.now()
+  t.capture(Date, 'now', () => nowMs)
+  const disk = {}
+  let gateway = await boot(disk)
+  const extend = (id) => gateway.table.extend(gateway.table.all.get(id))
+  for (const id of ['used', 'unused']) {
+    await gateway.start({ id, owner: 'ana' })
+    await extend(id)
+    t.equal(gateway.stateOf('ana', id), 'running')
+    gateway.working.get(id).resolve()
+    await gateway.table.stopped(id)
+  }
+  nowMs += 3_000_000
+  await extend('used')
+  nowMs += 3_000_000
+  await extend('unused')
+  await gateway.expire(nowMs)
+  gateway = await boot(disk)
+  t.equal(gateway.stateOf('ana', 'unused'), 'gone')
+  t.equal(gateway.stateOf('ana', 'used'), 'done')
+  t.equal(await gateway.data.get('used result'), true)
+  await gateway.expire(nowMs + 3_000_000)
+  t.equal(disk.jobs.size, 0)
+})

@@ -53,7 +53,8 @@ export class ExportJobs {
       name: 'an export',
       limits: LIMITS.map((limit) => ({ ...limit, refusal: () => overLimit(limit) })),
       keptMs: HOUR_MS,
-      unknown: 'there is no such export; an export expires an hour after it ends',
+      unknown:
+        'there is no such export; an export expires an hour after its end or its last download',
       interrupted: () => new Refusal(500, 'EXPORT_INTERRUPTED', INTERRUPTED),
       open: ({ expiresAt, remove }) =>
         context.store<ExportJob>('exports', {

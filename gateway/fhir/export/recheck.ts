@@ -5,35 +5,54 @@ import type { GatewayContext } from '../../core/context.ts'
 import { RequestReading } from '../read/reading.ts'
 import { permittedVersions, readableCharts, versionKey } from '../readable.ts'
 
-/** The most records that one `custody_readable` call names. */
-const RECORDS_MAX = 512
+/** The most that one `custody_readable` call names. */
+const CALL_MAX = { charts: 64, records: 512 } as const
+
+interface Asked {
+  readonly subject?: string
+  readonly version?: string
+}
 
 /**
- * A set with those of `versions` that the caller may read now. A line without a version needs any
- * permitted record, so the whole chart is listed for it.
+ * For each patient, a set with those of her lines' versions that the caller may read now. A line
+ * without a version needs any permitted record, so the whole chart is listed for it.
  */
 export async function stillPermitted(
   context: GatewayContext,
   caller: Caller,
-  subject: string,
-  versions: readonly (string | undefined)[],
-): Promise<Set<string>> {
-  const ids = versions.flatMap((version) => version?.split('/')[0] ?? [])
-  if (ids.length < versions.length) return permittedVersions(context, caller, subject)
-  const permitted = new Set<string>()
+  lines: readonly Asked[],
+): Promise<Map<string, Set<string>>> {
+  const subjectsOf = (some: readonly Asked[]): Set<string> =>
+    new Set(some.flatMap(({ subject }) => subject ?? []))
+  const permitted = new Map([...subjectsOf(lines)].map((each) => [each, new Set<string>()]))
+  let whole = subjectsOf(lines.filter(({ version }) => version === undefined))
+  const named = lines.filter(({ subject }) => subject !== undefined && !whole.has(subject))
   try {
-    for (let at = 0; at < ids.length; at += RECORDS_MAX) {
-      const selection = { subject, changedAfter: 0, records: ids.slice(at, at + RECORDS_MAX) }
-      const [chart] = await readableCharts(context, caller, selection)
-      for (const { record, version } of chart?.records ?? [])
-        permitted.add(versionKey(record, version))
-    }
+    for (const charts of inCalls(named as Required<Asked>[]))
+      for (const { subject, records } of await readableCharts(context, caller, { charts }))
+        for (const { record, version } of records)
+          permitted.get(subject)!.add(versionKey(record, version))
   } catch (error) {
-    // A node of release 0.2.0 does not know `records`.
+    // A node of release 0.3.0 does not know `charts`.
     if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
-    return permittedVersions(context, caller, subject)
+    whole = subjectsOf(lines)
   }
+  for (const subject of whole)
+    permitted.set(subject, await permittedVersions(context, caller, subject))
   return permitted
+}
+
+function* inCalls(
+  lines: readonly Required<Asked>[],
+): Generator<{ subject: string; records: string[] }[]> {
+  for (let at = 0; at < lines.length; at += CALL_MAX.records) {
+    const bySubject = Map.groupBy(lines.slice(at, at + CALL_MAX.records), (line) => line.subject)
+    const charts = [...bySubject].map(([subject, own]) => ({
+      subject,
+      records: own.map(({ version }) => version.split('/', 1)[0]!),
+    }))
+    while (charts.length > 0) yield charts.splice(0, CALL_MAX.charts)
+  }
 }
 
 /**

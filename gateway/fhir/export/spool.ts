@@ -116,24 +116,20 @@ export async function* download(
   caller: Caller,
   job: Spooled,
   type: string,
+  beforePart: () => Promise<void>,
 ): AsyncGenerator<string> {
   const store = await partsOf(context)
   const sent = new Set<string>()
   for (const [number, each] of [...job.parts.entries()]) {
     if (each !== type) continue
     await caller.recheck()
+    await beforePart()
     const lines = await store.get(`${job.id} ${number}`)
     if (lines === undefined) throw new Refusal(404, 'GATEWAY_NOT_FOUND', 'the export has ended')
+    const permittedOf = await stillPermitted(context, caller, lines)
+    let text = ''
     for (const [subject, own] of Map.groupBy(lines, (line) => line.subject)) {
-      const permitted =
-        subject === undefined
-          ? undefined
-          : await stillPermitted(
-              context,
-              caller,
-              subject,
-              own.map(({ version }) => version),
-            )
+      const permitted = subject === undefined ? undefined : permittedOf.get(subject)!
       if (permitted?.size === 0) continue
       const linked = own.flatMap(({ mayHaveLinks, version = '' }) =>
         mayHaveLinks && permitted?.has(version) ? version : [],
@@ -141,15 +137,15 @@ export async function* download(
       if (linked.length > 0)
         for (const key of await outsideScopes(context, caller, subject!, linked))
           permitted!.delete(key)
-      let text = ''
       for (const { text: json, version, shared } of own) {
         if (version !== undefined && permitted?.has(version) !== true) continue
         if (shared !== undefined && sent.has(shared)) continue
         if (shared !== undefined) sent.add(shared)
         text += `${json}\n`
       }
-      if (text !== '') yield text
     }
+    // A part leaves whole, so that no check grows old while a slow reader holds up the rest.
+    if (text !== '') yield text
   }
 }
 
