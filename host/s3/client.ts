@@ -84,7 +84,10 @@ export class S3Client {
     }
   }
 
-  /** Removes the parts of unfinished uploads whose keys start with `prefix`; at most 1,000. */
+  /**
+   * Removes the parts of unfinished uploads whose keys start with `prefix`; at most 1,000. MinIO
+   * lists none under a folder, and expires them by itself.
+   */
   async abortUploads(prefix: string): Promise<void> {
     const query = { uploads: '', prefix: this.#prefix + prefix }
     const listed = await this.#transport.send({ method: 'GET', query })
@@ -113,7 +116,9 @@ export class S3Client {
     const [, first, size] =
       /^bytes (\d+)-\d+\/(\d+)$/.exec(headers.get('content-range') ?? '') ?? []
     if (Number(first) !== start || body.length !== Math.min(length, Number(size) - start))
-      throw this.#transport.error('S3_REFUSED', 'the response is not the requested range', status)
+      throw this.#transport.error('S3_REFUSED', 'the response is not the requested range', {
+        status,
+      })
     return body
   }
 
@@ -223,7 +228,8 @@ export class S3Client {
 
   #xml({ body, status }: S3Response, root: string): XmlElement {
     const xml = parseXml(body)
-    if (xml?.name !== root) throw this.#transport.error('S3_REFUSED', `expected ${root}`, status)
+    if (xml?.name !== root)
+      throw this.#transport.error('S3_REFUSED', `expected ${root}`, { status })
     return xml
   }
 

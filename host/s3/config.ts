@@ -59,7 +59,9 @@ export function bucketUrl({ endpoint, bucket, virtualHosted, allowInsecure }: S3
     throw invalid('the S3 endpoint must be http:// or https://, a host and at most a port')
   const isLoopback = /^(localhost|127(\.\d+){3}|\[::1\])$/.test(url.hostname)
   if (url.protocol === 'http:' && !isLoopback && allowInsecure !== true)
-    throw invalid('an S3 endpoint beyond loopback needs https://, or allowInsecure')
+    throw invalid(
+      'an S3 endpoint beyond loopback needs https://, or allowInsecure (--s3-allow-insecure with --s3-endpoint)',
+    )
   if (virtualHosted !== true) return `${url.origin}/${bucket}/`
   if (/^[\d.]+$|^\[/.test(url.hostname)) throw invalid('virtualHosted needs a host name')
   return `${url.protocol}//${bucket}.${url.host}/`

@@ -8,7 +8,7 @@ export const S3_ERRORS = {
   S3_UNAVAILABLE:
     'The object store did not respond, or failed; the details give the reason. Nothing is assumed lost. Check the store, and retry.',
   S3_DENIED:
-    'The object store refused the request. Check the credentials, their permissions, the region and the clock of this machine.',
+    'The object store refused the operation that the details name. Check the credentials, their permissions, the region and the clock of this machine.',
   S3_NO_BUCKET: 'The bucket does not exist. Create it, or correct its name.',
   S3_NOT_FOUND: 'The bucket has no object of this name.',
   S3_CONFLICT: 'Another writer created or replaced the object.',

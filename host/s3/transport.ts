@@ -43,7 +43,13 @@ const XML_BYTES_MAX = 4 * 1024 * 1024
 /** With waits that double from 0.2 s up to 6 s, this gives a busy store about 25 s. */
 const SLOW_DOWNS_MAX = 8
 const SLOW_RESPONSE_MS_MAX = 60 * 60_000
-const TRANSIENT = new Set(['BadDigest', 'RequestTimeout', 'InternalError', 'SlowDown'])
+const TRANSIENT = new Set([
+  'BadDigest',
+  'RequestTimeout',
+  'InternalError',
+  'SlowDown',
+  'ConditionalRequestConflict',
+])
 const MESSAGES = {
   S3_UNAVAILABLE: 'the object store is unavailable',
   S3_DENIED: 'the object store denied the request',
@@ -53,9 +59,20 @@ const MESSAGES = {
   S3_REFUSED: 'the object store refused the request, or does not speak S3',
 } satisfies Partial<Record<keyof typeof S3_ERRORS, string>>
 
+/** An answer to HEAD has no body, and stores have their own codes, so the status is enough. */
 const isSlowDown = (error: unknown): boolean =>
   error instanceof SteleError &&
-  (error.details['reason'] === 'SlowDown' || error.details['status'] === 429)
+  (error.details['reason'] === 'SlowDown' || [429, 503].includes(Number(error.details['status'])))
+
+/** The name in the S3 API, by which an operator finds the permission that it needs. */
+function operationOf({ method, key, query = {} }: S3Request): string {
+  if ('uploads' in query) return key ? 'CreateMultipartUpload' : 'ListMultipartUploads'
+  if ('partNumber' in query) return 'UploadPart'
+  if ('uploadId' in query) return `${method === 'POST' ? 'Complete' : 'Abort'}MultipartUpload`
+  if ('list-type' in query) return 'ListObjectsV2'
+  const verb = method[0] + method.slice(1).toLowerCase()
+  return verb + ('versioning' in query ? 'BucketVersioning' : key ? 'Object' : 'Bucket')
+}
 
 export class S3Transport {
   readonly #config: S3Config
@@ -88,16 +105,26 @@ export class S3Transport {
     }
     const pauseMs = (n: number): number => 2 ** Math.min(n, 6) * (50 + Math.random() * 100)
     return retry(send, { when, pauseMs, signal }).catch((error: unknown) => {
-      throw error === signal?.reason ? this.error('S3_UNAVAILABLE', 'stopped') : error
+      throw error === signal?.reason ? this.error('S3_UNAVAILABLE', 'stopped', { request }) : error
     })
   }
 
-  error(code: keyof typeof MESSAGES, reason: string, status?: number): SteleError {
+  error(
+    code: keyof typeof MESSAGES,
+    reason: string,
+    { request, status }: { request?: S3Request; status?: number } = {},
+  ): SteleError {
     const { endpoint, bucket } = this.#config
     return new SteleError({
       code,
       message: MESSAGES[code],
-      details: { endpoint, bucket, reason: reason.slice(0, 80), ...(status && { status }) },
+      details: {
+        endpoint,
+        bucket,
+        ...(request && { operation: operationOf(request) }),
+        reason: reason.slice(0, 80),
+        ...(status && { status }),
+      },
       retryable: code === 'S3_UNAVAILABLE',
     })
   }
@@ -144,47 +171,54 @@ export class S3Transport {
     let response: S3Response
     try {
       const init = { method, headers, body: body ?? null, signal, redirect: 'manual' } as const
-      response = await this.#read(await fetch(url, init as RequestInit), responseBytes, onPiece)
+      response = await this.#read(await fetch(url, init as RequestInit), request, onPiece)
     } catch (error) {
       if (error instanceof SteleError) throw error
       const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
       const reason = abort.signal.aborted ? 'timeout' : (errorCode(cause) ?? String(cause))
-      throw this.error('S3_UNAVAILABLE', reason)
+      throw this.error('S3_UNAVAILABLE', reason, { request })
     } finally {
       clearTimeout(timer)
     }
     return this.#checked(request, response)
   }
 
-  async #read(response: Response, expected: number, onPiece: () => void): Promise<S3Response> {
+  async #read(response: Response, request: S3Request, onPiece: () => void): Promise<S3Response> {
     onPiece()
     const pieces: Uint8Array[] = []
     let bytes = 0
     for await (const piece of response.body ?? []) {
       onPiece()
       pieces.push(piece)
-      if ((bytes += piece.length) > expected + XML_BYTES_MAX)
-        throw this.error('S3_REFUSED', 'the response is too long', response.status)
+      if ((bytes += piece.length) > (request.responseBytes ?? 0) + XML_BYTES_MAX)
+        throw this.error('S3_REFUSED', 'the response is too long', {
+          request,
+          status: response.status,
+        })
     }
     const { buffer, byteOffset } = Buffer.concat(pieces)
     const body = new Uint8Array(buffer, byteOffset, bytes)
     return { status: response.status, headers: response.headers, body }
   }
 
-  #checked({ method, accept }: S3Request, response: S3Response): S3Response {
+  #checked(request: S3Request, response: S3Response): S3Response {
+    const { method, accept } = request
     const { status } = response
     // The end of a multipart upload can fail with status 200.
     if (accept?.includes(status) || (status < 300 && method !== 'POST')) return response
     const xml = parseXml(response.body)
     if (status < 300 && xml?.name !== 'Error') return response
     const reason = (xml && textOf(xml, 'Code')) ?? `HTTP ${status}`
-    const failed = (code: keyof typeof MESSAGES): SteleError => this.error(code, reason, status)
+    const failed = (code: keyof typeof MESSAGES): SteleError =>
+      this.error(code, reason, { request, status })
     if ((status >= 500 && status !== 501) || status === 429 || TRANSIENT.has(reason))
       throw failed('S3_UNAVAILABLE')
     // A bare 404 may come from a proxy, and says nothing about the object.
     if (reason === 'NoSuchKey') throw failed('S3_NOT_FOUND')
     if (reason === 'NoSuchBucket') throw failed('S3_NO_BUCKET')
-    if (status === 401 || status === 403 || reason === 'ExpiredToken') throw failed('S3_DENIED')
+    // An expired session token gets a 400, which cannot name its cause in an answer to HEAD.
+    const mayHaveExpired = reason === 'ExpiredToken' || (status === 400 && method === 'HEAD')
+    if (status === 401 || status === 403 || mayHaveExpired) throw failed('S3_DENIED')
     throw failed(status === 412 ? 'S3_CONFLICT' : 'S3_REFUSED')
   }
 }

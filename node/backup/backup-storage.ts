@@ -3,6 +3,7 @@ import { mkdir, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { replaceFile, syncDirectory } from '../../host/durable-file.ts'
 import type { S3Client } from '../../host/s3/client.ts'
+import type { S3Config } from '../../host/s3/config.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
 
 export const SEAL = 'backup.json'
@@ -33,12 +34,20 @@ export const unless = (code: string) => (error: unknown) => {
 
 export const isUrl = (location: string): boolean => /^\w+:\/\//.test(location)
 
-type S3Access = Partial<Record<'endpoint' | 'region' | 'credentialsFile', string | undefined>>
+type S3Access = {
+  [Key in Exclude<keyof S3Config, 'bucket' | 'prefix'>]?: S3Config[Key] | undefined
+}
 
 /** Throws `USAGE_CHOICE`. */
 export async function placeAt(
   location: string,
-  { endpoint, region, credentialsFile }: S3Access = {},
+  {
+    endpoint,
+    region,
+    credentialsFile,
+    virtualHosted = false,
+    allowInsecure = false,
+  }: S3Access = {},
 ): Promise<BackupStorage> {
   if (!isUrl(location)) return folderPlace(resolve(location))
   const usage = (message: string) => new SteleError({ code: 'USAGE_CHOICE', message })
@@ -48,7 +57,8 @@ export async function placeAt(
     throw usage('an s3:// location needs --s3-endpoint, or backup.s3 for the schedule')
   const { S3Client } = await import('../../host/s3/client.ts')
   const optional = { ...(region && { region }), ...(credentialsFile && { credentialsFile }) }
-  return s3Place(new S3Client({ endpoint, bucket, ...optional }), bucket, path!)
+  const client = new S3Client({ endpoint, bucket, virtualHosted, allowInsecure, ...optional })
+  return s3Place(client, bucket, path!)
 }
 
 export function folderPlace(folder: string): BackupStorage {

@@ -6,12 +6,14 @@ import { CLOSED } from '../../primitives/closed-object.ts'
 const path = (description: string) => Type.String({ minLength: 1, description })
 const count = (minimum: number, maximum: number, value: number, description: string) =>
   Type.Integer({ minimum, maximum, default: value, description })
-const { endpoint, region, credentialsFile } = s3Schema.properties
+const { endpoint, region, credentialsFile, virtualHosted, allowInsecure } = s3Schema.properties
 
 export const backupSchema = Type.Object(
   {
     to: path('Folder, or `s3://BUCKET/FOLDER`, for [scheduled backups](../operators/backup.md).'),
-    s3: Type.Optional(Type.Object({ endpoint, region, credentialsFile }, CLOSED)),
+    s3: Type.Optional(
+      Type.Object({ endpoint, region, credentialsFile, virtualHosted, allowInsecure }, CLOSED),
+    ),
     passphraseFile: Type.Optional(path("One-line file with the backups' passphrase.")),
     everyHours: count(1, 24, 24, 'Hours between backups. Each one reads all data.'),
     atHour: count(0, 23, 2, "Hour of the machine's local time from which `everyHours` counts."),

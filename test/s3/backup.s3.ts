@@ -39,7 +39,7 @@ t.test('a backup in a bucket', { timeout: 600_000 }, async (t) => {
   await setYamlValue(at('config.yaml'), ['backup'], {
     to,
     keepDays: 1,
-    s3: { endpoint, credentialsFile },
+    s3: { endpoint, credentialsFile, allowInsecure: true, virtualHosted: false },
   })
   await store(IN_USE)
   const once = () => run(t, `backup run --once --config ${at('config.yaml')}`)

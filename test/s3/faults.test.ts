@@ -3,14 +3,22 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
+import { Command } from 'commander'
 import fc from 'fast-check'
 import t from 'tap'
+import { Value } from 'typebox/value'
+import { backupOptions, placeOf } from '../../cli/commands/backup/options.ts'
 import { S3Client } from '../../host/s3/client.ts'
 import { bucketUrl, readCredentials } from '../../host/s3/config.ts'
 import { parseXml } from '../../host/s3/xml.ts'
+import { placeAt } from '../../node/backup/backup-storage.ts'
+import { backupSchema } from '../../node/config/backup.ts'
 import { sleep } from '../../primitives/retry.ts'
+import { moveVault } from '../../vault/s3/move.ts'
+import { preparePlace } from '../../vault/s3/placement.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { manualTimers } from '../helpers/manual-timers.ts'
+import { PARTS } from '../vault/driver-cases.ts'
 
 const KEYS = 'aws_access_key_id = id\naws_secret_access_key = secret\n'
 
@@ -30,7 +38,7 @@ async function serve(t, respond, options = {}) {
   t.teardown(() => void server.close().closeAllConnections())
   const endpoint = `http://127.0.0.1:${server.address().port}`
   const config = { endpoint, bucket: 'bucket', credentialsFile: fileWith(t, KEYS) }
-  return { client: new S3Client(config, { attempts: 2, ...options }), seen }
+  return { client: new S3Client(config, { attempts: 2, ...options }), seen, config }
 }
 
 t.test('server errors and cut responses are retried, a bounded number of times', async (t) => {
@@ -40,8 +48,8 @@ t.test('server errors and cut responses are retried, a bounded number of times',
       : response.end('whole'),
   )
   t.equal(Buffer.from(await flaky.client.get('key')).toString(), 'whole')
-  const down = await serve(t, (response) => response.writeHead(503).end())
-  await t.rejects(down.client.head('key'), { code: 'S3_UNAVAILABLE', details: { status: 503 } })
+  const down = await serve(t, (response) => response.writeHead(502).end())
+  await t.rejects(down.client.head('key'), { code: 'S3_UNAVAILABLE', details: { status: 502 } })
   t.equal(down.seen.length, 2)
   const silent = await serve(t, () => {}, { timeoutMs: 20 })
   await t.rejects(silent.client.get('key'), { details: { reason: 'timeout' }, retryable: true })
@@ -145,6 +153,102 @@ t.test('a request to slow down uses up no attempt, and stopping ends the wait', 
     slowDown(response).on('finish', () => setTimeout(() => stop.abort(), 50))
   const { client } = await serve(t, respond, { signal: stop.signal })
   await t.rejects(client.get('key'), { code: 'S3_UNAVAILABLE' })
+})
+
+const refuse = (response, status, code) =>
+  response.writeHead(status).end(`<Error><Code>${code}</Code></Error>`)
+const OBJECT = { 'content-length': 0, 'last-modified': new Date(0).toUTCString() }
+
+t.test('every 503 is a request to slow down, a bounded number of times', async (t) => {
+  const advance = manualTimers(t, (ms) => ms >= 100 && ms < 10_000 && !Number.isInteger(ms))
+  const ticking = setInterval(() => advance(10_000), 1)
+  t.teardown(() => clearInterval(ticking))
+  const { client, seen } = await serve(t, (response) => refuse(response, 503, 'SlowDownWrite'))
+  await t.rejects(client.head('key'), { code: 'S3_UNAVAILABLE', details: { status: 503 } })
+  t.equal(seen.length, 9)
+  await t.rejects(client.put('key', Buffer.alloc(1)), { details: { reason: 'SlowDownWrite' } })
+  t.equal(seen.length, 18)
+})
+
+t.test('a 400 to HEAD reloads the credentials', async (t) => {
+  const { client, seen, config } = await serve(t, (response, { headers }) =>
+    response.writeHead(headers['x-amz-security-token'] === 'renewed' ? 200 : 400, OBJECT).end(),
+  )
+  await t.rejects(client.head('key'), { code: 'S3_DENIED' })
+  t.equal(seen.length, 1, 'the same credentials are not tried again')
+  writeFileSync(config.credentialsFile, `${KEYS}aws_session_token = renewed\n`)
+  t.match(await client.head('key'), { size: 0 })
+})
+
+t.test('a conditional write that crossed another is repeated with its condition', async (t) => {
+  const { client } = await serve(t, (response, { headers }, count) => {
+    if (count === 1) return refuse(response, 409, 'ConditionalRequestConflict')
+    response.writeHead('if-none-match' in headers ? 412 : 200).end()
+  })
+  await t.rejects(client.put('key', Buffer.alloc(1), { ifAbsent: true }), { code: 'S3_CONFLICT' })
+})
+
+t.test('a refusal names its operation', async (t) => {
+  const listed =
+    '<ListMultipartUploadsResult><Upload><Key>a</Key><UploadId>1</UploadId></Upload></ListMultipartUploadsResult>'
+  for (const [operation, ask, answers = []] of [
+    ['GetObject', (client) => client.get('key')],
+    ['HeadObject', (client) => client.head('key')],
+    ['PutObject', (client) => client.put('key', Buffer.alloc(1))],
+    ['DeleteObject', (client) => client.delete('key')],
+    ['ListObjectsV2', (client) => client.list().next()],
+    ['GetBucketVersioning', (client) => client.isVersioned()],
+    ['ListMultipartUploads', (client) => client.abortUploads('')],
+    ['AbortMultipartUpload', (client) => client.abortUploads(''), [listed]],
+    ['CreateMultipartUpload', upload],
+    ['UploadPart', upload, [BEGUN]],
+    ['CompleteMultipartUpload', upload, [BEGUN, '', '']],
+  ]) {
+    const { client } = await serve(t, (response) =>
+      answers.length > 0 ? response.end(answers.shift()) : refuse(response, 403, 'AccessDenied'),
+    )
+    await t.rejects(ask(client), { code: 'S3_DENIED', details: { operation } }, operation)
+  }
+})
+
+t.test('a refused clean-up only warns, but a refused vault stops the start', async (t) => {
+  let denied = 'uploads='
+  const { config } = await serve(t, (response, { url }) => {
+    if (url.includes(denied)) return refuse(response, 403, 'AccessDenied')
+    if (url.includes('list-type')) return response.end('<ListBucketResult/>')
+    response.end(url.includes('versioning') ? '<VersioningConfiguration/>' : 'owner')
+  })
+  const warned = []
+  const logger = { ...PARTS.logger, warn: ({ error }) => warned.push(error.details.operation) }
+  const parts = { ...PARTS, logger }
+  const directory = `${config.credentialsFile}-vault`
+  const place = { driver: 's3', directory, s3: config, owner: 'owner' }
+  await preparePlace(place, parts)
+  await moveVault(place, { to: 's3', deleteSource: true }, parts)
+  t.strictSame(warned, ['ListMultipartUploads', 'ListMultipartUploads'])
+  denied = 'stele-vault'
+  await t.rejects(preparePlace(place, parts), { code: 'S3_DENIED' })
+})
+
+t.test("a backup's bucket takes the settings of the vault's", async (t) => {
+  // Opening a place sends nothing.
+  const to = 's3://backups/stele'
+  const credentialsFile = fileWith(t, KEYS)
+  const s3 = {
+    endpoint: 'http://s3.invalid',
+    credentialsFile,
+    allowInsecure: true,
+    virtualHosted: true,
+  }
+  t.ok(Value.Check(backupSchema.properties.s3, s3))
+  t.equal((await placeAt(to, s3)).location, to)
+  const byHand = (...flags) => {
+    const args = ['--s3-credentials', credentialsFile, '--s3-endpoint', ...flags]
+    return placeOf(to, backupOptions(new Command()).parse(args, { from: 'user' }).opts())
+  }
+  await t.rejects(byHand(s3.endpoint), { message: /--s3-allow-insecure/ })
+  t.equal((await byHand(s3.endpoint, '--s3-allow-insecure')).location, to)
+  await t.rejects(byHand('http://127.0.0.1', '--s3-virtual-hosted'), { message: /a host name/ })
 })
 
 t.test('credentials come from one profile in a file, or from the environment', async (t) => {

@@ -81,6 +81,16 @@ export class VaultBucket {
     throw new SteleError({ code: 'VAULT_VERSIONED', message, details: { bucket: this.url } })
   }
 
+  /** A failure only warns: listing uploads needs a right to the whole bucket, which may be shared. */
+  async abortUploads(): Promise<void> {
+    try {
+      await this.client.abortUploads(BLOBS)
+    } catch (error) {
+      if (!errorCode(error)?.startsWith('S3_')) throw error
+      this.#parts.logger.warn({ error }, 'unfinished uploads could not be removed from the bucket')
+    }
+  }
+
   /** Throws if the bucket is unfit. An outage is only noted, as it must not stop consensus. */
   async open(): Promise<void> {
     try {

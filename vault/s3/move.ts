@@ -9,7 +9,7 @@ import { writeIndex } from '../blobs/blob-file.ts'
 import { CompleteBlobs, unlessDamaged } from '../blobs/complete-blobs.ts'
 import { forgetUsage } from '../blobs/usage.ts'
 import { diskError, withFile, writeFully } from '../../storage/disk.ts'
-import { BLOBS, keyOf } from './bucket.ts'
+import { keyOf } from './bucket.ts'
 import type { BucketParts } from './bucket.ts'
 import { S3Driver } from './driver.ts'
 import { bucketOf, driverOf, otherThan, readPlacement, writePlacement } from './placement.ts'
@@ -47,7 +47,7 @@ export async function moveVault(
   // A bucket that should hold the vault, and does not, must not be taken for an empty vault.
   if (to === 's3' && recorded?.driver !== 's3') await bucket.claim({ force: false })
   else await bucket.requireOwned()
-  await bucket.client.abortUploads(BLOBS)
+  await bucket.abortUploads()
   const remote = new S3Driver(bucket, directory)
   const local = driverOf({ ...place, driver: 'disk' }, parts)
   const source = new CompleteBlobs(to === 's3' ? local : remote, parts)

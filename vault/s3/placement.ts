@@ -86,7 +86,7 @@ export async function preparePlace(place: VaultPlace, parts: BucketParts): Promi
   }
   try {
     await bucket.requireOwned()
-    await bucket.client.abortUploads(BLOBS)
+    await bucket.abortUploads()
   } catch (error) {
     if (errorCode(error) !== 'S3_UNAVAILABLE') throw error
     parts.logger.warn({ error }, 'unfinished uploads stay in the bucket until the next start')

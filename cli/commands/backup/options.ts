@@ -12,6 +12,8 @@ export interface BackupOptions {
   readonly s3Endpoint?: string | undefined
   readonly s3Region?: string | undefined
   readonly s3Credentials?: string | undefined
+  readonly s3VirtualHosted?: boolean | undefined
+  readonly s3AllowInsecure?: boolean | undefined
   readonly json?: boolean
 }
 
@@ -27,12 +29,15 @@ export function backupOptions(command: Command): Command {
       '--s3-credentials <file>',
       'file with aws_access_key_id and aws_secret_access_key (default: the AWS_ variables)',
     )
+    .option('--s3-virtual-hosted', 'put the bucket in the host name instead of the path')
+    .option('--s3-allow-insecure', 'allow plain HTTP to an endpoint beyond loopback')
     .option('--json', 'print JSON')
 }
 
 export function placeOf(location: string, options: BackupOptions): Promise<BackupStorage> {
   const { s3Endpoint: endpoint, s3Region: region, s3Credentials: credentialsFile } = options
-  return placeAt(location, { endpoint, region, credentialsFile })
+  const { s3VirtualHosted: virtualHosted, s3AllowInsecure: allowInsecure } = options
+  return placeAt(location, { endpoint, region, credentialsFile, virtualHosted, allowInsecure })
 }
 
 /** `location` is one backup, or a folder whose newest backup is meant. */

@@ -3,13 +3,18 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { Option } from 'commander'
 import type { Command } from 'commander'
-import { noMetrics, silentLogger } from '../../../primitives/ports.ts'
+import { noMetrics, silentLogger, type Logger } from '../../../primitives/ports.ts'
 import { createVaultMetrics } from '../../../vault/metrics.ts'
 import type { DriverName, VaultPlace } from '../../../vault/s3/placement.ts'
-import { good, print, printJson, say } from '../../support/output.ts'
+import { explain, good, print, printJson, say } from '../../support/output.ts'
 
 const PROGRESS_MS = 2_000
-const parts = { logger: silentLogger, metrics: createVaultMetrics(noMetrics) }
+const logger: Logger = {
+  ...silentLogger,
+  warn: (values, text) =>
+    say(`warning: ${text}${'error' in values ? `: ${explain(values.error)}` : ''}`),
+}
+const parts = { logger, metrics: createVaultMetrics(noMetrics) }
 
 interface Options {
   readonly config: string
