@@ -29,6 +29,7 @@ import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { careRangeSteps } from './care-range-steps.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
@@ -332,7 +333,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
   ]
   const patientChecks = (t) =>
     Promise.all([
-      ...['', '/$everything', '/$summary', '/_history'].map((end) =>
+      ...['', '/$everything', '/$everything?start=2024', '/$summary', '/_history'].map((end) =>
         sameAsAbsent(t, `Patient/@${end}`, ida.id, 404),
       ),
       ...searches.map((path) => sameAsAbsent(t, path, ida.id, 200)),
@@ -456,6 +457,10 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     t.equal((await get(2, nextOf(chart))).status, 404)
     await patientChecks(t)
   })
+
+  await t.test('$everything within dates of care', SLOW, async (t) =>
+    careRangeSteps(t, net, { patient: await newPatient(), bundleOf, narrow: tokens.narrow }),
+  )
 
   const synthea = corpusPath('fhir/synthea')
   for (const [name, skip, file] of [

@@ -17,6 +17,8 @@ import { withMergeLinks } from '../read/merged.ts'
 import { collect } from '../read/permits.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import { updatedMs, type Served } from '../read/served.ts'
+import { parseCareRange } from './care-dates.ts'
+import { CareRecords } from './care-records.ts'
 import { joinHospitals } from './hospitals.ts'
 
 export const EVERYTHING_COUNT_MAX = 50_000
@@ -29,6 +31,8 @@ export interface EverythingOptions {
   readonly types?: readonly string[] | undefined
   /** An instant, or ms. Keeps what was stored then or later, and what has no known time. */
   readonly since?: string | number | undefined
+  /** Keeps the chart's records with these ids, and the provider resources that they cite. */
+  readonly only?: ReadonlySet<string> | undefined
 }
 
 function sinceMsOf(since: EverythingOptions['since']): number {
@@ -74,7 +78,7 @@ interface Selection {
 async function select(
   reading: RequestReading,
   subject: Uint8Array,
-  { types, since }: EverythingOptions,
+  { types, since, only }: EverythingOptions,
   { count, isFirstPage } = { count: Infinity, isFirstPage: true },
 ): Promise<Selection | undefined> {
   const sinceMs = sinceMsOf(since)
@@ -93,10 +97,11 @@ async function select(
   const isKnown = visible.length > 0 || listing.rows.some((row) => isVisible(chart.targetOf(row)))
   if (!isKnown && chart.missing.size === 0) return undefined
 
-  const citing = hasProviders ? visible.map(({ row }) => row) : []
+  const kept = only ? visible.filter(({ row }) => only.has(row.id)) : visible
+  const citing = hasProviders ? kept.map(({ row }) => row) : []
   const citations = await chart.memo<readonly string[]>('citations', isFirstPage)
   return {
-    hits: visible
+    hits: kept
       .filter(isWanted)
       .map(({ row, type }) => ({ key: [type === 'Patient' ? '' : type, row.id], chart, row })),
     isSmall: citing.length <= PAGE_LIMITS.entriesMax,
@@ -198,21 +203,26 @@ export async function everything(
   requireScope(reading.caller, 'Patient', 'r')
   const request = new PageRequest(reading, `Patient/${id}/$everything`, params)
   const asked = request.params
-  allowOnly(asked, ['_type', '_since', '_count', ...JOIN_PARAMETERS])
+  allowOnly(asked, ['start', 'end', '_type', '_since', '_count', ...JOIN_PARAMETERS])
   const count = parseCount(asked.get('_count') ?? `${EVERYTHING_COUNT_MAX}`, EVERYTHING_COUNT_MAX)
   const listed = asked.getAll('_type').flatMap((list) => list.split(',').map((each) => each.trim()))
   if (!listed.every((type) => SERVED_TYPES.includes(type)))
     throw badRequest('_type must list FHIR R4 resource types')
   const types = listed.length === 0 ? undefined : [...new Set(listed)]
+  const range = parseCareRange(asked)
+  const since = sinceMsOf(asked.get('_since') ?? undefined)
 
   const { subject } = await locate(reading, 'Patient', id)
   const { after } = request
   if (JOIN_PARAMETERS.some((name) => asked.has(name)))
     await joinHospitals(reading, subject, asked, !after)
-  const options = { types, since: asked.get('_since') ?? undefined }
-  const selection = reading.isInstitutionChart(subject)
-    ? undefined
-    : await selectMerged(reading, subject, options, { count, isFirstPage: after === undefined })
+  if (reading.isInstitutionChart(subject)) throw notFound()
+  const isFirstPage = after === undefined
+  const only =
+    range &&
+    (await new CareRecords(range, reading).find(subject, types ?? SERVED_TYPES, isFirstPage))
+  const options = { types, since, only }
+  const selection = await selectMerged(reading, subject, options, { count, isFirstPage })
   if (selection === undefined) {
     reading.requireComplete()
     throw notFound()

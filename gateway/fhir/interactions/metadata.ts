@@ -55,7 +55,8 @@ const OPERATIONS: readonly Operation[] = [
     type: 'Patient',
     name: 'everything',
     definition: `${HL7}/Patient-everything`,
-    documentation: 'Takes no `start` or `end`. `hospitals=all` or `patient` joins other charts.',
+    documentation:
+      '`start` and `end` select by the dates of care, and keep what has no date. `hospitals=all` or `patient` joins other charts.',
   },
   { type: 'Patient', name: 'summary', definition: `${IPS}/summary` },
   { type: 'Patient', name: 'match', definition: `${HL7}/Patient-match` },

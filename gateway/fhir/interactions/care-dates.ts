@@ -1,0 +1,98 @@
+/** When the care that a resource records was given, and whether that lies in a range. */
+import { endOf, expiryOf, lastDayOf, startOf, statusOf } from '../../../clinical/course.ts'
+import { asObject, valuesAt } from '../../../interop/fhir/json.ts'
+import { badRequest } from '../../core/refusal.ts'
+import type { FhirJson } from '../json.ts'
+import { dateTest, parseRange, rangeOf } from '../search/matching.ts'
+
+/** They stand for the open sides of a period. */
+const EARLIEST = '0001'
+const LATEST = '9999'
+
+/** The first that a resource has counts. The time of care comes before that of writing it down. */
+const TIMES = `effectiveDateTime effectivePeriod effectiveInstant effectiveTiming
+  performedDateTime performedPeriod occurrenceDateTime occurrencePeriod occurrenceTiming
+  onsetDateTime onsetPeriod.start collection.collectedDateTime collection.collectedPeriod
+  timingDateTime timingPeriod timingTiming identifiedDateTime identifiedPeriod
+  createdDateTime createdPeriod servicedDate servicedPeriod period context.period event.period
+  provision.period billablePeriod servicePeriod executionPeriod requestedPeriod
+  whenHandedOver whenPrepared started startDate sent received receivedTime
+  date dateTime dateWritten dateAsserted authored authoredOn issued recorded recordedDate
+  recordedOn created content.attachment.creation timestamp`.split(/\s+/)
+
+/** Their date says when something began that goes on until it is ended. */
+const LASTING = `AllergyIntolerance CarePlan Condition Consent DeviceRequest DeviceUseStatement Goal
+  MedicationRequest MedicationStatement NutritionOrder ServiceRequest`.split(/\s+/)
+
+const OVER = `completed finished fulfilled final amended corrected stopped revoked cancelled
+  rejected not-done not-taken inactive resolved entered-in-error`.split(/\s+/)
+
+export interface CareRange {
+  /** Equal for equal ranges. */
+  readonly name: string
+  /** Whether the time from the first to the last of these dates touches the range. */
+  overlaps(dates: readonly string[]): boolean
+}
+
+function boundOf(params: URLSearchParams, name: string): string | undefined {
+  // A client that does not escape the `+` of a time zone sends a space.
+  const [date, ...more] = params.getAll(name).map((each) => each.replace(' ', '+'))
+  if (more.length > 0) throw badRequest(`${name} must appear once`)
+  if (date !== undefined && !isDate(date))
+    throw badRequest(`${name} must be a date such as 2024-03-09`)
+  return date
+}
+
+/** Undefined without `start` and `end`. Each is included whole, at its precision. */
+export function parseCareRange(params: URLSearchParams): CareRange | undefined {
+  if (!params.has('start') && !params.has('end')) return undefined
+  const start = boundOf(params, 'start') ?? EARLIEST
+  const end = boundOf(params, 'end') ?? LATEST
+  const isBefore = dateTest(`eb${start}`)!
+  const isAfter = dateTest(`sa${end}`)!
+  if (isBefore(end) && isAfter(start)) throw badRequest('end must not be before start')
+  return {
+    name: `${start}/${end}`,
+    overlaps: (dates) => !dates.every(isBefore) && !dates.every(isAfter),
+  }
+}
+
+const isDate = (value: unknown): value is string =>
+  typeof value === 'string' && parseRange(value) !== undefined
+
+/** Of a date, a Period or a Timing. What is over does not go on, even if it states no end. */
+function datesIn(time: unknown, isOver: boolean): string[] {
+  if (isDate(time)) return [time]
+  const { start, end } = asObject(time) ?? {}
+  if (isDate(end)) return [isDate(start) ? start : EARLIEST, end]
+  if (isDate(start)) return isOver ? [start] : [start, LATEST]
+  const parts = [...valuesAt(time, 'event'), ...valuesAt(time, 'repeat.boundsPeriod')]
+  return parts.flatMap((each) => datesIn(each, isOver))
+}
+
+function timesOf(json: FhirJson): unknown[] {
+  if (isDate(json['start'])) return [json['start'], json['end']]
+  for (const path of TIMES) {
+    const times = valuesAt(json, path).filter((each) => rangeOf(each) !== undefined)
+    if (times.length > 0) return times
+  }
+  return []
+}
+
+/** The care lasted from the earliest of these dates to the latest. Empty if it states no time. */
+export function careDatesOf(json: FhirJson, nowMs: number): string[] {
+  const status = statusOf(json['clinicalStatus'] ?? json['lifecycleStatus'] ?? json['status'])
+  const isOver = OVER.includes(status)
+  const times = timesOf(json)
+  const stated = times.flatMap((each) => datesIn(each, isOver))
+  if (!LASTING.includes(json['resourceType'] as string)) return stated
+
+  const begun = [...stated, startOf(json)].filter(isDate)
+  const end = endOf(json, nowMs) ?? (lastDayOf(json) || valuesAt(times[0], 'end')[0])
+  const isOfOneVisit =
+    status === '' && valuesAt(json, 'category.coding.code').includes('encounter-diagnosis')
+  const goesOn = end === undefined && !isOver && !isOfOneVisit
+  const last = goesOn ? LATEST : (end ?? expiryOf(json))
+  if (!isDate(last)) return begun
+  return begun.length > 0 ? [...begun, last] : [EARLIEST, last]
+}

@@ -1,0 +1,152 @@
+/**
+ * Finds the records of a range of care dates. Only what the caller may read has a say, so a
+ * withheld record neither brings another one in nor keeps it out.
+ */
+import { valuesAt } from '../../../interop/fhir/json.ts'
+import type { Chart } from '../read/chart.ts'
+import { certainTypeOf, type Row } from '../read/listing.ts'
+import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
+import { attachmentsIn, type Names } from '../read/references.ts'
+import type { Served } from '../read/served.ts'
+import { outlineOf } from '../search/described.ts'
+import { judgeBodies } from '../search/hits.ts'
+import { SERVED_TYPES } from '../search/parameters.ts'
+import { careDatesOf, type CareRange } from './care-dates.ts'
+
+/** They record no care, and come with the records that cite them. */
+const SUPPORTING = ['Binary', 'Medication', 'Substance', ...PROVIDER_TYPES]
+/** A record without a date goes by its visit, and a Provenance by its targets. */
+const ANCHORS = ['encounter', 'context', 'context.encounter', 'target']
+/** From a Provenance to its target, and from there to the visit. */
+const ANCHOR_DEPTH = 2
+
+interface Facts {
+  readonly type: string
+  /** Undefined if it has no date of its own. */
+  readonly isInRange: boolean | undefined
+  readonly anchors: readonly string[]
+  readonly cited: readonly string[]
+}
+
+interface Source {
+  readonly chart: Chart
+  /** Those that the scopes may cover, by id. */
+  readonly rows: ReadonlyMap<string, Row>
+  readonly memo: WeakMap<Row, Facts>
+}
+
+const idIn = (name: string): string => /\/([0-9a-f]{64})\b/.exec(name)?.[1] ?? ''
+
+/** For one request. References may lead from one of the patient's accounts to another. */
+export class CareRecords {
+  readonly #range: CareRange
+  readonly #reading: RequestReading
+  readonly #sources: Source[] = []
+  readonly #facts = new Map<string, Facts>()
+
+  constructor(range: CareRange, reading: RequestReading) {
+    this.#range = range
+    this.#reading = reading
+  }
+
+  /** The ids of the records in the range, among them all of these types. */
+  async find(
+    subject: Uint8Array,
+    types: readonly string[],
+    isFirstPage: boolean,
+  ): Promise<ReadonlySet<string>> {
+    const visible = SERVED_TYPES.filter((type) => this.#isVisible(type))
+    // Any record may cite a supporting one.
+    const needsAll = types.some((type) => SUPPORTING.includes(type))
+    const asked = visible.filter((type) => needsAll || types.includes(type))
+    const lists = (await this.#reading.chartsOf(subject)).map(async (chart) => {
+      const listing = await chart.listing()
+      const rows = new Map(listing.ofTypes(visible).map((row) => [row.id, row]))
+      const memo = await chart.memo<Facts>(`care ${this.#range.name}`, isFirstPage)
+      this.#sources.push({ chart, rows, memo })
+      return listing.ofTypes(asked).filter((row) => !SUPPORTING.includes(certainTypeOf(row) ?? ''))
+    })
+    const ids = (await Promise.all(lists)).flat().map(({ id }) => id)
+    for (let depth = 0, next = ids; depth <= ANCHOR_DEPTH; depth++) {
+      await this.#learn(next)
+      next = next.flatMap((id) => this.#facts.get(id)?.anchors ?? [])
+    }
+    const found = new Set(ids.filter((id) => this.#isInRange(id, ANCHOR_DEPTH)))
+    if (needsAll) await this.#addSupporting(found)
+    return found
+  }
+
+  #isVisible(type: string): boolean {
+    return this.#reading.caller.scopes.allows(type, 'r')
+  }
+
+  /** What cannot be placed in time is kept. */
+  #isInRange(id: string, depth: number): boolean {
+    const facts = this.#facts.get(id)
+    if (facts === undefined || SUPPORTING.includes(facts.type)) return false
+    if (facts.isInRange !== undefined) return facts.isInRange
+    const anchors = depth === 0 ? [] : facts.anchors.filter((each) => this.#facts.has(each))
+    return anchors.length === 0 || anchors.some((each) => this.#isInRange(each, depth - 1))
+  }
+
+  async #addSupporting(found: Set<string>): Promise<void> {
+    for (let next = [...found]; next.length > 0;) {
+      // A Provenance names all that came in one delivery, whatever its dates.
+      const cited = next.flatMap((id) => {
+        const facts = this.#facts.get(id)!
+        const anchors = new Set(facts.anchors)
+        return facts.cited.filter((each) => !anchors.has(each))
+      })
+      await this.#learn(cited)
+      next = [...new Set(cited)].filter(
+        (id) => !found.has(id) && SUPPORTING.includes(this.#facts.get(id)?.type ?? ''),
+      )
+      for (const id of next) found.add(id)
+    }
+  }
+
+  /** A record that does not open gets no facts, and the response warns of it. */
+  async #learn(ids: readonly string[]): Promise<void> {
+    const unknown = [...new Set(ids)].filter((id) => !this.#facts.has(id))
+    const learning = this.#sources.map(async ({ chart, rows, memo }) => {
+      const due = unknown.flatMap((id) => rows.get(id) ?? [])
+      for (const row of due)
+        if (!memo.has(row) && this.#isResultOutside(row))
+          memo.set(row, { type: 'Observation', isInRange: false, anchors: [], cited: [] })
+      await judgeBodies(chart, due, memo, async (batch) => {
+        await this.#reading.link(batch)
+        const names = await chart.names()
+        return (served) => this.#factsOf(served, names)
+      })
+      for (const row of due) {
+        const facts = memo.get(row)
+        if (facts !== undefined && this.#isVisible(facts.type)) this.#facts.set(row.id, facts)
+      }
+    })
+    await Promise.all(learning)
+  }
+
+  /** Most of a chart is Observations, whose descriptors spare opening them. */
+  #isResultOutside(row: Row): boolean {
+    const date = certainTypeOf(row) === 'Observation' && outlineOf(row)?.json['effectiveDateTime']
+    return typeof date === 'string' && !this.#range.overlaps([date])
+  }
+
+  #factsOf(served: Served, names: Names): Facts {
+    const { type, json, date, target } = served
+    const dates = type === 'Provenance' ? [] : careDatesOf(json, Date.now())
+    // A file that is not FHIR has its date only in its descriptor.
+    if (dates.length === 0 && type === 'DocumentReference' && date) dates.push(date)
+    const isInRange = dates.length > 0 ? this.#range.overlaps(dates) : undefined
+    if (isInRange === false) return { type, isInRange, anchors: [], cited: [] }
+    const links = this.#reading.linksOf(served)
+    const anchors = (isInRange ? [] : ANCHORS)
+      .flatMap((path) => valuesAt(json, path))
+      .flatMap((each) => links.get(each as object) ?? [])
+    const files = attachmentsIn(json, true).map(
+      ({ reference }) => names.find(reference, target.fullUrl)?.id ?? idIn(reference),
+    )
+    const cited = [...links.values()].map(idIn).concat(files)
+    return { type, isInRange, anchors: anchors.map(idIn), cited }
+  }
+}
