@@ -68,6 +68,7 @@ export function createServices(
   const patients = new PatientGuard({ ...options, client, packs }, parts)
   const backups = new Backups({ member }, { client, keys, logger, signal })
   keys.patients.restoreFile = (account, isListed) => backups.restoreFile(account, isListed)
+  keys.patients.settleEnrolment = (account) => backups.settleEnrolment(account)
   const genomes = new Genomes({ member }, { client, packs, logger, signal })
   const erasures = new ErasureFollower(
     { ...options, pollMs: ERASURE_POLL_MS },

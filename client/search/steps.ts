@@ -9,7 +9,7 @@ import type { ChartSource } from '../charts/types.ts'
 import type { Client } from '../create-client.ts'
 import { resultOf } from '../failed-call.ts'
 import { cursorsOf } from './cursor.ts'
-import { provenHospitals } from './indexes.ts'
+import { provenHospitals, type Hospital } from './indexes.ts'
 import { cursorText, lookUp, parsePage } from './look-up.ts'
 import { requestPermit } from './permit.ts'
 import { parseQuery } from './query.ts'
@@ -19,10 +19,12 @@ import type { OpenedSearch, OpenSearchInput, SearchOptions } from './types.ts'
 
 const ATTEMPTS = 4
 
+/** `proven` serves the first attempt, if the caller has just proven `input.hospitals`. */
 export async function runSteps(
   client: Client,
   input: OpenSearchInput,
   options: SearchOptions,
+  proven?: readonly Hospital[],
 ): Promise<OpenedSearch> {
   const query = parseQuery(input)
   const isForRecords = (input.kind ?? 'records') === 'records'
@@ -32,7 +34,8 @@ export async function runSteps(
     const { field } = misfit
     throw searchError('SEARCH_TERM_INVALID', `the ${field} ${rule}`, { field, rule })
   }
-  return retry(() => openOnce(client, input, query, options), {
+  let attempts = 0
+  return retry(() => openOnce(client, input, query, options, attempts++ ? undefined : proven), {
     when: (error) => resultOf(error) === 'INDEX_CHANGED',
     attempts: ATTEMPTS,
   })
@@ -43,10 +46,11 @@ async function openOnce(
   input: OpenSearchInput,
   parsed: ParsedQuery,
   options: SearchOptions,
+  proven: readonly Hospital[] | undefined,
 ): Promise<OpenedSearch> {
   const signed = signedOf(options)
   const [all, group] = await Promise.all([
-    provenHospitals(client, input.hospitals, signed),
+    proven ?? provenHospitals(client, input.hospitals, signed),
     loadGroup(),
   ])
   const hospitals = all.flatMap(({ source, index }) => (index === undefined ? [] : [source]))

@@ -37,7 +37,7 @@ import { institutionTagKeyOf } from '../../institution/charts/institution-tag-ke
 import type { AccountLabels, Mark } from '../labels/account-labels.ts'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { enrolNewcomer } from './enrol-newcomer.ts'
+import { enrolNewcomer, sendKeptEnrolment } from './enrol-newcomer.ts'
 import { backupUnread, mayHaveLostFile, restoreLostFile } from './lost-file.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { blocksOf, sealBlocks, type Block } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -192,6 +192,18 @@ export class Backups {
       if (!(await this.#unflagIfCurrent(enrolment.id))) this.changed(enrolment.id)
       return height
     })
+  }
+
+  /**
+   * Afterwards, the account's round has committed or never can. Its item needs an empty chart, so a
+   * backup without an identity either comes second and restores her file, or makes that item fail.
+   */
+  async settleEnrolment(subject: Uint8Array): Promise<void> {
+    const { client, keys, signal } = this.#parts
+    if (!(await mayHaveLostFile(keys, subject, true))) return
+    if (!(await sendKeptEnrolment(this.#parts, subject))) return
+    const { head } = await followChartLog(client, subject, { signal })
+    if (head.revision === 0) await this.backUp(subject)
   }
 
   /** Call it before keeping a pack, so that a steady feed cannot outrun the background task. */

@@ -6,7 +6,8 @@
  * 3. Her file is written.
  *
  * After a crash before step 3, a lookup meets a listed account without a file, and restores that
- * from the chart. If the ledger has no such account, there is nothing to restore.
+ * from the chart. If the ledger has no such account, there is nothing to restore. The round may
+ * still be pending then, so `Backups.settleEnrolment` runs before another account gets her numbers.
  */
 import { storeEntries } from '../../client/actions/store-entries.ts'
 import { waitForReceipt } from '../../client/actions/wait-for-receipt.ts'
@@ -14,9 +15,10 @@ import { NO_LABELS } from '../../custodian-api/patients/patient-file.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { blocksOf, sealBlocks } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { institutionTagKeyOf } from '../../institution/charts/institution-tag-key.ts'
+import { finish } from '../../institution/enrolment/enrolment.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import type { Transaction } from '../../primitives/transaction.ts'
+import { inspectTransaction, type Transaction } from '../../primitives/transaction.ts'
 import { withSplitNumbers } from '../patients/joined-numbers.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import type { Client } from '../../client/create-client.ts'
@@ -56,6 +58,18 @@ export async function enrolNewcomer(
       return undefined
     }
   })
+}
+
+/** True once the ledger has the account. False if it has expired, or no round can have enrolled it. */
+export async function sendKeptEnrolment(
+  { client, keys }: Pick<Parts, 'client' | 'keys'>,
+  account: Uint8Array,
+): Promise<boolean> {
+  const [card] = await keys.enrolments.first(toHex(account), 1)
+  const kept = card && (await keys.enrolments.get(card))
+  const enrolment = kept && inspectTransaction(kept)
+  if (enrolment?.key !== toHex(account) || enrolment.body.call !== 'enrollUnclaimed') return false
+  return (await finish(client, enrolment, 'patient')) !== undefined
 }
 
 async function store(

@@ -73,6 +73,8 @@ export class PatientStore {
    * `isListed`: the index still has it. Throws if the file is lost and cannot be restored.
    */
   restoreFile: ((account: Uint8Array, isListed: boolean) => Promise<void>) | undefined
+  /** Awaited before that, for a listed account whose keys another account claims. */
+  settleEnrolment: ((account: Uint8Array) => Promise<void>) | undefined
   readonly #files: IndexedFiles<PatientNote>
   readonly #index: IndexedFiles
   readonly #locks = new KeyedLock()
@@ -159,12 +161,15 @@ export class PatientStore {
     return this.#match(claim)
   }
 
-  /** A patient who has lost her file would be unknown, and be enrolled again. */
-  async #restoreListed(claim: PatientIdentity): Promise<void> {
+  /** A patient who has lost her file, or whose round is pending, would be enrolled again. */
+  async #restoreListed(claim: PatientIdentity, claimant?: Uint8Array): Promise<void> {
     await Promise.all(this.#reservations(claim))
     if (this.restoreFile === undefined) return
     const listed = await Promise.all(indexKeys(claim).map((key) => this.#listed(key)))
-    for (const account of distinctAccounts(listed.flat())) await this.restoreFile(account, true)
+    for (const account of distinctAccounts(listed.flat())) {
+      if (claimant && !equalBytes(account, claimant)) await this.settleEnrolment?.(account)
+      await this.restoreFile(account, true)
+    }
   }
 
   #match(claim: PatientIdentity): Promise<Candidate[]> {
@@ -213,7 +218,7 @@ export class PatientStore {
 
   /** Compares a claim with what is known and, as `mode` says, remembers it in the same step. */
   async claim(account: Uint8Array, claim: PatientIdentity, mode: ClaimMode): Promise<ClaimResult> {
-    await this.#restoreListed(claim)
+    await this.#restoreListed(claim, account)
     await this.restoreFile?.(account, false).catch((error: unknown) => {
       // The operator may say who she is in place of a backup that does not open.
       if (mode !== 'replace' || errorCode(error) !== 'KEY_STORE_DAMAGED') throw error
@@ -254,7 +259,7 @@ export class PatientStore {
     sent: PatientIdentity,
     enrol: (identity: PatientIdentity) => Promise<T>,
   ): Promise<T | undefined> {
-    await this.#restoreListed(sent)
+    await this.#restoreListed(sent, account)
     let end = (): void => {}
     const ended = new Promise<void>((resolve) => (end = resolve))
     let keys: readonly string[] = []
@@ -288,7 +293,7 @@ export class PatientStore {
           : { value: await this.#locks.run(toHex(account), work) },
       )
       if (done !== undefined) return done.value
-      await this.#restoreListed(sent)
+      await this.#restoreListed(sent, account)
     }
   }
 

@@ -90,7 +90,7 @@ export async function enrolPatient(
   const reason = reasonToStop(result, samePerson)
   const doubts: Doubt[] = reason === undefined ? [] : [{ reason, about, account: null, identity, others: result.owners }]
   for (const doubt of doubts) await requireApproval(door, doubt)
-  const lookup = await lookElsewhere(desk, account, identity)
+  const lookup = await lookElsewhere(desk, account === about ? undefined : account, identity)
   // An outage must not let through what an earlier attempt has stopped.
   const wasStopped = (review: Review): boolean =>
     review.reason === 'deceased-elsewhere' && identityTerms(review.identity).some((term) => lookup.terms.includes(term))
@@ -139,7 +139,7 @@ async function recall(door: EnrolDesk['door'], card: Uint8Array, kind: EnrolledK
 }
 
 /** The account of an earlier enrolment: as it stands on the ledger, or by sending the same bytes again. Undefined when it never came to be and cannot any more. */
-async function finish(client: Client, transaction: Transaction, kind: EnrolledKind): Promise<Enrolled | undefined> {
+export async function finish(client: Client, transaction: Transaction, kind: EnrolledKind): Promise<Enrolled | undefined> {
   const before = transaction.body.call === 'enrollUnclaimed' ? 'patient' : decode(identityCalls.enroll, transaction.body.args).kind
   try {
     const found = await client.callSigned('identity_account', { account: toHex(transaction.id), consistency: 'linearizable' })

@@ -9,7 +9,6 @@ import type { Client } from '../../client/create-client.ts'
 import { causeOf, resultOf } from '../../client/failed-call.ts'
 import { allHandles } from '../../client/search/all-handles.ts'
 import { provenHospitals } from '../../client/search/indexes.ts'
-import { openSearch } from '../../client/search/open-search.ts'
 import type { SearchHandle } from '../../client/search/types.ts'
 import { buildTransaction } from '../../client/transaction.ts'
 import { identityTerms } from '../../custodian-api/patients/patient-identity.ts'
@@ -47,13 +46,13 @@ export interface CheckResult {
 /** A client signs for one institution. */
 const searches = new WeakMap<Client, SharedSearch>()
 
-/** Searches for the identifiers that were not checked for this account. A failure only defers. */
+/** Searches for the identifiers that were not checked for her account, if she has one. A failure only defers. */
 export async function lookElsewhere(
   { member: own, client, door: custodian }: CheckParts,
-  account: Uint8Array,
+  account: Uint8Array | undefined,
   identity: PatientIdentity,
 ): Promise<Lookup> {
-  const { terms: checked } = await custodian.reviews('check', { account })
+  const checked = account ? (await custodian.reviews('check', { account })).terms : []
   const terms = identity.deceased ? [] : identityTerms(identity).filter((t) => !checked.includes(t))
   if (terms.length === 0) return { terms, living: [], isDead: false, deferred: undefined }
   const shared =
@@ -67,6 +66,7 @@ async function searchOthers(
   own: number,
   terms: readonly string[],
   signal: AbortSignal,
+  isShared = false,
 ): Promise<Searched> {
   const handles: SearchHandle[] = []
   const failedAt: number[] = []
@@ -74,18 +74,20 @@ async function searchOthers(
 
   async function look(): Promise<string | undefined> {
     signal.throwIfAborted()
-    const hospitals = (await provenHospitals(client, undefined, { signal }))
-      .filter(
-        ({ source, index, gap }) =>
-          source.member !== own && (index?.segments.length || gap === 'backlog'),
-      )
-      .map(({ source }) => source.member)
-    if (hospitals.length === 0) return NO_OTHER_INDEX
+    const others = (await provenHospitals(client, undefined, { signal })).filter(
+      ({ source, index, gap }) =>
+        source.member !== own && (index?.segments.length || gap === 'backlog'),
+    )
+    if (others.length === 0) return NO_OTHER_INDEX
+    isRefused = isShared && others.some(({ gap }) => gap === 'backlog')
+    if (isRefused) return 'SEARCH_INDEX_INCOMPLETE'
+    const hospitals = others.map(({ source }) => source.member)
+    const { runSteps } = await import('../../client/search/steps.ts')
     let failure: string | undefined
     for (let at = 0; at < terms.length; at += SEARCH_LIMITS.termsMax) {
       const where = [{ identifier: terms.slice(at, at + SEARCH_LIMITS.termsMax) }]
       const asked = { kind: 'enrolment', purpose: 'TREAT', where, hospitals } as const
-      const found = await allHandles(await openSearch(client, asked, { signal }))
+      const found = await allHandles(await runSteps(client, asked, { signal }, others))
       handles.push(...found.handles)
       failedAt.push(...found.failed.map(({ member }) => member))
       failure ??= found.failed[0]?.code
@@ -110,6 +112,8 @@ export async function tellPatients(
   account: Uint8Array,
   { terms, living, deferred: unsearched }: Lookup,
 ): Promise<CheckResult> {
+  if (living.length === 0 && (unsearched !== undefined || terms.length === 0))
+    return { claims: 0, deferred: unsearched }
   let check = await custodian.reviews('check', { account })
   const keep = async (changed: typeof check): Promise<void> => {
     await custodian.reviews('keepCheck', { account, check: (check = changed) })

@@ -2,7 +2,8 @@
  * Lets concurrent newcomers share one search at the other institutions (ADR 0126).
  *
  * A match does not say whose identifier it has. So a shared search can only clear all its patients,
- * and after a match each is searched alone.
+ * and after a match each is searched alone. An index that lags could clear nobody then, because the
+ * nodes report it like one that they could not read. So no search is shared while an index lags.
  */
 import { Rounds } from '../../client/packs/rounds.ts'
 import type { SearchHandle } from '../../client/search/types.ts'
@@ -17,14 +18,18 @@ export interface Matches {
 }
 
 export interface Searched extends Matches {
-  /** The search ended in an error, which one of fewer terms might not meet. */
+  /** The search failed or was not made. That of a single patient might succeed. */
   readonly isRefused?: boolean
   /** The members that have a dead match, and those that could not be searched. */
   readonly deadAt?: readonly number[]
   readonly failedAt?: readonly number[]
 }
 
-type Search = (terms: readonly string[], signal: AbortSignal) => Promise<Searched>
+type Search = (
+  terms: readonly string[],
+  signal: AbortSignal,
+  isShared?: boolean,
+) => Promise<Searched>
 
 /** Sizes count terms. */
 const LIMITS = {
@@ -47,13 +52,13 @@ export class SharedSearch {
 
   /** `search` reports its failures, and an aborted signal, as `deferred`. */
   constructor(search: Search) {
-    this.#search = async (terms, signal) => {
-      const found = await search(terms, signal)
+    this.#search = async (terms, signal, isShared) => {
+      const found = await search(terms, signal, isShared)
       this.#aloneTerms = isConclusive(found) ? this.#aloneTerms - terms.length : ALONE_TERMS
       return found
     }
     this.#rounds = new Rounds(LIMITS, async (all, signal) => {
-      const found = await this.#search([...new Set(all.flat())], signal)
+      const found = await this.#search([...new Set(all.flat())], signal, all.length > 1)
       return all.map(() => ({ found, isOwn: all.length === 1 }))
     })
   }

@@ -37,6 +37,7 @@ export async function enrolInRounds(t, clientWith) {
   const { keys, client: door } = await openDoor(t, undefined, { backups })
   parts.keys = keys
   keys.patients.restoreFile = (...args) => backups.restoreFile(...args)
+  keys.patients.settleEnrolment = (account) => backups.settleEnrolment(account)
   const desk = { client, door, member: 1 }
 
   async function transactionsOf(name) {
@@ -94,6 +95,26 @@ export async function enrolInRounds(t, clientWith) {
         'one backup, before any record',
       )
     }
+  }
+
+  // Her round commits late: before that call of her second enrolment, or after all of them.
+  for (const moment of ['tx_send', 'chart_round', 'the end']) {
+    const name = `pending until ${moment}`
+    let commit
+    instead = {
+      chart_commit(send) {
+        commit = () => committed(send)
+        return die()
+      },
+    }
+    await t.rejects(registerPatient(desk, person(name)), { code: 'CUSTODIAN_REFUSED' }, name)
+    instead = { [moment]: (send) => commit().then(send) }
+    const again = () => registerPatient(desk, person(name, { birthDates: ['1980-01-02'] }))
+    if (moment !== 'the end') await t.rejects(again(), { code: 'PATIENT_MISMATCH' })
+    const { account, isNew } = await again()
+    t.equal(isNew, moment === 'the end')
+    await commit()
+    t.same(await keys.patients.find(person(name)), [account], 'one account has her number')
   }
 
   const withoutLast = (told) => ({

@@ -5,10 +5,12 @@ import { join } from 'node:path'
 import t from 'tap'
 import { MEMBER_NAMES } from '../../cli/devnet/dev-network.ts'
 import * as stele from '../../client/index.ts'
+import { withTransport } from '../../client/create-client.ts'
 import { listNotices } from '../../client/emergency/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { identityTerms, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { cardOf } from '../../institution/enrolment/card-file.ts'
+import { lookElsewhere } from '../../institution/enrolment/identity-elsewhere.ts'
 import { enrolUnclaimed } from '../../institution/enrolment/unclaimed.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 import { saveWallet } from '../../keystore/wallet-store.ts'
@@ -47,7 +49,7 @@ async function startHospital({ folder }) {
       () => institution.door.index('flush'),
       ({ failure, waiting }) => failure === null && waiting === 0,
     )
-  return { ...institution, identity, reviews, indexed }
+  return { ...institution, custodian, identity, reviews, indexed }
 }
 const [city, lake] = await Promise.all(network.nodes.slice(0, 2).map(startHospital))
 const { chain, transport } = city.client
@@ -226,6 +228,20 @@ t.test('among newcomers who arrive together, a death stops only its own', async 
   await city.indexed()
   const outcomes = await Promise.all([NUMBERS.none, dead, '999-96-2850'].map(enrol))
   t.match(outcomes, [/^enrolled$/, /another institution records as dead/, /^enrolled$/])
+
+  // The indexer would take this report back.
+  await city.custodian.stop()
+  const report = { contract: 'search', call: 'report', args: { gap: 'backlog' } }
+  await stele.sendAndWait(city.client, report)
+  // A new client has seen no match yet, and so tries to share its searches.
+  const desk = { ...lake, client: withTransport(lake.client, lake.client.transport) }
+  const lookUp = (value) =>
+    lookElsewhere(desk, undefined, toIdentity({ identifiers: [{ system: SSN, value }] }))
+  t.has(
+    await Promise.all(['999-07-3961', dead, '999-18-4072'].map(lookUp)),
+    [false, true, false].map((isDead) => ({ isDead, deferred: 'SEARCH_INDEX_INCOMPLETE' })),
+    'also while that index lags, and their checks stay due',
+  )
 })
 
 t.test('no block holds an identifier or a plain hash of one', async (t) => {

@@ -102,7 +102,8 @@ export async function findPatient(
       return { account: toHex(account), isProvisional: false, keeps: false, corrects: true }
     }
   }
-  await lookups.checkIdentity(account, identity)
+  // An account that this write has enrolled was given these very details.
+  if (enrolled?.isNew !== true) await lookups.checkIdentity(account, identity)
   const keeps = !isUpdate && (condition !== undefined || !lookups.mayUpdate('Patient'))
   return { account: toHex(account), isProvisional: false, keeps }
 }
