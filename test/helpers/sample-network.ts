@@ -29,6 +29,7 @@ const RUNNING = process.env['STELE_TEST_UP']
 const KILLED = {
   'crashes.long.test.ts': ['gateway 3', 'node 4'],
   'features.browser.ts': ['gateway 4'],
+  'round-kills.long.test.ts': ['gateway 3'],
   'staff.browser.ts': ['node 1', 'node 2'],
   'studies.long.test.ts': ['gateway 3', 'gateway 4'],
 }

@@ -70,7 +70,7 @@ const GROUPS = [
   ['gateway/studies.long.test', 'portal/staff.browser'].map((name) => `test/${name}.ts`),
   ['research', 'features'].map((name) => `test/portal/${name}.browser.ts`),
   ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
-  ['gateway/payments', 'e2e/drugs-demo', 'gateway/crashes'].map(
+  ['gateway/payments', 'e2e/drugs-demo', 'gateway/crashes', 'gateway/round-kills'].map(
     (name) => `test/${name}.long.test.ts`,
   ),
   ['emergency', 'anonymous'].map((name) => `test/e2e/${name}.long.test.ts`),
