@@ -4,6 +4,7 @@ import { compareReadings, TIMEOUT } from '../full/compare.ts'
 import { MEMBERS } from '../full/open.ts'
 import { resourcesOf } from '../full/reading.ts'
 import { shortenVotes, waitUntil } from '../network.ts'
+import { countSteps } from './counted-steps.ts'
 import * as readings from './readings.ts'
 import { CODES, get, valuesAt } from './requests.ts'
 
@@ -25,18 +26,23 @@ t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
     t.same([...rowsOf(opened, 'Observation'), ...rowsOf(opened, 'Encounter')], [])
   })
 
+  // The last reading stopped it.
+  await f.stele.start('start', `${MEMBERS[2]}/config.yaml`)
+  const rao = await f.person('rao')
+  await waitUntil(
+    'node 3',
+    async () => (await rao.client.call('cluster_status', {})).quorum.reachable === 4,
+  )
+
+  await t.test('writes and first searches take few steps, with no vote', TIMEOUT, (t) =>
+    countSteps(t, f),
+  )
+
   await t.test('it switches to protocol 4, and its approvals stay', TIMEOUT, async (t) => {
     const config = (folder) => ['--config', `${folder}/custodian.yaml`]
     const approvals = async () =>
       (await f.stele.json('identity', 'read-back', 'list', ...config(MEMBERS[0]))).accounts
     const before = await approvals()
-    // The last reading stopped it.
-    await f.stele.start('start', `${MEMBERS[2]}/config.yaml`)
-    const { client } = await f.person('rao')
-    await waitUntil(
-      'node 3',
-      async () => (await client.call('cluster_status', {})).quorum.reachable === 4,
-    )
     let last
     for (const folder of [MEMBERS[1], MEMBERS[3], MEMBERS[0]]) {
       const key = ['--governance', `${folder}/governance.json`]
