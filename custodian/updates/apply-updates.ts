@@ -25,11 +25,11 @@ import { collectable, collectionRule } from '../../institution/writes/collection
 import { requireTagKey } from '../../institution/enrolment/identity-check.ts'
 import type { ImportRun } from '../../institution/writes/import-run.ts'
 import { otherAccounts } from '../../institution/charts/merged-charts.ts'
-import { Overtaken } from '../../institution/writes/pack-import.ts'
-import { IMPORT_DEFAULTS, retry } from '../../institution/core/retry.ts'
+import { untilStored } from '../../institution/writes/chart-writes.ts'
+import { retry } from '../../institution/core/retry.ts'
 import { readStoredChart } from '../../institution/charts/stored-chart.ts'
 import { draftOrCount } from './resends.ts'
-import { keepBody, pending } from './bodies.ts'
+import { keepBody } from './bodies.ts'
 import { CurrentChart } from './current-chart.ts'
 import type { Drafted } from './drafts.ts'
 import type { SentConversion } from '../../institution/updates/messages.ts'
@@ -72,7 +72,7 @@ export function applyUpdates<Input>(
   inputs: readonly Input[],
   draftOf: (input: Input, view: WorkingView, labeller: Labeller) => Promise<Drafted | undefined>,
 ): Promise<Drafted[]> {
-  return untilStored(run, async () => {
+  return untilStored(run.parts.client, async () => {
     const parts = withAnswers(run.parts)
     // Storing will need the rule.
     const [first] = await Promise.all([
@@ -127,19 +127,6 @@ export function applyUpdates<Input>(
     await run.shareLabels([subject, ...others])
     return drafted
   })
-}
-
-/** Repeats an attempt that another writer has overtaken. */
-export async function untilStored<T extends object | boolean>(
-  { parts: { client } }: ImportRun,
-  attempt: () => Promise<T>,
-): Promise<T> {
-  for (let deadline = Infinity; client.nowMs() < deadline;) {
-    const result = await attempt().catch(Overtaken.only)
-    if (result !== undefined) return result
-    deadline = Math.min(deadline, client.nowMs() + IMPORT_DEFAULTS.patienceMs)
-  }
-  throw pending('other writers keep changing the chart')
 }
 
 export async function openChart(

@@ -11,9 +11,8 @@ import {
   type ChartEntry,
 } from '../../primitives/calls/chart-log.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import type { StoredRecord } from '../../institution/writes/record-import.ts'
+import { updatePending, type StoredRecord } from '../../institution/writes/chart-writes.ts'
 import { retry } from '../../institution/core/retry.ts'
 
 export interface Body {
@@ -86,7 +85,7 @@ export async function readBodies(
   for (const [{ pack }, list] of groupBy(unread, (entry) => entry.pack)) {
     const held = new Set((await packs.getIntact(pack))?.entries.map(({ slot }) => slot))
     if (list.some(({ slot }) => held.has(slot)) || (await awaitsNodes(client, pack)))
-      throw pending('a record is out of reach')
+      throw updatePending('a record is out of reach')
   }
   return bodies
 }
@@ -97,9 +96,4 @@ async function awaitsNodes(client: BodyParts['client'], pack: Uint8Array): Promi
     .callSigned('custody_damage', { pack: toHex(pack) })
     .catch(unlessBeforeUpgrade)
   return found?.items.some(({ awaited }) => awaited.length > 0) === true
-}
-
-export function pending(reason: string): SteleError {
-  const message = `the update was not applied, because ${reason}; try again`
-  return new SteleError({ code: 'IMPORT_UPDATE_PENDING', message, retryable: true })
 }

@@ -8,10 +8,10 @@ import { mergePatient } from '../../interop/updates/patient.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { Overtaken } from '../../institution/writes/pack-import.ts'
+import { Overtaken, untilStored } from '../../institution/writes/chart-writes.ts'
 import { instanceOf } from '../../institution/charts/resource-entry.ts'
 import { findBar } from '../../institution/charts/version-rules.ts'
-import { openChart, untilStored, type Update } from './apply-updates.ts'
+import { openChart, type Update } from './apply-updates.ts'
 import { type CurrentChart } from './current-chart.ts'
 import { atLeast, jsonOf, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
 import type { ResourceDraft } from '../../institution/writes/pack-import.ts'
@@ -39,8 +39,9 @@ export async function storeJoined(
 ): Promise<boolean> {
   const { parts, route, chart } = await openChart(run, subject)
   const resources = await Promise.all(sent.map((each) => written(chart, each)))
-  return (
-    (await run.storePacks(route, resources, { parts }).then(() => true, Overtaken.only)) ?? false
+  return run.storePacks(route, resources, { parts }).then(
+    () => true,
+    (error: unknown) => (error instanceof Overtaken ? false : Promise.reject(error)),
   )
 }
 
@@ -63,7 +64,7 @@ async function written(chart: CurrentChart, sent: ResourceDraft): Promise<Resour
 
 /** Merges a file's Patient into the stored one. False if the importer is to store it as it is. */
 export function joinPatient({ run, subject }: Update, sent: PlannedResource): Promise<boolean> {
-  return untilStored(run, async () => {
+  return untilStored(run.parts.client, async () => {
     const { parts, route, chart } = await openChart(run, subject)
     const patient = await joined(chart, sent, parts.client.nowMs())
     if (patient === sent) return false

@@ -17,7 +17,6 @@ import {
 } from '../identity/import-routing.ts'
 import type {
   EnrolmentLock,
-  Route,
   RoutingOptions,
   UnroutedPatient,
 } from '../identity/import-routing.ts'
@@ -26,14 +25,15 @@ import {
   PATIENTS_AT_ONCE,
   type ImportCounts,
   type RunCallbacks,
-  type RunOptions,
 } from '../writes/import-run.ts'
 import type { Institution } from '../core/institution.ts'
 import { canPack } from '../charts/stored-chart.ts'
 import { ERASED_PERSON, isErasedPerson } from '../tombstones/consult.ts'
 import { parseResource } from '../tombstones/fingerprints.ts'
 import { importConversions, type ConversionOptions } from './import-conversions.ts'
-import { storeExport, storeWrites } from './store-fhir.ts'
+import { storeExport } from './store-fhir.ts'
+
+export { importChart } from './store-fhir.ts'
 
 export interface FhirImportOptions extends ConversionOptions, RunCallbacks {
   /** Default: 2 (packs) where the network takes them and this institution keeps the chart, else 1. */
@@ -150,18 +150,6 @@ export async function importFhir(
     refused,
     warnings: all,
   }
-}
-
-/** Stores resources in a chart that the caller has chosen and checked, as packs. It does not flush. */
-export async function importChart(
-  institution: Parts,
-  route: Omit<Route, 'patient'>,
-  resources: readonly PlannedResource[],
-  options: Pick<RunOptions, 'source' | 'by' | 'onStored' | 'onLateFailure'>,
-): Promise<Pick<FhirImportResult, 'stillOpen'>> {
-  const run = new ImportRun(institution, { ...options, indexSoon: true })
-  await storeWrites(run, route, resources)
-  return { stillOpen: run.stillOpen.flat() }
 }
 
 /** How many resources `importFhir` would leave out. It changes nothing. */

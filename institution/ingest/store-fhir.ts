@@ -7,13 +7,14 @@ import { AFFECTING_TYPES, mayAffectOthers } from '../../interop/updates/written.
 import { groupBy } from '../../primitives/group-by.ts'
 import { withAnswers } from '../core/answers.ts'
 import type { Route } from '../identity/import-routing.ts'
-import { ImportRun } from '../writes/import-run.ts'
-import { Overtaken } from '../writes/pack-import.ts'
+import { ImportRun, type RunOptions } from '../writes/import-run.ts'
+import { Overtaken } from '../writes/chart-writes.ts'
+import type { OpenRecord } from '../writes/earlier-labels.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { forgetStoredChart, readStoredChart, type ChartRecord } from '../charts/stored-chart.ts'
 import { TaggedChart, jsonOf } from '../charts/tagged-chart.ts'
 import { inCustodian } from '../updates/in-custodian.ts'
-import type { ResourceDraft } from '../writes/pack-import.ts'
+import type { PackImportOptions, ResourceDraft } from '../writes/pack-import.ts'
 
 const RESULTS: readonly unknown[] = ['Observation', 'DiagnosticReport']
 const UNFINISHED: readonly unknown[] = ['registered', 'partial', 'preliminary']
@@ -52,16 +53,22 @@ export async function lateAmong<T extends { place: ChartRecord; resource: Resour
   return late
 }
 
-/** Stores one account's part of a FHIR request, all at once. */
-export async function storeWrites(
-  run: ImportRun,
+type ChartOptions = Pick<RunOptions, 'source' | 'by' | 'onStored' | 'onLateFailure'> & Pick<PackImportOptions, 'atRevision'>
+
+/** Stores resources in a chart that the caller has chosen and checked, as packs. It does not flush. */
+export async function importChart(
+  institution: ImportRun['parts'],
   route: Omit<Route, 'patient'>,
   resources: readonly ResourceDraft[],
-): Promise<void> {
-  if (resources.every(({ joins }) => joins === undefined)) await run.storePacks(route, resources)
+  { atRevision, ...options }: ChartOptions,
+): Promise<{ readonly stillOpen: readonly OpenRecord[] }> {
+  const run = new ImportRun(institution, { ...options, indexSoon: true })
+  if (resources.every(({ joins }) => joins === undefined))
+    await run.storePacks(route, resources, { atRevision })
   else if (!(await inCustodian({ run, subject: route.subject }, 'storeJoined', resources)))
     throw new Overtaken()
   await settleOthers(run, route.subject, resources)
+  return { stillOpen: run.stillOpen.flat() }
 }
 
 /** Stores one account's resources from FHIR files. */

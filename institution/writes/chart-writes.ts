@@ -41,67 +41,105 @@ export interface StoredRecord {
 /** Results after which a new attempt from the current state can succeed. */
 const OUTDATED: ReadonlySet<unknown> = new Set([
   'CHART_CHANGED',
+  'CHART_ERASED',
   'CHART_FULL',
   'DEALING_INVALID',
   'PACK_NOT_STORED',
 ])
 
+const OVERTAKEN_MAX = 16
+
+/** What a write was worked out from has changed. Whoever worked it out must do so again. */
+export class Overtaken extends Error {}
+
+/** The ledger has not taken a write, but its records may be unchanged. */
+export class Outdated extends Overtaken {
+  /** The length of the chart's log. While that grows, a writer keeps trying. */
+  rows = 0
+}
+
 /**
- * Runs `change` on the current chart until it succeeds, or has failed for `patienceMs` while the
- * chart stood still. `change` must work out from the chart what is left to do. Throws
- * `IMPORT_CHART_FULL` and `IMPORT_CHART_ERASED`.
+ * The retry loop of every write. It repeats `attempt` after each error of the given kind. When it
+ * gives up, it throws that error's cause, or else `IMPORT_UPDATE_PENDING`.
  */
-export async function changeChart<T>(
+export async function untilStored<T>(
+  client: Client,
+  attempt: () => Promise<T>,
+  kind: typeof Overtaken = Overtaken,
+): Promise<T> {
+  let progress = { rows: -1, atMs: 0 }
+  for (let overtaken = 0; ; ) {
+    const atMs = client.nowMs()
+    try {
+      return await attempt()
+    } catch (error) {
+      if (!(error instanceof kind)) throw error
+      if (error instanceof Outdated) {
+        if (error.rows > progress.rows) progress = { rows: error.rows, atMs }
+        if (client.nowMs() < progress.atMs + IMPORT_DEFAULTS.patienceMs) continue
+      } else if (++overtaken < OVERTAKEN_MAX) continue
+      throw error.cause ?? updatePending('other writers keep changing the chart')
+    }
+  }
+}
+
+export function updatePending(reason: string): SteleError {
+  const message = `the update was not applied, because ${reason}; try again`
+  return new SteleError({ code: 'IMPORT_UPDATE_PENDING', message, retryable: true })
+}
+
+/**
+ * Runs `change` on the current chart until it succeeds, so `change` must work out from the chart
+ * what is left to do. A change that holds only `atRevision` gets one attempt, and its caller runs
+ * `untilStored`. Throws `IMPORT_CHART_FULL` and `IMPORT_CHART_ERASED`.
+ */
+export function changeChart<T>(
   parts: PackParts,
   subject: Uint8Array,
   change: (chart: StoredChart) => Promise<T>,
+  atRevision?: number,
 ): Promise<T> {
-  const { client } = parts
-  const { patienceMs, pauseMs } = IMPORT_DEFAULTS
-  let deadline = 0
-  let progress = -1
-  let chart = await readStoredChart(parts, subject)
-  const reread = (): Promise<StoredChart> => {
-    forgetStoredChart(parts, subject)
-    return readStoredChart(parts, subject)
-  }
-  for (;;) {
-    if (chart.log.head.erased || chart.log.chart.isClosed) {
-      const message = 'everything of this patient was erased'
-      throw new SteleError({
-        code: 'IMPORT_CHART_ERASED',
-        message,
-        details: { subject: toHex(subject) },
-      })
-    }
-    if (chart.log.rows.length > progress)
-      [deadline, progress] = [client.nowMs() + patienceMs, chart.log.rows.length]
-    let result: unknown
+  const attempt = async (): Promise<T> => {
+    const chart = await readWritable(parts, subject)
+    const rows = chart.log.rows.length
+    if (atRevision !== undefined && atRevision !== chart.log.head.revision) throw new Outdated()
     try {
-      return await change(chart)
-    } catch (error) {
-      // Waiting would only add to the overload.
-      if (errorCode(error) === 'CLIENT_BUSY') throw error
-      result = resultOf(error)
-      if (result === 'CHART_FULL') {
-        if (await hasChartLimit(client)) throw chartFull(chart.log)
-        await retry(client, () => catchUpIndex(client, subject))
-      }
-      const mayPass = isRetryable(error) || OUTDATED.has(result) || result === 'CHART_ERASED'
-      if (!mayPass || client.nowMs() >= deadline) throw error
-    } finally {
-      forgetStoredChart(parts, subject)
+      return await change(chart).finally(() => forgetStoredChart(parts, subject))
+    } catch (cause) {
+      await prepareRetry(parts, chart, cause)
+      if (atRevision !== undefined && resultOf(cause) === 'CHART_CHANGED') throw new Outdated()
+      throw Object.assign(new Outdated('', { cause }), { rows })
     }
-    if (result === 'CHART_CHANGED') {
-      // Another change, such as a backup, is complete, so there is nothing to wait for.
-      const { revision } = chart.log.head
-      chart = await reread()
-      if (chart.log.head.revision > revision && chart.log.head.pending === null) continue
-    }
-    // A random pause keeps two importers from displacing each other in step.
-    await sleep(pauseMs * (0.5 + client.random.bytes(1)[0]! / 128))
-    chart = await reread()
   }
+  return atRevision === undefined ? untilStored(parts.client, attempt, Outdated) : attempt()
+}
+
+async function readWritable(parts: PackParts, subject: Uint8Array): Promise<StoredChart> {
+  const chart = await readStoredChart(parts, subject)
+  if (!chart.log.head.erased && !chart.log.chart.isClosed) return chart
+  const message = 'everything of this patient was erased'
+  const details = { subject: toHex(subject) }
+  throw new SteleError({ code: 'IMPORT_CHART_ERASED', message, details })
+}
+
+/** Resolves when another attempt may succeed. Throws if none can. */
+async function prepareRetry(parts: PackParts, chart: StoredChart, error: unknown): Promise<void> {
+  const { client } = parts
+  const { subject } = chart.log.chart
+  const result = resultOf(error)
+  // Waiting would only add to an overload.
+  if (errorCode(error) === 'CLIENT_BUSY' || !(isRetryable(error) || OUTDATED.has(result))) throw error
+  if (result === 'CHART_FULL') {
+    if (await hasChartLimit(client)) throw chartFull(chart.log)
+    await retry(client, () => catchUpIndex(client, subject))
+  } else if (result === 'CHART_CHANGED' || result === 'CHART_ERASED') {
+    const { revision, pending } = (await readWritable(parts, subject)).log.head
+    // Another change, such as a backup, is complete, so there is nothing to wait for.
+    if (revision > chart.log.head.revision && pending === null) return
+  }
+  // A random pause keeps two importers from displacing each other in step.
+  await sleep(IMPORT_DEFAULTS.pauseMs * (0.5 + client.random.bytes(1)[0]! / 128))
+  forgetStoredChart(parts, subject)
 }
 
 /** Sends one call, the same bytes on every attempt, and waits for its commit. */

@@ -9,8 +9,8 @@
  *    comes before storing, so of two concurrent imports at least one sees the other. In its
  *    place, `assumePlain` lets `keepPack` tell them, which is still before the transaction.
  * 2. `describe` adds a memo of those labels to each descriptor that has room, for use in a
- *    recovery. Call `stored` once the entry is committed. Pass both the objects that `apply`
- *    returned, not copies.
+ *    recovery. Call `stored` once the entry is committed. Pass both the objects in `resources`,
+ *    not copies.
  * 3. `finishPacks` has the caller raise the earlier records that cite what is now restricted. They
  *    keep their old level until then. The custodian reports each one until it is settled, so the
  *    next import completes an interrupted one. For format 1, `finish` only reports such records.
@@ -45,10 +45,8 @@ import type { Institution } from '../core/institution.ts'
 import { findRecord, recordIdOf, type RecordScope } from '../charts/record-lookup.ts'
 import { entryKeyIn, recordIdIn, RecordNames } from '../charts/record-names.ts'
 import { IMPORT_DEFAULTS, retry, retryUnawaited } from '../core/retry.ts'
+import { Outdated } from './chart-writes.ts'
 import { isPlain, noteAnswer } from './plain-citations.ts'
-
-/** The resources inherit something after all. Their pack was not registered. */
-export class NotPlain extends Error {}
 
 /** A record that is stored at a lower level than what it cites now asks for. */
 export interface OpenRecord {
@@ -75,15 +73,17 @@ type Parts = Pick<Institution, 'client' | 'door'>
 
 /** The labels of one account during one import. Call `apply`, store, and then finish. */
 export class EarlierLabels {
+  /** The import's resources, at the levels that they inherit. */
+  resources: readonly PlannedResource[] = []
   readonly #scope: RecordScope
   readonly #parts: Parts
   readonly #others: readonly Uint8Array[]
-  /** What the custodian was told of each resource that `apply` returned. */
-  readonly #told = new Map<object, RememberedLabels>()
+  /** What the custodian was told of each of `resources`. */
+  #told = new Map<object, RememberedLabels>()
   readonly #withMemo = new Set<object>()
   readonly #packed = new Set<object>()
-  /** The resources whose labels go with their keys. */
-  #assumed: readonly PlannedResource[] | undefined
+  /** The labels go with the keys. */
+  #isAssumed = false
   /** As of the last pack's keys. Undefined if no labels have gone with any. */
   #wasSettled: boolean | undefined
 
@@ -98,30 +98,41 @@ export class EarlierLabels {
    * Raises each resource to the level of what it cites in any import. The custodian adds this
    * import before it answers, so of two imports at once, one sees the other.
    */
-  async apply(resources: readonly PlannedResource[]): Promise<PlannedResource[]> {
-    const told = resources.map((each) => this.#labelsOf(each))
-    const added = await this.#add(told.flatMap(itemsOf))
-    noteAnswer(this.#scope.subject, resources, added)
-    const raised = this.#raise(resources, added)
-    raised.forEach((resource, at) => this.#told.set(resource, told[at]!))
-    return raised
+  async apply(resources: readonly PlannedResource[]): Promise<readonly PlannedResource[]> {
+    this.assumePlain(resources)
+    this.#inherit(await this.#add(this.#items()))
+    return this.resources
   }
 
   /** As `apply` for resources that inherit nothing, but without a call. `keepPack` checks that. */
-  assumePlain(resources: readonly PlannedResource[]): readonly PlannedResource[] {
-    for (const each of resources) this.#told.set(each, this.#labelsOf(each))
-    return (this.#assumed = resources)
+  assumePlain(resources: readonly PlannedResource[]): void {
+    this.#told = new Map(resources.map((each) => [each, this.#labelsOf(each)]))
+    this.resources = resources
+    this.#isAssumed = true
   }
 
-  /** For each pack, before its transaction. Throws `NotPlain` after a wrong assumption. */
-  async keepPack(keys: PackKeys, entries: readonly EntryInput[]): Promise<void> {
+  /** Before each pack's transaction. After a wrong assumption, it raises `resources` and throws. */
+  readonly keepPack = async (keys: PackKeys, entries: readonly EntryInput[]): Promise<void> => {
     const { door: custodian } = this.#parts
-    if (this.#assumed === undefined) return custodian.keepPack(keys, entries)
-    const labels = labelsOf([...this.#told.values()].flatMap(itemsOf))
-    const { added, isSettled } = await custodian.keepWrite(keys, entries, labels)
-    noteAnswer(this.#scope.subject, this.#assumed, added)
-    if (!isPlain(added)) throw new NotPlain()
-    this.#wasSettled = isSettled
+    if (!this.#isAssumed) return custodian.keepPack(keys, entries)
+    const { added, isSettled } = await custodian.keepWrite(keys, entries, labelsOf(this.#items()))
+    this.#wasSettled = isSettled && isPlain(added)
+    if (isPlain(added)) return
+    this.#inherit(added)
+    throw new Outdated()
+  }
+
+  #inherit(added: LabelsAdded): void {
+    const told = this.resources.map((each) => this.#told.get(each)!)
+    noteAnswer(this.#scope.subject, this.resources, added)
+    this.resources = this.#raise(this.resources, added)
+    this.#told = new Map(this.resources.map((each, at) => [each, told[at]!]))
+    this.#packed.clear()
+    this.#isAssumed = false
+  }
+
+  #items(): Item[] {
+    return [...this.#told.values()].flatMap(itemsOf)
   }
 
   /**
@@ -170,8 +181,7 @@ export class EarlierLabels {
   ): Promise<{ readonly open: OpenRecord[]; readonly isBackedUp: boolean }> {
     const { client, door: custodian } = this.#parts
     // There was no pack to take them along.
-    if (this.#assumed && this.#wasSettled === undefined)
-      await this.#add([...this.#told.values()].flatMap(itemsOf))
+    if (this.#isAssumed && this.#wasSettled === undefined) await this.#add(this.#items())
     const packed = labelsOf([...this.#packed].flatMap((each) => itemsOf(this.#told.get(each)!)))
     const others = [...this.#told]
       .flatMap(([each, { resources }]) => (this.#packed.has(each) ? [] : resources))

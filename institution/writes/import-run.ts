@@ -11,19 +11,21 @@ import { historyOf } from '../../primitives/calls/chart-log.ts'
 import type { Confidentiality } from '../../primitives/calls/labels.ts'
 import { errorCode } from '../../primitives/error.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
+import { appendEntries, changeChart } from './chart-writes.ts'
 import { closeEntries } from './close-entries.ts'
 import { collectable, resolverAmong } from './collection.ts'
 import { importProviders, isForInstitutionChart } from './institution-chart.ts'
-import { EarlierLabels, NotPlain, type OpenRecord } from './earlier-labels.ts'
+import { EarlierLabels, type OpenRecord } from './earlier-labels.ts'
 import { requireTagKey } from '../enrolment/identity-check.ts'
 import type { Institution } from '../core/institution.ts'
 import { otherAccounts } from '../charts/merged-charts.ts'
-import { importPacked, type PackImportOptions } from './pack-import.ts'
+import { planEntries, type PackImportOptions, type VersionPlan } from './pack-import.ts'
 import { seemPlain } from './plain-citations.ts'
 import { importResources, type StoredRecord } from './record-import.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { retry } from '../core/retry.ts'
 import { forgetStoredChart, latestVersion, readStoredChart } from '../charts/stored-chart.ts'
+import type { StoredChart } from '../charts/stored-chart.ts'
 
 export const PATIENTS_AT_ONCE = 4
 /** No retry cures these, so they are thrown only after the other patients are stored. */
@@ -199,41 +201,36 @@ export class ImportRun {
     // 2. Raise each resource to the level of what it cites.
     const labels = new EarlierLabels(scope, this.parts, others)
     const isAssumed = others.length === 0 && (await this.#seemPlain(parts, scope, allowed))
-    const resources = isAssumed ? labels.assumePlain(allowed) : await labels.apply(allowed)
+    if (isAssumed) labels.assumePlain(allowed)
+    else await labels.apply(allowed)
     const areFinal = atRevision === undefined && !isAssumed
-    if (areFinal) this.countOffered(subject, resources)
+    if (areFinal) this.countOffered(subject, labels.resources)
 
-    // 3. Plan the versions, hand over the keys beside the staging, and commit.
-    const erased: PlannedResource[] = []
-    const callbacks = this.#callbacks(subject)
-    try {
-      await importPacked(parts, scope, recognise(resources), {
-        ...callbacks,
-        atRevision,
-        resolve: resources.length < own.length ? resolverAmong(own, resolve) : resolve,
+    const write = async (chart: StoredChart): Promise<VersionPlan['closed']> => {
+      // 3. Plan the versions that the chart lacks, unless a preview has done so.
+      const planned = await planEntries(chart, scope, recognise(labels.resources), {
+        ...this.#callbacks(subject),
+        resolve: allowed.length < own.length ? resolverAmong(own, resolve) : resolve,
         describe: (resource, entry) => labels.describe(resource, entry, route.tagKey),
-        keepPack: (keys, entries) => labels.keepPack(keys, entries),
         onStored: (resource, stored) => {
           labels.stored(resource)
           onStored?.(resource, stored)
-          callbacks.onStored(resource, stored)
-        },
-        onClosed: (resource, state) => {
-          if (state === 'erased') erased.push(resource as PlannedResource)
-          callbacks.onClosed?.(resource, state)
+          this.countStored(subject, resource as PlannedResource, stored)
         },
       })
-    } catch (error) {
-      if (!(error instanceof NotPlain)) throw error
-      // They no longer seem plain, so step 2 asks the custodian this time.
-      return this.storePacks(route, selected, basis)
+      // 4. Hand over the keys beside the staging, and commit.
+      await appendEntries(parts, chart, { ...planned, keepPack: labels.keepPack })
+      return planned.closed
     }
-    this.refused += own.length - resources.length
-    if (!areFinal) this.countOffered(subject, resources)
+    const closed = await changeChart(parts, subject, write, atRevision)
+    for (const { state } of closed) this.skipped[state]++
+    this.refused += own.length - allowed.length
+    if (!areFinal) this.countOffered(subject, labels.resources)
 
-    // 4. Close the earlier records that cite what is closed now, and back up what no memo holds.
+    // 5. Close the earlier records that cite what is closed now, and back up what no memo holds.
+    const erased = closed.filter(({ state }) => state === 'erased').map(({ resource }) => resource)
     if (labels.isSettled) void this.#closeEarlier(scope, labels).catch(this.options.onLateFailure)
-    else this.stillOpen.push(await this.#finish(scope, labels, erased))
+    else this.stillOpen.push(await this.#finish(scope, labels, erased as PlannedResource[]))
     if (!sharesLater) await this.shareLabels([subject, ...others])
   }
 

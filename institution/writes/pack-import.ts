@@ -1,5 +1,4 @@
-/** Imports the FHIR resources of one account as packs. */
-import type { PackKeyStore } from '../../client/actions/store-entries.ts'
+/** Works out which FHIR resources of one account become new versions, and makes their entries. */
 import type { Authorship } from '../../client/packs/descriptor.ts'
 import type { EntryInput } from '../../client/packs/plan-packs.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
@@ -17,7 +16,8 @@ import { LINKS_PROTOCOL } from '../../primitives/protocol.ts'
 import type { TagMeaning } from '../../privacy/tags.ts'
 import { askOnce, type SharedAnswers } from '../core/answers.ts'
 import { hasProtocol } from '../charts/chart-room.ts'
-import { appendEntries, changeChart, type StoredRecord } from './chart-writes.ts'
+import { appendEntries, changeChart, Overtaken } from './chart-writes.ts'
+import type { Appended, StoredRecord } from './chart-writes.ts'
 import { encodeNote } from '../charts/entry-note.ts'
 import type { ChartLinks } from '../links/chart-links.ts'
 import type { Linkable } from '../links/input-links.ts'
@@ -45,19 +45,10 @@ export interface PackImportOptions {
   readonly resolve?: Resolver | undefined
   /** Gives the descriptor to store in place of the entry's own. */
   readonly describe?: ((resource: FhirResource, entry: EntryInput) => Uint8Array) | undefined
-  /** Default: the custodian's. */
-  readonly keepPack?: PackKeyStore['keepPack'] | undefined
   /** Who writes. Default: the source. */
   readonly by?: Authorship | undefined
-  /** The resources hold only at this revision of the chart. At another, it throws `Overtaken`. */
+  /** The resources hold only at this revision of the chart. See `changeChart`. */
   readonly atRevision?: number | undefined
-}
-
-export class Overtaken extends Error {
-  /** Rethrows any other error. */
-  static only(error: unknown): undefined {
-    if (!(error instanceof Overtaken)) throw error
-  }
 }
 
 /** What a request adds to a resource, so that those of several requests can be stored together. */
@@ -239,36 +230,43 @@ export async function isStored(
 const timeOf = (changedMs: number | undefined): { readonly changedMs?: number } =>
   changedMs === undefined ? {} : { changedMs }
 
-/** Safe to repeat: what is stored is skipped, and an incomplete import goes on where it stopped. */
-export async function importPacked(
+type PlannedEntry = EntryInput & Pick<NewVersion, 'known'>
+
+/** What the chart lacks of the resources. An incomplete import goes on where it stopped. */
+export async function planEntries(
+  chart: StoredChart,
+  scope: RecordScope,
+  resources: readonly KnownResource[],
+  options: PackImportOptions,
+): Promise<Appended<PlannedEntry> & Pick<VersionPlan, 'closed'>> {
+  const { onStored, onProgress, resolve: outer } = options
+  const own = resolverOf(resources.map(({ resource }) => resource))
+  const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
+  const plan = await planOnce(chart, scope, resources)
+  if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
+  return {
+    closed: plan.closed,
+    kinds: LABEL_KINDS,
+    entries: await entriesOf(chart, scope, plan, { ...options, resolve }),
+    importId: (entries, revision) => importIdOf(scope, revision, entries),
+    onStored: ({ known }, stored) => onStored(known.resource, stored),
+    ...(onProgress && { onProgress }),
+  }
+}
+
+/** Stores resources at the levels that they have, without the other steps of `storePacks`. */
+export function importPacked(
   parts: PackParts,
   scope: RecordScope,
   resources: readonly KnownResource[],
   options: PackImportOptions,
 ): Promise<void> {
-  const { onStored, onClosed, onProgress, keepPack, resolve: outer, atRevision } = options
-  const own = resolverOf(resources.map(({ resource }) => resource))
-  const resolve: Resolver = (reference) => own(reference) ?? outer?.(reference)
-  const closed = await changeChart(parts, scope.subject, async (chart) => {
-    if (atRevision !== undefined && atRevision !== chart.log.head.revision) throw new Overtaken()
-    const plan = await planOnce(chart, scope, resources)
-    if (plan.closed.some(({ resource }) => 'onlyAfter' in resource)) throw new Overtaken()
-    await appendEntries(parts, chart, {
-      kinds: LABEL_KINDS,
-      entries: await entriesOf(chart, scope, plan, { ...options, resolve }),
-      keepPack,
-      importId: (list, revision) =>
-        importIdOf(
-          scope,
-          revision,
-          list.map((entry) => [entry, entry.known.digest]),
-        ),
-      onStored: ({ known }, stored) => onStored(known.resource, stored),
-      ...(onProgress && { onProgress }),
-    })
-    return plan.closed
-  })
-  for (const { resource, state } of closed) onClosed?.(resource, state)
+  const write = async (chart: StoredChart): Promise<void> => {
+    const planned = await planEntries(chart, scope, resources, options)
+    await appendEntries(parts, chart, planned)
+    for (const { resource, state } of planned.closed) options.onClosed?.(resource, state)
+  }
+  return changeChart(parts, scope.subject, write, options.atRevision)
 }
 
 /** The entries of a plan's new versions, with their notes, tags and links. */
@@ -277,7 +275,7 @@ async function entriesOf(
   scope: RecordScope,
   plan: VersionPlan,
   { resolve, by, describe }: PackImportOptions & { readonly resolve: Resolver },
-): Promise<readonly (EntryInput & Pick<NewVersion, 'known'>)[]> {
+): Promise<readonly PlannedEntry[]> {
   const { parts } = chart
   const { tagOf, entryOf } = entryMakerOf(parts, scope)
   const unlinked = plan.versions.map(({ changedMs, ...place }) => {
@@ -327,12 +325,12 @@ function withFirstTags(
 function importIdOf(
   { tags }: RecordScope,
   revision: number,
-  entries: readonly (readonly [EntryInput, string])[],
+  entries: readonly PlannedEntry[],
 ): Uint8Array {
-  const parts = entries.flatMap(([entry, digest]) => [
+  const parts = entries.flatMap((entry) => [
     toHex(entry.record),
     entry.version,
-    digest,
+    entry.known.digest,
     encodeFlags(entry),
     entry.descriptor.length,
     (entry.content as Uint8Array).length,

@@ -17,9 +17,9 @@
 import type { Authorship } from '../../../client/packs/descriptor.ts'
 import { withAnswers } from '../../../institution/core/answers.ts'
 import { importProviders } from '../../../institution/writes/institution-chart.ts'
-import { importChart } from '../../../institution/ingest/fhir-import.ts'
+import { importChart } from '../../../institution/ingest/store-fhir.ts'
 import { flushIndex } from '../../../institution/ingest/flush-index.ts'
-import { Overtaken } from '../../../institution/writes/pack-import.ts'
+import { Overtaken, untilStored } from '../../../institution/writes/chart-writes.ts'
 import { recordIdIn } from '../../../institution/charts/record-names.ts'
 import { latestVersion, readStoredChart } from '../../../institution/charts/stored-chart.ts'
 import type { StoredRecord } from '../../../institution/writes/record-import.ts'
@@ -29,7 +29,6 @@ import { toHex } from '../../../primitives/bytes.ts'
 import { errorCode, SteleError } from '../../../primitives/error.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { Refusal } from '../../core/refusal.ts'
 import { SOURCE } from '../ids.ts'
 import { OpenChart } from './chart.ts'
 import { Journal, type ChartChange } from './journal.ts'
@@ -82,9 +81,13 @@ export async function commit(
       // A repeated request also finishes what follows a patient's packs, such as relabelling.
       if (changed.length > 0 || (resources.length > 0 && !chart.isInstitutionChart))
         await store(context, chart, { resources }, versions).catch(async (error: unknown) => {
-          Overtaken.only(error)
-          if (changed.length > 0 && !hasSteps) throw error
-          for (const each of parts) await complete(context, each, versions)
+          if (!(error instanceof Overtaken) || (changed.length > 0 && !hasSteps)) throw error
+          for (const part of parts) {
+            const change = { account: chart.account, resources: part.resources }
+            const stored = await complete(context, change, part.mayFollow, versions)
+            const kept = new Set(stored.map(({ name }) => name))
+            for (const each of part.changed) if (!kept.has(each.name)) part.onReplaced(each)
+          }
         })
       for (const each of parts) await addUnreported(each, versions)
       release(chartLock(chart.account))
@@ -96,35 +99,19 @@ export async function commit(
   await (hasSteps ? context.service(Journal).cover(changing, storeAll) : storeAll())
 }
 
-const ATTEMPTS_MAX = 16
-
-/** Repeats a step until it has a result. Only the times that it is overtaken count against it. */
-export async function untilDone<T>(step: () => Promise<T | undefined>): Promise<T> {
-  for (let overtaken = 0; overtaken < ATTEMPTS_MAX;) {
-    try {
-      const result = await step()
-      if (result !== undefined) return result
-    } catch (error) {
-      Overtaken.only(error)
-      overtaken++
-    }
-  }
-  throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'other writers keep changing the chart; try again')
-}
-
-async function complete(
+/** For a change that can no longer be refused. Returns the resources that nothing has replaced. */
+function complete(
   context: GatewayContext,
-  change: Change,
+  { account, ...change }: ChartChange,
+  mayFollow: Change['mayFollow'],
   versions: Versions,
-): Promise<void> {
-  const stored = await untilDone(async () => {
-    const chart = await OpenChart.open(context.institution, change.chart.account)
-    const resources = await rebase(chart, change.resources, change.mayFollow)
-    await store(context, chart, { resources }, versions)
+): Promise<Checked[]> {
+  return untilStored(context.institution.client, async () => {
+    const chart = await OpenChart.open(withAnswers(context.institution), account)
+    const resources = await rebase(chart, change.resources, mayFollow)
+    await store(context, chart, { ...change, resources }, versions, chart.stored.log.head.revision)
     return resources
   })
-  const kept = new Set(stored.map(({ name }) => name))
-  for (const each of change.changed) if (!kept.has(each.name)) change.onReplaced(each)
 }
 
 /** The importer reports no version that it finds stored, as after a lost response. */
@@ -140,24 +127,13 @@ async function addUnreported({ chart, changed }: Change, versions: Versions): Pr
 }
 
 /** The importer skips what is stored already, and what a later write has replaced. */
-export async function replay(
-  context: GatewayContext,
-  changes: readonly ChartChange[],
-): Promise<void> {
-  const failures: unknown[] = []
-  for (const { account, ...change } of changes) {
-    await context.locks
-      .run(chartLock(account), async () => {
-        const chart = await OpenChart.open(context.institution, account)
-        const resources = await rebase(chart, change.resources, () => false)
-        await store(context, chart, { ...change, resources })
-      })
-      .catch((error: unknown) => {
-        // The patient has been erased since.
-        if (errorCode(error) !== 'GATEWAY_NO_PATIENT') failures.push(error)
-      })
-  }
-  if (failures.length > 0) throw failures[0]
+export async function replay(context: GatewayContext, change: ChartChange): Promise<void> {
+  await context.locks
+    .run(chartLock(change.account), () => complete(context, change, () => false, new Map()))
+    .catch((error: unknown) => {
+      // The patient has been erased since.
+      if (errorCode(error) !== 'GATEWAY_NO_PATIENT') throw error
+    })
   await flushIndex(context.institution.door)
 }
 
@@ -166,13 +142,15 @@ async function store(
   { logger }: GatewayContext,
   { institution, isInstitutionChart, scope: { subject }, tagKey }: OpenChart,
   { resources, by }: Omit<ChartChange, 'account'>,
-  versions: Versions = new Map(),
+  versions: Versions,
+  atRevision?: number,
 ): Promise<void> {
   const onStored = ({ record, version }: StoredRecord): void =>
     void versions.set(toHex(record), version)
   if (isInstitutionChart) {
     const message = await importProviders(institution, SOURCE, resources, {
       by,
+      atRevision,
       onStored: (_resource, stored) => onStored(stored),
     })
     if (message !== undefined) throw new SteleError({ code: 'IMPORT_CHART_FULL', message })
@@ -181,6 +159,7 @@ async function store(
   const { stillOpen } = await importChart(institution, { subject, tagKey }, resources, {
     source: SOURCE,
     by,
+    atRevision,
     onStored: (_subject, _resource, stored) => onStored(stored),
     onLateFailure: (error) =>
       logger.warn({ account: toHex(subject), error }, 'the labels of a write were not finished'),

@@ -25,8 +25,9 @@ export const severalMatches = (): Refusal => preconditionFailed('the condition h
 export const notCollected = (): Refusal =>
   new Refusal(403, 'COLLECTION_REFUSED', 'the patient has forbidden the collection of this data')
 
-export const staleVersion = (): Refusal =>
-  preconditionFailed('If-Match does not name the current version, or the record has just changed')
+const STALE = 'If-Match does not name the current version, or the record has just changed'
+export const staleVersion = (): Refusal => preconditionFailed(STALE)
+export const isStale = (refusal: Refusal | undefined): boolean => refusal?.message === STALE
 
 export const notWritable = (message: string): Refusal =>
   new Refusal(405, 'GATEWAY_NOT_WRITABLE', message)

@@ -70,7 +70,7 @@ export async function serveWrites(
   context.every('transactions', JOURNAL_PAUSE_MS, () =>
     context
       .service(Journal)
-      .finish(async (change) => (await import('./commit.ts')).replay(context, [change])),
+      .finish(async (change) => (await import('./commit.ts')).replay(context, change)),
   )
   context.keepSwept(mismatchStore(context), context.service(Unfiled).store())
   const load = new WriteLoad()

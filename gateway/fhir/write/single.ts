@@ -1,5 +1,6 @@
 /** Create, update, patch and deletion of one resource. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
+import { Overtaken, untilStored } from '../../../institution/writes/chart-writes.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -8,13 +9,12 @@ import { parseBody, parseUpload } from './body.ts'
 import { fileDocument, isDocument } from './document.ts'
 import { changeOf } from './existing.ts'
 import { feedIdentity, isIdentityFeed } from './identity-feed.ts'
+import { isStale } from './refusals.ts'
 import { etagOf, locationOf, outcomeOfDeletion, outcomeOfWritten } from './responses.ts'
 import { preferenceOf, representationOf } from './responses.ts'
 import type { Written } from './results.ts'
 import { transact } from './transact.ts'
-import { writeOf, type WriteRequest } from './write.ts'
-
-const ATTEMPTS_MAX = 4
+import { writeOf, type Write, type WriteRequest } from './write.ts'
 
 const askedBy = ({ method, url, headers }: FastifyRequest): WriteRequest => ({
   method,
@@ -54,17 +54,19 @@ export async function changeOne(
 ): Promise<FastifyReply> {
   const caller = await authenticate(context, request)
   const asked = askedBy(request)
-  for (let attempt = 1; ; attempt++) {
-    const [write, written] = await context.locks.run(`change ${asked.url}`, async () => {
-      const change = await changeOf(context, caller, asked, request.body as Uint8Array | undefined)
-      if (change.refusal !== undefined) throw change.refusal
-      return [change, await transact(context, caller, [change], { isAtomic: true })] as const
-    })
-    if (write.refusal?.status === 412 && attempt < ATTEMPTS_MAX) continue
+  const attempt = async (): Promise<[Write, Written | undefined]> => {
+    const write = await changeOf(context, caller, asked, request.body as Uint8Array | undefined)
     if (write.refusal !== undefined) throw write.refusal
-    if (write.deletes) return sendFhir(reply, 200, outcomeOfDeletion(write))
-    return send(context, caller, reply, written.get(write)!)
+    const written = await transact(context, caller, [write], { isAtomic: true, isAttempt: true })
+    if (isStale(write.refusal)) throw new Overtaken('', { cause: write.refusal })
+    return [write, written.get(write)]
   }
+  const [write, written] = await context.locks.run(`change ${asked.url}`, () =>
+    untilStored(context.institution.client, attempt),
+  )
+  if (write.refusal !== undefined) throw write.refusal
+  if (write.deletes) return sendFhir(reply, 200, outcomeOfDeletion(write))
+  return send(context, caller, reply, written!)
 }
 
 async function send(

@@ -21,6 +21,7 @@
 import { claimIdentity } from '../../../institution/enrolment/identity-check.ts'
 import { retry } from '../../../institution/core/retry.ts'
 import { forgetTombstones } from '../../../institution/tombstones/consult.ts'
+import { untilStored } from '../../../institution/writes/chart-writes.ts'
 import { asText, valuesAt } from '../../../interop/fhir/json.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -32,7 +33,7 @@ import { isLedgerId } from '../ids.ts'
 import { CATALOGUE_TYPES, Unfiled } from '../unfiled.ts'
 import { OpenCharts } from './chart.ts'
 import { ChosenIds } from './chosen-ids.ts'
-import { authorshipOf, untilDone } from './commit.ts'
+import { authorshipOf } from './commit.ts'
 import { findHomes, replaceAccounts, type Homed } from './homes.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { withLocks } from '../../core/locks.ts'
@@ -64,6 +65,8 @@ export interface TransactOptions {
   readonly isImport?: boolean
   /** The Patient of a document. Nothing is stored without it, or in another patient's chart. */
   readonly patient?: Write
+  /** The caller makes the writes from stored records, and so handles `Overtaken` itself. */
+  readonly isAttempt?: boolean
 }
 
 /**
@@ -82,7 +85,7 @@ export async function transact(
   // Two requests must not give one alias to two resources.
   const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
   const ids = named.map(({ type, id }) => `alias ${type}/${id}`)
-  return withLocks(context.locks, ids, () => untilDone(() => run.attempt()))
+  return withLocks(context.locks, ids, () => options.isAttempt ? run.attempt() : untilStored(context.institution.client, () => run.attempt()))
 }
 
 type Patients = Map<Write, PatientTarget>
@@ -130,18 +133,21 @@ class Run {
     this.#institutionChart = toHex(context.institution.client.signer().id)
   }
 
-  /** Undefined only if it has refused a write or enrolled a patient, so the attempts end. */
-  async attempt(): Promise<ReadonlyMap<Write, Written> | undefined> {
-    const open = this.#writes.filter(({ refusal }) => refusal === undefined)
-    const isStopped =
-      this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
-    if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
+  /** A pass that stores nothing has refused a write or enrolled a patient, so the passes end. */
+  async attempt(): Promise<ReadonlyMap<Write, Written>> {
+    for (;;) {
+      const open = this.#writes.filter(({ refusal }) => refusal === undefined)
+      const isStopped =
+        this.#options.isAtomic && this.#writes.some(({ refusal, isCopy }) => refusal && !isCopy)
+      if (isStopped || this.#options.patient?.refusal || open.length === 0) return new Map()
 
-    const patients = await this.#findPatients(open)
-    if (!isClean(open)) return undefined
-    const placement = await this.#place(open, patients)
-    if (!isClean(open) || !(await this.#enrolNewcomers(placement))) return undefined
-    return this.#store(placement)
+      const patients = await this.#findPatients(open)
+      if (!isClean(open)) continue
+      const placement = await this.#place(open, patients)
+      if (!isClean(open) || !(await this.#enrolNewcomers(placement))) continue
+      const written = await this.#store(placement)
+      if (written !== undefined) return written
+    }
   }
 
   async #findPatients(writes: readonly Write[]): Promise<Patients> {
