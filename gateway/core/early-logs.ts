@@ -1,5 +1,7 @@
 /** The charts that one request reads before it has their locks, so that it need not ask again. */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import { failureOf } from '../../client/failed-call.ts'
+import type { TombstoneAnswer } from '../../custodian-api/messages/tombstones.ts'
 import { readLog } from '../../institution/charts/row-rounds.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 import type { GatewayContext } from './context.ts'
@@ -10,11 +12,12 @@ const AGE_MS_MAX = 5_000
 
 interface EarlyLog {
   readonly log: Promise<ChartLog | undefined>
+  tombstones?: Promise<TombstoneAnswer | undefined>
   readonly isCurrent: () => boolean
 }
 
 export class EarlyLogs {
-  /** By account. Undefined after a failure, as for `read`. */
+  /** By account. */
   readonly tagKeys = new Map<string, Promise<Uint8Array | undefined>>()
   readonly #context: GatewayContext
   readonly #reads = new Map<string, EarlyLog>()
@@ -25,27 +28,41 @@ export class EarlyLogs {
 
   /** Asks the node and the custodian side by side, for a chart that the request is likely to need. */
   expect(account: string): void {
-    const tagKey = this.#context.institution.door.tagKey(fromHex(account)).catch(() => undefined)
-    this.tagKeys.set(account, tagKey)
-    void this.read(account)
+    const { door: custodian } = this.#context.institution
+    const subject = fromHex(account)
+    const read = this.#begin(account)
+    read.tombstones = this.#optional(custodian.tombstones({ kind: 'accounts', value: [subject] }))
+    this.tagKeys.set(account, this.#optional(custodian.tagKey(subject)))
   }
 
-  /** Undefined after a failure. The step that needs the chart then asks, and reports its error. */
   read(account: string): Promise<ChartLog | undefined> {
-    const known = this.current(account)
-    if (known !== undefined) return known
+    return (this.current(account) ?? this.#begin(account)).log
+  }
+
+  /**
+   * The read, unless a holder of the chart's lock has finished since it began. For whoever holds
+   * the lock now, it is therefore as good as a read under the lock.
+   */
+  current(account: string): EarlyLog | undefined {
+    const read = this.#reads.get(account)
+    return read?.isCurrent() ? read : undefined
+  }
+
+  #begin(account: string): EarlyLog {
     const { locks, institution } = this.#context
     const isUndisturbed = locks.watch(chartLock(account))
     const untilMs = performance.now() + AGE_MS_MAX
-    const log = readLog(institution.client, fromHex(account)).catch(() => undefined)
-    const isCurrent = (): boolean => isUndisturbed() && performance.now() < untilMs
-    this.#reads.set(account, { log, isCurrent })
-    return log
+    const log = this.#optional(readLog(institution.client, fromHex(account)))
+    const read = { log, isCurrent: () => isUndisturbed() && performance.now() < untilMs }
+    this.#reads.set(account, read)
+    return read
   }
 
-  /** The read, unless a holder of the chart's lock has finished since it began. */
-  current(account: string): Promise<ChartLog | undefined> | undefined {
-    const read = this.#reads.get(account)
-    return read?.isCurrent() ? read.log : undefined
+  /** Undefined after a failure. The step that needs the answer asks again, and reports its error. */
+  #optional<T>(answer: Promise<T>): Promise<T | undefined> {
+    return answer.catch((error: unknown) => {
+      this.#context.logger.debug(failureOf(error), 'an early read of a chart failed')
+      return undefined
+    })
   }
 }

@@ -15,11 +15,7 @@ import {
   resourceSelector,
   routePatients,
 } from '../identity/import-routing.ts'
-import type {
-  EnrolmentLock,
-  RoutingOptions,
-  UnroutedPatient,
-} from '../identity/import-routing.ts'
+import type { EnrolmentLock, RoutingOptions, UnroutedPatient } from '../identity/import-routing.ts'
 import {
   ImportRun,
   PATIENTS_AT_ONCE,

@@ -53,7 +53,8 @@ export async function lateAmong<T extends { place: ChartRecord; resource: Resour
   return late
 }
 
-type ChartOptions = Pick<RunOptions, 'source' | 'by' | 'onStored' | 'onLateFailure'> & Pick<PackImportOptions, 'atRevision'>
+type ChartOptions = Pick<RunOptions, 'source' | 'by' | 'onStored' | 'onLateFailure'> &
+  Pick<PackImportOptions, 'atRevision'>
 
 /** Stores resources in a chart that the caller has chosen and checked, as packs. It does not flush. */
 export async function importChart(

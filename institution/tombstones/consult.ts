@@ -50,14 +50,20 @@ async function erasedCharts(
 }
 
 const questionOf = (subject: Uint8Array): string => `tombstones ${toHex(subject)}`
+const erasedAmong = (accounts: Uint8Array[]): string => `erased ${accounts.map(toHex).join()}`
 
 /** The shared answers that follow from an account's tombstones, and are forgotten with them. */
 export const afterTombstones = (parts: SharedAnswers, subject: Uint8Array): SharedAnswers =>
   askOnce(parts, questionOf(subject), () => withAnswers({}))
 
-/** Call it when an account has been given identifiers, which may be those of an erased one. */
+/** Call it when an account may have been given identifiers, such as those of an erased one. */
 export function forgetTombstones({ parts, log }: StoredChart): void {
   parts.answers?.delete(questionOf(log.chart.subject))
+}
+
+/** Takes the custodian's empty answer about one account. A merged account is asked about again. */
+export function noteNoErasedCharts(parts: PackParts, subject: Uint8Array): void {
+  afterTombstones(parts, subject).answers?.set(erasedAmong([subject]), [])
 }
 
 /** Those of the chart, of the accounts merged with it, and of her former accounts. Usually none. */
@@ -75,8 +81,9 @@ async function tombstonesOf(
     if (tagKey) all.push(new ClosedRecords(other, createTagDictionary(tagKey)))
   }
   const sinceMs = Number(log.rows[0]?.timeMs ?? Infinity)
-  const erased = await askOnce(afterTombstones(parts, subject), 'erased', () =>
-    erasedCharts(parts, { kind: 'accounts', value: [subject, ...others] }, sinceMs),
+  const accounts = [subject, ...others]
+  const erased = await askOnce(afterTombstones(parts, subject), erasedAmong(accounts), () =>
+    erasedCharts(parts, { kind: 'accounts', value: accounts }, sinceMs),
   )
   return [...all, ...erased]
 }

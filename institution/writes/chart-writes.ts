@@ -30,6 +30,7 @@ import {
   type PackParts,
   type StoredChart,
 } from '../charts/stored-chart.ts'
+import { forgetTombstones } from '../tombstones/consult.ts'
 
 export interface StoredRecord {
   readonly record: Uint8Array
@@ -68,7 +69,7 @@ export async function untilStored<T>(
   kind: typeof Overtaken = Overtaken,
 ): Promise<T> {
   let progress = { rows: -1, atMs: 0 }
-  for (let overtaken = 0; ; ) {
+  for (let overtaken = 0; ;) {
     const atMs = client.nowMs()
     try {
       return await attempt()
@@ -106,6 +107,7 @@ export function changeChart<T>(
     try {
       return await change(chart).finally(() => forgetStoredChart(parts, subject))
     } catch (cause) {
+      forgetTombstones(chart)
       await prepareRetry(parts, chart, cause)
       if (atRevision !== undefined && resultOf(cause) === 'CHART_CHANGED') throw new Outdated()
       throw Object.assign(new Outdated('', { cause }), { rows })
@@ -128,7 +130,8 @@ async function prepareRetry(parts: PackParts, chart: StoredChart, error: unknown
   const { subject } = chart.log.chart
   const result = resultOf(error)
   // Waiting would only add to an overload.
-  if (errorCode(error) === 'CLIENT_BUSY' || !(isRetryable(error) || OUTDATED.has(result))) throw error
+  if (errorCode(error) === 'CLIENT_BUSY' || !(isRetryable(error) || OUTDATED.has(result)))
+    throw error
   if (result === 'CHART_FULL') {
     if (await hasChartLimit(client)) throw chartFull(chart.log)
     await retry(client, () => catchUpIndex(client, subject))

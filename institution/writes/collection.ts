@@ -71,9 +71,9 @@ export async function directivesOf({ client }: Asker, subject: Uint8Array): Prom
 }
 
 async function rulesOf(parts: Asker, subject: Uint8Array): Promise<Rules> {
-  // A round brings them with the chart. The step that asked for that reports its failure.
+  // A round brings them with the chart.
   const asked = sharesRows(parts.client) ? askedChart(parts, subject) : undefined
-  const sent = (await asked?.catch(() => undefined))?.log.collection?.map(decoded)
+  const sent = (await asked)?.log.collection?.map(decoded)
   const listed = (sent ?? (await directivesOf(parts, subject))).filter(({ rules }) =>
     rules.some(({ actions }) => actions.includes('collect')),
   )

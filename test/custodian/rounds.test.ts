@@ -53,19 +53,21 @@ function watchCalls(t: Test, unknown: string[] = []): string[] {
 }
 
 for (const count of [1, 16, 64]) {
-  t.test(`a round of ${count} writes takes four calls`, async (t) => {
+  t.test(`a round of ${count} writes takes three calls`, async (t) => {
     const { client, keys } = await openDoor(t)
     const calls = watchCalls(t)
     const syncs = t.capture(Lookup.prototype, 'flush', Lookup.prototype.flush)
     const write = async (n: number): Promise<void> => {
       const subject = id(n)
-      await client.tagKey(subject)
-      await client.tombstones({ kind: 'accounts', value: [subject] })
+      await Promise.all([
+        client.tagKey(subject),
+        client.tombstones({ kind: 'accounts', value: [subject] }),
+      ])
       await client.keepWrite(keysOf(n), [ENTRY], LABELS)
       await client.finishLabels({ subject, packed: LABELS, others: [], indexSoon: true })
     }
     await Promise.all(range(count).map(write))
-    const alone = ['relation', 'tombstones', 'keepWrite', 'finishLabels']
+    const alone = ['round', 'keepWrite', 'finishLabels']
     t.same(calls, count === 1 ? alone : alone.map(() => 'round'))
     t.equal(syncs.calls.length, 1, 'the lookup of packs is synced once')
     for (const n of range(count)) {

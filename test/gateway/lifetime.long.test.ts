@@ -5,6 +5,8 @@ import { getChartLog, sendAndWait, setDirective } from '../../client/actions/all
 import { withTransport } from '../../client/create-client.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
 import { catchUpIndex } from '../../client/packs/chart-index.ts'
+import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
+import { serveUpdate } from '../../custodian/updates/serve.ts'
 import { callerOf } from '../../gateway/auth/caller.ts'
 import { profileOf } from '../../gateway/auth/tokens.ts'
 import { Scopes } from '../../gateway/auth/scopes.ts'
@@ -21,6 +23,7 @@ import { refusalOf } from '../../gateway/core/refusal.ts'
 import { gatewayKeyOf } from '../../gateway/database/key.ts'
 import { sendRefusal } from '../../gateway/fhir/http.ts'
 import { serveWrites } from '../../gateway/fhir/write/routes.ts'
+import { receive } from '../../gateway/mllp/receive.ts'
 import { readText } from '../../host/yaml.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { levelOf } from '../../institution/charts/stored-chart.ts'
@@ -32,6 +35,7 @@ import { COARSE_CLASSES } from '../../primitives/calls/labels.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
+import { order, oru, result } from '../helpers/feed-messages.ts'
 import { enrolPatient, observationsAt } from '../helpers/gateway-patient.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
@@ -87,6 +91,8 @@ async function checkReadBack(t, { id, written }) {
 // A second gateway's write path, in this process, where its calls can be counted.
 const cost = { calls: 0, transactions: 0, rows: 0, custodian: 0 }
 const methods = []
+/** The custodian's requests as they leave, and the node's calls as they return. */
+const steps = []
 const counted = (transport) => ({
   name: transport.name,
   nodes: () => transport.nodes().map(counted),
@@ -99,6 +105,7 @@ const counted = (transport) => ({
     cost.calls++
     if (method === 'tx_send' || method === 'chart_commit') cost.transactions++
     methods.push(method)
+    steps.push(method)
     for (const chart of answer.charts ?? []) cost.rows += chart?.rows.length ?? 0
     if (method === 'chart_changes') cost.rows += answer.rows.length
     return answer
@@ -110,6 +117,7 @@ const door = new Proxy(hospital.door, {
     (target, name) =>
     (...args) => {
       cost.custodian++
+      steps.push(name)
       return target[name](...args)
     },
 })
@@ -275,7 +283,7 @@ async function countedRoutes(t) {
   const { config: path, fhir, token } = net.gateway(1)
   const config = loadGatewayConfig(path)
   const masterKey = await gatewayKeyOf(config, readText(join(net.folderOf(1), 'passphrase')).trim())
-  const institution = { ...hospital, client: withTransport(client, client.transport) }
+  const institution = { ...hospital, door, client: withTransport(client, client.transport) }
   const own = new GatewayContext(config, { institution, rpc, masterKey, logger: console })
   own.every = () => {}
   const app = createListener(config, config.fhir)
@@ -296,7 +304,7 @@ async function countedRoutes(t) {
       headers,
       body: JSON.stringify(resource),
     })
-  return { own, post, account: caller.client.signer().id }
+  return { own, post, grant: caller.grant, account: caller.client.signer().id }
 }
 
 await t.test('a round of writes reads the ledger once, and obeys a suspension', LONG, async (t) => {
@@ -309,7 +317,7 @@ await t.test('a round of writes reads the ledger once, and obeys a suspension', 
   )
   const isRead = (method) => !/^(?:tx_|chart_(?:stage|commit|keep|round))/.test(method)
   async function readsOf(count) {
-    methods.length = 0
+    methods.length = steps.length = 0
     const answers = await Promise.all(
       patients.slice(0, count).map((each) => post(observation(each))),
     )
@@ -324,6 +332,16 @@ await t.test('a round of writes reads the ledger once, and obeys a suspension', 
     // A first write proves its caller, and one that meets a backup reads its chart again.
     for (let left = 5; left > 0 && reads.length > 1; left--) reads = await readsOf(count)
     t.same(reads, ['visit_rows'], `${count} writes to as many patients`)
+    const questions = steps.splice(0, steps.indexOf('visit_rows'))
+    t.same(
+      questions,
+      range(count).flatMap(() => ['tombstones', 'tagKey']),
+      'beside that call',
+    )
+    t.notOk(
+      steps.some((step) => questions.includes(step)),
+      'and not after it',
+    )
     if (count === 1) t.equal(methods.length, 3, 'the others are the staging and the transaction')
   }
   await currentStanding(own, account)
@@ -346,6 +364,86 @@ await t.test('a round of writes reads the ledger once, and obeys a suspension', 
     await identity('resume', { account, without: [] })
   }
   t.equal((await post(observation(patients[0]))).statusCode, 201)
+})
+
+/** The shortest of several, since one may be the first of its kind, or meet a backup. */
+async function stepsOf(write) {
+  const all = []
+  for (const n of range(4)) {
+    steps.length = 0
+    await write(n)
+    all.push([...steps])
+  }
+  return all.sort((a, b) => a.length - b.length)[0]
+}
+
+await t.test(
+  'a write takes three steps in a row, and a message one transaction',
+  LONG,
+  async (t) => {
+    const { own, post, grant } = await countedRoutes(t)
+    const patient = await newPatient()
+    t.same(await stepsOf(() => post(observation(patient))), [
+      ...['tombstones', 'tagKey', 'visit_rows'],
+      ...['keepWrite', 'chart_round'],
+      ...['chart_commit', 'finishLabels'],
+    ])
+
+    // The custodian's part runs here. Its own requests would not leave its process.
+    t.capture(hospital.door, 'update', (...asked) => serveUpdate(own.institution, ...asked))
+    const feed = async (n) => {
+      const text = oru(n + 2, order('F', { 3: `F${n}` }), result(`${n}`))
+      const person = `${patient.id.slice(0, 12)}^^^&2.999.62&ISO^MR||Stepney^Una||19620601|F`
+      const bytes = Buffer.from(text.replace(/B-100[^\r]*/, person))
+      const [ack] = await Array.fromAsync(
+        receive(own, { ...grant, scope: 'system/*.cu' }, { bytes }),
+      )
+      t.match(Buffer.from(ack).toString(), /MSA\|AA/)
+    }
+    // It also looks for its place in the review queue, if another test has left a message there.
+    const taken = (await stepsOf(feed)).filter((step) => step !== 'findAccounts')
+    t.same(taken, [
+      ...['visit_rows', 'matchPatients', 'update'],
+      ...['patient', 'visit_rows', 'tagKey', 'addLabels', 'tombstones'],
+      ...['keepPack', 'chart_round', 'chart_commit', 'finishLabels'],
+    ])
+  },
+)
+
+await t.test('an erased record stays out if its tombstone comes late', LONG, async (t) => {
+  const { own, post } = await countedRoutes(t)
+  const [former, waiting, staging] = await Promise.all(range(3).map(newPatient))
+  const numberOf = ({ id }) => ({ system: `urn:example:lifetime:${id.slice(0, 8)}`, value: id })
+  const identify = ({ id }, ...identifier) =>
+    send('PUT', `Patient/${id}`, { resourceType: 'Patient', id, identifier })
+  const erased = { valueInteger: serial++, effectiveDateTime: '2020-02-02' }
+  await identify(former, numberOf(waiting), numberOf(staging))
+  for (const each of [observation(former, erased), observation(staging)])
+    t.equal((await post(each)).statusCode, 201)
+  const args = { subject: former.subject }
+  await sendAndWait(former.client, { contract: 'charts', call: 'eraseAll', args })
+  const identity = toIdentity({ identifiers: [numberOf(waiting)] })
+  await eventually(
+    () => Promise.all([hospital.door.tagKey(former.subject), hospital.door.findAccounts(identity)]),
+    ([tagKey, accounts]) => tagKey === undefined && accounts.length === 0,
+  )
+
+  const joins = t.capture(own.service(ChartTurns), 'take', ChartTurns.prototype.take)
+  const [posted] = await own.locks.run(chartLock(waiting.id), async () => {
+    const started = Promise.resolve(post(observation(waiting, erased)))
+    await eventually(async () => joins.calls.length, Boolean)
+    await hospital.door.claimIdentity(waiting.subject, identity, 'add')
+    return [started]
+  })
+  t.equal((await posted).statusCode, 410, 'she got her old number while it waited for its turn')
+  t.equal((await post(observation(waiting, erased))).statusCode, 410, 'or before it began')
+
+  const keeping = t.capture(hospital.door, 'keepWrite', async (...asked) => {
+    keeping.restore()
+    await identify(staging, numberOf(staging))
+    return hospital.door.keepWrite(...asked)
+  })
+  t.equal((await post(observation(staging, erased))).statusCode, 410, 'or while it was staged')
 })
 
 await t.test('a plain write is acknowledged before its labels are finished', async (t) => {
@@ -380,8 +478,10 @@ for (const moment of ['before the write', 'before its keys', 'after its keys']) 
       return keepWrite(...asked).finally(() => close('after its keys'))
     })
     await close('before the write')
+    steps.length = 0
     const written = await writeHere(citing())
     t.equal(keeping.calls.length, 1)
+    t.notOk(steps.includes('addLabels'), 'the answer to its keys told the level')
     const { chart, rows } = await getChartLog(hospital.client, patient.subject)
     const versions = historyOf(chart, fromHex(written.id))
     t.same(versions.map(levelOf), ['R'])

@@ -69,6 +69,13 @@ t.test('an early read ends when a holder of the lock finishes', async (t) => {
   const logs = new EarlyLogs({ locks, institution: fakeNode() })
   await locks.run(chartLock(A), () => Promise.all([logs.read(A), logs.read(B)]))
   t.equal(logs.current(A), undefined)
-  await locks.run(chartLock(B), async () => t.match(await logs.current(B), { home: B }))
+  await locks.run(chartLock(B), async () => t.match(await logs.current(B).log, { home: B }))
   t.equal(logs.current(B), undefined)
+})
+
+t.test('an early read that fails is logged by its code', async (t) => {
+  const logger = { debug: t.captureFn(() => {}) }
+  const logs = new EarlyLogs({ locks: new WatchedLocks(), institution: fakeNode(), logger })
+  t.equal(await logs.read(FOREIGN), undefined)
+  t.same(logger.debug.calls[0].args[0], { code: 'RPC_NOT_FOUND' })
 })

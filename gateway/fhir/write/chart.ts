@@ -15,6 +15,7 @@ import {
   StoredChart,
 } from '../../../institution/charts/stored-chart.ts'
 import type { ChartRecord } from '../../../institution/charts/stored-chart.ts'
+import { noteNoErasedCharts } from '../../../institution/tombstones/consult.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { foldChart, tagsOf } from '../../../primitives/calls/chart-log.ts'
 import { idInChart } from '../../../primitives/calls/pack-labels.ts'
@@ -62,7 +63,9 @@ export class OpenChart {
       const message = "the custodian has lost the directory's tag key; restore or recover it"
       throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
     }
-    const log = await early?.current(account)
+    const read = early?.current(account)
+    const log = await read?.log
+    if ((await read?.tombstones)?.length === 0) noteNoErasedCharts(institution, subject)
     const [stored] = await Promise.all([
       readStoredChart(institution, subject, log),
       // The check will need it.

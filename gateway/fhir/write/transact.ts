@@ -85,7 +85,11 @@ export async function transact(
   // Two requests must not give one alias to two resources.
   const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
   const ids = named.map(({ type, id }) => `alias ${type}/${id}`)
-  return withLocks(context.locks, ids, () => options.isAttempt ? run.attempt() : untilStored(context.institution.client, () => run.attempt()))
+  return withLocks(context.locks, ids, () =>
+    options.isAttempt
+      ? run.attempt()
+      : untilStored(context.institution.client, () => run.attempt()),
+  )
 }
 
 type Patients = Map<Write, PatientTarget>
