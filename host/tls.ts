@@ -5,7 +5,7 @@ import { errorCode, SteleError } from '../primitives/error.ts'
 import { noteCertificates } from './certificate-expiry.ts'
 import { onReload } from './reload.ts'
 import { readTextFile } from './text.ts'
-import { anchorPem, lowestAuthorities } from './trust-anchors.ts'
+import { anchorPem, isRoot, lowestAuthorities } from './trust-anchors.ts'
 
 /** Absolute paths. */
 export interface ServerTlsFiles {
@@ -85,13 +85,12 @@ export function describe({ cert }: Pem): { readonly serial: string; readonly val
 function readAnchors(path: string, trustsLowestOnly = false): string {
   const text = readCertificates(path)
   const all = text.match(CERTIFICATE)!.map((block) => new X509Certificate(block))
-  if (!trustsLowestOnly)
-    return text.replaceAll(CERTIFICATE, (block) => anchorPem(new X509Certificate(block), all))
-  const lowest = lowestAuthorities(all)
+  if (!trustsLowestOnly && all.some(isRoot)) return text
+  const anchors = trustsLowestOnly ? lowestAuthorities(all) : all
   // Without any authority, Node would trust the public ones.
-  if (lowest.length === 0)
-    throw invalidTls("the authorities certify each other; keep only the callers' issuer", { path })
-  return lowest.map((each) => anchorPem(each, lowest)).join('')
+  if (anchors.length === 0)
+    throw invalidTls("the chain has a gap or a circle; keep only the callers' issuer", { path })
+  return anchors.map((each) => anchorPem(each, all)).join('')
 }
 
 function readServerTls({ certificate, key, clientCa, trustsLowestOnly }: ServerTlsFiles): Pem {

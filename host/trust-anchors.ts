@@ -3,14 +3,34 @@ import type { X509Certificate } from 'node:crypto'
 
 /** OpenSSL's trust settings in DER: a list of trusted uses, with only client authentication. */
 const TRUSTED_FOR_CLIENTS = Buffer.from('300c300a06082b06010505070302', 'hex')
+const CLIENT_AUTH = '1.3.6.1.5.5.7.3.2'
 
 const hasIssued = (issuer: X509Certificate, issued: X509Certificate): boolean =>
   issued.checkIssued(issuer) && issued.verify(issuer.publicKey)
 
-/** Leaves out each authority that is above another, because it would admit that one's siblings. */
+export const isRoot = (authority: X509Certificate): boolean => hasIssued(authority, authority)
+
+/** An authority, and all that are above it. */
+function chainOf(authority: X509Certificate, all: readonly X509Certificate[]): X509Certificate[] {
+  const chain = new Set([authority])
+  for (const below of chain) for (const each of all) if (hasIssued(each, below)) chain.add(each)
+  return [...chain]
+}
+
+/**
+ * Leaves out each authority that is above another, because it would admit that one's siblings.
+ * Empty if that cannot be told: a root may be above an authority whose chain has a gap.
+ */
 export function lowestAuthorities(all: readonly X509Certificate[]): X509Certificate[] {
-  const intermediates = all.filter((each) => each.ca && !hasIssued(each, each))
-  return all.filter((each) => !intermediates.some((below) => hasIssued(each, below)))
+  const intermediates = all.filter((each) => each.ca && !isRoot(each))
+  const lowest = all.filter((each) => !intermediates.some((below) => hasIssued(each, below)))
+  const hasGap = intermediates.some((each) => !chainOf(each, all).some(isRoot))
+  return hasGap && lowest.some(isRoot) ? [] : lowest
+}
+
+function mayIssueClients({ validFromDate, validToDate, keyUsage }: X509Certificate): boolean {
+  const now = new Date()
+  return validFromDate <= now && now <= validToDate && (keyUsage?.includes(CLIENT_AUTH) ?? true)
 }
 
 /**
@@ -18,10 +38,9 @@ export function lowestAuthorities(all: readonly X509Certificate[]): X509Certific
  * is marked as trusted, and Node's servers ignore the option `allowPartialTrustChain`.
  */
 export function anchorPem(authority: X509Certificate, all: readonly X509Certificate[]): string {
-  const isTopIntermediate = authority.ca && !all.some((each) => hasIssued(each, authority))
-  // OpenSSL does not check the dates of a marked intermediate.
-  const hasExpired = authority.validToDate.getTime() < Date.now()
-  if (!isTopIntermediate || hasExpired) return authority.toString()
+  // OpenSSL checks neither the dates nor the uses of a marked intermediate and those above it.
+  if (!authority.ca || isRoot(authority) || !chainOf(authority, all).every(mayIssueClients))
+    return authority.toString()
   const marked = Buffer.concat([authority.raw, TRUSTED_FOR_CLIENTS]).toString('base64')
   const lines = marked.replaceAll(/.{1,64}/g, '$&\n')
   return `-----BEGIN TRUSTED CERTIFICATE-----\n${lines}-----END TRUSTED CERTIFICATE-----\n`

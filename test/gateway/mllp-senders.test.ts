@@ -14,6 +14,7 @@ import { createRelayServer, Relay } from '../../gateway/failover/relay.ts'
 import { SenderStatistics } from '../../gateway/feed/statistics.ts'
 import { clientsByCertificate } from '../../gateway/mllp/certificates.ts'
 import { serveMllp } from '../../gateway/mllp/listener.ts'
+import { anchorPem } from '../../host/trust-anchors.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -106,6 +107,26 @@ t.test('the list names the senders, and the root no longer admits a namesake', a
     FOREIGN,
     'CERT_HAS_EXPIRED',
   ])
+})
+
+t.test('a chain with a gap is refused, because its root would admit a namesake', async (t) => {
+  const clientCa = join(folder, 'gap.pem')
+  writeFileSync(clientCa, text(createAuthority(folder, 'lower', 'engines').ca) + text(root.ca))
+  await t.rejects(listen(t, { clientCa, certificates: [{ subject: 'CN=engine' }] }), /has a gap/)
+})
+
+t.test('an authority is no anchor outside the dates and uses of its chain', async (t) => {
+  const isAnchor = (at, name, value) => {
+    const all = [engines, root].map(({ ca }) => new X509Certificate(text(ca)))
+    Object.defineProperty(all[at], name, { value })
+    return anchorPem(all[0], all).includes('TRUSTED')
+  }
+  for (const at of [0, 1]) {
+    t.ok(isAnchor(at, 'keyUsage', ['1.3.6.1.5.5.7.3.2']))
+    t.notOk(isAnchor(at, 'keyUsage', ['1.3.6.1.5.5.7.3.1']))
+    t.notOk(isAnchor(at, 'validToDate', new Date(0)))
+    t.notOk(isAnchor(at, 'validFromDate', new Date('9999')))
+  }
 })
 
 t.test('the relay carries the client, in a service that an earlier release lacks', async (t) => {
