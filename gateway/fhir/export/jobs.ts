@@ -19,6 +19,8 @@ const LIMITS = [
   { of: 'kept', owner: 16, gateway: 64 },
 ] as const
 const RUN_MS_MAX = 12 * HOUR_MS
+/** From the kick-off. A download is not ended by its token's expiry, so this must end it. */
+const DOWNLOAD_MS_MAX = 48 * HOUR_MS
 const INTERRUPTED = 'the gateway stopped during the export; start a new one'
 
 interface Asked {
@@ -97,6 +99,11 @@ export class ExportJobs {
     }
     await this.table.start(job, async () => (stop) => this.#run(job, caller, request, stop))
     return job
+  }
+
+  /** Keeps an export that is being downloaded for another hour. */
+  async keep(job: ExportJob): Promise<void> {
+    if (Date.now() < Date.parse(job.transactionTime) + DOWNLOAD_MS_MAX) await this.table.extend(job)
   }
 
   #parse(caller: Caller, { params, isLenient }: Asked) {

@@ -72,7 +72,7 @@ export async function serveExport(app: FastifyInstance, context: GatewayContext)
     if (type !== OUTCOMES) requireScope(caller, type, 'r')
     if (caller.purpose !== job.purpose)
       throw forbidden(`the export is for the purpose ${job.purpose}; state it for downloads too`)
-    const lines = download(context, caller, job, type, () => jobs.table.extend(job))
+    const lines = download(context, caller, job, type, () => jobs.keep(job))
     return reply.type('application/fhir+ndjson').send(Readable.from(lines, { objectMode: false }))
   })
 

@@ -144,7 +144,6 @@ export async function* download(
         text += `${json}\n`
       }
     }
-    // A part leaves whole, so that no check grows old while a slow reader holds up the rest.
     if (text !== '') yield text
   }
 }
