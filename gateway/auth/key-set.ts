@@ -112,7 +112,9 @@ async function fetchKeySet(url: URL, get: typeof fetchPublic): Promise<Fetched> 
   if (status !== 200) {
     await body?.cancel()
     const message = `the server answered with the status ${status}`
-    throw status === 404 || status === 410 ? new Withdrawn(message) : new BadAnswer(message)
+    // An object store answers 403 for a deleted file.
+    const isOutage = status >= 500 || status === 408 || status === 429
+    throw isOutage ? new BadAnswer(message) : new Withdrawn(message)
   }
   const chunks: Uint8Array[] = []
   let bytes = 0

@@ -260,6 +260,8 @@ t.test('staff sign in while the provider is away, for the lifetime of its keys',
     ['a withdrawn key stops after ten minutes', 601, { keys: [] }, 401, 1],
     ['a new key is fetched', 31, { keys }, 200, 1],
     ['the set is taken down', 601, { status: 404 }, 503, 1],
+    ['it is back', 3, { status: 200 }, 200, 1],
+    ['an object store hides it', 601, { status: 403 }, 503, 1],
     ['no-cache', 3, { status: 200, headers: { 'cache-control': 'no-cache' } }, 200, 1],
     ['no-cache, and away', 0, { status: 503 }, 503, 1],
   ]) {
