@@ -2,7 +2,9 @@
 import { equalBytes } from '../primitives/bytes.ts'
 import { VOLUME_LIMITS } from '../primitives/calls/volumes.ts'
 import type { Logger } from '../primitives/ports.ts'
+import type { ChartLog } from '../client/actions/get-chart-log.ts'
 import { followChartLog } from '../client/charts/log-cache.ts'
+import { fetchRows } from '../client/charts/log-pages.ts'
 import type { Client } from '../client/create-client.ts'
 import { Changes } from '../host/changes.ts'
 import type { Task } from '../host/tasks.ts'
@@ -19,7 +21,7 @@ import { foreignDealingsTask } from './repair/foreign-dealings.ts'
 import { Genomes } from './genomics/genomes.ts'
 import { KeyCheck } from './health/key-check.ts'
 import { PatientGuard } from './health/lost-patients.ts'
-import { readEntries } from './keys/read-entries.ts'
+import type { ReadEntry } from './keys/read-entries.ts'
 import { Linker } from './links/linker.ts'
 import { lookupsTask } from './lookup/build.ts'
 import { CustodianDoorClient } from '../custodian-api/socket-client.ts'
@@ -92,13 +94,19 @@ export function createServices(
     ...parts,
     store: new FactStore(directory, masterKey),
     logOf: (subject) => followChartLog(client, subject, { signal }),
-    read: (entries) => readEntries(parts, entries),
+    rowsFrom: (subject, position) => fetchRows(client, subject, position, { signal }),
+    read: (entries) => indexer.read(entries),
   })
-  function onChart(subject: Uint8Array, logBytes: number): void {
+  function onChart({
+    chart: { subject },
+    head,
+  }: ChartLog): ((read: ReadEntry) => void) | undefined {
     const isPatient = !equalBytes(subject, client.signer().id)
-    if (isPatient && logBytes > VOLUME_LIMITS.undividedBytes) candidates.changed(subject)
+    if (!isPatient || head.bytes <= VOLUME_LIMITS.undividedBytes) return undefined
+    candidates.changed(subject)
+    return (read) => candidates.learn(read)
   }
-  const indexer = new Indexer({ ...options, masterKey }, { ...parts, onChart })
+  const indexer: Indexer = new Indexer({ ...options, masterKey }, { ...parts, onChart })
   const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {
     updates.requireRunning()
     return respond(request)

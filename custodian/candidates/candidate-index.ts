@@ -13,28 +13,25 @@ import { Changes } from '../../host/changes.ts'
 import { FULL_SPEED, gently } from '../../host/gently.ts'
 import type { Task } from '../../host/tasks.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
-import { flagsOf, newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import type { ReadEntry } from '../keys/read-entries.ts'
-import type { Block, FactStore } from './fact-store.ts'
-import { factsOf, outlinerFor, type Facts } from './facts.ts'
+import { checkpointOf, proposeFromDisk, type CheckpointParts } from './checkpoint.ts'
+import { BLOCK_ENTRIES, type Block } from './fact-store.ts'
+import { factsOf, isCandidate, mayBeServed, outlinerFor, type Facts } from './facts.ts'
 
-const BLOCK_ENTRIES = 256
 /** The facts in memory. Each takes about 600 bytes. */
 const CACHED_ENTRIES_MAX = 200_000
 /** A question that has worked this long leaves the rest to the background, and gets no proposal. */
 const WORK_MS_MAX = 4_000
 const SCHEDULE = { firstMs: 1_000, intervalMs: 1_000, retryMs: 5_000 } as const
 
-export interface CandidateParts {
-  readonly store: FactStore
+export interface CandidateParts extends CheckpointParts {
   readonly logOf: (subject: Uint8Array) => Promise<ChartLog>
   /** Leaves out the entries that do not open. */
   readonly read: (entries: readonly ChartEntry[]) => AsyncIterable<ReadEntry>
   readonly erasuresApplied: () => Promise<void>
-  readonly signal: AbortSignal
 }
 
 interface Indexed {
@@ -44,10 +41,6 @@ interface Indexed {
   /** The starts of the blocks that differ from those on disk. */
   readonly unsaved: Set<number>
 }
-
-/** A withdrawn record counts, because the withdrawal can be undone. */
-const mayBeServed = (entry: ChartEntry): boolean =>
-  entry.state !== 'erased' && newestOf(entry) === entry && !isInternal(flagsOf(entry))
 
 const blockAt = ({ subject, entries }: Chart, start: number): Block => ({
   subject,
@@ -67,6 +60,8 @@ export class CandidateIndex {
   })
   readonly #due = new Set<string>()
   readonly #changes = new Changes()
+  /** Facts that wait for their place in a chart's index. */
+  #learned = new WeakMap<ChartEntry, Facts>()
 
   constructor(parts: CandidateParts) {
     this.#parts = parts
@@ -81,8 +76,20 @@ export class CandidateIndex {
     this.#changes.notify()
   }
 
+  /** Takes an entry that was opened for another purpose, so that it is not fetched again. */
+  learn({ entry, descriptor, bytes }: ReadEntry): void {
+    this.#learned.set(entry, factsOf(descriptor, bytes))
+  }
+
   /** Undefined if the caller must list the chart. A listing also reports the lost records. */
   async propose(subject: Uint8Array, question: Question): Promise<Candidate[] | undefined> {
+    const isLoaded = this.#charts.has(toHex(subject))
+    const saved = isLoaded ? undefined : await proposeFromDisk(this.#parts, subject, question)
+    const found = saved ?? (await this.#proposeFromLog(subject, question))
+    return found && found.length <= CANDIDATE_LIMITS.records ? found : undefined
+  }
+
+  async #proposeFromLog(subject: Uint8Array, question: Question): Promise<Candidate[] | undefined> {
     const deadline = performance.now() + WORK_MS_MAX
     const { chart, lost } = await this.#parts.logOf(subject)
     if (lost !== undefined) return undefined
@@ -99,7 +106,7 @@ export class CandidateIndex {
     const found: Candidate[] = []
     // The log advances in place, so it may have entries beyond `end` by now.
     chart.entries.forEach((entry, at) => {
-      if (entry.state !== 'live' || !mayBeServed(entry)) return
+      if (!isCandidate(entry)) return
       const outline = outlineOf(facts[at] ?? null)
       if (outline !== undefined)
         found.push({
@@ -109,30 +116,36 @@ export class CandidateIndex {
           outline,
         })
     })
-    return found.length > CANDIDATE_LIMITS.records ? undefined : found
+    return found
   }
 
   /** Call it once the erased records' keys are destroyed, so that their facts cannot come back. */
   erase(subjects: readonly Uint8Array[]): void {
     for (const subject of subjects) this.#charts.delete(toHex(subject))
+    if (subjects.length > 0) this.#learned = new WeakMap()
     this.#parts.store.destroy(subjects)
   }
 
   /** Indexes and saves the charts that have changed. One that fails waits for its next use. */
   async catchUp(): Promise<void> {
-    const { logOf, erasuresApplied, signal } = this.#parts
+    const { store, logOf, erasuresApplied, signal } = this.#parts
     const pause = gently(signal)
     for (const name of Array.from(this.#due)) {
       await erasuresApplied()
       this.#due.delete(name)
-      const { chart, head } = await logOf(fromHex(name))
+      const log = await logOf(fromHex(name))
+      const { chart, head } = log
       if (head.erased) continue
       const indexed = this.#indexOf(chart)
       const end = chart.entries.length
       // An erasure drops the chart from the cache. What was read before it must not be saved.
       while (this.#charts.get(name)?.indexed === indexed) {
         this.#save(indexed)
-        if (indexed.facts.length >= end) break
+        if (indexed.facts.length >= end) {
+          const checkpoint = checkpointOf(log, indexed.facts)
+          if (checkpoint) store.putCheckpoint(chart.subject, checkpoint)
+          break
+        }
         await this.#extend(indexed).then(pause)
       }
     }
@@ -159,13 +172,15 @@ export class CandidateIndex {
       const block = blockAt(chart, facts.length - done)
       const stored = done === 0 ? store.get(block) : []
       const entries = block.entries.slice(done)
-      const lacking = entries.filter((entry, at) => !stored[at] && mayBeServed(entry))
+      const known = entries.map((entry, at) => stored[at] ?? this.#learned.get(entry))
+      const lacking = entries.filter((entry, at) => !known[at] && mayBeServed(entry))
       const opened = new Map<ChartEntry, Facts>()
       for await (const { entry, descriptor, bytes } of read(lacking))
         opened.set(entry, factsOf(descriptor, bytes))
       entries.forEach((entry, at) => {
-        const own = entry.state === 'erased' ? null : (stored[at] ?? opened.get(entry) ?? null)
+        const own = entry.state === 'erased' ? null : (known[at] ?? opened.get(entry) ?? null)
         if (own !== stored[at]) unsaved.add(block.start)
+        this.#learned.delete(entry)
         facts.push(own)
       })
     })

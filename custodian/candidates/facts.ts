@@ -9,6 +9,9 @@ import {
 } from '../../custodian-api/messages/candidates.ts'
 import { asList, type JsonObject } from '../../interop/fhir/json.ts'
 import { tokensOf } from '../../interop/fhir/tokens.ts'
+import { flagsOf, newestOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
+import { isInternal } from '../../primitives/calls/pack-labels.ts'
+import { groupBy } from '../../primitives/group-by.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
 /** Stored as JSON. A change needs a new version of the layout in `fact-store.ts`. */
@@ -20,6 +23,13 @@ export interface Facts extends NonNullable<Candidate['outline']> {
   readonly identifiers: readonly number[] | null
   readonly names: readonly number[]
 }
+
+/** A withdrawn record counts, because the withdrawal can be undone. */
+export const mayBeServed = (entry: ChartEntry): boolean =>
+  entry.state !== 'erased' && newestOf(entry) === entry && !isInternal(flagsOf(entry))
+
+export const isCandidate = (entry: ChartEntry): boolean =>
+  entry.state === 'live' && mayBeServed(entry)
 
 /** A search also reads these names with the suffix of a choice element. */
 const identifiersIn = (json: JsonObject): number[] =>
@@ -40,6 +50,22 @@ export function factsOf(descriptor: Descriptor, content: Uint8Array | undefined)
     identifiers: json === undefined ? null : identifiersIn(json),
     names: [id, fullUrl].filter((name) => name !== undefined).map(nameChecksumOf),
   }
+}
+
+/** A few facts, of which one fits every question that one of these versions fits. */
+export function summaryOf(versions: readonly (Facts | null)[]): Facts[] {
+  const known = versions.filter((each) => each !== null)
+  return [...groupBy(known, ({ type }) => type)].map(([type, alike]) => ({
+    type,
+    mayBeFile: alike.some(({ mayBeFile }) => mayBeFile),
+    date: null,
+    elements: [],
+    codes: [],
+    identifiers: alike.every(({ identifiers }) => identifiers !== null)
+      ? alike.flatMap(({ identifiers }) => identifiers!)
+      : null,
+    names: alike.flatMap(({ names }) => names),
+  }))
 }
 
 /** Gives undefined for a version that cannot fit. One without facts fits every question. */

@@ -2,9 +2,10 @@
 import { LRUCache } from 'lru-cache'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import type { OpenPack, Plaintext } from '../../custodian-api/messages/pack-keys.ts'
+import { FULL_SPEED, gently } from '../../host/gently.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import { recordTerms, type ItemTerms } from './item-terms.ts'
+import { readEntries, type ReadEntry, type ReadParts } from '../keys/read-entries.ts'
 
 const BYTES = { all: 32 * 1024 * 1024, overhead: 512 } as const
 /** The entries of a pack that is never registered stay in memory this long. */
@@ -30,14 +31,32 @@ export class FreshEntries {
     if (size > 0) this.#packs.set(toHex(pack), slots, { size })
   }
 
-  /** Gives an entry's terms once. Undefined if the entry must be read from its pack. */
-  take({ pack, slot }: ChartEntry): ItemTerms | undefined {
+  /** As `readEntries`, but it fetches only the entries that are not here. */
+  async *read(parts: ReadParts, entries: readonly ChartEntry[]): AsyncGenerator<ReadEntry> {
+    const pause = gently(parts.signal, FULL_SPEED)
+    // All at once, because another reader may take them during a pause.
+    const held = entries.map(({ pack, slot }) => this.#packs.get(toHex(pack.pack))?.get(slot))
+    for (const [at, plain] of held.entries()) {
+      if (plain === undefined) continue
+      yield {
+        entry: entries[at]!,
+        descriptor: parseDescriptor(plain.descriptor),
+        bytes: plain.content,
+      }
+      await pause()
+    }
+    const others = entries.filter((_, at) => held[at] === undefined)
+    yield* readEntries(parts, others)
+  }
+
+  /** Removes an entry, and returns it if it was here. */
+  take({ pack, slot }: ChartEntry): Plaintext | undefined {
     const name = toHex(pack.pack)
     const slots = this.#packs.get(name)
     const plain = slots?.get(slot)
     slots?.delete(slot)
     if (slots?.size === 0) this.#packs.delete(name)
-    return plain && recordTerms(parseDescriptor(plain.descriptor), plain.content)
+    return plain
   }
 
   clear(): void {

@@ -4,8 +4,9 @@
  */
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
-import { followChartLog } from '../../client/charts/log-cache.ts'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import type { Client } from '../../client/create-client.ts'
+import { readLog } from '../../institution/charts/row-rounds.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { bytesToText, equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
@@ -21,7 +22,7 @@ import { PATIENT_KEY } from '../../privacy/search/segment.ts'
 import type { IndexedItem } from '../../privacy/search/segment.ts'
 import { mayHaveLostFile, restoreLostFile, type LostFileParts } from '../backup/lost-file.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
-import { unlessDamaged } from '../keys/read-entries.ts'
+import { unlessDamaged, type ReadEntry } from '../keys/read-entries.ts'
 import { countFormatOne } from './format-one.ts'
 import { FreshEntries } from './fresh-entries.ts'
 import { IndexFiles } from './index-files.ts'
@@ -32,6 +33,7 @@ import { patientTerms, weightOf } from './item-terms.ts'
 import { PART_SIZES, WEIGHT_MAX } from './merge-plan.ts'
 import type { PartSizes } from './merge-plan.ts'
 import { identityDigest, versionName } from './patient-block.ts'
+import { readingAhead } from './read-ahead.ts'
 import { currentEntries, isCurrent, readItems } from './read-items.ts'
 import { SegmentSet } from './segment-set.ts'
 import type { KeptSegment } from './segment-set.ts'
@@ -59,8 +61,8 @@ export interface WriterParts {
   readonly signal: AbortSignal
   /** Called before the ledger forgets segments, so that searchers are told first. */
   readonly onReset: () => Promise<void>
-  /** Called for each chart that has changed, with the size of its log. */
-  readonly onChart?: (subject: Uint8Array, logBytes: number) => void
+  /** Called for each chart that has changed. The result is then given each entry that is read. */
+  readonly onChart?: (log: ChartLog) => ((read: ReadEntry) => void) | undefined
 }
 
 interface Missing extends PatientItems {
@@ -106,7 +108,7 @@ export class IndexWriter {
         evaluate(this.#group!, this.#keys![SEARCH_FIELDS.indexOf(field)]!, input),
       pause: () => setImmediate(undefined, { signal }),
       async chartOf(subject) {
-        const { chart, head } = await followChartLog(client, subject, { signal })
+        const { chart, head } = await readLog(client, subject)
         return { revision: head.revision, isCurrent: (item) => isCurrentIn(chart, item) }
       },
     })
@@ -204,6 +206,11 @@ export class IndexWriter {
     }
     const erased = (this.#erased = new Set())
     const states = await this.ledger.charts(names)
+    const behind = names.filter((name) => {
+      const state = states.get(name)
+      return state && this.#isBehind(name, state.revision)
+    })
+    const logOf = readingAhead(behind, (name) => readLog(this.#parts.client, fromHex(name)))
     return this.#set.terms.reading(async () => {
       const added: PatientItems[] = []
       const left: string[] = []
@@ -217,7 +224,7 @@ export class IndexWriter {
           this.progress.setGap(name, 'identity', 0)
           return this.progress.setGap(name, 'unreadable', 0)
         }
-        const missing = await this.#missing(name, state.revision)
+        const missing = await this.#missing(name, state.revision, logOf)
         const items = missing.items.filter((item) => (weight += weightOf(item)) <= WEIGHT_MAX)
         if (items.length > 0) added.push({ ...missing, items })
         if (missing.isPartial || items.length < missing.items.length) left.push(name)
@@ -272,18 +279,26 @@ export class IndexWriter {
     return (await patients.hasFile(subject)) ? patients.identity(subject) : undefined
   }
 
-  async #missing(name: string, revision: number): Promise<Missing> {
+  #isBehind(name: string, revision: number): boolean {
+    return !this.isIndexedAt(name, revision) || this.progress.hasGap(name, 'unreadable')
+  }
+
+  async #missing(
+    name: string,
+    revision: number,
+    logOf: (name: string) => Promise<ChartLog>,
+  ): Promise<Missing> {
     const { client, keys, signal } = this.#parts
     const subject = fromHex(name)
     const identity = await this.changedIdentity(name)
     const own = identity === undefined ? [] : [identity]
-    if (this.isIndexedAt(name, revision) && !this.progress.hasGap(name, 'unreadable'))
-      return { subject, revision, items: own, isPartial: false }
-    const { chart, head } = await followChartLog(client, subject, { signal })
-    this.#parts.onChart?.(subject, head.bytes)
+    if (!this.#isBehind(name, revision)) return { subject, revision, items: own, isPartial: false }
+    const log = await logOf(name)
+    const { chart, head } = log
+    const onRead = this.#parts.onChart?.(log)
     const seen = [chart, chart.entries.length] as const
     const entries = await this.#unindexed(name, chart)
-    const parts = { client, packs: keys.packs, fresh: this.fresh, signal }
+    const parts = { client, packs: keys.packs, fresh: this.fresh, onRead, signal }
     const items = await readItems(parts, subject, entries, RECORDS_PER_STEP)
     const isPartial = items.length === RECORDS_PER_STEP
     this.progress.setGap(name, 'unreadable', isPartial ? 0 : entries.length - items.length)

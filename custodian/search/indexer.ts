@@ -3,11 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { causeOf } from '../../client/failed-call.ts'
 import type { Task } from '../../host/tasks.ts'
 import { toHex } from '../../primitives/bytes.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { IndexGap } from '../../primitives/calls/search.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { HOUR_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
 import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import type { ReadEntry } from '../keys/read-entries.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
 import { ChangeFinder } from './change-finder.ts'
 import { CHARTS_AT_ONCE } from './index-ledger.ts'
@@ -139,6 +141,11 @@ export class Indexer {
   /** The pack's entries came with its keys. They count once the ledger lists them. */
   expect(pack: OpenPack): void {
     this.#writer.fresh.add(pack)
+  }
+
+  /** Fetches only those entries that did not just come with their keys. */
+  read(entries: readonly ChartEntry[]): AsyncIterable<ReadEntry> {
+    return this.#writer.fresh.read({ ...this.#parts, packs: this.#parts.keys.packs }, entries)
   }
 
   /** A write is committed. With `isSoon`, its writer will not flush. */

@@ -19,6 +19,7 @@ import { planMerge, WEIGHT_MAX } from './merge-plan.ts'
 import type { PartSizes } from './merge-plan.ts'
 import { blockOf, isPatientItem, itemsIn, versionName, versionNames } from './patient-block.ts'
 import type { PatientBlock } from './patient-block.ts'
+import { readingAhead } from './read-ahead.ts'
 import type { KeptSegment, SegmentSet } from './segment-set.ts'
 
 /** Each patient has terms of their own, which take long to evaluate. */
@@ -272,16 +273,23 @@ export class SegmentWriter {
   /** The items that a search may still find. */
   async #stillCurrent(patients: readonly FiledBlock[][]): Promise<PatientItems[]> {
     const { set, ledger, chartOf, pause } = this.#with
-    const states = await ledger.charts(patients.map((own) => toHex(own[0]!.subject)))
+    const nameOf = (own: readonly FiledBlock[]): string => toHex(own[0]!.subject)
+    const states = await ledger.charts(patients.map(nameOf))
+    const isChanged = (own: readonly FiledBlock[]): boolean => {
+      const state = states.get(nameOf(own))
+      return own.some(
+        ({ versions, revision }) => state && versions.length > 0 && revision !== state.revision,
+      )
+    }
+    const read = readingAhead(patients.filter(isChanged).map(nameOf), (name) =>
+      chartOf(fromHex(name)),
+    )
     const result: PatientItems[] = []
     for (const own of patients) {
       const { subject } = own[0]!
       const state = states.get(toHex(subject))
       if (!state) continue
-      const isChanged = own.some(
-        ({ versions, revision }) => versions.length > 0 && revision !== state.revision,
-      )
-      const chart = isChanged ? await chartOf(subject) : undefined
+      const chart = isChanged(own) ? await read(nameOf(own)) : undefined
       // The new segment ranks above the old ones, so it must not bring back an older identity.
       const newest = await set.identityOf(subject)
       const current = own.flatMap((block) =>

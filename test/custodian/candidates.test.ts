@@ -7,18 +7,36 @@ import t from 'tap'
 import { checksumOf } from '../../custodian-api/messages/candidates.ts'
 import { CandidateIndex } from '../../custodian/candidates/candidate-index.ts'
 import { FactStore } from '../../custodian/candidates/fact-store.ts'
-import { u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { readingAhead } from '../../custodian/search/read-ahead.ts'
+import { toHex, u32Bytes, utf8Bytes } from '../../primitives/bytes.ts'
+import { chartRow } from '../../primitives/calls/chart-row.ts'
+import { encode } from '../../primitives/codec.ts'
+import { sha256 } from '../../primitives/hash.ts'
 import { IndexDb } from '../../storage/index-db.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 const subject = new Uint8Array(32)
 let serial = 0
 
+/** One row for each entry. The last tells one history from another. */
+function logOf(chart) {
+  const history = chart.entries.map(({ original, state }) => toHex(original) + state).join()
+  const change = { kind: 'withdrawal', value: { records: [subject], reason: 'deleted-at-source' } }
+  const row = { transaction: sha256(utf8Bytes(history)), height: 1n, timeMs: 1n, change }
+  return { chart, head: { revision: chart.entries.length }, rows: chart.entries.map(() => row) }
+}
+
+function opened(entry) {
+  const json = { resourceType: 'List', id: 'a', identifier: [{ value: entry.value }] }
+  return { entry, descriptor: json, bytes: utf8Bytes(JSON.stringify(json)) }
+}
+
 /** One chart, and a custodian's index of it. An entry's `value` is its identifier. */
 function createScene(directory) {
   const scene = {
     chart: { subject, entries: [] },
     opened: 0,
+    logsRead: 0,
     add(count, isUnreadable = false) {
       const pack = { pack: u32Bytes(serial++) }
       for (let slot = 0; slot < count; slot++) {
@@ -33,12 +51,18 @@ function createScene(directory) {
       scene.store = new FactStore(directory, new Uint8Array(32))
       scene.index = new CandidateIndex({
         store: scene.store,
-        logOf: async () => ({ chart: scene.chart, head: {} }),
+        async logOf() {
+          scene.logsRead++
+          return logOf(scene.chart)
+        },
+        async rowsFrom(_, position) {
+          const { head, rows } = logOf(scene.chart)
+          return { head, rows: rows.slice(position).map((row) => toHex(encode(chartRow, row))) }
+        },
         async *read(entries) {
           for (const entry of entries.filter(({ isUnreadable }) => !isUnreadable)) {
-            const json = { resourceType: 'List', id: 'a', identifier: [{ value: entry.value }] }
             scene.opened++
-            yield { entry, descriptor: json, bytes: utf8Bytes(JSON.stringify(json)) }
+            yield opened(entry)
           }
           scene.afterRead?.()
         },
@@ -55,20 +79,26 @@ function createScene(directory) {
       scene.add(count)
     },
     sql(statement) {
-      const db = IndexDb.open(join(directory, 'search', 'candidates.db'), { version: 1 })
+      const db = IndexDb.open(join(directory, 'search', 'candidates.db'), { version: 2 })
       const rows = db.all(statement)
       db.close()
       return rows
     },
     damage: () => scene.sql("UPDATE blocks SET facts = x'00' WHERE start = 0"),
     addUnreadable: () => scene.add(1, true),
+    /** Withdraws an entry, or undoes that. */
+    toggle(number) {
+      const matches = scene.chart.entries.filter(({ value }) => value === 'v0')
+      const entry = matches[number % matches.length]
+      entry.state = entry.state === 'live' ? 'withdrawn' : 'live'
+    },
     async check() {
       const question = { type: 'List', identifiers: [checksumOf('v0')] }
       const found = await scene.index.propose(subject, question)
       const due = scene.chart.entries.filter((each) => each.value === 'v0' || each.isUnreadable)
       assert.deepEqual(
         found.map(({ record }) => record),
-        due.map(({ original }) => original),
+        due.filter(({ state }) => state === 'live').map(({ original }) => original),
       )
     },
   }
@@ -87,11 +117,15 @@ async function savedScene(t) {
 t.test('an index that is behind, damaged or of another history misses nothing', async (t) => {
   const [scene] = await savedScene(t)
   const names = ['add', 'addUnreadable', 'restart', 'save', 'recover', 'damage', 'check']
-  const steps = fc.array(fc.tuple(fc.constantFrom(...names), fc.integer({ min: 1, max: 270 })))
+  const steps = fc.array(
+    fc.tuple(fc.constantFrom(...names, 'toggle'), fc.integer({ min: 1, max: 270 })),
+  )
   const property = fc.asyncProperty(steps, async (list) => {
     scene.chart = { subject, entries: scene.chart.entries.slice(0, 200) }
     for (const [name, count] of list) await scene[name](count)
     await Promise.all([scene.check(), scene.save(), scene.check()])
+    scene.restart()
+    await scene.check()
   })
   await t.resolves(fc.assert(property, { seed: 123, numRuns: 30 }))
   scene.index.close()
@@ -106,6 +140,41 @@ t.test('after a restart, only the entries since the last save are opened', async
   scene.index.close()
 })
 
+t.test('after a restart, the log is read only if the checkpoint does not hold', async (t) => {
+  const [scene] = await savedScene(t)
+  const expected = { restart: 0, toggle: 1, check: 0, add: 1, recover: 1, damage: 1 }
+  for (const [name, count] of Object.entries(expected)) {
+    await scene.save()
+    scene.restart()
+    scene.logsRead = 0
+    await scene[name](9)
+    await scene.check()
+    t.equal(scene.logsRead, count, name)
+  }
+  scene.index.close()
+})
+
+t.test('what the search indexer has read is not opened again', async (t) => {
+  const [scene] = await savedScene(t)
+  scene.add(20)
+  for (const entry of scene.chart.entries.slice(300)) scene.index.learn(opened(entry))
+  await scene.check()
+  t.equal(scene.opened, 300)
+  scene.index.close()
+})
+
+t.test('the search indexer asks for 32 charts at once, and for each once', async (t) => {
+  const names = Array.from({ length: 70 }, (_, n) => `chart ${n}`)
+  const asked = []
+  const read = readingAhead(names, async (name) => asked.push(name) && name)
+  const counts = new Set()
+  for (const name of names) {
+    assert.equal(await read(name), name)
+    counts.add(asked.length)
+  }
+  t.same([...counts], [32, 64, 70])
+})
+
 t.test('an erasure reaches the disk, also while the chart is being read', async (t) => {
   const [scene, folder] = await savedScene(t)
   const onDisk = (bytes) =>
@@ -115,6 +184,7 @@ t.test('an erasure reaches the disk, also while the chart is being read', async 
   scene.add(1)
   scene.afterRead = () => scene.index.erase([subject])
   await scene.save()
+  t.same(scene.sql('SELECT * FROM checkpoints'), [])
   t.same([salts.map(onDisk), scene.sql('SELECT facts FROM blocks')], [[false, false], []])
   scene.index.close()
 })
