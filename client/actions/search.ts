@@ -18,6 +18,11 @@ export type * from '../search/types.ts'
 
 const HANDLES_AT_ONCE = 48
 
+interface PagesOptions extends SearchOptions {
+  /** Gets the handles of each page. They are sent to the ledger once it resolves. */
+  readonly beforeDisclosure?: ((handles: readonly SearchHandle[]) => Promise<void>) | undefined
+}
+
 /**
  * One page of the records that match and that consent lets the account find. Each patient on it
  * sees the search in their audit trail. Check `complete`. Throws as `openSearch`, and
@@ -35,7 +40,7 @@ export async function search(
 export async function* searchPages(
   client: Client,
   input: SearchInput,
-  options: SearchOptions = {},
+  options: PagesOptions = {},
 ): AsyncGenerator<SearchResult, void> {
   const opened = await openChecked(client, input, options)
   for (let after: string | null | undefined = input.after; after !== null;) {
@@ -65,7 +70,7 @@ async function resultOf(
   client: Client,
   { search: id, remaining, hospitals, unindexed, page }: OpenedSearch,
   input: SearchInput,
-  options: SearchOptions,
+  options: PagesOptions,
 ): Promise<SearchResult> {
   const { handles, next, ...found } = await page(input)
   const failed = [...found.failed]
@@ -104,6 +109,7 @@ async function resultOf(
       failed.push({ ...source, code: error.code })
     }
   }
+  await options.beforeDisclosure?.(handles)
   await forEachBounded(handles, HANDLES_AT_ONCE, open)
 
   const distinct = <T>(list: readonly T[]): T[] => [

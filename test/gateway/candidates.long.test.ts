@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { eraseRecords, grantConsent, revokeConsent } from '../../client/actions/all.ts'
+import { eraseRecords, grantConsent, listAudit, revokeConsent } from '../../client/actions/all.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { encodeDescriptor } from '../../client/packs/descriptor.ts'
 import { callerOf } from '../../gateway/auth/caller.ts'
@@ -26,8 +26,8 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 const SIZE = bySize({
-  usual: { bundles: 3, perBundle: 30, searches: 12 },
-  full: { bundles: 20, perBundle: 1000, searches: 300 },
+  usual: { bundles: 3, perBundle: 30, searches: 12, across: 5 },
+  full: { bundles: 20, perBundle: 1000, searches: 300, across: 15 },
 })
 const LONG = { timeout: 1_800_000 }
 const SYSTEM = 'urn:example:candidates'
@@ -53,7 +53,7 @@ const logger = createLogger('error')
 const range = (length, from = 0) => Array.from({ length }, (_, n) => from + n)
 
 /** A gateway in this process that has just started. `fault` takes its proposals or its records away. */
-function startGateway(fault) {
+function startGateway(fault, afterLookUp) {
   const calls = []
   const transport = {
     name: 'own',
@@ -65,6 +65,11 @@ function startGateway(fault) {
         throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
       if (fault === 'no ciphertext' && method === 'chart_entries')
         throw new SteleError({ code: 'VAULT_UNAVAILABLE', message: 'no holder answers' })
+      if (method === 'search_lookup') {
+        const page = await hospital.client.transport.request(method, params, ...rest)
+        await afterLookUp?.()
+        return page
+      }
       return hospital.client.transport.request(method, params, ...rest)
     },
   }
@@ -79,10 +84,12 @@ function startGateway(fault) {
       typeof target[name] === 'function' ? (...args) => ask(name, args) : target[name],
   })
   const institution = { ...hospital, door, client: withTransport(hospital.client, transport) }
-  const context = new GatewayContext(config, { institution, rpc: 'own', masterKey, logger })
+  const rpc = fault === 'no own node' ? 'another' : 'own'
+  const context = new GatewayContext(config, { institution, rpc, masterKey, logger })
   const caller = () => callerOf(context, { profile, scope: 'system/*.cruds' })
   return {
     caller,
+    calls,
     count: (...names) => calls.filter((each) => names.includes(each)).length,
     /** The first two pages. */
     async search(path) {
@@ -103,14 +110,14 @@ function startGateway(fault) {
 
 const account = (await startGateway().caller()).client.signer().id
 
-async function send(method, path, body) {
-  const { status, json, text } = await net.fhir(1, method, path, body)
+async function send(method, path, body, member = 1) {
+  const { status, json, text } = await net.fhir(member, method, path, body)
   assert.ok(status < 300, text)
   return json
 }
 
-async function newPatient() {
-  const patient = await enrolPatient(net, 1, 4096)
+async function newPatient(member = 1) {
+  const patient = await enrolPatient(net, member, 4096)
   const terms = { grantee: { account }, purposes: ['TREAT'], days: 2 }
   const { consent } = await grantConsent(patient.client, terms, patient.tags)
   const observation = (n, more) => ({
@@ -124,7 +131,12 @@ async function newPatient() {
   async function add(resources) {
     const request = { method: 'POST', url: 'Observation' }
     const entry = resources.map((resource) => ({ resource, request }))
-    const stored = await send('POST', '', { resourceType: 'Bundle', type: 'transaction', entry })
+    const stored = await send(
+      'POST',
+      '',
+      { resourceType: 'Bundle', type: 'transaction', entry },
+      member,
+    )
     return stored.entry.map(({ response }) => response.location.split('/')[1])
   }
   return { ...patient, consent, observation, add }
@@ -267,4 +279,67 @@ await t.test('a proposal gives the answers of a listing', LONG, async (t) => {
   await compare(`${all}&code:not=c0&_sort=-_lastUpdated`)
   await revokeConsent(client, consent)
   t.equal((await proposing.search(first))[0].total, 0)
+})
+
+await t.test('a search across patients gives the same by either path', LONG, async (t) => {
+  const patients = []
+  async function addPatient(member) {
+    const patient = await newPatient(member)
+    const varied = (n) =>
+      patient.observation(n, {
+        code: { coding: [{ system: SYSTEM, code: `x${n % 3}` }] },
+        ...(n === 3 && { meta: RESTRICTED }),
+      })
+    await patient.add(range(5).map(varied))
+    await net.institution(member).door.index('flush')
+    patients.push(patient)
+  }
+  const path = `Observation?code=${SYSTEM}|x0`
+  const trail = async () => (await listAudit(patients[0].client)).entries
+  async function traceOf(gateway) {
+    const before = await trail()
+    const [{ total }] = await gateway.search(path)
+    const after = await trail()
+    const shown = after
+      .slice(0, after.length - before.length)
+      .map(({ decision, opened, search }) => [decision.action, opened.packs, search !== undefined])
+    const { calls } = gateway
+    const untilFirstHit = calls.slice(
+      calls.indexOf('search_lookup'),
+      calls.indexOf('chart_entries'),
+    )
+    const together = untilFirstHit.filter((each) => each === 'tx_send').length
+    return { total, shown: shown.sort(), transactions: gateway.count('tx_send'), together }
+  }
+
+  for (const member of [1, 1]) await addPatient(member)
+  const direct = startGateway()
+  const plain = startGateway('no own node')
+  const expected = await traceOf(plain)
+  t.has(expected, { total: 2, transactions: 5, together: 2 })
+  t.equal(expected.shown.length, 2, 'she was found, and her record was read')
+  t.same(await traceOf(direct), { ...expected, together: 4 }, 'no decision waits for another')
+
+  await addPatient(2)
+  t.equal((await direct.search(path))[0].total, 3, "another institution's patient is found")
+  const searches = fc.tuple(
+    fc.constantFrom('x0', `${SYSTEM}|x1`, 'x0,x2', 'urn:other|x0'),
+    fc.constantFrom('', '&status=final'),
+    fc.constantFrom('', '&_count=1', '&_count=3'),
+  )
+  const property = fc.asyncProperty(searches, async (parts) => {
+    const asked = `Observation?code=${parts.join('')}`
+    assert.deepEqual(await direct.search(asked), await plain.search(asked))
+  })
+  await fc.assert(property, { seed: 62, numRuns: SIZE.across })
+
+  let revoked
+  const [{ client, consent, id }] = patients
+  const racing = startGateway(undefined, () => (revoked ??= revokeConsent(client, consent)))
+  const [page] = await racing.search(path)
+  t.same(
+    [page.total, JSON.stringify(page).includes(id)],
+    [2, false],
+    'a hit that closes is left out',
+  )
 })

@@ -4,18 +4,15 @@ import { searchPages, type SearchHit } from '../../../client/actions/search.ts'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { awaitIndex } from '../../../institution/ingest/flush-index.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
-import { toHex } from '../../../primitives/bytes.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { groupBy } from '../../../primitives/group-by.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
 import { askerOf, tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { matchesToken, type Token } from './matching.ts'
+import { PageReads } from './page-reads.ts'
 import { SEARCH_LIMITS } from './query.ts'
-
-const PATIENTS_AT_ONCE = 48
 
 type Failures = readonly { readonly name: string; readonly code: string }[]
 
@@ -116,6 +113,7 @@ export async function* hitPages(
   type: string,
   codes: readonly Token[],
   place: { readonly limit: number; readonly after?: string | undefined },
+  reads?: PageReads,
 ): AsyncGenerator<{ readonly hits: readonly SearchHit[]; readonly next: string | null }> {
   if (codes.some(({ code }) => code === undefined))
     throw badRequest('a search across patients needs a code, not only a system')
@@ -127,27 +125,15 @@ export async function* hitPages(
   if (place.after === undefined && !(await awaitIndex(institution.door)))
     reading.warn('incomplete', "this institution's latest writes may not be indexed yet")
   const asked = { where: [{ type }, { code }], purpose, details, descriptors: false, ...place }
+  const options = { signal, beforeDisclosure: reads?.start.bind(reads) }
   try {
-    for await (const page of searchPages(client, asked, { signal })) {
+    for await (const page of searchPages(client, asked, options)) {
       noteFailures(reading, page.failed)
       yield page
     }
   } catch (error) {
     throw refusalOfSearch(error)
   }
-}
-
-export async function openHits(
-  reading: RequestReading,
-  type: string,
-  hits: readonly SearchHit[],
-): Promise<Served[]> {
-  const found: Served[] = []
-  const byChart = [...groupBy(hits, ({ subject }) => toHex(subject)).values()]
-  await forEachBounded(byChart, PATIENTS_AT_ONCE, async (list) => {
-    found.push(...(await reading.chart(list[0]!.subject).records(list.map(({ record }) => record))))
-  })
-  return found.filter((each) => each.type === type)
 }
 
 /** Discloses and opens every hit. */
@@ -162,5 +148,5 @@ export async function recordsWith(
     if (hits.push(...page.hits) > hitsMax)
       throw tooCostly(`more than ${hitsMax} records have this code; search by patient`)
   }
-  return openHits(reading, type, hits)
+  return new PageReads(reading).open(type, hits)
 }

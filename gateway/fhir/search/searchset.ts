@@ -15,8 +15,9 @@ import { keepMatches, rowTest } from './filter.ts'
 import { judgeBodies, openPage, type Hit, type Page } from './hits.ts'
 import { asIheServes } from './ihe-results.ts'
 import { includedBy } from './includes.ts'
-import { hitPages, openHits, recordsWith } from './indexes.ts'
+import { hitPages, recordsWith } from './indexes.ts'
 import { rangeOf, tokensOf, type Token } from './matching.ts'
+import { PageReads } from './page-reads.ts'
 import { pageOf, type Order, type SortKey } from './paging.ts'
 import { parametersOf, type TypeParameters } from './parameters.ts'
 import { placesOf, type Places } from './places.ts'
@@ -193,8 +194,9 @@ async function indexPage(
   let matches: readonly Served[] = []
   let next: SortKey | undefined
   let taken = 0
-  for await (const found of hitPages(reading, query.type, codes, place)) {
-    const opened = await openHits(reading, query.type, found.hits)
+  const reads = new PageReads(reading)
+  for await (const found of hitPages(reading, query.type, codes, place, reads)) {
+    const opened = await reads.open(query.type, found.hits)
     matches = await keepMatches(reading, opened, query, known)
     next = found.next === null ? undefined : [found.next]
     if (matches.length > 0 || ++taken === INDEX_PAGES_MAX) break

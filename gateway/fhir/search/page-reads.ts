@@ -1,0 +1,83 @@
+/**
+ * Opens the hits of one search across patients. The institution can open the handles of its own
+ * index, so it asks for those bodies together with their disclosure, and the decisions of a page can
+ * share a block. Only what the ledger has disclosed is served (ADR 0123).
+ */
+import { setImmediate } from 'node:timers/promises'
+import type { SearchHandle, SearchHit } from '../../../client/actions/search.ts'
+import { forEachBounded } from '../../../primitives/bounded.ts'
+import { fromHex, toHex, u32Bytes } from '../../../primitives/bytes.ts'
+import { idInChart } from '../../../primitives/calls/pack-labels.ts'
+import { decode } from '../../../primitives/codec.ts'
+import { groupBy } from '../../../primitives/group-by.ts'
+import { hash32 } from '../../../primitives/ids.ts'
+import { openHandle } from '../../../privacy/search/handle.ts'
+import { OwnNode } from '../../core/own-node.ts'
+import type { Chart } from '../read/chart.ts'
+import type { RequestReading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
+
+const PATIENTS_AT_ONCE = 48
+/** The prefix of the `search` contract's table `handleKeys`. */
+const HANDLE_KEYS = '0b03'
+
+interface Started {
+  readonly ids: ReadonlySet<string>
+  readonly outcome: Promise<[PromiseSettledResult<Served[]>]>
+}
+
+export class PageReads {
+  readonly #reading: RequestReading
+  readonly #started = new Map<Chart, Started>()
+
+  constructor(reading: RequestReading) {
+    this.#reading = reading
+  }
+
+  /** Send the disclosures as soon as this resolves. Without the own node, it starts nothing. */
+  async start(handles: readonly SearchHandle[]): Promise<void> {
+    const { context } = this.#reading
+    const { member } = context.institution
+    const own = handles.filter((each) => each.member === member)
+    if (own.length === 0) return
+    const row = await context.service(OwnNode).rows.values([HANDLE_KEYS + toHex(u32Bytes(member))])
+    if (!row?.values[0]) return
+    const key = decode(hash32, fromHex(row.values[0]))
+    const hits = own.flatMap(({ search, handle }) => openHandle(key, search, handle) ?? [])
+    const charts = [...groupBy(hits, ({ subject }) => this.#reading.chart(subject))].slice(
+      0,
+      PATIENTS_AT_ONCE,
+    )
+    // This checks the read sessions, which would otherwise hold the reads back.
+    await Promise.all(charts.map(([{ subject }]) => this.#reading.chartsOf(subject)))
+    for (const [chart, parts] of charts) {
+      const records = parts.flatMap(({ keys }) =>
+        keys.map((each) => idInChart(chart.subject, each)),
+      )
+      const read = setImmediate().then(() => chart.records(records))
+      this.#started.set(chart, {
+        ids: new Set(records.map(toHex)),
+        outcome: Promise.allSettled([read]),
+      })
+    }
+  }
+
+  async open(type: string, hits: readonly SearchHit[]): Promise<Served[]> {
+    const byChart = groupBy(hits, ({ subject }) => this.#reading.chart(subject))
+    const charts = new Set([...byChart.keys(), ...this.#started.keys()])
+    const found: Served[] = []
+    await forEachBounded([...charts], PATIENTS_AT_ONCE, async (chart) => {
+      const disclosed = new Set(byChart.get(chart)?.map(({ record }) => toHex(record)))
+      const started = this.#started.get(chart)
+      this.#started.delete(chart)
+      const [early] = (await started?.outcome) ?? []
+      if (disclosed.size === 0) return
+      if (early?.status === 'rejected') throw early.reason
+      // A handle has only half the id of a record that began in format 1.
+      const rest = [...disclosed].filter((id) => !started?.ids.has(id))
+      const all = (await chart.records(rest.map(fromHex))).concat(early?.value ?? [])
+      found.push(...all.filter(({ record }) => disclosed.has(toHex(record))))
+    })
+    return found.filter((each) => each.type === type)
+  }
+}
