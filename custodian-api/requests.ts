@@ -22,7 +22,7 @@ import { TRANSACTION_LIMITS } from '../primitives/transaction.ts'
 import { sectionKeySchema } from '../privacy/section-format.ts'
 import { defineRequest, done, either, empty, maybe, tagged } from './define-request.ts'
 import { memosAnswer, memosRequest } from './messages/alias-memos.ts'
-import { candidateList, candidatesRequest, type Question } from './messages/candidates.ts'
+import { candidatesAnswer, candidatesRequest, type Question } from './messages/candidates.ts'
 import { visitsAnswer, visitsRequest } from './messages/claims.ts'
 import { repairPace } from './messages/repair-pace.ts'
 import { factAnswer, factRequest } from './messages/record-proofs.ts'
@@ -423,7 +423,7 @@ export const REQUESTS = {
   /** At least the live records that fit, whoever may read them. Undefined: list the chart. */
   proposeRecords: defineRequest({
     request: candidatesRequest,
-    answer: maybe('proposedRecords', candidateList),
+    answer: candidatesAnswer,
     method: (subject: Uint8Array, question: Question) => {
       const { type = null, codes = null, identifiers = null, names = null } = question
       return { subject, type, codes, identifiers, names }

@@ -2,6 +2,8 @@
 import { crc32 } from 'node:zlib'
 import { array, fixedBytes, optional, struct, text, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
+import { groupBy } from '../../primitives/group-by.ts'
+import { maybe, type Answer } from '../define-request.ts'
 
 export const CANDIDATE_LIMITS = { records: 100_000, values: 10_000, textBytes: 65_536 } as const
 /** The elements of a resource whose identifiers the index has. */
@@ -28,24 +30,50 @@ export const candidatesRequest = struct({
 })
 export type Question = Partial<Omit<Infer<typeof candidatesRequest>, 'subject'>>
 
-const candidate = struct({
-  record: fixedBytes(32),
-  version: u32,
-  /** Of its pack in the log. A decision covers only so many packs. */
-  position: u32,
-  /**
-   * These fields of its descriptor, with only the codes that were asked for. Null unless the
-   * descriptor is known and states the type that was asked for.
-   */
-  outline: optional(
-    struct({
-      date: optional(anyText),
-      elements: array(anyText, some),
-      codes: array(struct({ system: anyText, code: anyText }), some),
-    }),
-  ),
+/** These fields of a descriptor, with only the codes that were asked for. */
+const outline = struct({
+  date: optional(anyText),
+  elements: array(anyText, some),
+  codes: array(struct({ system: anyText, code: anyText }), some),
 })
-export type Candidate = Infer<typeof candidate>
+export type Outline = Infer<typeof outline>
 
-/** In the order of the chart. */
-export const candidateList = array(candidate, { max: CANDIDATE_LIMITS.records })
+export interface Candidate {
+  readonly record: Uint8Array
+  readonly version: number
+  /** Of its pack in the log. A decision covers only so many packs. */
+  readonly position: number
+  /** Null unless the descriptor is known and states the type that was asked for. */
+  readonly outline: Outline | null
+}
+
+const all = { max: CANDIDATE_LIMITS.records }
+/** The results of one panel have the same outline, so each outline is sent once. */
+const groups = array(
+  struct({
+    outline: optional(outline),
+    version: u32,
+    position: u32,
+    records: array(fixedBytes(32), all),
+  }),
+  all,
+)
+const grouped = maybe('proposedRecords', groups)
+
+/** In the order of their packs. Candidates that are alike get the same `outline` object. */
+export const candidatesAnswer: Answer<Candidate[] | undefined, ReturnType<typeof grouped.wrap>> = {
+  tags: grouped.tags,
+  wrap(found) {
+    const alike =
+      found && groupBy(found, (each) => JSON.stringify([each.position, each.version, each.outline]))
+    return grouped.wrap(
+      alike &&
+        [...alike.values()].map((list) => {
+          const { record: _, ...shared } = list[0]!
+          return { ...shared, records: list.map(({ record }) => record) }
+        }),
+    )
+  },
+  unwrap: ({ value }) =>
+    value?.flatMap(({ records, ...shared }) => records.map((record) => ({ ...shared, record }))),
+}

@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { checksumOf } from '../../custodian-api/messages/candidates.ts'
+import { candidatesAnswer, checksumOf } from '../../custodian-api/messages/candidates.ts'
 import { CandidateIndex } from '../../custodian/candidates/candidate-index.ts'
 import { FactStore } from '../../custodian/candidates/fact-store.ts'
 import { readingAhead } from '../../custodian/search/read-ahead.ts'
@@ -173,6 +173,20 @@ t.test('the search indexer asks for 32 charts at once, and for each once', async
     counts.add(asked.length)
   }
   t.same([...counts], [32, 64, 70])
+})
+
+t.test('an answer sends each outline of a pack once, and loses no candidate', async () => {
+  const outline = fc.option(
+    fc.constantFrom('2020', null).map((date) => ({ date, elements: [], codes: [] })),
+  )
+  const lists = fc.array(fc.record({ version: fc.nat(1), position: fc.nat(1), outline }))
+  const property = fc.property(lists, (list) => {
+    const found = list.map((each, n) => ({ ...each, record: u32Bytes(n) }))
+    const sent = candidatesAnswer.wrap(found)
+    assert.equal(sent.value.length, new Set(list.map((each) => JSON.stringify(each))).size)
+    assert.deepEqual(new Set(candidatesAnswer.unwrap(sent)), new Set(found))
+  })
+  fc.assert(property, { seed: 123 })
 })
 
 t.test('an erasure reaches the disk, also while the chart is being read', async (t) => {

@@ -264,6 +264,7 @@ await t.test('a proposal gives the answers of a listing', LONG, async (t) => {
   await eraseRecords(client, [fromHex(ids[5])])
   await add([varied(24), varied(27)])
   await fc.assert(property, { seed: 62, numRuns: SIZE.searches })
+  await compare(`${all}&_id=${ids[10]},${ids[16]}&_sort=date`)
   await compare(`DocumentReference?patient=${id}`)
   const [{ entry }] = await proposing.search(`${all}&identifier=n0`)
   t.equal(entry[0].resource.encounter.reference, `Encounter/${visit}`, 'its namesake is withheld')

@@ -11,10 +11,11 @@
  * the caller lists the whole chart.
  */
 import { randomBytes } from 'node:crypto'
-import type { Candidate, Question } from '../../../custodian-api/messages/candidates.ts'
+import type { Candidate, Outline, Question } from '../../../custodian-api/messages/candidates.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/chart-requests.ts'
 import { errorCode } from '../../../primitives/error.ts'
+import { memoize } from '../../../primitives/memoize.ts'
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { OwnNode } from '../../core/own-node.ts'
@@ -76,6 +77,11 @@ async function firstDraft(parts: ProposalParts, question: Question): Promise<Dra
   if (candidates === undefined) return undefined
   const rows: Row[] = []
   const due: string[] = []
+  const descriptorOf = memoize(({ date, ...stated }: Outline) => ({
+    resourceType: question.type!,
+    ...stated,
+    ...(date !== null && { date }),
+  }))
   for (let from = 0; from < candidates.length; from += PAGE_LIMITS.entriesMax) {
     const some = candidates.slice(from, from + PAGE_LIMITS.entriesMax)
     const ids = some.map(({ record }) => toHex(record))
@@ -88,9 +94,7 @@ async function firstDraft(parts: ProposalParts, question: Question): Promise<Dra
       if (described && described.version === versions[at]) return void rows.push(described)
       // A total by code would tell a diagnosis, so the trail must list each record behind it.
       if (question.codes || outline === null || versions[at] !== version) return void due.push(id)
-      const { date, codes, elements } = outline
-      const resourceType = question.type!
-      const descriptor = { resourceType, codes, elements, ...(date !== null && { date }) }
+      const descriptor = descriptorOf(outline)
       const weight = ROW_WEIGHT
       rows.push({
         record,

@@ -112,10 +112,16 @@ async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all:
   const test = await rowTest(reading, query, known)
   const isOrdered = (outline: Comparable): boolean =>
     query.sort.every(({ parameter }) => decides(outline, parameter, known))
+  const keyOf = (row: Row): SortKey | null | undefined => {
+    const outline = test(row)
+    return outline && (isOrdered(outline) ? order.keyOf(outline) : undefined)
+  }
+  let last: { readonly row: Row; readonly key: ReturnType<typeof keyOf> } | undefined
   for (const row of rows) {
-    const outline = keys.has(row) ? undefined : test(row)
-    if (outline === null) keys.set(row, null)
-    else if (outline && isOrdered(outline)) keys.set(row, order.keyOf(outline))
+    if (keys.has(row)) continue
+    // Proposed rows that share a descriptor differ only in the id, with which every key ends.
+    if (isVolatile || last?.row.descriptor !== row.descriptor) last = { row, key: keyOf(row) }
+    if (last.key !== undefined) keys.set(row, last.key && last.key.with(-1, row.id))
   }
   const judge = (some: readonly Row[]): Promise<void> =>
     judgeBodies(chart, some, keys, async (batch) => {
