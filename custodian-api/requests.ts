@@ -25,6 +25,7 @@ import { memosAnswer, memosRequest } from './messages/alias-memos.ts'
 import { candidatesAnswer, candidatesRequest, type Question } from './messages/candidates.ts'
 import { visitsAnswer, visitsRequest } from './messages/claims.ts'
 import { repairPace } from './messages/repair-pace.ts'
+import { tokenKeys, tokensRequest } from './messages/search-tokens.ts'
 import { factAnswer, factRequest } from './messages/record-proofs.ts'
 import { markAnswer, markRequest } from './messages/gateway-marks.ts'
 import { countRequest, genomeCount, genomeStatus } from './messages/genomics.ts'
@@ -430,6 +431,13 @@ export const REQUESTS = {
     },
     ifUnknown: () => undefined,
     ...NO_NEW_DATA,
+  }),
+  /** Undefined if the dealing is of other keys. The caller must then ask their holders. */
+  searchTokens: defineRequest({
+    request: tokensRequest,
+    answer: maybe('searchTokens', tokenKeys),
+    timeoutMs: 2_000,
+    ifUnknown: () => undefined,
   }),
   studyRows: defineRequest({
     request: rowsRequest,

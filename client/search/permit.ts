@@ -5,7 +5,7 @@ import type { SearchedEvent, SearchIndex } from '../../primitives/calls/search.t
 import { createSigner } from '../../primitives/signature.ts'
 import type { Signer } from '../../primitives/signature.ts'
 import type { Group } from '../../privacy/search/group.ts'
-import { permitHash } from '../../privacy/search/messages.ts'
+import { NOT_ASKED, permitHash } from '../../privacy/search/messages.ts'
 import { blind } from '../../privacy/search/oprf.ts'
 import type { Blinded } from '../../privacy/search/oprf.ts'
 import { termInput } from '../../privacy/search/segment.ts'
@@ -27,11 +27,15 @@ export interface Permit {
   readonly cover: ParsedQuery['cover']
   /** By target, then by term, then by segment. */
   readonly blinded: readonly Blinded[]
+  /** By target: the result of `ownTokens`. */
+  readonly known: readonly (Uint8Array[][] | undefined)[]
   /** The `blindedHash` of their elements. */
   readonly elements: Uint8Array
   /** Signs the permit's one query. */
   readonly signer: Signer
 }
+
+const UNUSED: Blinded = { input: new Uint8Array(0), blind: 1n, element: NOT_ASKED }
 
 /** Throws `CLIENT_SEARCH_FORBIDDEN`, `CLIENT_SEARCH_BUDGET_SPENT` and `CLIENT_TX_FAILED`. */
 export async function requestPermit(
@@ -45,9 +49,13 @@ export async function requestPermit(
 ): Promise<Permit> {
   const { kind = 'records', purpose, query, targets } = asked
   const terms = planTerms(query, targets.flatMap(({ segments }) => segments).length)
-  const blinded = targets.flatMap(({ segments }) =>
+  const ownTokens = query.cover === undefined ? options.ownTokens : undefined
+  const known = await Promise.all(targets.map(async (index) => ownTokens?.(index, terms)))
+  const blinded = targets.flatMap(({ segments }, target) =>
     terms.flatMap(({ value }) =>
-      segments.map((id) => blind(group, termInput(id, value), client.random)),
+      segments.map((id) =>
+        known[target] ? UNUSED : blind(group, termInput(id, value), client.random),
+      ),
     ),
   )
   const signer = createSigner(client.random.bytes(32))
@@ -74,5 +82,5 @@ export async function requestPermit(
       ...details,
       remaining: event.remaining,
     })
-  return { event, targets, terms, cover: query.cover, blinded, elements, signer }
+  return { event, targets, terms, cover: query.cover, blinded, known, elements, signer }
 }

@@ -16,7 +16,7 @@ import type { SearchFault } from './types.ts'
 export async function deriveQuery(
   client: Client,
   group: Group,
-  { event, targets, terms, cover, blinded, signer }: Permit,
+  { event, targets, terms, cover, blinded, known, signer }: Permit,
   options: SignedOptions,
 ): Promise<{ readonly query: SearchQuery; readonly faults: SearchFault[] }> {
   const elements = blinded.map(({ element }) => element)
@@ -39,19 +39,19 @@ export async function deriveQuery(
     checked.add(node)
     let isWrong = answer?.length !== targets.length
     for (const [target, given] of isWrong ? [] : answer!.entries()) {
-      if (given === null) continue
+      if (given === null || known[target]) continue
       if (isValid(node, target, given)) valid[target]!.set(node, given)
       else isWrong = true
     }
     if (isWrong) faults.push({ node, code: 'SEARCH_EVALUATION_WRONG' })
   }
   const isServed = (target: number): boolean =>
-    valid[target]!.size >= targets[target]!.dealing.threshold
+    known[target] !== undefined || valid[target]!.size >= targets[target]!.dealing.threshold
   const isEnough = (): boolean => {
     for (const [node, answer] of answers.signed) if (!checked.has(node)) check(node, answer)
     return targets.every((_, target) => isServed(target))
   }
-  await answers.gather(client, isEnough, options)
+  if (!isEnough()) await answers.gather(client, isEnough, options)
   if (!targets.some((_, target) => isServed(target))) throw answers.failure(faults)
 
   const outputs: Uint8Array[] = []
@@ -60,6 +60,7 @@ export async function deriveQuery(
     const start = first
     first += terms.length * segments.length
     if (!isServed(target)) return null
+    if (known[target]) return known[target].map((keys) => keys.map((key) => ({ key, dates: null })))
     const holders = [...valid[target]!].slice(0, dealing.threshold)
     batches[target]!.forEach(({ positions }, i) => {
       const parts = holders.map(([node, given]) => ({ node, elements: given[i]!.elements }))

@@ -1,7 +1,8 @@
 /** What a searcher asks, and what it gets. */
 import type { Purpose } from '../../primitives/calls/purposes.ts'
-import type { SearchKind } from '../../primitives/calls/search.ts'
+import type { SearchIndex, SearchKind } from '../../primitives/calls/search.ts'
 import type { AuditDetails } from '../../privacy/audit-details.ts'
+import type { Term } from '../../privacy/search/segment.ts'
 import type { SendOptions } from '../actions/send-transaction.ts'
 import type { WaitOptions } from '../actions/wait-for-receipt.ts'
 import type { ChartSource } from '../charts/types.ts'
@@ -48,7 +49,16 @@ export interface SearchInput extends Omit<OpenSearchInput, 'kind'>, PageInput, D
 }
 
 export interface SearchOptions
-  extends Omit<SendOptions, 'salt'>, Omit<WaitOptions, 'until' | 'resend'> {}
+  extends Omit<SendOptions, 'salt'>, Omit<WaitOptions, 'until' | 'resend'> {
+  /**
+   * For the institution that has an index's keys: the token keys by term and segment, in place of
+   * the holders' evaluation. Undefined for any other index. A search with dates does not use it.
+   */
+  readonly ownTokens?: (
+    index: SearchIndex & { readonly member: number },
+    terms: readonly Term[],
+  ) => Promise<Uint8Array[][] | undefined>
+}
 
 /** A node that signed a wrong answer. The result does not rest on it. */
 export interface SearchFault {

@@ -42,7 +42,10 @@ export interface LedgerIndex {
 const parseRow = (row: string | null): SearchIndex | undefined =>
   row === null ? undefined : decode(indexRow, bytesOf('row', row))
 
-export async function areKeysOf(keys: readonly bigint[], row: SearchIndex): Promise<boolean> {
+export async function areKeysOf(
+  keys: readonly bigint[],
+  row: Pick<SearchIndex, 'dealing'>,
+): Promise<boolean> {
   const group = await loadGroup()
   return keys.every((key, i) => equalBytes(group.base(key), row.dealing.commitments[i]![0]!))
 }

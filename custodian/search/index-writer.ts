@@ -18,9 +18,10 @@ import type { Logger } from '../../primitives/ports.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import type { Group } from '../../privacy/search/group.ts'
 import { evaluate } from '../../privacy/search/oprf.ts'
-import { PATIENT_KEY } from '../../privacy/search/segment.ts'
+import { PATIENT_KEY, termInput, tokenOf } from '../../privacy/search/segment.ts'
 import type { IndexedItem } from '../../privacy/search/segment.ts'
 import { mayHaveLostFile, restoreLostFile, type LostFileParts } from '../backup/lost-file.ts'
+import type { TokensRequest } from '../../custodian-api/messages/search-tokens.ts'
 import type { PatientIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { unlessDamaged, type ReadEntry } from '../keys/read-entries.ts'
 import { countFormatOne } from './format-one.ts'
@@ -145,6 +146,21 @@ export class IndexWriter {
 
   isIndexedAt(name: string, revision: number): boolean {
     return (this.progress.revisionOf(name) ?? 0) === revision
+  }
+
+  /** What the holders of the dealing would give a searcher. It may run during a step. */
+  async tokens(request: TokensRequest): Promise<Uint8Array[][] | undefined> {
+    const keys = this.#keys
+    if (keys === undefined || !(await areKeysOf(keys, request))) return undefined
+    const group = await loadGroup()
+    const tokens: Uint8Array[][] = []
+    for (const { field, value } of request.terms) {
+      const key = keys[SEARCH_FIELDS.indexOf(field)]!
+      const outputs = request.segments.map((id) => evaluate(group, key, termInput(id, value)))
+      tokens.push(outputs.map((output) => tokenOf(output, undefined).key))
+      await setImmediate()
+    }
+    return tokens
   }
 
   /** It needs no node, and may run during a step. */

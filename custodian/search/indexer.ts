@@ -18,6 +18,7 @@ import { IndexWriter } from './index-writer.ts'
 import type { WriterOptions, WriterParts } from './index-writer.ts'
 import type { IndexCommand, IndexStatus } from '../../custodian-api/messages/index-status.ts'
 import type { OpenPack } from '../../custodian-api/messages/pack-keys.ts'
+import type { TokensRequest } from '../../custodian-api/messages/search-tokens.ts'
 import type { Erasure } from './term-store.ts'
 
 const TIMES = {
@@ -146,6 +147,10 @@ export class Indexer {
   /** Fetches only those entries that did not just come with their keys. */
   read(entries: readonly ChartEntry[]): AsyncIterable<ReadEntry> {
     return this.#writer.fresh.read({ ...this.#parts, packs: this.#parts.keys.packs }, entries)
+  }
+
+  tokens(request: TokensRequest): Promise<Uint8Array[][] | undefined> {
+    return this.#writer.tokens(request)
   }
 
   /** A write is committed. With `isSoon`, its writer will not flush. */

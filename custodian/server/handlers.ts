@@ -191,6 +191,7 @@ export const HANDLERS: Handlers = {
     return findVisits({ client, packs: keys.packs }, request)
   },
   proposeRecords: (request, { candidates }) => candidates.propose(request.subject, request),
+  searchTokens: (request, { indexer }) => indexer.tokens(request),
   async studyRows(request, parts) {
     const { consenting, unreadable, cohort } = await this.studyOutcomes(request, parts)
     return { consenting, unreadable, cohort }

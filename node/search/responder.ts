@@ -15,7 +15,7 @@ import { systemRandom } from '../../host/system.ts'
 import { searchError } from '../../privacy/search/errors.ts'
 import { loadGroup } from '../../privacy/search/group.ts'
 import { batchesOf, permitHash, queryBytes } from '../../privacy/search/messages.ts'
-import { QUESTION_LIMITS } from '../../privacy/search/messages.ts'
+import { NOT_ASKED, QUESTION_LIMITS } from '../../privacy/search/messages.ts'
 import type { EvaluateQuestion, Evaluations } from '../../privacy/search/messages.ts'
 import type { LookUpAnswer, LookUpQuestion, SearchQuery } from '../../privacy/search/messages.ts'
 import { evaluateBlinded } from '../../privacy/search/oprf.ts'
@@ -99,7 +99,10 @@ export class SearchResponder {
     const pause = gently(undefined, FULL_SPEED)
     const answer: Evaluations = []
     for (const [i, { member, dealing }] of permit.targets.entries()) {
-      const shares = await this.#shares(member, dealing)
+      const isAsked = batches[i]!.some(({ positions }) =>
+        positions.some((position) => !equalBytes(elements[position]!, NOT_ASKED)),
+      )
+      const shares = isAsked ? await this.#shares(member, dealing) : undefined
       if (shares === undefined) {
         answer.push(null)
         continue

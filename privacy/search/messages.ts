@@ -1,5 +1,5 @@
 /** What a searcher asks the nodes under a permit, and what they answer (docs/reference/spec/search.md). */
-import { u32Bytes } from '../../primitives/bytes.ts'
+import { fromHex, u32Bytes } from '../../primitives/bytes.ts'
 import { SEARCH_FIELDS } from '../../primitives/calls/policy.ts'
 import type { SearchField } from '../../primitives/calls/policy.ts'
 import { blindedHash, handle, SEARCH_LIMITS } from '../../primitives/calls/search.ts'
@@ -23,6 +23,14 @@ const { evaluationsMax, segmentsMax, termsMax } = SEARCH_LIMITS
 const TARGETS_MAX = 64
 const points = array(fixedBytes(32), { max: evaluationsMax })
 
+/**
+ * Takes the place of each element of a target whose tokens the searcher has. It is the group's
+ * generator, so that a node of an earlier release can evaluate it.
+ */
+export const NOT_ASKED: Uint8Array = fromHex(
+  'e2f2ae0a6abc4e71a884a961c500515f58e30b6aa582dd8db6a65945e08d2d76',
+)
+
 /** `queryKey` is a one-time public key. Only its owner can choose the permit's query. */
 export const evaluateQuestion = struct({
   search: transactionId,
@@ -35,7 +43,7 @@ export type EvaluateQuestion = Infer<typeof evaluateQuestion>
 export const permitHash = (queryKey: Uint8Array, elements: Uint8Array): Uint8Array =>
   blindedHash([queryKey, elements])
 
-/** For each target, one evaluation for each of its `batchesOf`. Null: the node has no shares. */
+/** For each target, one evaluation for each of its `batchesOf`. Null: the node has no shares, or was not asked. */
 export const evaluations = array(
   optional(
     array(struct({ elements: points, proof: fixedBytes(64) }), { max: SEARCH_FIELDS.length }),

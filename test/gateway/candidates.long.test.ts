@@ -6,6 +6,7 @@ import t from 'tap'
 import { eraseRecords, grantConsent, listAudit, revokeConsent } from '../../client/actions/all.ts'
 import { withTransport } from '../../client/create-client.ts'
 import { encodeDescriptor } from '../../client/packs/descriptor.ts'
+import { provenHospitals } from '../../client/search/indexes.ts'
 import { callerOf } from '../../gateway/auth/caller.ts'
 import { profileOf } from '../../gateway/auth/tokens.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -19,7 +20,10 @@ import { readText } from '../../host/yaml.ts'
 import { appendEntries, changeChart } from '../../institution/writes/chart-writes.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { idInChart } from '../../primitives/calls/pack-labels.ts'
+import { decode } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { loadGroup } from '../../privacy/search/group.ts'
+import { evaluations, NOT_ASKED, signedAnswer } from '../../privacy/search/messages.ts'
 import { testDirectory } from '../helpers/directory.ts'
 import { enrolPatient } from '../helpers/gateway-patient.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -65,6 +69,12 @@ function startGateway(fault, afterLookUp) {
         throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
       if (fault === 'no ciphertext' && method === 'chart_entries')
         throw new SteleError({ code: 'VAULT_UNAVAILABLE', message: 'no holder answers' })
+      if (method === 'search_evaluate') {
+        const result = await hospital.client.transport.request(method, params, ...rest)
+        const [own] = decode(evaluations, decode(signedAnswer, fromHex(result.answers[0])).body)
+        if (own !== null) calls.push('own evaluation')
+        return result
+      }
       if (method === 'search_lookup') {
         const page = await hospital.client.transport.request(method, params, ...rest)
         await afterLookUp?.()
@@ -77,6 +87,8 @@ function startGateway(fault, afterLookUp) {
     calls.push(name)
     if (fault === 'no custodian' && name === 'proposeRecords')
       throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'it is down' })
+    if (fault === 'no own node' && name === 'searchTokens')
+      throw new SteleError({ code: 'CUSTODIAN_UNREACHABLE', message: 'it is down too' })
     return hospital.door[name](...args)
   }
   const door = new Proxy(hospital.door, {
@@ -322,6 +334,14 @@ await t.test('a search across patients gives the same by either path', LONG, asy
   t.same(await traceOf(direct), { ...expected, together: 4 }, 'no decision waits for another')
 
   await addPatient(2)
+  const [own, other] = (await provenHospitals(hospital.client, [1, 2], {})).map(
+    ({ index }) => index,
+  )
+  const tokens = async ({ dealing, segments }, field) =>
+    hospital.door.searchTokens({ dealing, segments, terms: [{ field, value: '|x0' }] })
+  t.equal(await tokens(other, 'code'), undefined, 'no tokens for a dealing of other keys')
+  await t.rejects(tokens(own, 'identifier'), { code: 'CODEC_VALUE_INVALID' })
+  t.same(NOT_ASKED, (await loadGroup()).base(1n), 'an older node can evaluate the placeholder')
   t.equal((await direct.search(path))[0].total, 3, "another institution's patient is found")
   const searches = fc.tuple(
     fc.constantFrom('x0', `${SYSTEM}|x1`, 'x0,x2', 'urn:other|x0'),
@@ -333,6 +353,11 @@ await t.test('a search across patients gives the same by either path', LONG, asy
     assert.deepEqual(await direct.search(asked), await plain.search(asked))
   })
   await fc.assert(property, { seed: 62, numRuns: SIZE.across })
+  t.same(
+    [direct, plain].map(({ count }) => count('own evaluation') > 0),
+    [false, true],
+    'the own index needs no OPRF',
+  )
 
   let revoked
   const [{ client, consent, id }] = patients

@@ -1,11 +1,11 @@
 /** Finds patients by identifier, and records by code, without knowing their charts. */
 import { findPatient } from '../../../client/actions/find-patient.ts'
-import { searchPages, type SearchHit } from '../../../client/actions/search.ts'
+import { searchPages, type SearchHit, type SearchOptions } from '../../../client/actions/search.ts'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { awaitIndex } from '../../../institution/ingest/flush-index.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { purposeCovers } from '../../../primitives/calls/purposes.ts'
-import { errorCode } from '../../../primitives/error.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
 import { badRequest, forbidden, Refusal } from '../../core/refusal.ts'
 import { askerOf, tooCostly } from '../read/permits.ts'
 import type { RequestReading } from '../read/reading.ts'
@@ -104,6 +104,27 @@ export async function patientsWith(
   )
 }
 
+/** A search does not depend on the custodian: without its tokens, the nodes evaluate the terms. */
+function ownTokensOf({ context }: RequestReading): NonNullable<SearchOptions['ownTokens']> {
+  const { institution, logger } = context
+  return async ({ member, dealing, segments }, asked) => {
+    const terms = asked.flatMap(({ field, value }) =>
+      field === 'type' || field === 'code' ? [{ field, value }] : [],
+    )
+    if (member !== institution.member || terms.length < asked.length) return undefined
+    try {
+      return await institution.door.searchTokens({ dealing, segments, terms })
+    } catch (error) {
+      if (!(error instanceof SteleError)) throw error
+      logger.warn(
+        { code: error.code },
+        'the custodian gave no search tokens, so the nodes are asked',
+      )
+      return undefined
+    }
+  }
+}
+
 /**
  * Through encrypted search. Only the patients of the pages that are taken are disclosed. The index
  * also matches ICD prefixes, so the caller filters again.
@@ -125,7 +146,11 @@ export async function* hitPages(
   if (place.after === undefined && !(await awaitIndex(institution.door)))
     reading.warn('incomplete', "this institution's latest writes may not be indexed yet")
   const asked = { where: [{ type }, { code }], purpose, details, descriptors: false, ...place }
-  const options = { signal, beforeDisclosure: reads?.start.bind(reads) }
+  const options = {
+    signal,
+    ownTokens: ownTokensOf(reading),
+    beforeDisclosure: reads?.start.bind(reads),
+  }
   try {
     for await (const page of searchPages(client, asked, options)) {
       noteFailures(reading, page.failed)
