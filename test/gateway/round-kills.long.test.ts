@@ -202,6 +202,18 @@ async function checkChart({ id, identifier: identifiers, values }) {
 const admitAll = () => Promise.all(Array.from({ length: AT_ONCE }, admit))
 const known = await admitAll()
 
+await t.test('without a fault, a newcomer repeats no question', LONG, async (t) => {
+  const most = { identity_account: 1, check: 1, claimNoted: 2, enrolNewcomer: 1, backUp: 0 }
+  async function repeated() {
+    relay.calls.length = 0
+    await admit()
+    const all = relay.calls.flatMap(({ from, names }) => (from === 'gateway' ? names : []))
+    return Object.keys(most).filter((name) => all.filter((one) => one === name).length > most[name])
+  }
+  // A search starts again if another hospital's index has just changed.
+  await t.resolves(eventually(repeated, (names) => names.length === 0))
+})
+
 for (const each of chosen) {
   await t.test(`${each.title} (seed ${SEED})`, LONG, async (t) => {
     code = randomUUID()
