@@ -4,7 +4,7 @@ import { containedIn } from '../../clinical/links.ts'
 import { DIFFERS } from '../../clinical/patient.ts'
 import { cdaPage, cdaPatients, tagsAt } from './cda.ts'
 import { decodeText } from './characters.ts'
-import { simplify } from './note.ts'
+import { plainNote, simplify } from './note.ts'
 import { rtfPage } from './rtf.ts'
 import { parseMarkup, tag, wordsIn, type Part, type Tag } from './tree.ts'
 import { documentWords, type DocumentWords } from './words.ts'
@@ -124,7 +124,7 @@ function bodyOf(body: Tag): AttachedFile {
 
 /** FHIR's `text.div`. Markup that cannot be read is shown as it was written. */
 export const narrativeOf = (xhtml: string, words: DocumentWords = documentWords): Part[] =>
-  simplify(parseMarkup(xhtml) ?? tag('pre', [xhtml]), words)
+  simplify(parseMarkup(xhtml, 'cut' in words) ?? tag('pre', [xhtml]), words)
 
 /** The bytes count for more than the declared type, which is often wrong. */
 export function contentOf(
@@ -135,7 +135,7 @@ export function contentOf(
   const [format] = SIGNATURES.find(([, start]) => start.test(head)) ?? []
   if (format || !bytes || bytes.length > TEXT_BYTES_MAX) return { format: format ?? 'bin' }
   if (/^(?:\xef\xbb\xbf)?\s*\{\\rtf/.test(head)) {
-    const page = rtfPage(latin1(bytes.subarray(head.indexOf('{'))))
+    const page = rtfPage(latin1(bytes.subarray(head.indexOf('{'))), 'cut' in words)
     return { format: 'rtf', note: page && simplify(page, words) }
   }
   const wide = /^(?:\xff\xfe|(?:[^\0]\0){4})/.test(head)
@@ -152,20 +152,21 @@ export function contentOf(
     declared,
   )
   if (source.replace(/\0{1,8}$/, '').includes('\0')) return { format: 'bin' }
-  const root = /html/i.test(type) || /^\s*</.test(source) ? parseMarkup(source) : undefined
+  const root =
+    /html/i.test(type) || /^\s*</.test(source) ? parseMarkup(source, 'cut' in words) : undefined
   const has = (name: string): Tag | undefined => root && tagsAt(root, name)[0]
   const cda = has('clinicaldocument')
   if (cda) {
     const [body] = tagsAt(cda, 'component.nonxmlbody.text').map(bodyOf)
     return {
       format: 'txt',
-      note: simplify(cdaPage(cda, words), words),
+      note: simplify({ ...cdaPage(cda, words), isCut: root?.isCut }, words),
       body,
       patients: cdaPatients(cda),
     }
   }
   const isHtml = /html/i.test(type) || ['html', 'body', 'div', 'p', 'table'].some(has)
-  if (!root || !(isHtml || has('svg'))) return { format: 'txt', note: [tag('pre', [source])] }
+  if (!root || !(isHtml || has('svg'))) return { format: 'txt', note: plainNote(source, words) }
   return { format: isHtml ? 'txt' : 'svg', note: simplify(root, words) }
 }
 

@@ -2,7 +2,7 @@
 import { lookUp } from '../../clinical/json.ts'
 import { fromSymbolFont } from './characters.ts'
 import { stylesOf } from './styles.ts'
-import { tag, wordsIn, type Part, type Tag } from './tree.ts'
+import { CHARACTERS_MAX, PARTS_MAX, tag, wordsIn, type Part, type Tag } from './tree.ts'
 import { documentWords, type DocumentWords } from './words.ts'
 
 const BLOCKS = 'div p br hr h3 ul ol li table caption tr pre blockquote'.split(' ')
@@ -54,18 +54,40 @@ function nameOf({ name, attributes }: Tag, parent: Tag | undefined, style: strin
   return /^h\d$/.test(name) ? 'h3' : (lookUp(RENAMED, name) ?? name)
 }
 
+/** Ends before a word, so that "100" does not become "10". */
+const startOf = (text: string, length: number): string =>
+  text.slice(0, length + 1).replace(/\s\S{0,99}$/, '')
+
+const cutMark = ({ cut = '' }: DocumentWords): Tag => ({ ...tag('p', [cut]), isCut: true })
+
+export const isNoteCut = (note: readonly Part[]): boolean =>
+  note.some((part) => typeof part !== 'string' && part.isCut)
+
+export const plainNote = (text: string, words: DocumentWords): Part[] =>
+  'cut' in words && text.length > CHARACTERS_MAX
+    ? [tag('pre', [startOf(text, CHARACTERS_MAX)]), cutMark(words)]
+    : [tag('pre', [text])]
+
 /** `del` holds only text, so that a struck row or list is marked in each of its parts. */
 export function simplify(root: Tag, words: DocumentWords): Part[] {
   const styleOf = stylesOf(root)
+  let charactersLeft = 'cut' in words ? CHARACTERS_MAX : Infinity
+  let breaksLeft = 'cut' in words ? PARTS_MAX / 2 : 2 ** 31
+  const isFull = (): boolean => charactersLeft < 0 || breaksLeft < 0
   function visit(part: Part, above: readonly Tag[], outer: Look): Part[] {
+    if (isFull()) return []
     if (typeof part === 'string') {
       let shown = outer.keepsSpace ? part : part.replace(/[ \t\r\n]+/g, ' ')
+      const { length } = shown
+      if (length > charactersLeft) shown = startOf(shown, charactersLeft)
+      charactersLeft -= length
       if (!shown.trim()) return [shown]
       if (outer.isSymbol) shown = fromSymbolFont(shown)
       if (outer.isHidden) shown = words.hidden(shown)
       const lines = shown
-        .split(/\r\n?|\n/)
+        .split(/\r\n?|\n/, breaksLeft + 2)
         .map((line) => (outer.isStruck ? tag('del', [line]) : line))
+      breaksLeft -= lines.length - 1
       return lines.flatMap((line) => [tag('br'), line]).slice(1)
     }
     const { type, value = '', src = '', alt = '' } = part.attributes
@@ -104,7 +126,8 @@ export function simplify(root: Tag, words: DocumentWords): Part[] {
       else (items.at(-1)?.parts ?? before).push(each)
     return [...before, { ...made, parts: items }]
   }
-  return visit(root, [], {})
+  const note = visit(root, [], {})
+  return root.isCut || isFull() ? [...note, cutMark(words)] : note
 }
 
 export function noteText(note: readonly Part[], words: DocumentWords = documentWords): string {

@@ -1,7 +1,7 @@
 /** Reads the text of RTF, with struck, deleted, hidden and raised text. Table cells end in a bar. */
 import { lookUp } from '../../clinical/json.ts'
 import { decodeText, fromSymbolFont } from './characters.ts'
-import { tag, type Tag } from './tree.ts'
+import { CHARACTERS_MAX, PARTS_MAX, tag, type Tag } from './tree.ts'
 
 const TOKEN = /\\([a-z]{1,32})(-?\d{1,10})? ?|\\'([\da-f]{2})|\\([^])|([{}])|([^\\{}\r\n\0]+)/gi
 const UNSEEN =
@@ -40,7 +40,7 @@ const PLAIN = { strike: 0, striked: 0, deleted: 0, v: 0, super: 0, up: 0, sub: 0
 const DEPTH_MAX = 1000
 
 /** `source` has one character for each byte. Undefined if it is nested too deeply. */
-export function rtfPage(source: string): Tag | undefined {
+export function rtfPage(source: string, mayCut = false): Tag | undefined {
   const page = tag('pre')
   const tokens = new RegExp(TOKEN)
   const fontPages = new Map<number, number | undefined>()
@@ -51,6 +51,7 @@ export function rtfPage(source: string): Tag | undefined {
   let bytes = ''
   let toSkip = 0
   let lastLook = ''
+  let characters = 0
 
   function write(words: string): void {
     if (state.unseen === 'fonttbl' && /^\s*symbol\b/i.test(words)) symbolFonts.add(state.f)
@@ -64,6 +65,7 @@ export function rtfPage(source: string): Tag | undefined {
     if (lastLook === name + style) (page.parts.at(-1) as Tag).parts[0] += shown
     else page.parts.push(tag(name, [shown], { style }))
     lastLook = name + style
+    characters += shown.length
   }
 
   function flush(): void {
@@ -117,6 +119,9 @@ export function rtfPage(source: string): Tag | undefined {
       continue
     }
     flush()
+    // Each run is two parts: an element and its text.
+    if (mayCut && (characters > CHARACTERS_MAX || 2 * page.parts.length > PARTS_MAX))
+      return { ...page, isCut: true }
     toSkip = 0
     if (brace === undefined) control(word ?? symbol, Number(value))
     else if (brace === '}') state = outer.pop() ?? state

@@ -7,7 +7,13 @@ export interface Tag {
   readonly name: string
   readonly attributes: Readonly<Record<string, string>>
   readonly parts: Part[]
+  /** On a root whose source goes on, and on the paragraph of a note that says so. */
+  readonly isCut?: boolean | undefined
 }
+
+/** What is read of a note that may be cut. A part takes some hundred bytes of memory. */
+export const PARTS_MAX = 150_000
+export const CHARACTERS_MAX = 1_000_000
 
 const DEPTH_MAX = 400
 const TOKEN =
@@ -37,15 +43,37 @@ export const tagsIn = ({ parts }: Tag): Tag[] => parts.filter((part) => typeof p
 export const allNamed = (from: Tag, name: string): Tag[] =>
   tagsIn(from).flatMap((each) => (each.name === name ? [each] : allNamed(each, name)))
 
+/** A style sheet after the cut may strike out text before it. */
+function cutBefore(rest: string, { parts }: Tag): Tag {
+  let sheets = ''
+  for (const [, sheet] of rest.matchAll(/<style\b[^<>]*>([^]*?)(?:<\/style|$)/gi)) sheets += sheet
+  return { ...tag('', [...parts, tag('style', [sheets])]), isCut: true }
+}
+
 /** Undefined if it is nested too deeply. */
-export function parseMarkup(source: string): Tag | undefined {
+export function parseMarkup(source: string, mayCut = false): Tag | undefined {
   const open = [tag('')]
   const tokens = new RegExp(TOKEN)
+  let count = 0
+  // Most of a CDA document is coded entries, which are never shown.
+  const isKept = (): boolean =>
+    open[1]?.name !== 'clinicaldocument' ||
+    !open.some(({ name }, at) => name === 'entry' && open[at - 1]!.name === 'section')
+  function add(part: Part): void {
+    if (!isKept()) return
+    open.at(-1)!.parts.push(part)
+    count += typeof part === 'string' ? 1 : 1 + Object.keys(part.attributes).length / 4
+  }
+  function start(next: Tag): void {
+    add(next)
+    open.push(next)
+  }
   for (let token; (token = tokens.exec(source));) {
+    if (mayCut && count > PARTS_MAX) return cutBefore(source.slice(token.index), open[0]!)
     const [, literal, isEnd, written, rest = '', words] = token
     const name = written?.toLowerCase()
     if (name === undefined) {
-      open.at(-1)!.parts.push(literal ?? decodeEntities(words ?? ''))
+      add(literal ?? decodeEntities(words ?? ''))
       continue
     }
     const [, ended, scope] = IMPLIED.find(([start]) => start.test(name)) ?? []
@@ -54,7 +82,6 @@ export function parseMarkup(source: string): Tag | undefined {
     const closed = at > 0 && ends(open[at]!) ? open.splice(at) : []
     // As in a browser, a strike that is left open goes on, but not beyond its table cell.
     const strike = closed.slice(1).find((each) => /^(?:s|strike)$/.test(each.name))
-    const start = (next: Tag): unknown => open.at(-1)!.parts.push(next) && open.push(next)
     if (!isEnd) {
       const pairs = [...rest.matchAll(ATTRIBUTE)].map(([, key, ...values]) => [
         key!.toLowerCase(),

@@ -12,4 +12,7 @@ export const documentWords = {
   signer: 'Signed by',
   custodian: 'Kept by',
 }
-export type DocumentWords = typeof documentWords
+export type DocumentWords = typeof documentWords & {
+  /** With this, a long note is read only in part, and ends in these words. */
+  readonly cut?: string
+}

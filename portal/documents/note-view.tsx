@@ -1,7 +1,14 @@
 /** Shows a note. Its markup is written anew from the tree, and then passes through DOMPurify. */
 import type { JSX } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
-import { attachmentOf, contentOf, NOTE_ATTRIBUTES, NOTE_TAGS, type NotePart } from 'stele/summary'
+import {
+  attachmentOf,
+  contentOf,
+  isNoteCut,
+  NOTE_ATTRIBUTES,
+  NOTE_TAGS,
+  type NotePart,
+} from 'stele/summary'
 import { text as chartText } from '../text/chart.ts'
 import { text } from '../text/documents.ts'
 import { Loaded, useLoad } from '../ui/load.tsx'
@@ -36,14 +43,14 @@ async function elementsOf(note: readonly NotePart[]): Promise<{ nodes: Node; isC
   })!
   for (const image of nodes.querySelectorAll('img')) {
     const file = attachmentOf({ url: sources[Number(image.dataset['at'])] })
-    if (file.bytes) showIn(image, blobOf(file.bytes, contentOf(file).format))
+    if (file.bytes) showIn(image, blobOf(file.bytes, contentOf(file, text.added).format))
   }
   // Most screen readers pass over `del` in silence.
   for (const { dataset } of nodes.querySelectorAll('del'))
     Object.assign(dataset, { start: text.struckStart, end: text.struckEnd })
   // A wide table scrolls, also by keyboard.
   for (const table of nodes.querySelectorAll('table')) table.tabIndex = 0
-  return { nodes, isCut: html.length > CHARACTERS_MAX }
+  return { nodes, isCut: isNoteCut(note) || html.length > CHARACTERS_MAX }
 }
 
 export function NoteView({ note }: { readonly note: readonly NotePart[] }): JSX.Element {

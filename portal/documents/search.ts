@@ -1,6 +1,6 @@
 /** Reads the words inside notes and files, on this device, once a search begins. */
 import { useEffect, useState } from 'preact/hooks'
-import { contentOf, foldedWords, narrativeOf, noteText, textsAt } from 'stele/summary'
+import { contentOf, foldedWords, isNoteCut, narrativeOf, noteText, textsAt } from 'stele/summary'
 import type { AttachedFile, Item, NotePart } from 'stele/summary'
 import { filesOf } from '../chart/files.ts'
 import { text } from '../text/documents.ts'
@@ -9,16 +9,20 @@ import { PdfReader } from './pdf.ts'
 const PAGES_MAX = 500
 const PAUSE_EVERY_MS = 100
 const NARRATIVES = ['text.div', 'section.text.div', 'section.section.text.div']
-const UNMARKED = { ...text.added, struck: String, hidden: String, picture: '' }
+const UNMARKED = { ...text.added, struck: String, hidden: String, picture: '', cut: '' }
 
 const known = new WeakMap<Item, { words: string; isWhole: boolean }>()
 export const wordsInside = (item: Item): string => known.get(item)?.words ?? ''
-const plain = (note: readonly NotePart[]): string => noteText(note, UNMARKED)
+const plain = (note: readonly NotePart[]): (string | undefined)[] => [
+  noteText(note, UNMARKED),
+  isNoteCut(note) ? undefined : '',
+]
 
-/** Undefined stands for a file or a page without text. */
+/** Undefined stands for a file or a page without text, or for the rest of a note that is cut. */
 async function textsOf(file: AttachedFile, reader: PdfReader): Promise<(string | undefined)[]> {
   const { format, note, body } = contentOf(file, UNMARKED)
-  if (format !== 'pdf') return [note && plain(note), ...(body ? await textsOf(body, reader) : [])]
+  if (format !== 'pdf')
+    return [...(note ? plain(note) : [undefined]), ...(body ? await textsOf(body, reader) : [])]
   const texts = []
   while (texts.length < PAGES_MAX) {
     const page = await reader.page(file.bytes!, texts.length + 1)
@@ -49,7 +53,7 @@ export function useNoteSearch(items: readonly Item[], isWanted: boolean): Progre
           pausedMs = performance.now()
         }
         const narratives = NARRATIVES.flatMap((path) => textsAt(item.json, path))
-        const texts: unknown[] = narratives.map((each) => plain(narrativeOf(each, UNMARKED)))
+        const texts: unknown[] = narratives.flatMap((each) => plain(narrativeOf(each, UNMARKED)))
         for (const file of filesOf(item))
           texts.push(file.title ?? '', ...(await textsOf(file, reader)))
         if (isOver) return

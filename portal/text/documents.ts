@@ -4,6 +4,7 @@ export const text = {
     struck: (words: string): string => `[struck out: ${words}]`,
     hidden: (words: string): string => `[hidden in the original: ${words}]`,
     picture: '[picture]',
+    cut: '[the rest is not shown]',
     patient: 'Patient',
     born: 'Date of birth',
     number: 'Record number',
@@ -31,6 +32,6 @@ export const text = {
   searching: 'Still searching inside documents…',
   unsearched: (count: number): string =>
     count === 1
-      ? '1 record has a scan or another file that we could not search.'
-      : `${count} records have scans or other files that we could not search.`,
+      ? '1 record has a scan or another file that we could not search in full.'
+      : `${count} records have scans or other files that we could not search in full.`,
 }

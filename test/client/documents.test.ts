@@ -3,7 +3,8 @@ import fc from 'fast-check'
 import t from 'tap'
 import { chartRows } from '../../cli/support/chart-text.ts'
 import { attachmentOf, contentOf, filesIn, narrativeOf } from '../../client/documents/content.ts'
-import { NOTE_TAGS, noteText } from '../../client/documents/note.ts'
+import { isNoteCut, NOTE_TAGS, noteText } from '../../client/documents/note.ts'
+import { text } from '../../portal/text/documents.ts'
 import { lines, pdfOf } from '../helpers/pdf.ts'
 
 const textOf = (content, type = '') =>
@@ -140,4 +141,26 @@ t.test('any input gives only the allowed elements', async (t) => {
   )
   t.doesNotThrow(() => fc.assert(property, { seed: 4, numRuns: 300 }))
   t.match(noteText(narrativeOf(`${'<b>'.repeat(50_000)}deep`)), /deep$/)
+})
+
+t.test('the portal reads only the start of a long note, and says so', async (t) => {
+  const noteOf = (source) => contentOf({ bytes: Buffer.from(source) }, text.added).note
+  const cda = (inner) => `<ClinicalDocument><component><structuredBody><component><section>${inner}`
+  const many = '<b>a</b>'.repeat(80_000)
+  const doses = '100000 '.repeat(150_000)
+  for (const [source, expected] of [
+    [`<p><i>old</i>${many}END<style>i {${LINE}}</style>`, /^\[struck out: old\]a/],
+    [cda(`<text>${many}END`), /^a/],
+    [`{\\rtf1 ${'{\\b a}b'.repeat(40_000)}{END}}`, /^ab/],
+    [`<div><pre>${'a\n'.repeat(80_000)}END`, /^a\na/],
+    [`<p>${doses}END`, / 100000\n/],
+    [`${doses}END`, / 100000\n/],
+  ]) {
+    const note = noteOf(source)
+    const shown = noteText(note)
+    t.ok(isNoteCut(note) && shown.endsWith(text.added.cut), source.slice(0, 20))
+    t.ok(expected.test(shown) && !shown.includes('END'))
+  }
+  t.equal(noteText(noteOf(cda(`<entry>${many}</entry><text>END`))), 'END', 'entries do not count')
+  t.ok(html(`${doses}END`).endsWith('END'), 'a program gets all of it')
 })

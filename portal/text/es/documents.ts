@@ -5,6 +5,7 @@ export const text: typeof en.text = {
     struck: (words) => `[tachado: ${words}]`,
     hidden: (words) => `[oculto en el original: ${words}]`,
     picture: '[imagen]',
+    cut: '[el resto no se muestra]',
     patient: 'Paciente',
     born: 'Fecha de nacimiento',
     number: 'Número de expediente',
@@ -31,5 +32,5 @@ export const text: typeof en.text = {
   failed: 'No podemos mostrar este archivo aquí. Descárguelo para abrirlo.',
   searching: 'Seguimos buscando dentro de los documentos…',
   unsearched: (count) =>
-    `${count} ${count === 1 ? 'registro tiene' : 'registros tienen'} páginas escaneadas u otros archivos en los que no pudimos buscar.`,
+    `${count} ${count === 1 ? 'registro tiene' : 'registros tienen'} páginas escaneadas u otros archivos en los que no pudimos buscar por completo.`,
 }
