@@ -2,12 +2,20 @@
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { checkDepth } from '../../interop/fhir/json-spans.ts'
 import { errorCode } from '../../primitives/error.ts'
-import { badRequest, Refusal } from '../core/refusal.ts'
+import { badRequest, Refusal, tooLarge } from '../core/refusal.ts'
 
 /** A number that JavaScript would print differently is a `JSON.rawJSON` object here. */
 export type FhirJson = Record<string, unknown>
 
 export const DEPTH_MAX = 64
+/** Sample exports have at least 17 bytes for each value, which makes 4 million in a full body. */
+const VALUES_MAX = 6_000_000
+/** They have 40 bytes for each object or list. Parsed, `{},` takes twenty times its size. */
+const CONTAINERS = { free: 10_000, bytesEach: 10 } as const
+const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, OPEN_OBJECT, CLOSE_LIST, CLOSE_OBJECT] =
+  Buffer.from('"\\,[{]}')
+
+const tooDeep = (): Refusal => badRequest(`the JSON nests deeper than ${DEPTH_MAX} levels`)
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
@@ -20,8 +28,36 @@ function decode(bytes: Uint8Array): string {
   }
 }
 
+/**
+ * Refuses a caller's JSON that would take too much memory once parsed. Each comma and opening
+ * bracket counts as a value. Stored records are not checked, so that they always open.
+ */
+export function limitValues(bytes: Uint8Array = new Uint8Array(0)): void {
+  const containersMax = CONTAINERS.free + bytes.length / CONTAINERS.bytesEach
+  let containers = 0
+  let commas = 0
+  let depth = 0
+  let inString = false
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at]
+    if (byte === QUOTE) inString = !inString
+    else if (inString) at += byte === BACKSLASH ? 1 : 0
+    else if (byte === COMMA) commas++
+    else if (byte === OPEN_LIST || byte === OPEN_OBJECT) {
+      containers++
+      if (++depth > DEPTH_MAX) throw tooDeep()
+    } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) depth--
+    if (containers + commas > VALUES_MAX)
+      throw tooLarge(`the JSON has more than ${VALUES_MAX} values`)
+  }
+  if (containers > containersMax)
+    throw tooLarge(`the JSON has more than one object or list in ${CONTAINERS.bytesEach} bytes`)
+}
+
 /** `JSON.stringify` writes the numbers back as they were. Throws a `Refusal`. */
 export function parseFhirJson(bytes: Uint8Array | undefined, opening: '{' | '[' = '{'): FhirJson {
+  // A list is a patch, which always comes from a caller.
+  if (opening === '[') limitValues(bytes)
   const text = decode(bytes ?? new Uint8Array(0))
   const first = /\S/.exec(text)?.[0]
   if (first === '<')
@@ -32,8 +68,7 @@ export function parseFhirJson(bytes: Uint8Array | undefined, opening: '{' | '[' 
     checkDepth(text, DEPTH_MAX)
     return parseWithDecimals(text) as FhirJson
   } catch (error) {
-    if (errorCode(error) === 'FHIR_TOO_LARGE')
-      throw badRequest(`the JSON nests deeper than ${DEPTH_MAX} levels`)
+    if (errorCode(error) === 'FHIR_TOO_LARGE') throw tooDeep()
     if (!(error instanceof SyntaxError)) throw error
     const position = / at position \d+/.exec(error.message)?.[0] ?? ''
     throw badRequest(`the body is not valid JSON${position}`)

@@ -3,7 +3,8 @@ import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
 import { Scopes } from '../../gateway/auth/scopes.ts'
-import { parseFhirJson } from '../../gateway/fhir/json.ts'
+import { limitValues, parseFhirJson } from '../../gateway/fhir/json.ts'
+import { parseBody } from '../../gateway/fhir/write/body.ts'
 import { findHomes } from '../../gateway/fhir/write/homes.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { linesOf, readLines } from '../../gateway/fhir/import/lines.ts'
@@ -67,6 +68,22 @@ t.test('writes beyond the limits are refused until others end', async (t) => {
     await running
     t.equal(await load.run(1, () => 'done'), 'done')
   }
+})
+
+t.test('JSON with too many values is refused from a caller, and read from a chart', async (t) => {
+  const list = (item, count) => `[${`${item},`.repeat(count)}0]`
+  const dense = list('{}', 20_000)
+  const body = Buffer.from(`{"a":${dense}}`)
+  t.throws(() => parseBody(body), { status: 413, message: /object or list/ })
+  t.throws(() => parseFhirJson(Buffer.from(dense), '['), { status: 413 })
+  t.throws(() => limitValues(Buffer.from(list(0, 6e6))), { status: 413, message: /values/ })
+  t.doesNotThrow(() => limitValues(Buffer.from(list(0, 6e6 - 1))))
+  t.equal(parseFhirJson(body).a.length, 20_001)
+  const property = fc.property(fc.string({ unit: fc.constantFrom(...'"\\{é') }), (text) => {
+    limitValues(Buffer.from(JSON.stringify([text, text + dense])))
+    t.throws(() => limitValues(Buffer.from(`[${JSON.stringify(text)},${dense}]`)), { status: 413 })
+  })
+  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 30 }))
 })
 
 t.test('rewriting sets the id, time and references, and keeps decimals', async (t) => {

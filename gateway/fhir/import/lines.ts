@@ -10,7 +10,7 @@ import { isResource, type RawResource } from '../../../interop/fhir/source.ts'
 import type { Labeller } from '../../../interop/labels/labeller.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
-import { parseFhirJson } from '../json.ts'
+import { limitValues, parseFhirJson } from '../json.ts'
 
 const USELESS_LINES_MAX = 1_000_000
 
@@ -43,6 +43,7 @@ export async function readLines(
     if (++number - 2 * added > USELESS_LINES_MAX) throw tooLarge('too many lines hold no resource')
     if (bytes.every((byte) => byte <= 0x20)) continue
     try {
+      limitValues(bytes)
       const raw = rawResourceOf(parseFhirJson(bytes), bytes, number)
       let ties = tiesOf(raw)
       // The institution chart would refuse a labelled practitioner, whom the charts that cite her

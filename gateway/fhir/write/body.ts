@@ -1,13 +1,14 @@
 /** Parses the JSON of a write. */
 import type { FastifyRequest } from 'fastify'
 import { Refusal } from '../../core/refusal.ts'
-import { parseFhirJson, type FhirJson } from '../json.ts'
+import { limitValues, parseFhirJson, type FhirJson } from '../json.ts'
 
 /** `json` keeps the text of decimals, and is stored. `plain` has numbers, for the validator. */
 export function parseBody(bytes: Uint8Array | undefined): {
   readonly json: FhirJson
   readonly plain: FhirJson
 } {
+  limitValues(bytes)
   const json = parseFhirJson(bytes)
   return { json, plain: JSON.parse(new TextDecoder().decode(bytes)) as FhirJson }
 }
