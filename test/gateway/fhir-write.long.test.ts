@@ -402,6 +402,18 @@ await t.test('bad input', LONG, async (t) => {
   large.flushHeaders()
   t.equal((await response).statusCode, 413, 'refused before a byte of the body was sent')
   large.destroy()
+
+  const dense = `{"a":[${'{},'.repeat(30_000)}{}]}`
+  for (const path of ['', 'Patient', 'Patient/$merge', '$ingest'])
+    t.equal((await send('POST', path, dense)).status, 413, `too many objects for /${path}`)
+  const full = { method: 'POST', headers: { ...headers, 'content-length': 64 * 2 ** 20 } }
+  const stalled = Array.from({ length: 4 }, () => httpRequest(fhir, full))
+  const refused = await new Promise((resolve, reject) => {
+    for (const each of stalled) each.on('response', resolve).on('error', reject).flushHeaders()
+  })
+  t.match(refused, { statusCode: 429, headers: { 'retry-after': '2' } }, 'the fourth full upload')
+  t.equal((await send('POST', 'Patient/$validate', patient())).status, 200, 'a small body passes')
+  for (const each of stalled) each.destroy()
 })
 
 await t.test('bulk import, converted messages and conflicts', LONG, async (t) => {

@@ -1,7 +1,16 @@
-/** Bounds the writing requests that are at work, so that overload is refused and not queued. */
+/** Bounds the writing requests in progress, so that overload is refused and not queued. */
+import { finished, Transform, type Readable } from 'node:stream'
+import type { FastifyReply, FastifyRequest } from 'fastify'
 import { Refusal } from '../../core/refusal.ts'
 
 export const LOAD_LIMITS = { requests: 1024, bodyBytes: 256 * 2 ** 20 } as const
+/** A socket buffers this much anyway, so such a body counts only once it is whole. */
+const SMALL_BYTES = 64 * 1024
+/** An upload leaves this free, and half its own size, so slow ones do not starve smaller writes. */
+const SPARE_BYTES = 16 * 2 ** 20
+
+const noRoom = (): Refusal =>
+  new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many uploads are in progress; try again')
 
 export class WriteLoad {
   #requests = 0
@@ -11,6 +20,35 @@ export class WriteLoad {
     if (this.#requests < LOAD_LIMITS.requests && this.#bytes + bytes <= LOAD_LIMITS.bodyBytes)
       return
     throw new Refusal(503, 'GATEWAY_UNAVAILABLE', 'too many writes are in progress; try again')
+  }
+
+  /**
+   * Counts a body while it arrives: by its `Content-Length`, or else chunk by chunk. `run` counts it
+   * from then on. Returns the stream to read it from.
+   */
+  receive({ raw, headers }: FastifyRequest, reply: FastifyReply): Readable {
+    const declared = Number(headers['content-length'] ?? 0)
+    const isChunked = 'transfer-encoding' in headers
+    if (!isChunked && declared <= SMALL_BYTES) return raw
+    let held = 0
+    let isOver = false
+    const reserve = (bytes: number): boolean => {
+      if (isOver || bytes <= SMALL_BYTES) return true
+      if (this.#bytes - held + 1.5 * bytes + SPARE_BYTES > LOAD_LIMITS.bodyBytes) return false
+      this.#bytes += bytes - held
+      held = bytes
+      return true
+    }
+    const release = (): void => {
+      if (!isOver) this.#bytes -= held
+      isOver = true
+    }
+    if (!reserve(declared)) throw noRoom()
+    raw.once('end', release)
+    // These also report a sender who hung up before this call.
+    finished(raw, release)
+    finished(reply.raw, release)
+    return isChunked ? metered(raw, reply, reserve) : raw
   }
 
   /** Counts until `task` ends, even if the sender has hung up. */
@@ -25,4 +63,32 @@ export class WriteLoad {
       this.#bytes -= bytes
     }
   }
+}
+
+/** Fails once `reserve` refuses the bytes so far. The connection stays open for the refusal. */
+function metered(
+  raw: Readable,
+  reply: FastifyReply,
+  reserve: (bytes: number) => boolean,
+): Readable {
+  let bytes = 0
+  const body = new Transform({
+    transform(chunk: Buffer, _encoding, done) {
+      bytes += chunk.length
+      done(reserve(bytes) ? null : noRoom(), chunk)
+    },
+  })
+  const discardRest = (): void => void raw.unpipe(body).resume()
+  finished(raw, (error) => error && body.destroy(error))
+  finished(reply.raw, discardRest)
+  return raw.pipe(body.on('error', discardRest))
+}
+
+/** Fastify hangs up after a body that failed, and a sender who is still writing would lose the 429. */
+export async function keepOpen(
+  _request: unknown,
+  reply: FastifyReply,
+  error: Error,
+): Promise<void> {
+  if (error instanceof Refusal && error.status === 429) reply.removeHeader('connection')
 }

@@ -4,10 +4,11 @@ import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, refuseApplications } from '../http.ts'
+import { limitValues } from '../json.ts'
 import { Unfiled } from '../unfiled.ts'
 import { WriteAdmission } from './admission.ts'
 import { Journal } from './journal.ts'
-import { WriteLoad } from './load.ts'
+import { keepOpen, WriteLoad } from './load.ts'
 import { mismatchStore } from './mismatches.ts'
 
 export const BODY_BYTES_MAX = 64 * 2 ** 20
@@ -86,14 +87,23 @@ export async function serveWrites(
       checkHeaders(request, accepted)
       if (url !== '' && !url.endsWith('$validate'))
         await context.service(Availability).require('writes')
-      // An import's body goes to disk.
-      load.requireRoom(accepted === NDJSON ? 0 : Number(request.headers['content-length'] ?? 0))
+      load.requireRoom(0)
     })
     const handler: Handler = (request, reply) =>
       load.run(request.body instanceof Uint8Array ? request.body.length : 0, () =>
         answer(request, reply),
       )
-    server.route({ method, url: `/fhir${url}`, bodyLimit: accepted.bytesMax, ...hooks, handler })
+    server.route({
+      method,
+      url: `/fhir${url}`,
+      bodyLimit: accepted.bytesMax,
+      ...hooks,
+      // An import's body goes to disk.
+      preParsing: async (request, reply, body) =>
+        accepted === NDJSON ? body : load.receive(request, reply),
+      onError: keepOpen,
+      handler,
+    })
   }
 
   route(app, ['POST', ''], RESOURCE, async (request, reply) =>
@@ -119,9 +129,10 @@ export async function serveWrites(
     )
   }
   route(app, ['POST', '/$ingest'], CONVERTED, ingest)
-  route(app, ['POST', '/Patient/$merge'], RESOURCE, async (request, reply) =>
-    (await import('./merge-operation.ts')).mergeOperation(context, request, reply),
-  )
+  route(app, ['POST', '/Patient/$merge'], RESOURCE, async (request, reply) => {
+    limitValues(request.body as Uint8Array | undefined)
+    return (await import('./merge-operation.ts')).mergeOperation(context, request, reply)
+  })
   app.get('/fhir/Patient/:id/$conflicts', async (request, reply) => {
     await authenticate(context, request)
     return (await import('./conflicts.ts')).reportConflicts(context, request, reply)
