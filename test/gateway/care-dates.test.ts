@@ -11,6 +11,8 @@ const period = { start: '2020-03-01', end: '2021-03-01' }
 const onset = { onsetDateTime: '2020' }
 const ordered = { authoredOn: '2020' }
 const timing = { repeat: { boundsPeriod: period } }
+const boundsDuration = { value: 90, code: 'd' }
+const course = { dosageInstruction: [{ timing: { repeat: { boundsDuration } } }] }
 
 t.test('a record is in the years of its care', async (t) => {
   for (const [resourceType, years, json] of [
@@ -38,6 +40,11 @@ t.test('a record is in the years of its care', async (t) => {
     ['MedicationRequest', '20 21 22', { ...ordered, status: 'active' }],
     ['MedicationRequest', '20', { ...ordered, status: 'stopped' }],
     ['MedicationRequest', '20 21', { ...ordered, dosageInstruction: [{ timing }] }],
+    ['MedicationRequest', '20 21', { authoredOn: '2020-12-01', status: 'completed', ...course }],
+    ['Flag', '19 20 21 22', { status: 'active' }],
+    ['Condition', '20 21 22', { ...onset, abatementString: 'as an adult' }],
+    ['Condition', '19 20', { abatementDateTime: '2020', recordedDate: '2022' }],
+    ['AllergyIntolerance', '19 20 21 22', { onsetString: 'childhood', recordedDate: '2022' }],
     ['CarePlan', '20 21', { status: 'active', period }],
   ]) {
     const found = [19, 20, 21, 22].filter((year) =>
@@ -45,6 +52,12 @@ t.test('a record is in the years of its care', async (t) => {
     )
     t.equal(found.join(' '), years, `${resourceType} ${JSON.stringify(json)}`)
   }
+  const recent = {
+    resourceType: 'MedicationRequest',
+    status: 'completed',
+    authoredOn: '2025-06-01',
+  }
+  t.ok(isIn('start=2025-08', { ...recent, ...course }), 'a course that has just ended')
   t.same(careDatesOf({ resourceType: 'Patient', birthDate: '1970' }, NOW), [])
 })
 

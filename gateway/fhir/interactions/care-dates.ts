@@ -21,8 +21,8 @@ const TIMES = `effectiveDateTime effectivePeriod effectiveInstant effectiveTimin
   recordedOn created content.attachment.creation timestamp`.split(/\s+/)
 
 /** Their date says when something began that goes on until it is ended. */
-const LASTING = `AllergyIntolerance CarePlan Condition Consent DeviceRequest DeviceUseStatement Goal
-  MedicationRequest MedicationStatement NutritionOrder ServiceRequest`.split(/\s+/)
+const LASTING = `AllergyIntolerance CarePlan Condition Consent DeviceRequest DeviceUseStatement Flag
+  Goal MedicationRequest MedicationStatement NutritionOrder ServiceRequest`.split(/\s+/)
 
 const OVER = `completed finished fulfilled final amended corrected stopped revoked cancelled
   rejected not-done not-taken inactive resolved entered-in-error`.split(/\s+/)
@@ -87,12 +87,17 @@ export function careDatesOf(json: FhirJson, nowMs: number): string[] {
   const stated = times.flatMap((each) => datesIn(each, isOver))
   if (!LASTING.includes(json['resourceType'] as string)) return stated
 
-  const begun = [...stated, startOf(json)].filter(isDate)
-  const end = endOf(json, nowMs) ?? (lastDayOf(json) || valuesAt(times[0], 'end')[0])
+  // What is over has had its late starts and refills, so an implied end counts at once.
+  const ownEnd = endOf(json, isOver ? Date.parse(LATEST) : nowMs)
+  const end = ownEnd ?? (lastDayOf(json) || valuesAt(times[0], 'end')[0])
   const isOfOneVisit =
     status === '' && valuesAt(json, 'category.coding.code').includes('encounter-diagnosis')
-  const goesOn = end === undefined && !isOver && !isOfOneVisit
-  const last = goesOn ? LATEST : (end ?? expiryOf(json))
-  if (!isDate(last)) return begun
-  return begun.length > 0 ? [...begun, last] : [EARLIEST, last]
+  // An end such as "at 12 years" may lie anywhere.
+  const mayGoOn = end === undefined ? !isOver && !isOfOneVisit : !isDate(end)
+  const last = mayGoOn ? LATEST : (end ?? expiryOf(json))
+  const begun = [...stated, startOf(json)].filter(isDate)
+  const hasVagueOnset = ['onsetString', 'onsetAge', 'onsetRange'].some((name) => name in json)
+  if (!isDate(last)) return hasVagueOnset ? [EARLIEST, begun[0] ?? LATEST] : begun
+  const isRecordedLater = begun.every((date) => date === json['recordedDate'] && date > last)
+  return hasVagueOnset || isRecordedLater ? [EARLIEST, last] : [...begun, last]
 }
