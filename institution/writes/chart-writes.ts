@@ -55,7 +55,7 @@ export class Overtaken extends Error {}
 
 /** The ledger has not taken a write, but its records may be unchanged. */
 export class Outdated extends Overtaken {
-  /** The length of the chart's log. While that grows, a writer keeps trying. */
+  /** The length of the chart's log, or 0 for a change that held at one revision. While that grows, a writer keeps trying. */
   rows = 0
 }
 
@@ -70,12 +70,14 @@ export async function untilStored<T>(
 ): Promise<T> {
   let progress = { rows: -1, atMs: 0 }
   for (let overtaken = 0; ;) {
-    const atMs = client.nowMs()
+    const startMs = client.nowMs()
     try {
       return await attempt()
     } catch (error) {
       if (!(error instanceof kind)) throw error
       if (error instanceof Outdated) {
+        // A failure with a cause has spent its time on retries. A slow batch has had none yet.
+        const atMs = error.cause === undefined ? client.nowMs() : startMs
         if (error.rows > progress.rows) progress = { rows: error.rows, atMs }
         if (client.nowMs() < progress.atMs + IMPORT_DEFAULTS.patienceMs) continue
       } else if (++overtaken < OVERTAKEN_MAX) continue

@@ -34,3 +34,9 @@ t.test('a changed record is left to whoever checked it', async (t) => {
   await rejects(done, Overtaken)
   t.equal(made.attempts, 1)
 })
+
+t.test('a slow batch that is overtaken once gets another attempt', async (t) => {
+  let attempts = 0
+  const attempt = () => (++attempts === 1 ? Promise.reject(new Outdated()) : Promise.resolve('ok'))
+  t.equal(await untilStored({ nowMs: () => attempts * 90_000 }, attempt), 'ok')
+})

@@ -87,6 +87,11 @@ export async function commit(
             const stored = await complete(context, change, part.mayFollow, versions)
             const kept = new Set(stored.map(({ name }) => name))
             for (const each of part.changed) if (!kept.has(each.name)) part.onReplaced(each)
+            const names = new Set(part.changed.map(({ name }) => name))
+            await addUnreported(
+              { ...part, changed: stored.filter(({ name }) => names.has(name)) },
+              versions,
+            )
           }
         })
       for (const each of parts) await addUnreported(each, versions)
@@ -105,10 +110,12 @@ function complete(
   { account, ...change }: ChartChange,
   mayFollow: Change['mayFollow'],
   versions: Versions,
-): Promise<Checked[]> {
+): Promise<readonly Checked[]> {
+  // Each attempt goes on from the last, whose version may be stored although its response was lost.
+  let resources: readonly Checked[] = change.resources
   return untilStored(context.institution.client, async () => {
     const chart = await OpenChart.open(withAnswers(context.institution), account)
-    const resources = await rebase(chart, change.resources, mayFollow)
+    resources = await rebase(chart, resources, mayFollow)
     await store(context, chart, { ...change, resources }, versions, chart.stored.log.head.revision)
     return resources
   })
