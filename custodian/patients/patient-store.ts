@@ -94,7 +94,7 @@ export class PatientStore {
     const describe = (value: Uint8Array) => foundBy(decode(accountList, value))
     this.#index = new IndexedFiles(
       folder,
-      { name: 'patient-index', appended: true, describe },
+      { name: 'patient-index', appended: true, cached: true, describe },
       masterKey,
     )
     this.stores = [this.#files, this.#index]
