@@ -120,7 +120,8 @@ async function hitsIn(search: Search, chart: Chart): Promise<{ hits: Hit[]; all:
   for (const row of rows) {
     if (keys.has(row)) continue
     // Proposed rows that share a descriptor differ only in the id, with which every key ends.
-    if (isVolatile || last?.row.descriptor !== row.descriptor) last = { row, key: keyOf(row) }
+    if (isVolatile || !row.descriptor || last?.row.descriptor !== row.descriptor)
+      last = { row, key: keyOf(row) }
     if (last.key !== undefined) keys.set(row, last.key && last.key.with(-1, row.id))
   }
   const judge = (some: readonly Row[]): Promise<void> =>
