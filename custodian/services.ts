@@ -104,7 +104,7 @@ export function createServices(
     const isPatient = !equalBytes(subject, client.signer().id)
     if (!isPatient || head.bytes <= VOLUME_LIMITS.undividedBytes) return undefined
     candidates.changed(subject)
-    return (read) => candidates.learn(read)
+    return candidates.learner()
   }
   const indexer: Indexer = new Indexer({ ...options, masterKey }, { ...parts, onChart })
   const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {

@@ -76,9 +76,13 @@ export class CandidateIndex {
     this.#changes.notify()
   }
 
-  /** Takes an entry that was opened for another purpose, so that it is not fetched again. */
-  learn({ entry, descriptor, bytes }: ReadEntry): void {
-    this.#learned.set(entry, factsOf(descriptor, bytes))
+  /**
+   * The result takes entries that were opened for another purpose, so that they are not fetched
+   * again. After an erasure, it keeps nothing more.
+   */
+  learner(): (read: ReadEntry) => void {
+    const learned = this.#learned
+    return ({ entry, descriptor, bytes }) => void learned.set(entry, factsOf(descriptor, bytes))
   }
 
   /** Undefined if the caller must list the chart. A listing also reports the lost records. */

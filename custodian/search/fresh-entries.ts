@@ -18,6 +18,7 @@ export class FreshEntries {
     ttl: KEPT_MS,
     ttlAutopurge: true,
   })
+  #clearings = 0
 
   /** Call it once the key store has accepted the keys, so that only their holder can give terms. */
   add({ pack, entries }: OpenPack): void {
@@ -36,8 +37,11 @@ export class FreshEntries {
     const pause = gently(parts.signal, FULL_SPEED)
     // All at once, because another reader may take them during a pause.
     const held = entries.map(({ pack, slot }) => this.#packs.get(toHex(pack.pack))?.get(slot))
+    const clearings = this.#clearings
     for (const [at, plain] of held.entries()) {
-      if (plain === undefined) continue
+      // After an erasure, only what still has its key may be read.
+      if (clearings !== this.#clearings) held[at] = undefined
+      if (plain === undefined || held[at] === undefined) continue
       yield {
         entry: entries[at]!,
         descriptor: parseDescriptor(plain.descriptor),
@@ -60,6 +64,7 @@ export class FreshEntries {
   }
 
   clear(): void {
+    this.#clearings++
     this.#packs.clear()
   }
 }

@@ -151,6 +151,9 @@ export class IndexWriter {
   /** What the holders of the dealing would give a searcher. It may run during a step. */
   async tokens(request: TokensRequest): Promise<Uint8Array[][] | undefined> {
     const keys = this.#keys
+    // A copy of a retired segment may hold the terms of erased records.
+    const current = new Set(this.row?.segments.map(toHex))
+    if (!request.segments.every((id) => current.has(toHex(id)))) return undefined
     if (keys === undefined || !(await areKeysOf(keys, request))) return undefined
     const group = await loadGroup()
     const tokens: Uint8Array[][] = []

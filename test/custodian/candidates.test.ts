@@ -157,7 +157,7 @@ t.test('after a restart, the log is read only if the checkpoint does not hold', 
 t.test('what the search indexer has read is not opened again', async (t) => {
   const [scene] = await savedScene(t)
   scene.add(20)
-  for (const entry of scene.chart.entries.slice(300)) scene.index.learn(opened(entry))
+  for (const entry of scene.chart.entries.slice(300)) scene.index.learner()(opened(entry))
   await scene.check()
   t.equal(scene.opened, 300)
   scene.index.close()

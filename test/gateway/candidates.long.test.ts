@@ -337,9 +337,15 @@ await t.test('a search across patients gives the same by either path', LONG, asy
   const [own, other] = (await provenHospitals(hospital.client, [1, 2], {})).map(
     ({ index }) => index,
   )
-  const tokens = async ({ dealing, segments }, field) =>
-    hospital.door.searchTokens({ dealing, segments, terms: [{ field, value: '|x0' }] })
-  t.equal(await tokens(other, 'code'), undefined, 'no tokens for a dealing of other keys')
+  const tokens = async (index, field) =>
+    hospital.door.searchTokens({
+      dealing: index.dealing,
+      segments: index.segments,
+      terms: [{ field, value: '|x0' }],
+    })
+  const { segments } = own
+  t.equal(await tokens({ ...other, segments }, 'code'), undefined, 'no tokens for other keys')
+  t.equal(await tokens({ ...own, segments: other.segments }, 'code'), undefined, 'or segments')
   await t.rejects(tokens(own, 'identifier'), { code: 'CODEC_VALUE_INVALID' })
   t.same(NOT_ASKED, (await loadGroup()).base(1n), 'an older node can evaluate the placeholder')
   t.equal((await direct.search(path))[0].total, 3, "another institution's patient is found")
