@@ -3,7 +3,6 @@ import { crc32 } from 'node:zlib'
 import { array, fixedBytes, optional, struct, text, u32 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { maybe, type Answer } from '../define-request.ts'
 
 export const CANDIDATE_LIMITS = { records: 100_000, values: 10_000, textBytes: 65_536 } as const
 /** The elements of a resource whose identifiers the index has. */
@@ -58,22 +57,25 @@ const groups = array(
   }),
   all,
 )
-const grouped = maybe('proposedRecords', groups)
+interface Message {
+  readonly kind: 'proposedRecords'
+  readonly value: Infer<typeof groups> | null
+}
 
 /** In the order of their packs. Candidates that are alike get the same `outline` object. */
-export const candidatesAnswer: Answer<Candidate[] | undefined, ReturnType<typeof grouped.wrap>> = {
-  tags: grouped.tags,
-  wrap(found) {
-    const alike =
-      found && groupBy(found, (each) => JSON.stringify([each.position, each.version, each.outline]))
-    return grouped.wrap(
-      alike &&
-        [...alike.values()].map((list) => {
-          const { record: _, ...shared } = list[0]!
-          return { ...shared, records: list.map(({ record }) => record) }
-        }),
+export const candidatesAnswer = {
+  tags: { proposedRecords: optional(groups) },
+  wrap(found: Candidate[] | undefined): Message {
+    if (found === undefined) return { kind: 'proposedRecords', value: null }
+    const alike = groupBy(found, (each) =>
+      JSON.stringify([each.position, each.version, each.outline]),
     )
+    const value = [...alike.values()].map((list) => {
+      const { record: _, ...shared } = list[0]!
+      return { ...shared, records: list.map(({ record }) => record) }
+    })
+    return { kind: 'proposedRecords', value }
   },
-  unwrap: ({ value }) =>
+  unwrap: ({ value }: Message): Candidate[] | undefined =>
     value?.flatMap(({ records, ...shared }) => records.map((record) => ({ ...shared, record }))),
 }
