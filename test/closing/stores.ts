@@ -59,9 +59,11 @@ async function searchFolder(seen, root, keyOf, special = {}, folder = root) {
 /** SQLite also reads the rows that are still in its write-ahead log. */
 function searchCandidates(seen, path, masterKey) {
   const { decrypt } = fileCipher(masterKey, valueBytesMax)
-  const db = IndexDb.read(path, { version: 1 })
+  const db = IndexDb.read(path, { version: 2 })
+  const sealed = `SELECT patient, facts FROM blocks UNION ALL SELECT patient, summary FROM blocks
+    UNION ALL SELECT patient, value FROM checkpoints`
   try {
-    for (const { patient, facts } of db.all('SELECT patient, facts FROM blocks'))
+    for (const { patient, facts } of db.all(sealed))
       seen.add('custodian/search/candidates.db', decrypt(toHex(patient), facts).value)
   } finally {
     db.close()
