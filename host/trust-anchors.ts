@@ -19,13 +19,14 @@ function chainOf(authority: X509Certificate, all: readonly X509Certificate[]): X
 
 /**
  * Leaves out each authority that is above another, because it would admit that one's siblings.
- * Empty if that cannot be told: a root may be above an authority whose chain has a gap.
+ * Empty if that cannot be told: any but a sibling may be above an authority whose chain has a gap.
  */
 export function lowestAuthorities(all: readonly X509Certificate[]): X509Certificate[] {
   const intermediates = all.filter((each) => each.ca && !isRoot(each))
   const lowest = all.filter((each) => !intermediates.some((below) => hasIssued(each, below)))
   const hasGap = intermediates.some((each) => !chainOf(each, all).some(isRoot))
-  return hasGap && lowest.some(isRoot) ? [] : lowest
+  const areSiblings = lowest.every((each) => !isRoot(each) && each.issuer === lowest[0]!.issuer)
+  return hasGap && !areSiblings ? [] : lowest
 }
 
 function mayIssueClients({ validFromDate, validToDate, keyUsage }: X509Certificate): boolean {

@@ -14,7 +14,7 @@ import { createRelayServer, Relay } from '../../gateway/failover/relay.ts'
 import { SenderStatistics } from '../../gateway/feed/statistics.ts'
 import { clientsByCertificate } from '../../gateway/mllp/certificates.ts'
 import { serveMllp } from '../../gateway/mllp/listener.ts'
-import { anchorPem } from '../../host/trust-anchors.ts'
+import { anchorPem, lowestAuthorities } from '../../host/trust-anchors.ts'
 import { silentLogger } from '../../primitives/ports.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -113,6 +113,9 @@ t.test('a chain with a gap is refused, because its root would admit a namesake',
   const clientCa = join(folder, 'gap.pem')
   writeFileSync(clientCa, text(createAuthority(folder, 'lower', 'engines').ca) + text(root.ca))
   await t.rejects(listen(t, { clientCa, certificates: [{ subject: 'CN=engine' }] }), /has a gap/)
+  const lowestOf = (...all) => lowestAuthorities(all.map(({ ca }) => new X509Certificate(text(ca))))
+  t.same(lowestOf(engines, createAuthority(folder, 'lowest', 'lower')), [], 'below an intermediate')
+  t.equal(lowestOf(engines, desktops).length, 2, 'siblings need no root')
 })
 
 t.test('an authority is no anchor outside the dates and uses of its chain', async (t) => {
