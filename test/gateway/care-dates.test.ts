@@ -58,6 +58,8 @@ t.test('a record is in the years of its care', async (t) => {
     authoredOn: '2025-06-01',
   }
   t.ok(isIn('start=2025-08', { ...recent, ...course }), 'a course that has just ended')
+  const dispenseRequest = { validityPeriod: { end: '2025-06-30' } }
+  t.ok(isIn('start=2025-08', { ...recent, ...course, dispenseRequest }), 'beyond its validity')
   t.same(careDatesOf({ resourceType: 'Patient', birthDate: '1970' }, NOW), [])
 })
 

@@ -88,7 +88,11 @@ export function careDatesOf(json: FhirJson, nowMs: number): string[] {
   if (!LASTING.includes(json['resourceType'] as string)) return stated
 
   // What is over has had its late starts and refills, so an implied end counts at once.
-  const ownEnd = endOf(json, isOver ? Date.parse(LATEST) : nowMs)
+  const asOfMs = isOver ? Date.parse(LATEST) : nowMs
+  // A course may outlast the time in which its prescription can be filled.
+  const dispenseRequest = { ...asObject(json['dispenseRequest']), validityPeriod: undefined }
+  const ends = [json, { ...json, dispenseRequest }].flatMap((each) => endOf(each, asOfMs) ?? [])
+  const ownEnd = ends.sort().at(-1)
   const end = ownEnd ?? (lastDayOf(json) || valuesAt(times[0], 'end')[0])
   const isOfOneVisit =
     status === '' && valuesAt(json, 'category.coding.code').includes('encounter-diagnosis')
