@@ -57,7 +57,7 @@ const groups = array(
   }),
   all,
 )
-interface Message {
+export interface Message {
   readonly kind: 'proposedRecords'
   readonly value: Infer<typeof groups> | null
 }
