@@ -8,7 +8,7 @@ WORKDIR /app
 COPY package.json package-lock.json ./
 # Install scripts are not needed: native parts come as prebuilt files inside their packages.
 RUN npm ci --ignore-scripts --no-audit --no-fund
-COPY tsconfig.json tsconfig.build.json ./
+COPY tsconfig.json tsconfig.build.json NOTICE ./
 COPY scripts ./scripts
 COPY portal ./portal
 COPY primitives ./primitives
@@ -43,7 +43,7 @@ ENV NODE_ENV=production NODE_COMPILE_CACHE=/tmp/node-compile-cache
 WORKDIR /app
 COPY --from=build /app/node_modules ./node_modules
 COPY --from=build /app/dist ./dist
-COPY package.json LICENSE ./
+COPY package.json LICENSE NOTICE ./
 COPY node/stele ./node/stele
 COPY ops ./ops
 RUN chmod 755 node/stele && ln -s /app/node/stele /usr/local/bin/stele && mkdir /data && chown node:node /data
