@@ -26,6 +26,7 @@ import { candidatesAnswer, candidatesRequest, type Question } from './messages/c
 import { visitsAnswer, visitsRequest } from './messages/claims.ts'
 import { repairPace } from './messages/repair-pace.ts'
 import { tokenKeys, tokensRequest } from './messages/search-tokens.ts'
+import { proposeVersions } from './messages/timeline.ts'
 import { factAnswer, factRequest } from './messages/record-proofs.ts'
 import { markAnswer, markRequest } from './messages/gateway-marks.ts'
 import { countRequest, genomeCount, genomeStatus } from './messages/genomics.ts'
@@ -432,6 +433,7 @@ export const REQUESTS = {
     ifUnknown: () => undefined,
     ...NO_NEW_DATA,
   }),
+  proposeVersions,
   /** Undefined if the dealing is of other keys. The caller must then ask their holders. */
   searchTokens: defineRequest({
     request: tokensRequest,

@@ -126,8 +126,7 @@ export class Custodian {
     await this.#door.stop()
     await this.#follower.stop()
     await this.#transport.close()
-    await this.#services.indexer.close()
-    this.#services.candidates.close()
+    await this.#services.close()
     this.#keys.stop()
     await this.#unlock?.()
     this.#unlock = undefined

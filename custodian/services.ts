@@ -8,6 +8,7 @@ import { fetchRows } from '../client/charts/log-pages.ts'
 import type { Client } from '../client/create-client.ts'
 import { Changes } from '../host/changes.ts'
 import type { Task } from '../host/tasks.ts'
+import { readLog } from '../institution/charts/row-rounds.ts'
 import { announceTask } from './server/announcer.ts'
 import { Backups } from './backup/backups.ts'
 import { CandidateIndex } from './candidates/candidate-index.ts'
@@ -29,6 +30,8 @@ import { Updates } from './updates/updates.ts'
 import { PackRepair } from './repair/pack-repair.ts'
 import { Indexer } from './search/indexer.ts'
 import { tagKeysTask } from './release/tag-key-giver.ts'
+import { Timeline } from './timeline/timeline.ts'
+import { TimelineStore } from './timeline/timeline-store.ts'
 import { Tombstones } from './tombstones/tombstones.ts'
 import { watchNodeTask } from './server/watch-node.ts'
 import type { CustodianKeys } from './stores/master-key.ts'
@@ -78,7 +81,8 @@ export function createServices(
       ...parts,
       async alsoErase(erased) {
         const ofRecords = erased.filter((each) => !erasesOnlyCopies(each))
-        candidates.erase(ofRecords.map(({ subject }) => subject))
+        for (const index of [candidates, timeline])
+          index.erase(ofRecords.map(({ subject }) => subject))
         await indexer.erase(erased)
       },
       eraseLinked: (subject) => linker.eraseLinked(subject),
@@ -97,14 +101,21 @@ export function createServices(
     rowsFrom: (subject, position) => fetchRows(client, subject, position, { signal }),
     read: (entries) => indexer.read(entries),
   })
+  const timeline = new Timeline({
+    ...parts,
+    openStore: () => new TimelineStore(directory, masterKey),
+    logOf: (subject) => readLog(client, subject),
+    read: (entries) => indexer.read(entries),
+  })
   function onChart({
     chart: { subject },
     head,
   }: ChartLog): ((read: ReadEntry) => void) | undefined {
-    const isPatient = !equalBytes(subject, client.signer().id)
-    if (!isPatient || head.bytes <= VOLUME_LIMITS.undividedBytes) return undefined
+    if (equalBytes(subject, client.signer().id)) return undefined
+    if (head.bytes <= VOLUME_LIMITS.undividedBytes) return timeline.learner()
     candidates.changed(subject)
-    return candidates.learner()
+    const learners = [timeline.learner(), candidates.learner()]
+    return (read) => learners.forEach((learn) => learn(read))
   }
   const indexer: Indexer = new Indexer({ ...options, masterKey }, { ...parts, onChart })
   const custodian = new CustodianDoorClient({ socket: config.socket }, async (request) => {
@@ -126,6 +137,7 @@ export function createServices(
     watchNodeTask(WATCH_PAUSE_MS, parts),
     ...withTasks.flatMap((service) => service.background),
     ...candidates.background,
+    ...timeline.background,
     dueErasuresTask(config, { ...parts, onUndone }),
     foreignDealingsTask(options, { ...parts, repair }),
     tagKeysTask(config, parts),
@@ -143,6 +155,7 @@ export function createServices(
     tombstones,
     indexer,
     candidates,
+    timeline,
     updates,
     repair,
     compactor,
@@ -158,6 +171,12 @@ export function createServices(
       await indexer.open()
       await linker.open()
       await erasures.open()
+    },
+    /** Call it once the background tasks have ended, and no request can come. */
+    async close(): Promise<void> {
+      await timeline.close()
+      await indexer.close()
+      candidates.close()
     },
   }
 }

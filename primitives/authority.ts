@@ -511,6 +511,7 @@ const fhir: Rows = {
   'GET /fhir/:type': READ,
   'GET /fhir/:type/_search': READ,
   'POST /fhir/:type/_search': READ,
+  'GET /fhir/:type/_history': READ,
   'GET /fhir/:type/:id': READ,
   'GET /fhir/:type/:id/_history': READ,
   'GET /fhir/:type/:id/_history/:version': READ,

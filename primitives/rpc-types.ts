@@ -833,7 +833,7 @@ export interface RpcReadableCharts {
     readonly records: readonly {
       /** record id */
       readonly record: string
-      /** its newest version */
+      /** its newest version, or one of `versions` */
       readonly version: number
       /** the block that stored or last relabelled it; 0 in format 1 */
       readonly height: number
@@ -842,6 +842,12 @@ export interface RpcReadableCharts {
   readonly next: RpcSubjectPlace | null
   /** the committed block whose state the response shows */
   readonly asOf: AsOf
+  readonly list?: {
+    /** the time of the block in `asOf` */
+    readonly timeMs: number
+    /** at least the patients whom the reader may read; null if they may be over 5,000 */
+    readonly grantors: readonly string[] | null
+  }
 }
 
 export interface RpcSubjectPlace {
@@ -1197,6 +1203,8 @@ export interface RpcIndexChanges {
   readonly newest: number
   /** departed members whose charts the caller keeps */
   readonly inherited: number
+  /** rises with each recovery of the chain, which uses heights again */
+  readonly epoch?: number
 }
 
 export interface RpcIndexCharts {
@@ -2271,6 +2279,16 @@ export interface SignedMethods {
         readonly subject: string
         readonly records: readonly string[]
       }[]
+      /** list only these packed versions, and the newest of their records */
+      readonly versions?: readonly {
+        /** account id */
+        readonly subject: string
+        /** record id */
+        readonly record: string
+        readonly version: number
+      }[]
+      /** add `list` to the result */
+      readonly startsList?: boolean
     }
     readonly result: RpcReadableCharts
   }

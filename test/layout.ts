@@ -201,7 +201,7 @@ const CUSTODIAN_ROWS = [
   ['server'],
   ['health'],
   ['claims', 'record-proofs', 'studies'],
-  ['genomics', 'candidates'],
+  ['genomics', 'candidates', 'timeline'],
   ['search', 'updates', 'links', 'compaction', 'erasure', 'release', 'tombstones', 'repack'],
   ['backup', 'repair'],
   ['stores'],

@@ -21,6 +21,7 @@ import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
 import type { PackRepair } from '../repair/pack-repair.ts'
 import type { Indexer } from '../search/indexer.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
+import type { Timeline } from '../timeline/timeline.ts'
 import type { Tombstones } from '../tombstones/tombstones.ts'
 import type { Updates } from '../updates/updates.ts'
 import { readAliasMemos } from './alias-memos.ts'
@@ -36,6 +37,7 @@ export interface HandlerParts {
   readonly tombstones: Tombstones
   readonly indexer: Indexer
   readonly candidates: CandidateIndex
+  readonly timeline: Timeline
   readonly genomes: Genomes
   readonly updates: Updates
   readonly repair: PackRepair
@@ -191,6 +193,7 @@ export const HANDLERS: Handlers = {
     return findVisits({ client, packs: keys.packs }, request)
   },
   proposeRecords: (request, { candidates }) => candidates.propose(request.subject, request),
+  proposeVersions: (request, { timeline }) => timeline.propose(request),
   searchTokens: (request, { indexer }) => indexer.tokens(request),
   async studyRows(request, parts) {
     const { consenting, unreadable, cohort } = await this.studyOutcomes(request, parts)

@@ -12,6 +12,7 @@ interface Selection {
   readonly subject?: string
   readonly subjects?: string[]
   readonly charts?: { subject: string; records: string[] }[]
+  readonly versions?: { subject: string; record: string; version: number }[]
   /** Lists each chart's permitted records that changed above this height; 0 lists all. */
   readonly changedAfter?: number
 }

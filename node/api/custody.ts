@@ -34,9 +34,10 @@ import type {
 import type { DamagedPacks } from '../../rpc/shapes/damage.ts'
 import type { DamageScan } from '../charts/damage-scan.ts'
 import { pageOf } from '../records/pack-index.ts'
-import { allMembers } from '../records/pack-inventory.ts'
+import { allMembers, type PackInventory } from '../records/pack-inventory.ts'
 import type { PackMonitor, Survey } from '../charts/pack-monitor.ts'
 import { changedCharts, readableCharts } from '../charts/readable-charts.ts'
+import { grantorsOf } from '../search/candidates.ts'
 import { presentSources } from './chart-reader.ts'
 import { requireCharts } from './chart.ts'
 import type { Head } from './head.ts'
@@ -64,15 +65,23 @@ export class NodeCustody implements CustodyPort {
   readonly #monitor: PackMonitor
   readonly #head: Head
   readonly #scan: DamageScan
+  readonly #inventory: PackInventory
   readonly #turns = new Turns(32)
   /** Part of the cursor, because the count of changes starts again when the node does. */
   readonly #startId = toHex(systemRandom.bytes(8))
 
-  constructor(node: CustodyNode, monitor: PackMonitor, head: Head, scan: DamageScan) {
+  constructor(
+    node: CustodyNode,
+    monitor: PackMonitor,
+    head: Head,
+    scan: DamageScan,
+    inventory: PackInventory,
+  ) {
     this.#node = node
     this.#monitor = monitor
     this.#head = head
     this.#scan = scan
+    this.#inventory = inventory
   }
 
   get #reader(): Reader {
@@ -173,7 +182,12 @@ export class NodeCustody implements CustodyPort {
       throw forbidden('an institution may ask only about its own accounts')
     const { asOf } = this.#head
     const sources = () => presentSources(this.#node.parts)
-    return { ...(await readableCharts(sources, query, () => this.#turns.next())), asOf }
+    const found = await readableCharts(sources, query, () => this.#turns.next())
+    if (query.startsList !== true) return { ...found, asOf }
+    const timeMs = Number(this.#node.parts.store.block(asOf.height)?.header.timeMs ?? 0)
+    const asker = { requester: fromHex(query.reader), purpose: query.purpose }
+    const grantors = await grantorsOf(this.#inventory, sources(), asker)
+    return { ...found, asOf, list: { timeMs, grantors } }
   }
 
   async changed(after: number, caller: Caller): Promise<ChangedCharts> {

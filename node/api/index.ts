@@ -60,7 +60,7 @@ export function createRpcPorts(node: SteleNode, vault: VaultService, release: Re
     visit: new NodeReadSessions(node),
     volume: new NodeVolumes(node),
     index: new NodeIndex(node, searchKeys),
-    custody: new NodeCustody(node, monitor, head, charts.damage),
+    custody: new NodeCustody(node, monitor, head, charts.damage, vault.inventory),
     events: new NodeEvents(node, { chain, transactions, audit }),
   }
   return { ports, cluster }

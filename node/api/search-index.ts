@@ -92,17 +92,23 @@ export class NodeIndex implements IndexPort {
   async changes(after: number | undefined, caller: Caller): Promise<IndexChanges> {
     const reader = this.#readerFor(caller)
     const { member } = caller
-    const { store } = this.#node.parts
+    const { store, rules } = this.#node.parts
     const newest = store.height
     const inherited = allMembers(reader).filter(
       (each) => each !== member && custodianMember(reader, each) === member,
     ).length
-    const unknown = { subjects: null, height: newest, newest, inherited }
+    const unknown = {
+      subjects: null,
+      height: newest,
+      newest,
+      inherited,
+      epoch: rules.members.epoch,
+    }
     if (after === undefined || after > newest) return unknown
     const height = Math.min(newest, after + BLOCKS_AT_ONCE)
     const { subjects } = await changedCharts(store, after, height)
     const own = subjects?.filter((hex) => indexedPatient(reader, member, fromHex(hex)))
-    return own === undefined ? unknown : { subjects: own, height, newest, inherited }
+    return own === undefined ? unknown : { ...unknown, subjects: own, height }
   }
 
   async charts(subjects: readonly string[], caller: Caller): Promise<IndexCharts> {

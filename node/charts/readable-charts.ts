@@ -6,7 +6,7 @@ import { permittedEntries } from '../../contracts/access/chart-decision.ts'
 import { readRecords } from '../../contracts/charts/excerpt.ts'
 import { subjectCounts, subjects } from '../../contracts/charts/tables.ts'
 import { bytesToText, fromHex, toHex } from '../../primitives/bytes.ts'
-import { recordIdOf } from '../../primitives/calls/chart-log.ts'
+import { historyOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import { chartsEvents } from '../../primitives/calls/charts.ts'
 import { firstHalf } from '../../primitives/calls/pack-labels.ts'
 import { decode } from '../../primitives/codec.ts'
@@ -39,6 +39,14 @@ export async function readableCharts(
     return { items: item === undefined ? [] : [item], next: null }
   }
   const items: Item[] = []
+  if (query.versions !== undefined) {
+    for (const [hex, versions] of Map.groupBy(query.versions, (each) => each.subject)) {
+      await pause()
+      const records = permittedVersions(sources(), useOf(query, fromHex(hex)), versions)
+      if (records.length > 0) items.push({ subject: hex, records })
+    }
+    return { items, next: null }
+  }
   const named =
     query.subjects?.map((each) => ({ subject: each })) ??
     query.charts?.map((each) => ({ ...each, changedAfter: 0 }))
@@ -69,6 +77,39 @@ export async function readableCharts(
   return { items, next: null }
 }
 
+const useOf = ({ reader, purpose }: ReadableQuery, subject: Uint8Array): ChartUse => ({
+  subject,
+  requester: fromHex(reader),
+  part: 'body',
+  action: 'read',
+  purpose,
+  capacity: 'self',
+  readerKey: new Uint8Array(32),
+})
+
+/** The permitted ones among these versions of one chart, and among their records' newest. */
+function permittedVersions(
+  sources: UseSources,
+  use: ChartUse,
+  asked: NonNullable<ReadableQuery['versions']>,
+): Item['records'] {
+  const authority = authorityFor(sources, use)
+  if (typeof authority === 'string' || authority.subject.kind !== 'patient') return []
+  const byRecord = [...Map.groupBy(asked, ({ record }) => record)]
+  const chart = readRecords(
+    sources.reader,
+    use.subject,
+    byRecord.map(([id]) => firstHalf(fromHex(id))),
+  )
+  return byRecord.flatMap(([record, own]) => {
+    const history = historyOf(chart, fromHex(record))
+    const wanted = new Set([history.at(-1)?.version, ...own.map(({ version }) => version)])
+    return history
+      .filter((entry) => wanted.has(entry.version) && authority.groundFor(entry) !== undefined)
+      .map(({ version, changedAt }) => ({ record, version, height: Number(changedAt) }))
+  })
+}
+
 /** With `changedAfter`, a chart without such a record is left out. */
 async function readable(
   sources: () => UseSources,
@@ -83,15 +124,7 @@ async function readable(
     to: revisionOf(reader, subject),
   }
   if (changedAfter && range.from === range.to) return undefined
-  const use: ChartUse = {
-    subject,
-    requester: fromHex(requester),
-    part: 'body',
-    action: 'read',
-    purpose,
-    capacity: 'self',
-    readerKey: new Uint8Array(32),
-  }
+  const use = useOf({ reader: requester, purpose }, subject)
   const authority = authorityFor(present, use)
   if (typeof authority === 'string' || authority.subject.kind !== 'patient') return undefined
   if (changedAfter === undefined) return { subject: toHex(subject), records: [] }

@@ -66,6 +66,15 @@ export class Grantors {
       sql.run('INSERT INTO grantors VALUES (?, ?, ?, ?)', name, patient, consent, Number(until))
   }
 
+  /** The least `count` accounts whose consents name the actor, and have not ended. */
+  first(name: string, count: number, timeMs: bigint): Uint8Array[] {
+    const sql =
+      'SELECT DISTINCT patient FROM grantors WHERE name = ? AND untilMs > ? ORDER BY patient LIMIT ?'
+    return this.#db.sql
+      .all<{ patient: Uint8Array }>(sql, name, Number(timeMs), count)
+      .map(({ patient }) => patient)
+  }
+
   /** The least account from `from` on whose consent names the actor, and has not ended. */
   next(name: string, from: Uint8Array, timeMs: bigint): Uint8Array | undefined {
     return this.#db.sql.get<{ patient: Uint8Array }>(

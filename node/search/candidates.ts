@@ -8,7 +8,7 @@ import type { UseSources } from '../../contracts/access/verdict.ts'
 import { personFacts } from '../../contracts/consent/person-facts.ts'
 import { READ_BACK } from '../../contracts/identity/read-back.ts'
 import { policyInForce } from '../../contracts/policy/in-force.ts'
-import { compareBytes, equalBytes } from '../../primitives/bytes.ts'
+import { compareBytes, equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { RuleUse } from '../../primitives/calls/directive-matcher.ts'
 import type { Actor } from '../../primitives/calls/directives.ts'
 import { isCustodyPurpose } from '../../primitives/calls/oversight.ts'
@@ -21,6 +21,11 @@ export type HasCandidate = (first: Uint8Array, last: Uint8Array) => boolean
 /** Each reader of accounts takes its own test, which remembers where it stands. */
 export type Candidates = () => HasCandidate
 
+type Inventory = Pick<PackInventory, 'catchUp' | 'isBuilt' | 'map'>
+type Asker = Pick<SearchPermit, 'requester'> & Pick<SearchPermit['open'], 'purpose'>
+
+/** As many as the custodian takes in one question. */
+const GRANTORS_MAX = 5_000
 /** How long a search waits for a map that is behind the state. */
 const WAIT_MS = 2_000
 
@@ -41,12 +46,12 @@ function actorsOf({ account, member, role, specialty, groups }: RuleUse['request
 /** Undefined if the search can find patients who have given no consent. */
 function namesOf(
   sources: UseSources,
-  { requester, open: { kind, purpose } }: Pick<SearchPermit, 'requester' | 'open'>,
+  { requester, purpose }: Asker,
+  action: 'query' | 'read',
 ): string[] | undefined {
-  if (kind !== 'records' && kind !== 'patient') return undefined
   const { implicit } = policyInForce(sources.reader, sources.parameters).policy
   const emergency = purpose === 'BTG' ? { full: true, until: sources.timeMs } : undefined
-  const use = { requester, purpose, localPurpose: null, action: 'query', scope: 'all' } as const
+  const use = { requester, purpose, localPurpose: null, action, scope: 'all' } as const
   if (implicitJudge(sources, { ...use, implicit, emergency }) !== undefined) return undefined
   const facts = personFacts(sources, requester, [])
   if (isCustodyPurpose(purpose) && facts.groups.some((id) => equalBytes(id, READ_BACK)))
@@ -56,16 +61,38 @@ function namesOf(
   ]
 }
 
+async function isCurrent(inventory: Inventory): Promise<boolean> {
+  const late = await Promise.race([inventory.catchUp(), sleep(WAIT_MS, 'late', { ref: false })])
+  return late === undefined && inventory.isBuilt
+}
+
+/** At least the patients whose charts an account may read, in hex. Null if they may be many. */
+export async function grantorsOf(
+  inventory: Inventory,
+  sources: UseSources,
+  asker: Asker,
+): Promise<string[] | null> {
+  const names = namesOf(sources, asker, 'read')
+  if (names === undefined || !(await isCurrent(inventory))) return null
+  const found = new Set([toHex(asker.requester)])
+  for (const name of names) {
+    for (const account of inventory.map.grantors.first(name, GRANTORS_MAX + 1, sources.timeMs))
+      found.add(toHex(account))
+    if (found.size > GRANTORS_MAX) return null
+  }
+  return [...found]
+}
+
 /** They cover every block that was committed at the call. Everyone, without a current map. */
 export async function candidatesOf(
-  inventory: Pick<PackInventory, 'catchUp' | 'isBuilt' | 'map'>,
+  inventory: Inventory,
   sources: UseSources,
   permit: Pick<SearchPermit, 'requester' | 'open'>,
 ): Promise<Candidates> {
-  const names = namesOf(sources, permit)
-  if (names === undefined) return EVERYONE
-  const late = await Promise.race([inventory.catchUp(), sleep(WAIT_MS, 'late', { ref: false })])
-  if (late !== undefined || !inventory.isBuilt) return EVERYONE
+  const { kind, purpose } = permit.open
+  if (kind !== 'records' && kind !== 'patient') return EVERYONE
+  const names = namesOf(sources, { requester: permit.requester, purpose }, 'query')
+  if (names === undefined || !(await isCurrent(inventory))) return EVERYONE
   const { map } = inventory
   const isBetween = (first: Uint8Array, account: Uint8Array, last: Uint8Array): boolean =>
     compareBytes(first, account) <= 0 && compareBytes(account, last) <= 0

@@ -36,6 +36,12 @@ export interface ReadableQuery {
   readonly changedAfter?: number
   readonly records?: readonly string[]
   readonly charts?: readonly { readonly subject: string; readonly records: readonly string[] }[]
+  readonly versions?: readonly {
+    readonly subject: string
+    readonly record: string
+    readonly version: number
+  }[]
+  readonly startsList?: boolean
 }
 
 export interface CustodyPort extends CompactionPort, CustodyWaitPort, DamagePort {
@@ -179,6 +185,19 @@ const readable = defineMethod({
         { maxItems: 64, description: 'list only these records of these patients' },
       ),
     ),
+    versions: Type.Optional(
+      Type.Array(
+        Type.Object(
+          { subject: accountId, record: hash('record id'), version: Type.Integer({ minimum: 1 }) },
+          { additionalProperties: false },
+        ),
+        {
+          maxItems: 512,
+          description: 'list only these packed versions, and the newest of their records',
+        },
+      ),
+    ),
+    startsList: Type.Optional(Type.Boolean({ description: 'add `list` to the result' })),
   },
   result: readableCharts,
   errors,

@@ -81,7 +81,7 @@ export const readableCharts = record({
       records: Type.Array(
         record({
           record: hash('record id'),
-          version: whole('its newest version'),
+          version: whole('its newest version, or one of `versions`'),
           height: whole('the block that stored or last relabelled it; 0 in format 1'),
         }),
         { description: 'empty without `changedAfter`' },
@@ -90,6 +90,17 @@ export const readableCharts = record({
   ),
   next: nullable(subjectPlace),
   asOf,
+  list: Type.Optional(
+    record({
+      timeMs: whole('the time of the block in `asOf`'),
+      grantors: nullable(
+        Type.Array(accountId, {
+          description:
+            'at least the patients whom the reader may read; null if they may be over 5,000',
+        }),
+      ),
+    }),
+  ),
 })
 export type ReadableCharts = Static<typeof readableCharts>
 

@@ -39,6 +39,7 @@ export const indexChanges = record({
   height: count('the last block that was read'),
   newest: count("the node's last block"),
   inherited: count('departed members whose charts the caller keeps'),
+  epoch: Type.Optional(count('rises with each recovery of the chain, which uses heights again')),
 })
 export type IndexChanges = Static<typeof indexChanges>
 

@@ -189,6 +189,7 @@ async function* records(scene) {
     body: `_id=${made}`,
     headers: { 'content-type': 'application/x-www-form-urlencoded' },
   }
+  yield route('GET /fhir/:type/_history', '/fhir/Observation/_history', read)
   yield route('GET /fhir/:type/:id', one, read)
   yield route('GET /fhir/:type/:id/_history', `${one}/_history`, read)
   yield route('GET /fhir/:type/:id/_history/:version', `${one}/_history/1`, read)

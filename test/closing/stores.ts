@@ -50,7 +50,8 @@ async function searchFolder(seen, root, keyOf, special = {}, folder = root) {
     if (each.isDirectory()) await searchFolder(seen, root, keyOf, special, path)
     if (!each.isFile()) continue
     if (each.name === 'candidates.db') searchCandidates(seen, path, keyOf(name))
-    else if (!WITHOUT_CONTENT.test(each.name) && !each.name.startsWith('candidates.db-'))
+    else if (each.name === 'timeline.db') searchTimeline(seen, path, keyOf(name))
+    else if (!WITHOUT_CONTENT.test(each.name) && !/^(?:candidates|timeline)\.db-/.test(each.name))
       seen.unopened.push(join(place, each.name))
     seen.add(join(place, each.name), readFileSync(path))
   }
@@ -65,6 +66,19 @@ function searchCandidates(seen, path, masterKey) {
   try {
     for (const { patient, facts } of db.all(sealed))
       seen.add('custodian/search/candidates.db', decrypt(toHex(patient), facts).value)
+  } finally {
+    db.close()
+  }
+}
+
+function searchTimeline(seen, path, masterKey) {
+  const { decrypt, mac } = fileCipher(masterKey, valueBytesMax)
+  const db = IndexDb.read(path, { version: 1 })
+  try {
+    for (const { key, sealed } of db.all(
+      'SELECT key, sealed FROM versions UNION ALL SELECT key, sealed FROM due',
+    ))
+      seen.add('custodian/search/timeline.db', decrypt(toHex(mac('name', key)), sealed).value)
   } finally {
     db.close()
   }

@@ -28,6 +28,7 @@ import { testDirectory } from '../helpers/directory.ts'
 import { enrolPatient } from '../helpers/gateway-patient.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
+import { testLists } from './list-steps.ts'
 
 const SIZE = bySize({
   usual: { bundles: 3, perBundle: 30, searches: 12, across: 5 },
@@ -67,6 +68,8 @@ function startGateway(fault, afterLookUp) {
       calls.push(method)
       if (fault === 'old node' && method === 'visit_check' && (await params()).records)
         throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
+      if (fault === 'old node' && method === 'custody_readable' && (await params()).startsList)
+        throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
       if (fault === 'no ciphertext' && method === 'chart_entries')
         throw new SteleError({ code: 'VAULT_UNAVAILABLE', message: 'no holder answers' })
       if (method === 'search_evaluate') {
@@ -103,6 +106,9 @@ function startGateway(fault, afterLookUp) {
     caller,
     calls,
     count: (...names) => calls.filter((each) => names.includes(each)).length,
+    async get(url, scope = 'system/*.rs') {
+      return (await answer(context, await callerOf(context, { profile, scope }), url)).resource
+    },
     /** The first two pages. */
     async search(path) {
       const get = async (url) => (await answer(context, await caller(), url)).resource
@@ -375,3 +381,7 @@ await t.test('a search across patients gives the same by either path', LONG, asy
     'a hit that closes is left out',
   )
 })
+
+await t.test('lists, worklists and polls', LONG, (t) =>
+  testLists(t, { startGateway, newPatient, send, storeRaw, RESTRICTED }),
+)

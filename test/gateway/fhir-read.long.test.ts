@@ -268,7 +268,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
       'Observation',
       'Observation?status=final',
       `Observation?${mine}&code:exact=a`,
-      'Patient',
+      'Patient?gender=female',
     ])
       t.match(
         await get(1, path),

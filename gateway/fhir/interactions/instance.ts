@@ -1,4 +1,4 @@
-/** Reads one resource: its newest version, an earlier one, or all of them. */
+/** Reads versions: a resource's newest, an earlier one, or the history of a resource or a type. */
 import { fromHex } from '../../../primitives/bytes.ts'
 import { errorCode } from '../../../primitives/error.ts'
 import { RECORD_LOST } from '../../../primitives/pack-fault.ts'
@@ -6,11 +6,13 @@ import { requireScope } from '../../auth/caller.ts'
 import { badRequest, notFound, Refusal } from '../../core/refusal.ts'
 import { hasDeleted } from '../deletions.ts'
 import { informed } from '../http.ts'
+import { listPage } from '../lists/list-page.ts'
 import { locate } from '../locate.ts'
 import type { FhirJson } from '../json.ts'
 import { PageRequest, urlOf } from '../search/bundle.ts'
 import { parseWantedRange } from '../search/matching.ts'
-import { allowOnly, parseCount } from '../search/query.ts'
+import { parametersOf } from '../search/parameters.ts'
+import { allowOnly, parseCount, parseQuery } from '../search/query.ts'
 import { consentsNamed } from '../read/consents.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { lastUpdatedOf, updatedMs, type Served } from '../read/served.ts'
@@ -87,6 +89,55 @@ export async function readVersion(
   return served
 }
 
+function historyParameters(asked: URLSearchParams): { count: number; sinceMs: number } {
+  allowOnly(asked, ['_count', '_since'])
+  const count = parseCount(asked.get('_count') ?? `${HISTORY_COUNT.default}`, HISTORY_COUNT.max)
+  const since = parseWantedRange(asked.get('_since') ?? '0001')
+  if (since === undefined)
+    throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
+  return { count, sinceMs: since.start }
+}
+
+const historyEntry = (reading: RequestReading, each: Served): object => ({
+  fullUrl: urlOf(reading, each),
+  resource: each.json,
+  request:
+    each.version === 1
+      ? { method: 'POST', url: each.type }
+      : { method: 'PUT', url: `${each.type}/${each.json['id'] as string}` },
+  response: {
+    status: each.version === 1 ? '201 Created' : '200 OK',
+    etag: etagOf(each),
+    lastModified: lastUpdatedOf(each),
+    ...(each.writer !== undefined && { outcome: informed(`written by ${each.writer}`) }),
+  },
+})
+
+/** The permitted versions of all records of a type, newest first. */
+export async function typeHistory(
+  reading: RequestReading,
+  type: string,
+  params: URLSearchParams,
+): Promise<FhirJson> {
+  requireScope(reading.caller, type, 's')
+  const request = new PageRequest(reading, `${type}/_history`, params)
+  const { count } = historyParameters(request.params)
+  const asked = {
+    _lastUpdated: `ge${request.params.get('_since') ?? '0001'}`,
+    _sort: '-_lastUpdated',
+  }
+  const query = parseQuery(type, new URLSearchParams(asked), await parametersOf(type))
+  const { page, next, total, watermark } = await listPage(
+    reading,
+    request,
+    { ...query, count },
+    true,
+  )
+  await reading.link(page)
+  const entries = page.map((each) => historyEntry(reading, each))
+  return request.bundle('history', entries, total, next, watermark)
+}
+
 /** Newest first, without the versions that are withheld. Only a single page has a total. */
 export async function history(
   reading: RequestReading,
@@ -96,12 +147,7 @@ export async function history(
 ): Promise<FhirJson> {
   requireScope(reading.caller, type, 'r')
   const request = new PageRequest(reading, `${type}/${id}/_history`, params)
-  const asked = request.params
-  allowOnly(asked, ['_count', '_since'])
-  const count = parseCount(asked.get('_count') ?? `${HISTORY_COUNT.default}`, HISTORY_COUNT.max)
-  const since = parseWantedRange(asked.get('_since') ?? '0001')
-  if (since === undefined)
-    throw badRequest('_since must be an instant, such as 2024-03-09T08:00:00Z')
+  const { count, sinceMs } = historyParameters(request.params)
 
   const newest = await unlinked(reading, type, id, 0)
   if (newest === undefined) throw await absent(reading, type, id)
@@ -124,22 +170,9 @@ export async function history(
       .map(async (each) => (each === newest.version ? newest : older(each)))
     versions.push(...((await Promise.all(part)).filter((each) => each?.type === type) as Served[]))
   }
-  const page = versions.filter((each) => (updatedMs(each) || Infinity) >= since.start)
+  const page = versions.filter((each) => (updatedMs(each) || Infinity) >= sinceMs)
   await reading.link(page)
-  const entries = page.map((each) => ({
-    fullUrl: urlOf(reading, each),
-    resource: each.json,
-    request:
-      each.version === 1
-        ? { method: 'POST', url: type }
-        : { method: 'PUT', url: `${type}/${each.json['id'] as string}` },
-    response: {
-      status: each.version === 1 ? '201 Created' : '200 OK',
-      etag: etagOf(each),
-      lastModified: lastUpdatedOf(each),
-      ...(each.writer !== undefined && { outcome: informed(`written by ${each.writer}`) }),
-    },
-  }))
+  const entries = page.map((each) => historyEntry(reading, each))
   // The numbers of versions have no gaps, so the newest tells how many there are anyway.
   const last = numbers.at(-1) ?? 1
   const hasMore = last > oldest && page.length === versions.length

@@ -18,7 +18,7 @@ import { everything, everythingOf, type EverythingOptions } from './everything.t
 import { openReading } from './open-reading.ts'
 import { summary } from './summary.ts'
 import { barePatient, ownPractitioner } from './fhir-user.ts'
-import { absent, history, readVersion } from './instance.ts'
+import { absent, history, readVersion, typeHistory } from './instance.ts'
 import { RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 
@@ -171,6 +171,14 @@ export const INTERACTIONS: readonly Interaction[] = [
     post: 'parameters',
     answer: async ({ reading, params, isLenient }) => ({
       resource: await lastn(reading, params, isLenient),
+    }),
+  },
+  {
+    code: 'history-type',
+    path: ':type/_history',
+    except: LEDGER_TYPES,
+    answer: async ({ reading, type, params }) => ({
+      resource: await typeHistory(reading, type, params),
     }),
   },
   { code: 'read', path: ':type/:id', except: ['AuditEvent'], answer: (asked) => read(asked) },

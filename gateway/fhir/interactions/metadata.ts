@@ -3,6 +3,7 @@ import type { FastifyInstance } from 'fastify'
 import { tokenUrlOf } from '../../auth/smart.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf, sendFhir } from '../http.ts'
+import { listParametersOf } from '../lists/question.ts'
 import { INTERACTIONS } from './interactions.ts'
 import { PROVIDER_TYPES } from '../read/reading.ts'
 import {
@@ -124,7 +125,7 @@ const WRITING = {
 
 function searchRuleOf({ type, filters }: TypeParameters): string {
   if (type === 'Patient')
-    return 'A search must have _id, identifier, name, family, given or birthdate.'
+    return 'A search must have _id, identifier, name, family, given or birthdate. With no filter but _lastUpdated, it lists the permitted patients of this institution.'
   if (PROVIDER_TYPES.includes(type))
     return "A search without patient or _id is in this institution's directory."
   if (CATALOGUE_TYPES.has(type))
@@ -132,7 +133,10 @@ function searchRuleOf({ type, filters }: TypeParameters): string {
   if (type === 'AuditEvent')
     return 'A search must name the patient, and needs read-back or the role privacy-officer.'
   const others = ['code', ...INTO_A_CHART].filter((name) => filters.has(name))
-  const rule = `Unless the token is for one patient, a search must have ${[...PATIENT_PARAMETERS, ...others].join(', ')} or _id.`
+  const listable = listParametersOf(type).join(', ')
+  const orList =
+    listable && ` With no filter but ${listable}, it lists across this institution's patients.`
+  const rule = `Unless the token is for one patient, a search must have ${[...PATIENT_PARAMETERS, ...others].join(', ')} or _id.${orList}`
   if (type === 'Bundle')
     return `${rule} Only documents can be created. To find one, search for its Composition, which has the same id.`
   const few = `For a caller who may read at most ${SEARCH_LIMITS.placesMax} charts`

@@ -1,4 +1,4 @@
-/** Limits each caller's searches by name, so that nobody pages through the register unnoticed. */
+/** Limits each caller's lists of patients and searches by name, so that nobody pages through the register unnoticed. */
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../../primitives/cache-limit.ts'
 import { Refusal } from '../../core/refusal.ts'
@@ -13,7 +13,7 @@ export class SearchAllowance {
   admit(caller: string, nowMs = performance.now()): void {
     const retryAfterMs = (this.#paidAtMs.get(caller) ?? 0) + COST_MS.search - nowMs - AHEAD_MS_MAX
     if (retryAfterMs > 0) {
-      const message = 'too many searches for patients by name or birth date'
+      const message = 'too many searches for patients by name or birth date, or lists of patients'
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', message, { retryAfterMs })
     }
     this.charge(caller, COST_MS.search, nowMs)

@@ -60,7 +60,9 @@ function nameQueryOf({ filters }: Query): NameQuery {
     }
   }
   if (query.names.length + query.born.length > 0) return query
-  throw badRequest('a search for Patient needs _id, identifier, name, family, given or birthdate')
+  throw badRequest(
+    'a search for Patient needs _id, identifier, name, family, given or birthdate. A list of all patients filters only by _lastUpdated',
+  )
 }
 
 /** `keep` applies all parameters. Without `paging`, the page has every match. */

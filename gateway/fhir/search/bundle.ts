@@ -48,7 +48,13 @@ export class PageRequest {
   }
 
   /** `entries` come from `entryOf`. */
-  bundle(type: string, entries: readonly object[], total?: number, next?: SortKey): FhirJson {
+  bundle(
+    type: string,
+    entries: readonly object[],
+    total?: number,
+    next?: SortKey,
+    lastUpdated?: string,
+  ): FhirJson {
     const url = this.#self.size === 0 ? this.#url : `${this.#url}?${this.#self.toString()}`
     const link = [{ relation: 'self', url }]
     if (next !== undefined) {
@@ -67,7 +73,14 @@ export class PageRequest {
     const entry = outcome
       ? [...entries, type === 'history' ? inHistory : outcomeEntry(outcome)]
       : entries
-    return { resourceType: 'Bundle', type, total, link, ...(entry.length > 0 && { entry }) }
+    return {
+      resourceType: 'Bundle',
+      ...(lastUpdated && { meta: { lastUpdated } }),
+      type,
+      total,
+      link,
+      ...(entry.length > 0 && { entry }),
+    }
   }
 }
 

@@ -5,6 +5,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
+import { listParametersOf } from '../lists/question.ts'
 import { locate } from '../locate.ts'
 import { findPatients, type NamePage, type NamePaging } from '../patients/search.ts'
 import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
@@ -205,5 +206,7 @@ export async function placesOf(
   if (scanned !== undefined) return { charts: scanned }
   const others = ['code', ...INTO_A_CHART].filter((name) => known.filters.has(name))
   const ways = ['patient', 'subject', 'patient.identifier', ...others, '_id']
-  throw badRequest(`a search for ${type} must name one of: ${ways.join(', ')}`)
+  const listable = isLocal ? '' : listParametersOf(type).join(', ')
+  const orList = listable && `. A list across patients filters only by: ${listable}`
+  throw badRequest(`a search for ${type} must name one of: ${ways.join(', ')}${orList}`)
 }

@@ -4,6 +4,8 @@ import { forEachBounded } from '../../../primitives/bounded.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import type { FhirJson } from '../json.ts'
+import { listPage, type ListPage } from '../lists/list-page.ts'
+import { isList } from '../lists/question.ts'
 import type { Chart } from '../read/chart.ts'
 import type { Row } from '../read/listing.ts'
 import { CHARTS_AT_ONCE, type RequestReading } from '../read/reading.ts'
@@ -212,6 +214,28 @@ async function indexPage(
   return { page, next, total: (after ?? next) ? undefined : page.length }
 }
 
+/** For a search that says where to look. */
+async function placedPage(search: Search, request: PageRequest): Promise<Found> {
+  const { reading, query, known, needsTotal } = search
+  const needsEveryHit = query.sort.length > 0 || needsTotal
+  const paging = {
+    count: request.params.has('_count') ? query.count : undefined,
+    after: request.after,
+  }
+  const places = await placesOf(reading, query, known, false, needsEveryHit ? undefined : paging)
+  const first = request.after ? [] : (places.served ?? [])
+  // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
+  return (
+    places.named ??
+    (places.codes &&
+    !needsEveryHit &&
+    first.length < query.count &&
+    (request.after?.length ?? 1) === 1
+      ? await indexPage(search, places.codes, first)
+      : await sortedPage(search, places))
+  )
+}
+
 export async function searchset(
   reading: RequestReading,
   type: string,
@@ -228,22 +252,10 @@ export async function searchset(
   const needsTotal =
     query.count === 0 || query.offset > 0 || request.params.get('_total') === 'accurate'
   const search = { reading, query, known, order, after: request.after, offset, needsTotal }
-  const needsEveryHit = query.sort.length > 0 || needsTotal
-  const paging = {
-    count: request.params.has('_count') ? query.count : undefined,
-    after: request.after,
-  }
-  const places = await placesOf(reading, query, known, false, needsEveryHit ? undefined : paging)
-  const first = request.after ? [] : (places.served ?? [])
-  // A position of several parts is that of a sorted page, as release 0.2.0 gave for any search.
-  const { page, next, total } =
-    places.named ??
-    (places.codes &&
-    !needsEveryHit &&
-    first.length < query.count &&
-    (request.after?.length ?? 1) === 1
-      ? await indexPage(search, places.codes, first)
-      : await sortedPage(search, places))
+  const { page, next, total, watermark }: ListPage =
+    !reading.confined && isList(query)
+      ? await listPage(reading, request, query)
+      : await placedPage(search, request)
   await reading.link(page)
   const included = await includedBy(reading, page, query.includes, known)
   const { summary, elements, hasTotal } = query
@@ -255,5 +267,5 @@ export async function searchset(
     ),
     ...included.map((each) => entryOf(reading, each, INCLUDE, ofIncluded(each.json))),
   ]
-  return request.bundle('searchset', entries, hasTotal ? total : undefined, next)
+  return request.bundle('searchset', entries, hasTotal ? total : undefined, next, watermark)
 }

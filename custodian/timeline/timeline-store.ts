@@ -1,0 +1,319 @@
+/** The timeline on disk. All of it can be derived again from the ledger and the packs. */
+import { join } from 'node:path'
+import { LRUCache } from 'lru-cache'
+import { TIMELINE_LIMITS } from '../../custodian-api/messages/timeline.ts'
+import type {
+  ProposedVersion,
+  TimelinePage,
+  TimelineQuestion,
+} from '../../custodian-api/messages/timeline.ts'
+import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
+import { errorCode } from '../../primitives/error.ts'
+import { fileCipher } from '../../storage/file-cipher.ts'
+import { IndexDb } from '../../storage/index-db.ts'
+import { ANY, type VersionFacts } from './version-facts.ts'
+
+/**
+ * `patient` and `term` are keyed hashes. A `key` is a version's time, its `patient`, and its place
+ * in the chart's log. `replacedMs` is the time of the record's next version.
+ */
+const LAYOUT = {
+  version: 1,
+  schema: `
+    CREATE TABLE feed (one INT PRIMARY KEY, height INT, origin TEXT);
+    CREATE TABLE due (key BLOB PRIMARY KEY, atMs INT, sealed BLOB) WITHOUT ROWID;
+    CREATE INDEX due_by_time ON due (atMs);
+    CREATE TABLE charts (patient BLOB PRIMARY KEY, revision INT, lastRow TEXT) WITHOUT ROWID;
+    CREATE TABLE versions (key BLOB PRIMARY KEY, sealed BLOB);
+    CREATE TABLE postings (term BLOB, key BLOB, patient BLOB, replacedMs INT,
+      PRIMARY KEY (term, key)) WITHOUT ROWID;
+    CREATE INDEX by_patient ON postings (patient, term, key, replacedMs);
+    CREATE INDEX by_replacement ON postings (replacedMs) WHERE replacedMs IS NOT NULL`,
+}
+const BYTES = { time: 6, patient: 12, place: 6, term: 8, sealedMax: 1024 * 1024 } as const
+const KEY_BYTES = BYTES.time + BYTES.patient + BYTES.place
+/** The terms of every version. Only the first stays once the version is replaced. */
+const EVER = 'ever'
+const NEWEST = 'newest'
+/** To choose the rarest clause, so many postings of each are counted. */
+const COUNTED_MAX = 20_000
+const PRUNED_AT_ONCE = 2_000
+const IN_LIST = 'IN (SELECT unhex(value) FROM json_each(?))'
+
+export interface Feed {
+  /** Every chart that changed up to this height is indexed or due. */
+  readonly height: number
+  /** If it changes, the heights no longer tell which charts did. */
+  readonly origin: string
+}
+
+export interface IndexedChart {
+  readonly revision: number
+  /** After a recovery of the chain, the same revision may end in another row. */
+  readonly lastRow: string
+}
+
+export interface Place {
+  readonly timeMs: number
+  /** `placeNumberOf` its entry. */
+  readonly number: number
+}
+
+export interface NewVersion {
+  readonly record: Uint8Array
+  readonly version: number
+  readonly facts: VersionFacts
+  readonly place: Place
+  /** Of the same record's neighbouring versions. */
+  readonly previous: Place | undefined
+  readonly next: Place | undefined
+}
+
+interface Stored extends VersionFacts {
+  readonly subject: string
+  readonly record: string
+  readonly version: number
+}
+
+type Keyed = { readonly key: Uint8Array }
+type Sealed = Keyed & { readonly sealed: Uint8Array }
+
+function keyOf(patient: Uint8Array, { timeMs, number }: Place): Uint8Array {
+  const key = Buffer.alloc(KEY_BYTES)
+  key.writeUIntBE(timeMs, 0, BYTES.time)
+  key.set(patient, BYTES.time)
+  key.writeUIntBE(number, KEY_BYTES - BYTES.place, BYTES.place)
+  return key
+}
+
+/** It sorts after the keys of earlier times, and before those of this time. */
+const boundAt = (timeMs: bigint): Uint8Array =>
+  fromHex(timeMs.toString(16).padStart(2 * BYTES.time, '0'))
+const timeIn = (key: Uint8Array): number => Buffer.from(key).readUIntBE(0, BYTES.time)
+const listOf = (values: readonly Uint8Array[]): string =>
+  JSON.stringify(values.map((each) => toHex(each)))
+
+export class TimelineStore {
+  readonly #db: IndexDb
+  readonly #cipher: ReturnType<typeof fileCipher>
+  readonly #hashes = new LRUCache<string, Uint8Array>({
+    max: 1_000,
+    memoMethod: (name) => this.#cipher.mac('name', utf8Bytes(`term ${name}`)).slice(0, BYTES.term),
+  })
+
+  /** It empties a file that has proved damaged. */
+  constructor(directory: string, masterKey: Uint8Array) {
+    this.#db = IndexDb.open(join(directory, 'search', 'timeline.db'), LAYOUT)
+    this.#cipher = fileCipher(masterKey, BYTES.sealedMax)
+  }
+
+  get isDamaged(): boolean {
+    return this.#db.isDamaged
+  }
+
+  close(): void {
+    this.#db.close()
+  }
+
+  feed(): Feed | undefined {
+    return this.#db.get('SELECT height, origin FROM feed')
+  }
+
+  putFeed({ height, origin }: Feed): void {
+    this.#db.run('REPLACE INTO feed VALUES (1, ?, ?)', height, origin)
+  }
+
+  /** Answers wait for the charts that are due at time 0. */
+  markDue(subjects: readonly string[], atMs = 0): void {
+    this.#db.transaction(() => {
+      for (const subject of subjects) {
+        const key = this.#patient(subject)
+        this.#db.run('REPLACE INTO due VALUES (?, ?, ?)', key, atMs, this.#seal(key, subject))
+      }
+    })
+  }
+
+  due(atMs: number, limit: number): string[] {
+    const sql = 'SELECT key, sealed FROM due WHERE atMs <= ? ORDER BY atMs LIMIT ?'
+    return this.#db.all<Sealed>(sql, atMs, limit).map((row) => this.#unseal<string>(row))
+  }
+
+  chart(subject: string): IndexedChart | undefined {
+    const sql = 'SELECT revision, lastRow FROM charts WHERE patient = ?'
+    return this.#db.get(sql, this.#patient(subject))
+  }
+
+  /** The chart is no longer due, or not before `retryAtMs`. */
+  finish(subject: string, chart?: IndexedChart, retryAtMs?: number): void {
+    const patient = this.#patient(subject)
+    this.#db.transaction(() => {
+      if (chart)
+        this.#db.run('REPLACE INTO charts VALUES (?, ?, ?)', patient, chart.revision, chart.lastRow)
+      if (retryAtMs === undefined) this.#db.run('DELETE FROM due WHERE key = ?', patient)
+      else this.markDue([subject], retryAtMs)
+    })
+  }
+
+  /** The place numbers of the chart's entries that did not open. */
+  unopened(subject: string): Set<number> {
+    const sql = 'SELECT key FROM postings INDEXED BY by_patient WHERE patient = ? AND term = ?'
+    const rows = this.#db.all<Keyed>(sql, this.#patient(subject), this.#term(ANY, EVER))
+    return new Set(
+      rows.map(({ key }) => Buffer.from(key).readUIntBE(KEY_BYTES - BYTES.place, BYTES.place)),
+    )
+  }
+
+  put(subject: string, versions: readonly NewVersion[]): void {
+    const db = this.#db
+    const patient = this.#patient(subject)
+    const post = 'REPLACE INTO postings VALUES (?, ?, ?, ?)'
+    const replace = 'UPDATE postings SET replacedMs = ? WHERE term = ? AND key = ?'
+    db.transaction(() => {
+      for (const { record, version, facts, place, previous, next } of versions) {
+        const key = keyOf(patient, place)
+        const stored: Stored = { ...facts, subject, record: toHex(record), version }
+        for (const term of this.#termsOf(this.#stored(key), [EVER]))
+          db.run('DELETE FROM postings WHERE term = ? AND key = ?', term, key)
+        db.run('REPLACE INTO versions VALUES (?, ?)', key, this.#seal(key, stored))
+        for (const type of facts.types) db.run(post, this.#term(type, EVER), key, patient, null)
+        for (const term of this.#termsOf(facts))
+          db.run(post, term, key, patient, next?.timeMs ?? null)
+        if (previous === undefined) continue
+        const older = keyOf(patient, previous)
+        for (const term of this.#termsOf(this.#stored(older)))
+          db.run(replace, place.timeMs, term, older)
+      }
+    })
+  }
+
+  /** Deletes the chart's versions. */
+  drop(subject: string): void {
+    const db = this.#db
+    const patient = this.#patient(subject)
+    db.transaction(() => {
+      db.run(
+        'DELETE FROM versions WHERE key IN (SELECT key FROM postings WHERE patient = ?)',
+        patient,
+      )
+      db.run('DELETE FROM postings WHERE patient = ?', patient)
+      db.run('DELETE FROM charts WHERE patient = ?', patient)
+    })
+  }
+
+  /** When this returns, the charts' versions are overwritten on disk, and the charts are due. */
+  destroy(subjects: readonly string[]): void {
+    this.markDue(subjects)
+    for (const subject of subjects) this.drop(subject)
+    this.#hashes.clear()
+    this.#db.sync()
+  }
+
+  /** Keeps worklists from scanning long replaced versions. Returns whether more may be left. */
+  prune(beforeMs: number): boolean {
+    const sql = `DELETE FROM postings WHERE (term, key) IN
+      (SELECT term, key FROM postings INDEXED BY by_replacement WHERE replacedMs < ? LIMIT ?)`
+    return this.#db.run(sql, beforeMs, PRUNED_AT_ONCE) === PRUNED_AT_ONCE
+  }
+
+  /** It opens at most `limit` versions: those next in the rarest clause. */
+  page(question: TimelineQuestion): TimelinePage {
+    const { type, isHistory, clauses } = question
+    const limit = Math.max(1, Math.min(question.limit, TIMELINE_LIMITS.versions))
+    const base = isHistory ? EVER : NEWEST
+    const choices = (clauses.length > 0 ? clauses.map((each) => [...each, ANY]) : [[base]]).map(
+      (names) => listOf([this.#term(ANY, base), ...names.map((name) => this.#term(type, name))]),
+    )
+    const keys = this.#keys({ ...question, limit }, this.#rarest(choices))
+    const wanted = clauses.map((names) => new Set([...names, ANY]))
+    const versions = [...new Set(keys.map((key) => toHex(key)))].flatMap(
+      (name): ProposedVersion[] => {
+        const key = fromHex(name)
+        const stored = this.#required(key)
+        const { types, terms, version, bytes, outline } = stored
+        const fits = wanted.every((names) => terms.some((term) => names.has(term)))
+        if (!fits && !types.includes(ANY)) return []
+        const ids = { subject: fromHex(stored.subject), record: fromHex(stored.record) }
+        const newer = type === 'Patient' && !isHistory ? this.#newer(question, key, stored) : []
+        return [{ key, ...ids, version, timeMs: BigInt(timeIn(key)), bytes, outline, newer }]
+      },
+    )
+    return { versions, next: keys.length === limit ? keys.at(-1)! : null }
+  }
+
+  #rarest(choices: readonly string[]): string {
+    if (choices.length === 1) return choices[0]!
+    const sql = `SELECT count(*) AS n FROM (SELECT 1 FROM postings WHERE term ${IN_LIST} LIMIT ?)`
+    const counts = choices.map((terms) => this.#db.get<{ n: number }>(sql, terms, COUNTED_MAX)!.n)
+    return choices[counts.indexOf(Math.min(...counts))]!
+  }
+
+  /** A version comes once for each of the terms that it has. */
+  #keys(question: TimelineQuestion, terms: string): Uint8Array[] {
+    const { subjects, asOfMs, fromMs, toMs, isDescending, after, limit } = question
+    const bounds = [boundAt(fromMs), boundAt(toMs + 1n)]
+    if (after !== null) bounds[Number(isDescending)] = after
+    const patients = subjects ? [listOf(subjects.map((each) => this.#patient(toHex(each))))] : []
+    const sql = `SELECT key FROM postings
+      ${subjects ? `INDEXED BY by_patient WHERE patient ${IN_LIST} AND` : 'WHERE'}
+      term ${IN_LIST} AND key > ? AND key < ? AND ifnull(replacedMs > ?, 1)
+      ORDER BY key ${isDescending ? 'DESC' : 'ASC'} LIMIT ?`
+    return this.#db
+      .all<Keyed>(sql, ...patients, terms, ...bounds, asOfMs, limit)
+      .map(({ key }) => key)
+  }
+
+  /** Of a chart's Patient records, the gateway serves the latest, and then the lowest id. */
+  #newer(question: TimelineQuestion, key: Uint8Array, own: Stored): ProposedVersion['newer'] {
+    const since = { fromMs: BigInt(timeIn(key)), toMs: question.asOfMs, after: null }
+    const inChart = { subjects: [fromHex(own.subject)], limit: TIMELINE_LIMITS.versions }
+    return this.#keys(
+      { ...question, ...since, ...inChart },
+      listOf([this.#term('Patient', NEWEST)]),
+    )
+      .filter((other) => Buffer.compare(other, key) !== 0)
+      .flatMap((other) => {
+        const { record, version } = this.#required(other)
+        const isNewer = timeIn(other) > timeIn(key) || record < own.record
+        return isNewer ? [{ record: fromHex(record), version }] : []
+      })
+  }
+
+  #termsOf(facts: VersionFacts | undefined, more: readonly string[] = []): Uint8Array[] {
+    const { types = [], terms = [] } = facts ?? {}
+    return types.flatMap((type) =>
+      [NEWEST, ...terms, ...more].map((name) => this.#term(type, name)),
+    )
+  }
+
+  #term(type: string, name: string): Uint8Array {
+    return this.#hashes.memo(`${type} ${name}`)
+  }
+
+  #patient(subject: string): Uint8Array {
+    return this.#cipher.mac('name', fromHex(subject)).slice(0, BYTES.patient)
+  }
+
+  #stored(key: Uint8Array): Stored | undefined {
+    const row = this.#db.get<Sealed>('SELECT key, sealed FROM versions WHERE key = ?', key)
+    return row && this.#unseal(row)
+  }
+
+  #required(key: Uint8Array): Stored {
+    const stored = this.#stored(key)
+    if (stored === undefined) throw this.#db.damaged()
+    return stored
+  }
+
+  #seal(key: Uint8Array, value: Stored | string): Uint8Array {
+    return this.#cipher.encrypt(key, utf8Bytes(JSON.stringify(value)))
+  }
+
+  #unseal<T>({ key, sealed }: Sealed): T {
+    try {
+      const { value } = this.#cipher.decrypt(toHex(this.#cipher.mac('name', key)), sealed)
+      return JSON.parse(new TextDecoder().decode(value)) as T
+    } catch (error) {
+      throw errorCode(error) === 'KEY_STORE_DAMAGED' ? this.#db.damaged(error) : error
+    }
+  }
+}

@@ -1,0 +1,268 @@
+/**
+ * Proposes the versions for lists, worklists and polls across the institution's patients (ADR 0127).
+ *
+ * The timeline follows the ledger, so no writer has to keep it in step. It answers only once it has
+ * every chart's log up to the block in the question, and it proposes an entry that does not open for
+ * every type. So an old, damaged or missing file costs time, and never a version. It knows nothing
+ * of consents, labels or withdrawals: the node judges those for each page.
+ */
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
+import type { ChartLog } from '../../client/actions/get-chart-log.ts'
+import type { Client } from '../../client/create-client.ts'
+import { TIMELINE_LIMITS } from '../../custodian-api/messages/timeline.ts'
+import type { TimelinePage, TimelineQuestion } from '../../custodian-api/messages/timeline.ts'
+import { Changes } from '../../host/changes.ts'
+import type { Task } from '../../host/tasks.ts'
+import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
+import { fromHex, toHex } from '../../primitives/bytes.ts'
+import {
+  isStoredAsInternal,
+  placeNumberOf,
+  recordIdOf,
+  visibleHeights,
+} from '../../primitives/calls/chart-log.ts'
+import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
+import type { ChartRow } from '../../primitives/calls/chart-row.ts'
+import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
+import { KeyedLock } from '../../storage/keyed-lock.ts'
+import type { ReadEntry } from '../keys/read-entries.ts'
+import type { NewVersion, Place, TimelineStore } from './timeline-store.ts'
+import { UNOPENED, versionFactsOf, type VersionFacts } from './version-facts.ts'
+
+const SCHEDULE = { firstMs: 5_000, intervalMs: 5_000, retryMs: 5_000 } as const
+/** A question that has waited this long gets no answer, and the work goes on. */
+const WAIT_MS = 20_000
+/** An entry that did not open is tried again after this long. */
+const RETRY_MS = 300_000
+const AT_ONCE = { due: 256, retried: 16, charts: 8, read: 2_048, stored: 64 } as const
+const LINEARIZABLE = { consistency: 'linearizable' } as const
+/** An accepted loss that never opened is of no type. */
+const LOST: VersionFacts = { ...UNOPENED, types: [''] }
+
+export interface TimelineParts {
+  readonly client: Pick<Client, 'callSigned'>
+  readonly openStore: () => TimelineStore
+  /** At a linearizable state. */
+  readonly logOf: (subject: Uint8Array) => Promise<ChartLog>
+  /** Leaves out the entries that do not open. */
+  readonly read: (entries: readonly ChartEntry[]) => AsyncIterable<ReadEntry>
+  readonly erasuresApplied: () => Promise<void>
+  readonly signal: AbortSignal
+}
+
+const nameOf = (row: ChartRow | undefined): string =>
+  row ? `${toHex(row.transaction)} ${row.timeMs}` : ''
+
+/** Gives a version's time as reads serve it: that of the block in which it became visible. */
+function placesIn(rows: readonly ChartRow[]): (entry: ChartEntry | undefined) => Place | undefined {
+  const timeAt = new Map(rows.map(({ height, timeMs }) => [height, Number(timeMs)]))
+  const heights = visibleHeights(rows)
+  return (entry) =>
+    entry && entry.position < rows.length
+      ? { timeMs: timeAt.get(heights[entry.position]!)!, number: placeNumberOf(entry) }
+      : undefined
+}
+
+export class Timeline {
+  readonly background: readonly Task[]
+  readonly #parts: TimelineParts
+  readonly #lock = new KeyedLock()
+  readonly #changes = new Changes()
+  /** The charts with an erasure since the present batch began. What was read of them is dropped. */
+  readonly #erased = new Set<string>()
+  #learned = new WeakMap<ChartEntry, VersionFacts>()
+  #opened: TimelineStore | undefined
+  /** The store has every version up to this block. */
+  #height = -1
+  /** The round that has not begun yet. All who ask meanwhile share it. */
+  #nextRound: Promise<void> | undefined
+
+  constructor(parts: TimelineParts) {
+    this.#parts = parts
+    const failure = 'the index for lists and polling could not be updated'
+    const pass = (): Promise<void> => this.maintain(Date.now()).catch(unlessBeforeUpgrade)
+    this.background = [{ schedule: SCHEDULE, failure, pass, changes: this.#changes }]
+  }
+
+  /**
+   * Call it for a chart that has changed. The result takes entries that were opened for another
+   * purpose, so that they are not fetched again. After an erasure, it keeps nothing more.
+   */
+  learner(): (read: ReadEntry) => void {
+    const learned = this.#learned
+    this.#changes.notify()
+    return (read) => void learned.set(read.entry, versionFactsOf(read))
+  }
+
+  /** Undefined while the timeline is behind the question's block. */
+  async propose(question: TimelineQuestion): Promise<TimelinePage | undefined> {
+    const isBehind = (): boolean => this.#opened?.isDamaged || this.#height < question.height
+    // A recovery of the chain uses heights again, so a new list always looks at the ledger.
+    if (question.after === null || isBehind()) {
+      const late = await Promise.race([this.#catchUp(), sleep(WAIT_MS, true, { ref: false })])
+      if (late || isBehind()) return undefined
+    }
+    return this.#store().page(question)
+  }
+
+  /** Call it once the erased records' keys are destroyed, so that their facts cannot come back. */
+  erase(subjects: readonly Uint8Array[]): void {
+    if (subjects.length === 0) return
+    const names = subjects.map((subject) => toHex(subject))
+    for (const name of names) this.#erased.add(name)
+    this.#learned = new WeakMap()
+    this.#height = -1
+    this.#store().destroy(names)
+    this.#changes.notify()
+  }
+
+  /** Catches up, tries entries again that did not open, and prunes. */
+  async maintain(nowMs: number): Promise<void> {
+    const { signal } = this.#parts
+    await this.#catchUp()
+    const retry = async (): Promise<boolean> => {
+      const store = this.#store()
+      const due = store.due(nowMs, AT_ONCE.retried)
+      if (due.length > 0) await this.#indexCharts(store, due, nowMs)
+      return due.length === AT_ONCE.retried
+    }
+    while (await this.#lock.run('', retry)) signal.throwIfAborted()
+    // Twice as long, because the gateway has another clock.
+    while (this.#store().prune(nowMs - 2 * TIMELINE_LIMITS.pastMs))
+      await setImmediate(undefined, { signal })
+  }
+
+  /** Call it once the signal has aborted. A round may outlive the question that began it. */
+  close(): Promise<void> {
+    return this.#lock.run('', async () => this.#opened?.close())
+  }
+
+  /** A round that still holds a damaged store fails, and so notes no progress in the new one. */
+  #store(): TimelineStore {
+    if (this.#opened?.isDamaged) {
+      this.#opened.close()
+      this.#opened = undefined
+      this.#height = -1
+    }
+    return (this.#opened ??= this.#parts.openStore())
+  }
+
+  /** Indexes all that was committed before the call. */
+  #catchUp(): Promise<void> {
+    return (this.#nextRound ??= this.#lock.run('', async () => {
+      await setImmediate()
+      this.#nextRound = undefined
+      this.#parts.signal.throwIfAborted()
+      await this.#parts.erasuresApplied()
+      const store = this.#store()
+      const height = await this.#markChanged(store)
+      for (let due; (due = store.due(0, AT_ONCE.due)).length > 0;)
+        await this.#indexCharts(store, due)
+      this.#height = height
+    }))
+  }
+
+  /** Returns the newest height. */
+  async #markChanged(store: TimelineStore): Promise<number> {
+    const { client, signal } = this.#parts
+    for (;;) {
+      const feed = store.feed()
+      const params = { ...(feed && { after: feed.height }), ...LINEARIZABLE }
+      const changes = await client.callSigned('index_changes', params, { signal, retries: 1 })
+      const { subjects, height, newest, inherited, epoch = 0 } = changes
+      const origin = `${epoch} ${inherited}`
+      if (subjects === null || origin !== feed?.origin) await this.#markAll(store)
+      else store.markDue(subjects)
+      if (height !== feed?.height || origin !== feed.origin) store.putFeed({ height, origin })
+      if (height === newest) return height
+    }
+  }
+
+  async #markAll(store: TimelineStore): Promise<void> {
+    const { client, signal } = this.#parts
+    this.#height = -1
+    let from: RpcCustodySubjects['next'] = null
+    do {
+      const page: RpcCustodySubjects = await client.callSigned(
+        'custody_subjects',
+        { ...(from && { from }), ...LINEARIZABLE },
+        { signal },
+      )
+      store.markDue(page.items)
+      from = page.next
+    } while (from !== null)
+  }
+
+  async #indexCharts(store: TimelineStore, subjects: string[], nowMs = 0): Promise<void> {
+    const { client, signal } = this.#parts
+    this.#erased.clear()
+    const { items } = await client.callSigned(
+      'index_charts',
+      { subjects, ...LINEARIZABLE },
+      { signal },
+    )
+    const kept = new Set(subjects.filter((_, at) => items[at] !== null))
+    await forEachBounded(subjects, AT_ONCE.charts, async (subject) => {
+      if (kept.has(subject)) return this.#indexChart(store, subject, nowMs)
+      store.drop(subject)
+      store.finish(subject)
+    })
+  }
+
+  async #indexChart(store: TimelineStore, subject: string, nowMs: number): Promise<void> {
+    const { logOf, signal } = this.#parts
+    const { chart, head, rows: followed, lost } = await logOf(fromHex(subject))
+    // The log advances in place, and ends with the rows of an incomplete import.
+    const rows = followed.slice(0, head.revision)
+    const known = store.chart(subject)
+    const from = known && nameOf(rows[known.revision - 1]) === known.lastRow ? known.revision : 0
+    if (from === 0) store.drop(subject)
+    const unopened = store.unopened(subject)
+    const isDue = (entry: ChartEntry): boolean =>
+      entry.position < from
+        ? unopened.size > 0 && unopened.has(placeNumberOf(entry))
+        : entry.position < rows.length
+    const entries = chart.entries.filter(
+      (entry) => isDue(entry) && entry.state !== 'erased' && !isStoredAsInternal(entry),
+    )
+    const placeOf = placesIn(rows)
+    const isLost = (entry: ChartEntry): boolean => lost?.has(placeNumberOf(entry)) === true
+    let hasGaps = false
+    while (entries.length > 0) {
+      const some = entries.splice(0, AT_ONCE.read)
+      const found = await this.#factsOf(some.filter((entry) => !isLost(entry)))
+      const versions = some.map((entry): NewVersion => {
+        const { version, history } = entry
+        const at = version - history[0]!.version
+        return {
+          record: recordIdOf(chart, entry),
+          version,
+          facts: found.get(entry) ?? (isLost(entry) ? LOST : UNOPENED),
+          place: placeOf(entry)!,
+          previous: placeOf(history[at - 1]),
+          next: placeOf(history[at + 1]),
+        }
+      })
+      hasGaps ||= versions.some(({ facts }) => facts === UNOPENED)
+      while (versions.length > 0) {
+        if (this.#erased.has(subject)) return
+        store.put(subject, versions.splice(0, AT_ONCE.stored))
+        await setImmediate(undefined, { signal })
+      }
+    }
+    if (this.#erased.has(subject)) return
+    const retryAtMs = hasGaps ? Math.max(nowMs, Date.now()) + RETRY_MS : undefined
+    store.finish(subject, { revision: rows.length, lastRow: nameOf(rows.at(-1)) }, retryAtMs)
+  }
+
+  async #factsOf(
+    entries: readonly ChartEntry[],
+  ): Promise<Map<ChartEntry, VersionFacts | undefined>> {
+    const found = new Map(entries.map((entry) => [entry, this.#learned.get(entry)]))
+    for await (const read of this.#parts.read(entries.filter((entry) => !found.get(entry))))
+      found.set(read.entry, versionFactsOf(read))
+    for (const entry of entries) this.#learned.delete(entry)
+    return found
+  }
+}

@@ -1,0 +1,82 @@
+/** What the timeline knows about the content of one version. */
+import {
+  LONG,
+  referenceTerm,
+  SHORT_MS,
+  termsOfDay,
+  valueTerm,
+  WORKLISTS,
+} from '../../custodian-api/messages/timeline.ts'
+import type { ListField } from '../../custodian-api/messages/timeline.ts'
+import { asObject, asText, valuesAt } from '../../interop/fhir/json.ts'
+import { tokensOf } from '../../interop/fhir/tokens.ts'
+import type { ReadEntry } from '../keys/read-entries.ts'
+import { resourceIn } from '../search/item-terms.ts'
+
+/** Stored as JSON. A change needs a new layout in `timeline-store.ts`. */
+export interface VersionFacts {
+  /** Those that it may be served as. */
+  readonly types: readonly string[]
+  readonly terms: readonly string[]
+  readonly outline: string | null
+  readonly bytes: number
+}
+
+/** As a type or a term, it fits every question. */
+export const ANY = '?'
+const LARGE_FILE_BYTES = 2 ** 25
+const OUTLINE_CHARACTERS_MAX = 1024
+const TERMS_MAX = 1_000
+
+export const UNOPENED: VersionFacts = { types: [ANY], terms: [], outline: null, bytes: 2 ** 20 }
+
+function dateTerms(value: unknown): string[] {
+  const { start, end } = asObject(value) ?? { start: value, end: value }
+  const [first, last] = [start, end].map((each) => asText(each)?.slice(0, 10) ?? '')
+  const firstMs = first ? Date.parse(first) : -Infinity
+  if (Number.isNaN(firstMs)) return [ANY]
+  // A shorter text is a whole month or year.
+  const isShort = last!.length === 10 && Date.parse(last!) - firstMs < SHORT_MS
+  return [...termsOfDay(firstMs), ...(isShort ? [] : [LONG])]
+}
+
+function termsOf(field: ListField, value: unknown): string[] {
+  if (field.kind === 'date') return dateTerms(value)
+  if (field.kind === 'token') return tokensOf(value).map(({ code }) => valueTerm(field, code!))
+  const names = ['reference', 'identifier.value'].flatMap((path) => valuesAt(value, path))
+  return names.flatMap((name) => (typeof name === 'string' ? referenceTerm(field, name) : []))
+}
+
+export function versionFactsOf({
+  descriptor,
+  bytes: content,
+}: Omit<ReadEntry, 'entry'>): VersionFacts {
+  const { resourceType: type = '', id, fullUrl, elements } = descriptor
+  const bytes = content ? 2 ** Math.ceil(Math.log2(content.length + 1)) : LARGE_FILE_BYTES
+  const plain = { types: [type], terms: [], outline: '{}', bytes }
+  const fields = Object.values(WORKLISTS.get(type) ?? {})
+  const mayBeFile = type === '' || (id ?? fullUrl ?? elements) === undefined
+  if (!mayBeFile && fields.length === 0) return plain
+
+  const json = resourceIn(content, type)
+  if (json === undefined) {
+    // A plain file is served as a DocumentReference, whatever its descriptor says.
+    const types = [
+      ...(mayBeFile && content ? [] : [type]),
+      ...(mayBeFile ? ['DocumentReference'] : []),
+    ]
+    return { types, terms: [ANY], outline: null, bytes }
+  }
+  const terms = new Set(
+    fields.flatMap((field) => valuesAt(json, field.path).flatMap((each) => termsOf(field, each))),
+  )
+  const kept = fields.filter(({ kind }) => kind !== 'reference').map(({ path }) => path)
+  const own = Object.fromEntries(kept.map((path) => [path, json[path]]))
+  // The list of names leaves out displays and extensions.
+  const outline = JSON.stringify(own, [...kept, 'system', 'code', 'start', 'end'])
+  return {
+    ...plain,
+    terms: terms.size > TERMS_MAX ? [ANY] : [...terms],
+    outline: outline.length > OUTLINE_CHARACTERS_MAX ? null : outline,
+  }
+}

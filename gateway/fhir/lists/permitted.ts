@@ -1,0 +1,86 @@
+/** What a list asks the node. This opens nothing and makes no audit entry. */
+import type { ProposedVersion } from '../../../custodian-api/messages/timeline.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { errorCode } from '../../../primitives/error.ts'
+import { Refusal } from '../../core/refusal.ts'
+import type { RequestReading } from '../read/reading.ts'
+import { readableCharts, versionKey } from '../readable.ts'
+import type { SortKey } from '../search/paging.ts'
+
+/** The most that one `custody_readable` call names. */
+const VERSIONS_MAX = 512
+
+/** A block. All pages of a list show the versions that were stored by its time. */
+export interface Snapshot {
+  readonly height: number
+  readonly timeMs: number
+}
+
+export interface Listed extends Pick<ProposedVersion, 'subject' | 'record' | 'version' | 'bytes'> {
+  /** Its place in the list. */
+  readonly position: SortKey
+  readonly isNewest: boolean
+}
+
+export type Proposed = ProposedVersion & Pick<Listed, 'position'>
+
+function refuseOldNode(error: unknown): never {
+  if (errorCode(error) !== 'RPC_PARAMS_INVALID') throw error
+  throw new Refusal(
+    503,
+    'GATEWAY_UNAVAILABLE',
+    "for lists and polling, upgrade the institution's node",
+  )
+}
+
+/** The newest block, and at least the patients whom the caller may read, unless they are many. */
+export async function startOfList({
+  context,
+  caller,
+}: RequestReading): Promise<{ readonly newest: Snapshot; readonly subjects: Uint8Array[] | null }> {
+  const { client } = context.institution
+  // An application's account may be at another institution, and its charts are known.
+  const reader = toHex((caller.charts ? client : caller.client).signer().id)
+  const params = { reader, purpose: caller.purpose, subjects: [], startsList: true }
+  const { asOf, list } = await client
+    .callSigned(
+      'custody_readable',
+      { ...params, consistency: 'linearizable' },
+      { signal: context.signal },
+    )
+    .catch(refuseOldNode)
+  const { timeMs, grantors } = list!
+  return {
+    newest: { height: asOf.height, timeMs },
+    subjects: grantors && grantors.map((each) => fromHex(each)),
+  }
+}
+
+/** Those that the caller may open now, in their order. No decision then names a withheld one. */
+export async function permittedAmong(
+  { context, caller }: RequestReading,
+  proposed: readonly Proposed[],
+): Promise<Listed[]> {
+  const asked = proposed.flatMap((each) =>
+    [each, ...each.newer].map(({ record, version }) => ({
+      subject: toHex(each.subject),
+      record: toHex(record),
+      version,
+    })),
+  )
+  const permitted = new Set<string>()
+  const newest = new Map<string, number>()
+  while (asked.length > 0) {
+    const versions = asked.splice(0, VERSIONS_MAX)
+    const charts = await readableCharts(context, caller, { versions }).catch(refuseOldNode)
+    for (const { record, version } of charts.flatMap(({ records }) => records)) {
+      permitted.add(versionKey(record, version))
+      newest.set(record, Math.max(version, newest.get(record) ?? 0))
+    }
+  }
+  const isPermitted = ({ record, version }: Pick<Listed, 'record' | 'version'>): boolean =>
+    permitted.has(versionKey(record, version))
+  return proposed
+    .filter((each) => isPermitted(each) && !each.newer.some(isPermitted))
+    .map((each) => ({ ...each, isNewest: newest.get(toHex(each.record)) === each.version }))
+}

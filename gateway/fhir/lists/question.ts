@@ -1,0 +1,141 @@
+/** Says which searches are lists, and turns their filters into terms of the custodian's timeline. */
+import {
+  LONG,
+  referenceTerm,
+  SHORT_MS,
+  termsOfDays,
+  valueTerm,
+  WORKLISTS,
+} from '../../../custodian-api/messages/timeline.ts'
+import type { ListField } from '../../../custodian-api/messages/timeline.ts'
+import { identifiersOf } from '../../../interop/fhir/search.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import { badRequest } from '../../core/refusal.ts'
+import { Aliases } from '../aliases.ts'
+import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
+import { comparesLinks } from '../search/conditions.ts'
+import { nameOf, typeIn, wantedBy } from '../search/filter.ts'
+import { parseWantedRange, type Range } from '../search/matching.ts'
+import { LEDGER_TYPES } from '../search/parameters.ts'
+import { SEARCH_LIMITS, type Filter, type Query } from '../search/query.ts'
+import { tokensIn } from '../search/values.ts'
+import { CATALOGUE_TYPES } from '../unfiled.ts'
+
+export const UPDATED = '_lastUpdated'
+const ALWAYS: Range = { start: -Infinity, end: Infinity }
+
+/** The parameters that a list of this type takes. Empty if the type is not in patients' charts. */
+export function listParametersOf(type: string): string[] {
+  if ([...PROVIDER_TYPES, ...LEDGER_TYPES].includes(type) || CATALOGUE_TYPES.has(type)) return []
+  return [...Object.keys(WORKLISTS.get(type) ?? {}), UPDATED]
+}
+
+/** Whether the timeline can tell the matches. Any other filter would open patients in vain. */
+export function isList({
+  type,
+  patients,
+  patientIdentifiers,
+  joins,
+  filters,
+  sort,
+}: Query): boolean {
+  const names = listParametersOf(type)
+  if (names.length === 0 || patients.length + patientIdentifiers.length + joins.length > 0)
+    return false
+  const isIndexed = (filter: Filter): boolean =>
+    names.includes(filter.parameter.name) &&
+    (filter.parameter.type === 'reference'
+      ? comparesLinks(filter) || (filter.modifier === 'identifier' && codesIn(filter) !== undefined)
+      : filter.modifier !== 'text')
+  const isPoll = [...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED)
+  return filters.every(isIndexed) && (isPoll || type === 'Patient' || WORKLISTS.has(type))
+}
+
+function codesIn({ parameter, values }: Filter): string[] | undefined {
+  const codes = tokensIn(parameter.name, values).map(({ code }) => code)
+  return codes.every((code) => code !== undefined) ? codes : undefined
+}
+
+/** Where a value that lasts up to `lengthMs` must start to pass the filters of a date parameter. */
+export function startsOf(filters: readonly Filter[], name: string, lengthMs = 0): Range {
+  const rangeFor = (text: string): Range => {
+    const [, prefix = 'eq', date] = /^([a-z]{2})?(.*)$/s.exec(text)!
+    const { start, end } = parseWantedRange(date!)!
+    if (prefix === 'eq') return { start, end }
+    if (prefix === 'sa') return { ...ALWAYS, start: end }
+    if (prefix === 'gt') return { ...ALWAYS, start: end - lengthMs }
+    if (prefix === 'ge') return { ...ALWAYS, start: start - lengthMs }
+    if (prefix === 'le') return { ...ALWAYS, end }
+    return prefix === 'lt' || prefix === 'eb' ? { ...ALWAYS, end: start } : ALWAYS
+  }
+  const lists = filters
+    .filter(({ parameter, modifier }) => parameter.name === name && !modifier)
+    .map(({ values }) => values.map(rangeFor))
+  return {
+    start: Math.max(...lists.map((list) => Math.min(...list.map(({ start }) => start)))),
+    end: Math.min(...lists.map((list) => Math.max(...list.map(({ end }) => end)))),
+  }
+}
+
+function dateClauses(filters: readonly Filter[]): string[][] {
+  const { start, end } = startsOf(filters, 'date', SHORT_MS)
+  if (start === -Infinity && end === Infinity) return []
+  const mayBeLong = startsOf(filters, 'date', Infinity).start < start
+  // The timeline has the day as it was written, in any time zone.
+  return [[...termsOfDays(start - DAY_MS, end + DAY_MS), ...(mayBeLong ? [LONG] : [])]]
+}
+
+/** A stored reference may name its target as its source did, or by an alias or an identifier. */
+async function namesFor(reading: RequestReading, filter: Filter): Promise<string[]> {
+  const { context, caller } = reading
+  if (filter.values.length > SEARCH_LIMITS.placesMax)
+    throw badRequest(`${filter.parameter.name} takes at most ${SEARCH_LIMITS.placesMax} values`)
+  const aliases = context.service(Aliases)
+  const names = wantedBy(reading, filter)
+  const targets: string[] = []
+  for (const name of names.filter((each) => /^[A-Z]\w+\/[^/]/.test(each))) {
+    const [type, given] = name.split('/') as [string, string]
+    const id = await aliases.resolve(caller, type, given)
+    if (id !== undefined) targets.push(`${type}/${id}`)
+  }
+  const mayRead = (name: string): boolean =>
+    PROVIDER_TYPES.includes(typeIn(name)) || caller.scopes.allows(typeIn(name), 'r')
+  for (const served of await reading.named(targets.filter(mayRead))) {
+    const { sourceId, fullUrl, identifier } = served.target
+    names.push(
+      ...[sourceId, fullUrl].filter((each) => each !== undefined),
+      ...identifiersOf(identifier).map(({ value }) => value),
+      ...((await aliases.ofChart(toHex(served.subject))).get(nameOf(served)) ?? []),
+    )
+  }
+  return [...names, ...targets]
+}
+
+/** Undefined if the filter rules out no term. */
+async function termsFor(
+  reading: RequestReading,
+  field: ListField,
+  filter: Filter,
+): Promise<string[] | undefined> {
+  if (field.kind === 'reference') {
+    const names = comparesLinks(filter) ? await namesFor(reading, filter) : codesIn(filter)!
+    return names.map((name) => referenceTerm(field, name))
+  }
+  if (field.kind === 'date' || filter.modifier) return undefined
+  return codesIn(filter)?.map((code) => valueTerm(field, code))
+}
+
+/** Every match has a term of each clause. */
+export async function clausesOf(
+  reading: RequestReading,
+  { type, filters }: Query,
+): Promise<string[][]> {
+  const clauses = dateClauses(filters)
+  for (const filter of filters) {
+    const field = WORKLISTS.get(type)?.[filter.parameter.name]
+    const terms = field && (await termsFor(reading, field, filter))
+    if (terms !== undefined) clauses.push([...new Set(terms)])
+  }
+  return clauses
+}

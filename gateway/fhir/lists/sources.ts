@@ -1,0 +1,154 @@
+/** Finds the versions that a list may show, in its order and in batches. */
+import { TIMELINE_LIMITS, type TimelineQuestion } from '../../../custodian-api/messages/timeline.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { Refusal } from '../../core/refusal.ts'
+import { versionTimes } from '../chart-facts.ts'
+import type { FhirJson } from '../json.ts'
+import type { Chart } from '../read/chart.ts'
+import { tooCostly } from '../read/permits.ts'
+import type { RequestReading } from '../read/reading.ts'
+import { rangeOf } from '../search/matching.ts'
+import { pageOf, type SortKey } from '../search/paging.ts'
+import type { TypeParameters } from '../search/parameters.ts'
+import type { Query } from '../search/query.ts'
+import { valuesTest } from '../search/values.ts'
+import { permittedAmong, type Listed, type Proposed, type Snapshot } from './permitted.ts'
+import { clausesOf, startsOf, UPDATED } from './question.ts'
+
+/** A page is refused after this long. To end it early would show where withheld versions lie. */
+const SEARCH_MS_MAX = 120_000
+/** One pass over a worklist's matches sorts so many of them by date. */
+const SORTED_MAX = 8_192
+/** A listing does not tell the size of a version. */
+const ASSUMED_BYTES = 2 ** 22
+
+export interface List {
+  readonly reading: RequestReading
+  readonly query: Query
+  readonly known: TypeParameters
+  readonly isHistory: boolean
+  readonly snapshot: Snapshot
+  readonly after: SortKey | undefined
+}
+
+/** The versions whose outlines pass the filters. Their position is by date if the list sorts so. */
+async function* proposals(
+  { reading, query, known }: List,
+  first: TimelineQuestion,
+  deadline: number,
+): AsyncGenerator<Proposed[]> {
+  const byDate = query.sort.find(({ parameter }) => parameter.name !== UPDATED)?.parameter
+  const tests = query.filters
+    .filter(({ parameter }) => parameter.type !== 'reference')
+    .map(({ parameter, modifier, values }) => ({
+      parameter,
+      test: valuesTest(parameter, modifier, values),
+    }))
+  for (let question = first; ;) {
+    if (performance.now() > deadline)
+      throw tooCostly('the list took too long; narrow it by date or _lastUpdated')
+    const page = await reading.context.institution.door.proposeVersions(question)
+    if (page === undefined) {
+      const message = 'the custodian is still indexing for lists and polling, or needs an upgrade'
+      throw new Refusal(503, 'GATEWAY_UNAVAILABLE', message)
+    }
+    yield page.versions.flatMap((each) => {
+      const meta = { lastUpdated: new Date(Number(each.timeMs)).toISOString() }
+      const json = { ...(JSON.parse(each.outline ?? '{}') as FhirJson), meta }
+      const decided = tests.filter(({ parameter }) => each.outline || parameter.name === UPDATED)
+      if (!decided.every(({ parameter, test }) => test(known.valuesOf(parameter, json)))) return []
+      const range = byDate && rangeOf(known.valuesOf(byDate, json)[0])
+      const date = [range?.start, range?.end].find(Number.isFinite) ?? null
+      return { ...each, position: [date, toHex(each.key)] }
+    })
+    if (page.next === null) return
+    question = {
+      ...question,
+      after: page.next,
+      limit: Math.min(4 * question.limit, TIMELINE_LIMITS.versions),
+    }
+  }
+}
+
+/** Among the institution's own patients, or those of them in `subjects`. All are permitted. */
+export async function* fromTimeline(
+  list: List,
+  subjects: Uint8Array[] | null,
+): AsyncGenerator<Listed[]> {
+  const { reading, query, isHistory, snapshot } = list
+  const { start, end } = startsOf(query.filters, UPDATED)
+  const fromMs = Math.max(start, 0)
+  const toMs = Math.min(end - 1, snapshot.timeMs)
+  if (fromMs > toMs) return
+  const [rule] = query.sort
+  const isDescending = rule?.isDescending ?? false
+  const deadline = performance.now() + SEARCH_MS_MAX
+  const question: TimelineQuestion = {
+    type: query.type,
+    isHistory,
+    clauses: await clausesOf(reading, query),
+    subjects,
+    height: BigInt(snapshot.height),
+    asOfMs: BigInt(snapshot.timeMs),
+    fromMs: BigInt(fromMs),
+    toMs: BigInt(toMs),
+    isDescending,
+    after: null,
+    limit: query.count,
+  }
+  if (rule === undefined || rule.parameter.name === UPDATED) {
+    const after = list.after ? fromHex(String(list.after.at(-1))) : null
+    for await (const batch of proposals(list, { ...question, after }, deadline))
+      yield await permittedAmong(reading, batch)
+    return
+  }
+  const order = { keyOf: ({ position }: Proposed) => position, descending: [isDescending] }
+  let { after } = list
+  do {
+    let first: Proposed[] = []
+    for await (const batch of proposals(list, question, deadline))
+      first = pageOf(first.concat(batch), order, SORTED_MAX, after).page
+    after = first[SORTED_MAX - 1]?.position
+    while (first.length > 0)
+      yield await permittedAmong(reading, first.splice(0, TIMELINE_LIMITS.versions))
+  } while (after !== undefined)
+}
+
+/** The history of a few charts that are known beforehand, newest first. An older version may be closed. */
+export async function* fromCharts(
+  { reading, query, snapshot, after }: List,
+  charts: readonly Chart[],
+): AsyncGenerator<Listed[]> {
+  const { start } = startsOf(query.filters, UPDATED)
+  const found: Listed[] = []
+  for (const chart of charts) {
+    const { subject } = chart
+    const rows = (await chart.listing())
+      .ofTypes([query.type])
+      .filter(({ timeMs = 0 }) => timeMs >= start)
+    const timeOf = rows.some(({ version }) => version > 1)
+      ? await versionTimes(reading.context, subject)
+      : undefined
+    for (const { id, record, version: newest, timeMs: newestMs } of rows) {
+      for (let version = newest; version > 0; version--) {
+        const isNewest = version === newest
+        const timeMs = isNewest ? newestMs : timeOf!(record, version)
+        if (timeMs === undefined || timeMs < start || timeMs > snapshot.timeMs) continue
+        found.push({
+          subject,
+          record,
+          version,
+          isNewest,
+          bytes: ASSUMED_BYTES,
+          position: [timeMs, version, id],
+        })
+      }
+    }
+  }
+  yield pageOf(
+    found,
+    { keyOf: ({ position }) => position, descending: [true, true] },
+    found.length,
+    after,
+  ).page
+}

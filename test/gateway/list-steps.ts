@@ -1,0 +1,180 @@
+// Lists, worklists and polls, on the network of candidates.long.test.ts. No write passes the
+// gateway that reads.
+import { eraseRecords, listAudit, revokeConsent } from '../../client/actions/all.ts'
+import { fromHex } from '../../primitives/bytes.ts'
+
+const nextOf = ({ link }) =>
+  link.find(({ relation }) => relation === 'next')?.url.split('/fhir/')[1]
+const resourcesOf = (...pages) =>
+  pages.flatMap(({ entry = [] }) => entry.map(({ resource }) => resource))
+const idsOf = (...pages) => resourcesOf(...pages).map(({ id }) => id)
+const versionsOf = (...pages) =>
+  resourcesOf(...pages).map(({ id, meta }) => `${id}/${meta.versionId}`)
+
+export async function testLists(t, { startGateway, newPatient, send, storeRaw, RESTRICTED }) {
+  const { get } = startGateway()
+  async function pagesOf(path, scope) {
+    const page = await get(path, scope)
+    return [page, ...(nextOf(page) ? await pagesOf(nextOf(page), scope) : [])]
+  }
+  const watermark = async () => (await get('Flag/_history')).meta.lastUpdated
+  const create = (resource) => send('POST', resource.resourceType, resource)
+  const update = (resource, more) =>
+    send('PUT', `${resource.resourceType}/${resource.id}`, { ...resource, ...more })
+  const to = ({ resourceType = 'Patient', id }) => ({ reference: `${resourceType}/${id}` })
+
+  const patients = await Promise.all([1, 1, 1, 1].map(newPatient))
+  const [ann, closed, bea, cleo] = patients
+  await revokeConsent(closed.client, closed.consent)
+  const start = await watermark()
+  const ward = await create({
+    resourceType: 'Location',
+    identifier: [{ system: 'urn:w', value: 'W4' }],
+  })
+  const doctor = await create({ resourceType: 'Practitioner', name: [{ family: 'Lister' }] })
+  const stay = (patient, day, more) => ({
+    resourceType: 'Encounter',
+    status: 'in-progress',
+    class: { code: 'IMP' },
+    subject: to(patient),
+    period: { start: `2024-03-${day}T23:30:00-08:00` },
+    location: [{ location: to(ward) }],
+    ...more,
+  })
+  const stays = []
+  for (const [at, patient] of patients.entries()) stays.push(await create(stay(patient, 20 - at)))
+  const open = [0, 2, 3].map((at) => stays[at].id)
+  await create(stay(ann, 10, { meta: RESTRICTED }))
+
+  await t.test('a page costs one decision for each of its patients, and no other', async (t) => {
+    const trails = () =>
+      Promise.all(patients.map(async ({ client }) => (await listAudit(client)).entries.length))
+    async function costOf(path) {
+      const before = await trails()
+      const gateway = startGateway()
+      const page = await gateway.get(path)
+      const added = (await trails()).map((count, at) => count - before[at])
+      return { page, cost: [idsOf(page), added, gateway.count('tx_send')] }
+    }
+    const first = await costOf('Encounter?status=in-progress&_count=2')
+    t.same(first.cost, [open.slice(0, 2), [1, 0, 1, 0], 2])
+    const second = await costOf(nextOf(first.page))
+    t.same(second.cost, [[open[2]], [0, 0, 0, 1], 1])
+    t.same(
+      [first.page.total, second.page.total, nextOf(second.page)],
+      [undefined, undefined, undefined],
+    )
+    t.same(
+      (await costOf('Encounter?date=lt2024-03-18')).cost,
+      [[open[2]], [0, 0, 0, 1], 1],
+      'a near miss',
+    )
+    t.same((await costOf('Encounter?class=IMP&_sort=date&_count=1')).cost, [
+      [open[2]],
+      [0, 0, 0, 1],
+      1,
+    ])
+  })
+
+  await t.test('worklists', async (t) => {
+    const location = [{ location: { reference: 'Location?identifier=urn:w|W4' } }]
+    const imported = { ...stay(bea, 12, { status: 'planned', location }), id: 'imported' }
+    const planned = await storeRaw(
+      bea.subject,
+      { resourceType: 'Encounter', id: 'imported' },
+      JSON.stringify(imported),
+    )
+    const task = await create({
+      resourceType: 'Task',
+      status: 'ready',
+      intent: 'order',
+      for: to(ann),
+      owner: to(doctor),
+    })
+    const visit = await create({
+      resourceType: 'Appointment',
+      status: 'booked',
+      start: '2024-05-01T09:00:00Z',
+      end: '2024-05-01T09:30:00Z',
+      participant: [bea, doctor].map((each) => ({ actor: to(each), status: 'accepted' })),
+    })
+    for (const [path, ids] of Object.entries({
+      [`Encounter?location=${ward.id}`]: [...open, planned],
+      'Encounter?location=Location/nowhere': [],
+      'Encounter?date=ge2025&status:not=planned&_sort=date&_count=2': open.toReversed(),
+      [`Task?owner=${doctor.id}&status=ready,draft`]: [task.id],
+      [`Appointment?date=2024-05-01&practitioner=Practitioner/${doctor.id}`]: [visit.id],
+      'Appointment?date=2024-05-02': [],
+      [`Location/_history?_since=${start}`]: [ward.id],
+    }))
+      t.same(idsOf(...(await pagesOf(path))), ids, path.slice(0, 24))
+    const [page] = await pagesOf(
+      'Encounter?class=IMP&_count=2',
+      'system/Encounter.rs?status=planned',
+    )
+    t.same([idsOf(page), page.total, nextOf(page)], [[planned], 1, undefined], 'a granular scope')
+  })
+
+  await t.test('each patient is listed once, by her newest permitted record', async (t) => {
+    const records = [
+      [ann, 'old', 'N'],
+      [ann, 'new', 'N'],
+      [closed, 'new', 'N'],
+      [bea, 'old', 'N'],
+      [bea, 'new', 'R'],
+    ]
+    for (const [{ subject }, id, level] of records) {
+      const head = { resourceType: 'Patient', id }
+      await storeRaw(subject, head, JSON.stringify({ ...head, name: [{ text: id }] }), level)
+    }
+    const listed = resourcesOf(...(await pagesOf('Patient?_count=3')))
+    t.same(
+      [ann, closed, bea].map((patient) =>
+        listed.filter(({ id }) => id === patient.id).map(({ name }) => name[0].text),
+      ),
+      [['new'], [], ['old']],
+    )
+  })
+
+  await t.test('polls miss no version, whatever happens between their pages', async (t) => {
+    const first = await get(`Encounter?_lastUpdated=gt${start}&status=in-progress&_count=1`)
+    await update(stays[0], { status: 'onleave' })
+    await update(stays[0], { status: 'finished' })
+    await update(stays[2], { status: 'finished' })
+    await revokeConsent(cleo.client, cleo.consent)
+    const rest = await pagesOf(nextOf(first))
+    t.same(versionsOf(first, ...rest), [`${open[0]}/1`, `${open[1]}/1`])
+    t.same(rest.at(-1).meta, first.meta, 'every page has the same watermark')
+    const since = first.meta.lastUpdated
+    t.same(versionsOf(await get(`Encounter?_lastUpdated=gt${since}`)), [
+      `${open[0]}/3`,
+      `${open[1]}/2`,
+    ])
+    const history = `Encounter/_history?_since=${since}&_count=2`
+    t.same(versionsOf(...(await pagesOf(history))), [
+      `${open[1]}/2`,
+      `${open[0]}/3`,
+      `${open[0]}/2`,
+    ])
+    await t.rejects(startGateway('no ciphertext').get(`Encounter?_lastUpdated=gt${since}`), {
+      status: 503,
+    })
+
+    await send('DELETE', `Encounter/${open[0]}`)
+    await eraseRecords(bea.client, [fromHex(open[1])])
+    t.has(await get(history), { total: 0 }, 'deleted and erased records are closed')
+  })
+
+  await t.test('refusals name their cause', async (t) => {
+    for (const [path, message] of Object.entries({
+      'Encounter?status=planned&type=a': /filters only by: status, class, date, location/,
+      'Patient?_summary=count': /cannot be counted/,
+      'Patient?_offset=5': /or skipped/,
+      'Patient?_sort=family': /must be one of: _lastUpdated/,
+      'Task/_history?_since=yesterday': /_since must be an instant/,
+    }))
+      await t.rejects(get(path), { status: 400, message }, path)
+    await t.rejects(get('Task/_history', 'system/Task.r'), { status: 403 })
+    await t.rejects(startGateway('old node').get('Patient'), { status: 503, message: /upgrade/ })
+  })
+}
