@@ -8,6 +8,7 @@ import { GatewayContext } from '../../gateway/core/context.ts'
 import { JobTable } from '../../gateway/core/jobs.ts'
 import { NO_PATIENTS } from '../../gateway/core/lifetime.ts'
 import { Refusal } from '../../gateway/core/refusal.ts'
+import { ExportJobs } from '../../gateway/fhir/export/jobs.ts'
 import { serveImports } from '../../gateway/portal/imports/imports.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { silentLogger as logger } from '../../primitives/ports.ts'
@@ -231,4 +232,17 @@ t.test('use keeps an ended job, also across a restart, and brings none back', as
   t.equal(await gateway.data.get('used result'), true)
   await gateway.expire(nowMs + 3_000_000)
   t.equal(disk.jobs.size, 0)
+})
+
+t.test('downloads keep an export for two days, and no longer', async (t) => {
+  const exports = new ExportJobs(gatewayOn({}).context)
+  const extended = t.capture(exports.table, 'extend')
+  for (const hours of [47, 49]) {
+    const transactionTime = new Date(Date.now() - hours * 3_600_000).toISOString()
+    await exports.keep({ id: hours, transactionTime })
+  }
+  t.strictSame(
+    extended.args().map(([{ id }]) => id),
+    [47],
+  )
 })

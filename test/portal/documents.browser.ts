@@ -55,6 +55,14 @@ t.test('documents', LONG, async (t) => {
     await checkScreen(t, page, 'documents')
   })
 
+  await t.test('a very long note shows its start, and says that it is cut', LONG, async (t) => {
+    const note = `<p>First line</p>${`<p>${'Stable. '.repeat(100)}</p>`.repeat(4000)}<p>Last line</p>`
+    await open(letter('Long stay', file(note, 'text/html')))
+    await see(page, 'This is too long to show in full')
+    const shown = await page.locator('.document').textContent()
+    t.strictSame(shown.match(/First line|Last line/g), ['First line'])
+  })
+
   await t.test('scans are drawn', LONG, async (t) => {
     const objects = Object.entries(SCANS).map(([filter, data]) =>
       stream(atob(data), `/Subtype/Image/Width 32/Height 32/ColorSpace/DeviceGray/Filter${filter}`),
