@@ -1,4 +1,5 @@
 /** Parses FHIR JSON so that decimals keep their text: `1.50` is more precise than `1.5`. */
+import { getHeapStatistics } from 'node:v8'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { checkDepth } from '../../interop/fhir/json-spans.ts'
 import { errorCode } from '../../primitives/error.ts'
@@ -8,8 +9,11 @@ import { badRequest, Refusal, tooLarge } from '../core/refusal.ts'
 export type FhirJson = Record<string, unknown>
 
 export const DEPTH_MAX = 64
+export const HEAP_BYTES = getHeapStatistics().heap_size_limit
+/** A write holds several parsed copies of its body, and some as text. */
+const HEAP_BYTES_PER = { value: 600, byte: 8 } as const
 /** Sample exports have at least 17 bytes for each value, which makes 4 million in a full body. */
-const VALUES_MAX = 6_000_000
+export const VALUES_MAX = Math.min(6_000_000, Math.floor(HEAP_BYTES / HEAP_BYTES_PER.value))
 /** They have 40 bytes for each object or list. Parsed, `{},` takes twenty times its size. */
 const CONTAINERS = { free: 10_000, bytesEach: 10 } as const
 const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, OPEN_OBJECT, CLOSE_LIST, CLOSE_OBJECT] =
@@ -28,12 +32,8 @@ function decode(bytes: Uint8Array): string {
   }
 }
 
-/**
- * Refuses a caller's JSON that would take too much memory once parsed. Each comma and opening
- * bracket counts as a value. Stored records are not checked, so that they always open.
- */
-export function limitValues(bytes: Uint8Array = new Uint8Array(0)): void {
-  const containersMax = CONTAINERS.free + bytes.length / CONTAINERS.bytesEach
+/** Each comma and opening bracket counts as a value. The count stops once it is over a limit. */
+function measure(bytes: Uint8Array): Record<'values' | 'containers' | 'depth', number> {
   let containers = 0
   let commas = 0
   let depth = 0
@@ -45,12 +45,27 @@ export function limitValues(bytes: Uint8Array = new Uint8Array(0)): void {
     else if (byte === COMMA) commas++
     else if (byte === OPEN_LIST || byte === OPEN_OBJECT) {
       containers++
-      if (++depth > DEPTH_MAX) throw tooDeep()
+      depth++
     } else if (byte === CLOSE_LIST || byte === CLOSE_OBJECT) depth--
-    if (containers + commas > VALUES_MAX)
-      throw tooLarge(`the JSON has more than ${VALUES_MAX} values`)
+    if (depth > DEPTH_MAX || containers + commas > VALUES_MAX) break
   }
-  if (containers > containersMax)
+  return { values: containers + commas, containers, depth }
+}
+
+/** Estimates how much of the heap a write of this body takes. */
+export const heapBytesOf = (bytes: Uint8Array): number =>
+  Math.max(measure(bytes).values * HEAP_BYTES_PER.value, bytes.length * HEAP_BYTES_PER.byte)
+
+/**
+ * Refuses a caller's JSON that would take too much memory once parsed. Stored records are not
+ * checked, so that they always open.
+ */
+export function limitValues(bytes: Uint8Array = new Uint8Array(0)): void {
+  const { values, containers, depth } = measure(bytes)
+  if (depth > DEPTH_MAX) throw tooDeep()
+  if (values > VALUES_MAX)
+    throw tooLarge(`the JSON has more than ${VALUES_MAX} values; send it in smaller parts`)
+  if (containers > CONTAINERS.free + bytes.length / CONTAINERS.bytesEach)
     throw tooLarge(`the JSON has more than one object or list in ${CONTAINERS.bytesEach} bytes`)
 }
 

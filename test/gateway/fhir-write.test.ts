@@ -3,7 +3,7 @@ import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
 import { Scopes } from '../../gateway/auth/scopes.ts'
-import { limitValues, parseFhirJson } from '../../gateway/fhir/json.ts'
+import { limitValues, parseFhirJson, VALUES_MAX } from '../../gateway/fhir/json.ts'
 import { parseBody } from '../../gateway/fhir/write/body.ts'
 import { findHomes } from '../../gateway/fhir/write/homes.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
@@ -76,8 +76,8 @@ t.test('JSON with too many values is refused from a caller, and read from a char
   const body = Buffer.from(`{"a":${dense}}`)
   t.throws(() => parseBody(body), { status: 413, message: /object or list/ })
   t.throws(() => parseFhirJson(Buffer.from(dense), '['), { status: 413 })
-  t.throws(() => limitValues(Buffer.from(list(0, 6e6))), { status: 413, message: /values/ })
-  t.doesNotThrow(() => limitValues(Buffer.from(list(0, 6e6 - 1))))
+  t.throws(() => limitValues(Buffer.from(list(0, VALUES_MAX))), { status: 413, message: /values/ })
+  t.doesNotThrow(() => limitValues(Buffer.from(list(0, VALUES_MAX - 1))))
   t.equal(parseFhirJson(body).a.length, 20_001)
   const property = fc.property(fc.string({ unit: fc.constantFrom(...'"\\{é') }), (text) => {
     limitValues(Buffer.from(JSON.stringify([text, text + dense])))

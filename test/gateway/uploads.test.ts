@@ -5,6 +5,7 @@ import Fastify from 'fastify'
 import t from 'tap'
 import { refusalOf } from '../../gateway/core/refusal.ts'
 import { sendRefusal } from '../../gateway/fhir/http.ts'
+import { VALUES_MAX } from '../../gateway/fhir/json.ts'
 import { keepOpen, LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/load.ts'
 import { eventually } from '../helpers/dev.ts'
 
@@ -76,3 +77,15 @@ for (const [kind, sized] of Object.entries({
     }),
   )
 }
+
+t.test('bodies that would not fit into the heap together get 429', async (t) => {
+  const dense = Buffer.alloc(2 * VALUES_MAX, '0,')
+  const done = () => 'done'
+  const { promise, reject } = Promise.withResolvers()
+  const running = Promise.allSettled([1, 2, 3].map(() => load.runWith(dense, () => promise)))
+  await t.rejects(load.runWith(dense, t.fail), { status: 429 })
+  t.equal(await load.runWith(Buffer.alloc(MIB, 'a'), done), 'done', 'a letter still passes')
+  reject(new Error('failed'))
+  await running
+  t.equal(await load.runWith(dense, done), 'done', 'a failed write gives its room back')
+})

@@ -2,6 +2,7 @@
 import { finished, Transform, type Readable } from 'node:stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { Refusal } from '../../core/refusal.ts'
+import { HEAP_BYTES, heapBytesOf } from '../json.ts'
 
 export const LOAD_LIMITS = { requests: 1024, bodyBytes: 256 * 2 ** 20 } as const
 /** A socket buffers this much anyway, so such a body counts only once it is whole. */
@@ -15,6 +16,7 @@ const noRoom = (): Refusal =>
 export class WriteLoad {
   #requests = 0
   #bytes = 0
+  #heapBytes = 0
 
   requireRoom(bytes: number): void {
     if (this.#requests < LOAD_LIMITS.requests && this.#bytes + bytes <= LOAD_LIMITS.bodyBytes)
@@ -49,6 +51,21 @@ export class WriteLoad {
     finished(raw, release)
     finished(reply.raw, release)
     return isChunked ? metered(raw, reply, reserve) : raw
+  }
+
+  /** Runs the write of a whole body. A large one must fit into the heap beside the other large ones. */
+  async runWith<T>(body: unknown, task: () => T): Promise<Awaited<T>> {
+    const bytes = body instanceof Uint8Array ? body : new Uint8Array(0)
+    if (bytes.length <= SMALL_BYTES) return await this.run(bytes.length, task)
+    // The largest body still leaves room for a letter or a day's results.
+    const heapBytes = Math.min(heapBytesOf(bytes), 0.9 * HEAP_BYTES)
+    if (this.#heapBytes + heapBytes > HEAP_BYTES) throw noRoom()
+    this.#heapBytes += heapBytes
+    try {
+      return await this.run(bytes.length, task)
+    } finally {
+      this.#heapBytes -= heapBytes
+    }
   }
 
   /** Counts until `task` ends, even if the sender has hung up. */

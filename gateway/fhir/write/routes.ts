@@ -90,9 +90,7 @@ export async function serveWrites(
       load.requireRoom(0)
     })
     const handler: Handler = (request, reply) =>
-      load.run(request.body instanceof Uint8Array ? request.body.length : 0, () =>
-        answer(request, reply),
-      )
+      load.runWith(request.body, () => answer(request, reply))
     server.route({
       method,
       url: `/fhir${url}`,
