@@ -4,8 +4,13 @@
 image: ''
 imagePullSecrets: []
 
-# Required: the member number, and the text of genesis.json.
+# The texts of site.json, config.yaml, custodian.yaml, tls/ca.pem and peers.json from `stele setup`.
+# They decide the numbers, the node's name, the public origins and the services' ports.
+setup: { site: '', node: '', custodian: '', ca: '', peers: '' }
+
+# Required without `setup`: the member number.
 member: null
+# Required: the text of genesis.json.
 genesis: ''
 # Required: a Secret with node.json, operator.json, status-token, node-passphrase,
 # operator-passphrase and master-passphrase.
@@ -14,36 +19,56 @@ keysSecret: ''
 tlsSecret: ''
 # Required with node.config.backup: a Secret with backup-passphrase and the bucket's credentials.
 backupSecret: ''
-# Files to put beside the configuration, by name: authorities, key sets, peers.json.
+# Required with gateway.replicas: a Secret with custodian.pem, gateway.pem and ca.pem.
+linkSecret: ''
+# Public files to put beside the configuration, by name: authorities, key sets, peers.json.
 files: {}
+# Variables for every container, as in a pod's `env`. Each container also has its own list.
+env: []
 
 storageClass: ''
 nodeSelector: {}
 tolerations: []
 
 # Each `config` is merged over the configuration file that the chart writes.
+# A path /run/credentials/SECRET/KEY in it mounts that key in the containers that read the setting.
 node:
-  # Required: the node's name in the certificate.
+  # Required without `setup`: the node's name in the certificate.
   hostname: ''
   # Default: the member number.
   id: null
   storage: 200Gi
   resources: { requests: { cpu: 1, memory: 1Gi } }
+  env: []
   config: {}
 
 custodian:
   storage: 20Gi
   resources: { requests: { cpu: 250m, memory: 512Mi } }
+  env: []
   config: {}
 
 gateway:
   enabled: true
-  # Public origins. At least one is required.
+  # Public origins. At least one is required without `setup`.
   portalUrl: ''
   fhirUrl: ''
+  # With a number, the gateways are a Deployment, and need config.database and linkSecret.
+  # Without one, a single gateway runs in the node's pod.
+  replicas: null
+  # Where the Deployment's pods reach the node. Default: node.hostname, at services.rpc.port.
+  nodeUrl: ''
+  # Moves the single gateway's folder into config.database before it starts.
+  move: false
   storage: 20Gi
   resources: { requests: { cpu: 500m, memory: 1Gi } }
+  env: []
   config: {}
+
+# The container that node.config.backup adds.
+backup:
+  resources: {}
+  env: []
 
 services:
   peers: { type: ClusterIP, port: 9000, annotations: {} }

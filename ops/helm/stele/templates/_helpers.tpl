@@ -3,26 +3,53 @@ app.kubernetes.io/name: stele
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
-{{- define "stele.tls" -}}
-{ certificate: /run/tls/tls.crt, key: /run/tls/tls.key }
+{{/* The name differs, because the StatefulSet's selector cannot change and must not match these pods. */}}
+{{- define "stele.gatewayLabels" -}}
+app.kubernetes.io/name: stele-gateway
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+{{- end }}
+
+{{/* Not empty if the gateways have pods of their own. */}}
+{{- define "stele.hasDeployment" -}}
+{{- with .Values.gateway }}
+{{- if and .enabled (not (kindIs "invalid" .replicas)) }}
+{{- if not (regexMatch "^[0-9]+$" (toString .replicas)) }}{{ fail "gateway.replicas must be a whole number" }}{{ end }}
+{{- if .move }}{{ fail "finish gateway.move, and remove it, before you set gateway.replicas" }}{{ end }}
+{{- $_ := required "gateway.config.database is required with gateway.replicas" .config.database }}
+{{- $_ = required "linkSecret is required with gateway.replicas" $.Values.linkSecret -}}
+true
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The containers' ports. Inside its pod the node's name means loopback, so set-up's ports are kept. */}}
+{{- define "stele.ports" -}}
+{{- range $name, $default := dict "peers" 9000 "rpc" 8545 "portal" 8600 "fhir" 8601 }}
+{{- $service := get $.Values.services $name }}
+{{ $name }}: {{ if and $service.host (gt (int $service.port) 1023) }}{{ $service.port }}{{ else }}{{ $default }}{{ end }}
+{{- end }}
+custodian: 8549
+relay: 8550
 {{- end }}
 
 {{/* Each process: its command, configuration file, key file, passphrases and ports. */}}
 {{- define "stele.processes" -}}
+{{- $ports := include "stele.ports" . | fromYaml -}}
 node:
   command: start
   file: config.yaml
   key: node.json
   passphrases: [node]
   admin: 8546
-  ports: { peers: 9000, rpc: 8545 }
+  ready: /readyz
+  ports: {{ pick $ports "peers" "rpc" | toJson }}
 custodian:
   command: custodian
   file: custodian.yaml
   key: operator.json
   passphrases: [operator, master]
   admin: 8547
-  ports: {}
+  ports: { {{- if .Values.linkSecret }}custodian: {{ $ports.custodian }}{{ end -}} }
 {{- with .Values.gateway }}
 {{- if .enabled }}
 {{- $_ := required "gateway.portalUrl or gateway.fhirUrl is required" (or .portalUrl .fhirUrl) }}
@@ -32,45 +59,17 @@ gateway:
   key: operator.json
   passphrases: [operator]
   admin: 8548
+  {{- if include "stele.hasDeployment" $ }}
+  hasOwnPod: true
+  ready: /readyz?exclude=writes
+  {{- end }}
   ports:
     {{- if .portalUrl }}
-    portal: 8600
+    portal: {{ $ports.portal }}
     {{- end }}
     {{- if .fhirUrl }}
-    fhir: 8601
+    fhir: {{ $ports.fhir }}
     {{- end }}
 {{- end }}
-{{- end }}
-{{- end }}
-
-{{- define "stele.config.node" -}}
-node: {{ .Values.node.id | default .Values.member | int64 }}
-genesis: genesis.json
-dataDir: /data/node
-keystore: /tmp/node.json
-statusTokenFile: /run/secrets/stele/status-token
-p2p: { listen: [/ip4/0.0.0.0/tcp/9000] }
-rpc: { host: 0.0.0.0, port: 8545, tls: {{ include "stele.tls" . }} }
-{{- end }}
-
-{{- define "stele.config.custodian" -}}
-member: {{ required "member is required" .Values.member | int64 }}
-genesis: genesis.json
-rpc: https://{{ required "node.hostname is required" .Values.node.hostname }}:8545
-statusTokenFile: /run/secrets/stele/status-token
-operator: /tmp/operator.json
-dataDir: /data/custodian
-socket: /run/stele/custodian.sock
-{{- end }}
-
-{{- define "stele.config.gateway" -}}
-custodian: custodian.yaml
-dataDir: /data/gateway
-tls: {{ include "stele.tls" . }}
-{{- with .Values.gateway.portalUrl }}
-portal: { host: 0.0.0.0, port: 8600, url: {{ quote . }} }
-{{- end }}
-{{- with .Values.gateway.fhirUrl }}
-fhir: { host: 0.0.0.0, port: 8601, url: {{ quote . }} }
 {{- end }}
 {{- end }}

@@ -1,3 +1,4 @@
+{{- include "stele.applySetup" . }}
 {{- $processes := include "stele.processes" . | fromYaml -}}
 # Names the pod, and lists the ports of health and metrics.
 apiVersion: v1
@@ -11,11 +12,28 @@ spec:
   selector: {{- include "stele.labels" . | nindent 4 }}
   ports:
     {{- range $name, $process := $processes }}
+    {{- if not .hasOwnPod }}
     - { name: {{ $name }}-admin, port: {{ .admin }}, targetPort: {{ $name }}-admin }
     {{- end }}
+    {{- end }}
+
+{{- /* A host name has one address, so a pod's listeners under one name share the first one's Service. */}}
+{{- $link := dict "type" "ClusterIP" "port" $processes.custodian.ports.custodian "annotations" dict }}
+{{- $services := set (deepCopy .Values.services) "custodian" $link }}
+{{- $groups := dict }}
+{{- range $name := list "peers" "rpc" "portal" "fhir" "custodian" }}
 {{- range $processes }}
-{{- range $name, $port := .ports }}
-{{- $service := get $.Values.services $name }}
+{{- if hasKey .ports $name }}
+{{- $key := list ((get $services $name).host | default (list $name)) .hasOwnPod | toJson }}
+{{- $group := get $groups $key | default (dict "hasOwnPod" .hasOwnPod "names" list) }}
+{{- $_ := append $group.names $name | set $group "names" | set $groups $key }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- range $groups }}
+{{- $name := first .names }}
+{{- $service := get $services $name }}
 ---
 apiVersion: v1
 kind: Service
@@ -30,9 +48,10 @@ spec:
   externalTrafficPolicy: Local
   {{- end }}
   # The node is ready only with a quorum, which it cannot get unless its peers reach it.
-  publishNotReadyAddresses: {{ ne $name "rpc" }}
-  selector: {{- include "stele.labels" $ | nindent 4 }}
+  publishNotReadyAddresses: {{ not (or (eq $name "rpc") .hasOwnPod) }}
+  selector: {{- include (empty .hasOwnPod | ternary "stele.labels" "stele.gatewayLabels") $ | nindent 4 }}
   ports:
-    - { name: {{ $name }}, port: {{ $service.port }}, targetPort: {{ $name }} }
-{{- end }}
+    {{- range .names }}
+    - { name: {{ . }}, port: {{ (get $services .).port }}, targetPort: {{ . }} }
+    {{- end }}
 {{- end }}
