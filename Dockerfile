@@ -1,7 +1,7 @@
 # Stele's node, custodian, gateway and portal. See docs/operators/deployment.md, also for what is not tested.
 # It runs the same bundle as the package.
 #   docker build -t stele .
-#   docker run --read-only --tmpfs /tmp --network host -v ./hospital-a:/data stele
+#   docker run --read-only -v stele-tmp:/tmp --network host -v ./hospital-a:/data stele
 
 FROM node:24-bookworm-slim AS build
 WORKDIR /app

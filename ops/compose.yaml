@@ -1,4 +1,5 @@
-# One institution: node, custodian, and gateway with the portal. See docs/operators/deployment.md.
+# One institution whose keys `stele keygen` made. For a folder from `stele setup`, use compose-setup.yaml.
+# See docs/operators/deployment.md.
 # STELE_HOME is a folder with `institution` (keys, configuration and data) and `secrets`.
 name: stele
 
@@ -8,13 +9,17 @@ x-service: &service
   # The configuration alone decides what listens where, and rate limits see real addresses.
   network_mode: host
   read_only: true
-  tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   restart: unless-stopped
   stop_grace_period: 40s
   ulimits: { nofile: 65536, core: 0 }
-  environment: { CREDENTIALS_DIRECTORY: /run/secrets }
+  environment:
+    CREDENTIALS_DIRECTORY: /run/secrets
+    # These are passed on if they are set. The proxy is used only with the first.
+    NODE_USE_ENV_PROXY:
+    HTTPS_PROXY:
+    NO_PROXY:
 
 # Only the custodian may write to the whole folder, since its key file lies at the top.
 services:
@@ -25,6 +30,7 @@ services:
     volumes:
       - ${STELE_HOME:?set STELE_HOME}/institution:/data:ro
       - ${STELE_HOME}/institution/data:/data/data
+      - node-tmp:/tmp
 
   custodian:
     <<: *service
@@ -32,6 +38,7 @@ services:
     secrets: [operator-passphrase, master-passphrase]
     volumes:
       - ${STELE_HOME}/institution:/data
+      - custodian-tmp:/tmp
     # The image's check would ask the node's port.
     healthcheck: { disable: true }
 
@@ -42,6 +49,7 @@ services:
     volumes:
       - ${STELE_HOME}/institution:/data:ro
       - ${STELE_HOME}/institution/gateway:/data/gateway
+      - gateway-tmp:/tmp
     healthcheck: { disable: true }
 
   backup:
@@ -53,7 +61,15 @@ services:
       - ${STELE_HOME}/institution:/data:ro
       - ${STELE_HOME}/institution/backup-state:/data/backup-state
       - ${STELE_HOME}/backups:/backups
+      - backup-tmp:/tmp
     healthcheck: { disable: true }
+
+# Imports and genome indexes fill the temporary folder, so it is on disk and not in memory.
+volumes:
+  node-tmp:
+  custodian-tmp:
+  gateway-tmp:
+  backup-tmp:
 
 secrets:
   backup-passphrase:

@@ -1,0 +1,105 @@
+# Runs the folder STELE_DIR that `stele setup` made. See docs/operators/deployment.md.
+# STELE_BACKUPS is the folder that set-up got as --backups, if any.
+name: stele
+
+x-service: &service
+  image: stele
+  build: ..
+  # The configuration alone decides what listens where, and rate limits see real addresses.
+  network_mode: host
+  read_only: true
+  cap_drop: [ALL]
+  security_opt: ['no-new-privileges:true']
+  restart: unless-stopped
+  stop_grace_period: 40s
+  ulimits: { nofile: 65536, core: 0 }
+  environment:
+    # These are passed on if they are set. The proxy is used only with the first.
+    NODE_USE_ENV_PROXY:
+    HTTPS_PROXY:
+    NO_PROXY:
+  # The image's check asks port 8546, which set-up does not use.
+  healthcheck: { disable: true }
+  # Empty folders hide these two, so a service sees only the secrets that it lists.
+  tmpfs:
+    - &hide-secrets /data/secrets:uid=1000,gid=1000,mode=0700
+    - /data/link
+
+# Docker would create a missing folder for root, and the service could not write to it.
+x-bind: &bind
+  type: bind
+  bind: { create_host_path: false }
+
+x-folder: &folder
+  <<: *bind
+  source: ${STELE_DIR:?set STELE_DIR}
+  target: /data
+  read_only: true
+
+services:
+  node:
+    <<: *service
+    command: [start, --config, /data/config.yaml]
+    secrets:
+      - { source: node-passphrase, target: /data/secrets/node-passphrase }
+      - { source: status-token, target: /data/secrets/status-token }
+    volumes:
+      - *folder
+      - { <<: *bind, source: '${STELE_DIR}/data', target: /data/data }
+      - node-tmp:/tmp
+
+  custodian:
+    <<: *service
+    command: [custodian, --config, /data/custodian.yaml]
+    tmpfs: [*hide-secrets]
+    secrets:
+      - { source: operator-passphrase, target: /data/secrets/operator-passphrase }
+      - { source: master-passphrase, target: /data/secrets/master-passphrase }
+      - { source: status-token, target: /data/secrets/status-token }
+    volumes:
+      - *folder
+      - { <<: *bind, source: '${STELE_DIR}/custodian', target: /data/custodian }
+      - custodian-tmp:/tmp
+
+  gateway:
+    <<: *service
+    command: [gateway, --config, /data/gateway.yaml]
+    secrets:
+      - { source: operator-passphrase, target: /data/secrets/operator-passphrase }
+      - { source: status-token, target: /data/secrets/status-token }
+    volumes:
+      - *folder
+      - { <<: *bind, source: '${STELE_DIR}/gateway', target: /data/gateway }
+      - gateway-tmp:/tmp
+
+  backup:
+    <<: *service
+    command: [backup, run, --config, /data/config.yaml]
+    secrets:
+      - { source: backup-passphrase, target: /data/secrets/backup-passphrase }
+    volumes:
+      - *folder
+      - { <<: *bind, source: '${STELE_DIR}/backup-state', target: /data/backup-state }
+      - <<: *bind
+        source: ${STELE_BACKUPS:-${STELE_DIR}/backups}
+        target: ${STELE_BACKUPS:-/data/backups}
+      - backup-tmp:/tmp
+
+# Imports and genome indexes fill the temporary folder, so it is on disk and not in memory.
+volumes:
+  node-tmp:
+  custodian-tmp:
+  gateway-tmp:
+  backup-tmp:
+
+secrets:
+  node-passphrase:
+    file: ${STELE_DIR}/secrets/node-passphrase
+  operator-passphrase:
+    file: ${STELE_DIR}/secrets/operator-passphrase
+  master-passphrase:
+    file: ${STELE_DIR}/secrets/master-passphrase
+  backup-passphrase:
+    file: ${STELE_DIR}/secrets/backup-passphrase
+  status-token:
+    file: ${STELE_DIR}/secrets/status-token
