@@ -1,44 +1,41 @@
-// Real helm lints and renders the chart with the values of docs/operators/deployment.md. No cluster runs it.
+// Real helm lints and renders the chart, from the guide's values for keys that `stele keygen` made.
+// The releases printed the same values. pods.interop.ts runs the containers.
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
-import { parseAllDocuments } from 'yaml'
+import { parse } from 'yaml'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { deployTool } from '../outside/deploy-tools.ts'
-import { ROOT } from './image.ts'
+import { CHART, helmIn, printedFile, renderIn } from './chart.ts'
 
 t.setTimeout(600_000)
 const folder = testDirectory(t)
-const program = await deployTool('helm')
-const CHART = join(ROOT, 'ops/helm/stele')
 const GENESIS = '{\n  "v": 2\n}\n'
-const page = readFileSync(join(ROOT, 'docs/operators/deployment.md'), 'utf8')
-writeFileSync(join(folder, 'values.yaml'), /# city\.yaml\n(.*?)```/s.exec(page)[1])
+const VALUES = ['-f', 'values.yaml', '--set-file', 'genesis=genesis.json']
+writeFileSync(join(folder, 'values.yaml'), printedFile('manual.yaml'))
 writeFileSync(join(folder, 'genesis.json'), GENESIS)
 
-function helm(...args) {
-  const values = ['-f', 'values.yaml', '--set-file', 'genesis=genesis.json']
-  const env = { ...process.env, KUBECONFIG: join(folder, 'none') }
-  return String(execFileSync(program, [...args, ...values], { cwd: folder, env, stdio: 'pipe' }))
-}
-
+/** Each setting is a text for --set, or an object of values. */
 function render(name, ...settings) {
-  const output = helm('template', 'city', CHART, ...settings.flatMap((each) => ['--set', each]))
-  const all = parseAllDocuments(output).map((document) => document.toJS())
-  const of = (kind) => all.filter((each) => each.kind === kind)
+  const flags = settings.map((each) => {
+    if (typeof each === 'string') return `--set=${each}`
+    writeFileSync(join(folder, 'more.json'), JSON.stringify(each))
+    return '--values=more.json'
+  })
+  const of = renderIn(folder, [...VALUES, ...flags])
   const [{ data }] = of('ConfigMap')
   mkdirSync(join(folder, name))
   for (const [file, text] of Object.entries(data)) writeFileSync(join(folder, name, file), text)
   const pod = of('StatefulSet')[0].spec.template.spec
-  return { data, pod, services: of('Service'), path: (file) => join(folder, name, file) }
+  return { of, data, pod, services: of('Service'), path: (file) => join(folder, name, file) }
 }
 
 t.test('the chart passes lint, and names a missing value', async (t) => {
-  t.match(helm('lint', '--strict', CHART), '0 chart(s) failed')
+  t.match(helmIn(folder, ['lint', '--strict', CHART, ...VALUES]), '0 chart(s) failed')
   for (const key of ['image', 'member', 'keysSecret', 'tlsSecret', 'node.hostname'])
     t.throws(() => render('none', `${key}=`), new RegExp(`${key} is required`))
 })
@@ -131,4 +128,95 @@ t.test('scheduled backups get a container, without the passphrase of any key', a
   const keys = mounted.flatMap(({ secret }) => secret?.items ?? []).map(({ key }) => key)
   t.same(keys, ['node.json', 'operator.json'])
   t.throws(() => render('none', to), /backupSecret is required/)
+})
+
+const SEVERAL = [
+  'gateway.replicas=2,linkSecret=link',
+  ...['host=db', 'name=n', 'user=u'].map((each) => `gateway.config.database.${each}`),
+].join()
+const portsByService = (services) =>
+  Object.fromEntries(
+    services
+      .filter(({ spec }) => spec.clusterIP !== 'None')
+      .map(({ metadata, spec }) => [metadata.name, spec.ports.map(({ port }) => port)]),
+  )
+
+t.test('gateways get pods of their own, and each Service finds its pod', async (t) => {
+  const { of, pod, services, path } = render('several', SEVERAL, 'services.rpc.port=443')
+  t.same(
+    pod.containers.map(({ name }) => name),
+    ['custodian', 'node'],
+  )
+  const pods = [...of('StatefulSet'), ...of('Deployment')].map(({ spec }) => spec.template)
+  for (const { metadata, spec } of services) {
+    const chosen = pods.filter((each) => isDeepStrictEqual(each.metadata.labels, spec.selector))
+    const offered = chosen[0].spec.containers.flatMap(({ ports }) => ports.map(({ name }) => name))
+    const isOffered = ({ targetPort }) => offered.includes(targetPort)
+    t.ok(chosen.length === 1 && spec.ports.every(isOffered), metadata.name)
+  }
+  const specOf = (name) => services.find(({ metadata }) => metadata.name === name).spec
+  t.equal(specOf('city-fhir').publishNotReadyAddresses, false)
+  t.match(specOf('city-custodian'), { type: 'ClusterIP', ports: [{ port: 8549 }] })
+  t.match(loadCustodianConfig(path('remote-custodian.yaml')), {
+    rpc: 'https://node.city.example:443',
+    remote: { urls: ['https://city-custodian:8549'] },
+  })
+
+  const changed = render('changed', SEVERAL, 'gateway.config.readCacheMiB=1,gateway.replicas=0')
+  t.same(changed.of('StatefulSet'), of('StatefulSet'), 'the node runs on')
+  t.notSame(changed.of('Deployment')[0].spec.template, pods[1], 'while the gateways restart')
+  const fixed = (of) => ({ ...of('StatefulSet')[0].spec, template: undefined })
+  t.same(fixed(of), fixed(render('single').of), 'an upgrade may change only the template')
+})
+
+t.test('values that cannot work are refused by name', async (t) => {
+  for (const [settings, cause] of [
+    ['gateway.replicas=2', /database is required with gateway.replicas/],
+    ['gateway.move=true', /database is required with gateway.move/],
+    [`${SEVERAL},linkSecret=`, /linkSecret is required/],
+    [`${SEVERAL},gateway.move=true`, /finish gateway.move/],
+    [`${SEVERAL},gateway.replicas=two`, /must be a whole number/],
+    ['node.config.passphraseFile=/run/credentials/a/..', /SECRET\/KEY/],
+    ['node.config.passphraseFile=/run/credentials/a', /SECRET\/KEY/],
+    ['setup.site=site.json', /pass --set-file setup.site/],
+  ])
+    t.throws(() => render('none', settings), cause)
+})
+
+t.test('every container gets the proxy, and only its own credentials', async (t) => {
+  const s3 = { endpoint: 'http://minio.storage.svc:9000', allowInsecure: true, virtualHosted: true }
+  const { env } = parse(printedFile('proxy.yaml'))
+  const own = { name: 'NO_PROXY', value: '*' }
+  const values = {
+    env,
+    backupSecret: 'b',
+    backup: { env: [own] },
+    node: { config: { backup: { to: 's3://backups/city', s3 } } },
+    custodian: { config: { masterPassphraseFile: '/run/credentials/master/passphrase' } },
+  }
+  const { pod, path } = render('proxy', values)
+  t.match(loadConfig(path('config.yaml')).backup.s3, s3)
+  for (const { name, env: given } of pod.containers)
+    t.same(given.slice(1), name === 'backup' ? env.with(2, own) : env, name)
+  const projected = pod.volumes.filter((volume) => volume.projected).map(({ name }) => name)
+  t.same(projected, ['custodian-credentials'])
+})
+
+t.test("a newcomer's set-up decides numbers and ports, with one Service for a name", async (t) => {
+  const urls = {
+    node: 'https://stele.bay.example:8602',
+    portal: 'https://my.bay.example',
+    fhir: 'https://stele.bay.example:8601',
+  }
+  const setup = {
+    site: JSON.stringify({ urls, address: '/dns4/stele.bay.example/tcp/8603' }),
+    node: 'node: 7\np2p: { peers: peers.json }',
+    custodian: 'member: 5',
+  }
+  t.throws(() => render('none', { setup }), /setup.peers is required/)
+  const { services, path, data } = render('setup', { setup: { ...setup, peers: '[]' } })
+  t.match(parse(data['config.yaml']), { node: 7, p2p: { peers: 'peers.json' } })
+  t.equal(data['peers.json'], '[]')
+  t.match(loadCustodianConfig(path('custodian.yaml')), { member: 5, rpc: urls.node })
+  t.same(portsByService(services), { 'city-peers': [8603, 8602, 8601], 'city-portal': [443] })
 })

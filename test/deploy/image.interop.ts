@@ -1,5 +1,5 @@
-// The Dockerfile's result runs the services of ops/compose.yaml as a user without rights, with
-// mutual TLS, as docs/operators/deployment.md sets them up. There is no container, so no isolation is tested.
+// The Dockerfile's result runs the services of both compose files as a user without rights: those of
+// ops/compose.yaml with mutual TLS, on a folder as the releases made it. No isolation is tested.
 import { execFileSync } from 'node:child_process'
 import { randomBytes, X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
@@ -19,9 +19,9 @@ import { connectionOptions } from '../../host/node-access.ts'
 import { openInstitution } from '../../institution/core/institution.ts'
 import { createAuthority } from '../helpers/certificates.ts'
 import { eventually } from '../helpers/dev.ts'
-import { freePortBase } from '../helpers/site.ts'
 import { bySize } from '../helpers/size.ts'
 import { deployTool } from '../outside/deploy-tools.ts'
+import { runSetupFolder } from './compose-setup.ts'
 import { buildImage, giveToUser, ROOT, runIn } from './image.ts'
 
 t.setTimeout(0)
@@ -36,9 +36,15 @@ const text = (path) => fs.readFileSync(path, 'utf8')
 const edit = (name, change) =>
   fs.writeFileSync(own(name), stringify(change(parse(text(own(name))))))
 
-async function composeFile(name) {
+async function composeFile(name, variables = {}) {
   const args = ['-f', join(ROOT, 'ops', name), 'config', '--format', 'json']
-  const env = { ...process.env, STELE_HOME: home }
+  const env = {
+    PATH: process.env.PATH,
+    HOME: folder,
+    STELE_HOME: home,
+    STELE_DIR: join(folder, 'town/data'),
+    ...variables,
+  }
   return JSON.parse(execFileSync(await deployTool('docker-compose'), args, { env }))
 }
 
@@ -55,6 +61,20 @@ function container(name, secrets) {
 
 t.test('the trial file is valid', SLOW, async (t) => {
   t.equal(Object.keys((await composeFile('compose-trial.yaml')).services).length, 5)
+})
+
+t.test('each service gets the proxy, and a temporary folder on disk', SLOW, async (t) => {
+  const proxy = { NODE_USE_ENV_PROXY: '1', HTTPS_PROXY: 'http://proxy.example', NO_PROXY: 'own' }
+  const variables = { ...proxy, COMPOSE_PROFILES: 'backup', STELE_BACKUPS: '/mnt/far' }
+  for (const file of ['compose.yaml', 'compose-setup.yaml']) {
+    const { services } = await composeFile(file, variables)
+    const mountAt = (name, path) => services[name].volumes.find(({ target }) => target === path)
+    for (const name of ['node', 'custodian', 'gateway', 'backup']) {
+      t.has(services[name].environment, proxy)
+      t.has(mountAt(name, '/tmp'), { type: 'volume', source: `${name}-tmp` })
+    }
+    if (file === 'compose-setup.yaml') t.has(mountAt('backup', '/mnt/far'), { source: '/mnt/far' })
+  }
 })
 
 t.test('the image runs node, custodian and gateway', SLOW, async (t) => {
@@ -75,14 +95,9 @@ t.test('the image runs node, custodian and gateway', SLOW, async (t) => {
     keys.map((key) => `${key}-passphrase`),
   )
   const stele = (line, env) => runIn(image, setup, ['stele', ...line.split(' ')], env).ended
-  await t.test('`stele setup` finds all its files in the image', async (t) => {
-    const site = `--name town --host localhost --port-base ${await freePortBase(10)}`
-    const line = `setup --dir /tmp/town ${site} --private-authority --administrator Kim`
-    const outcome = await stele(line, { STELE_PASSPHRASE: 'typed by a person' })
-    t.equal(outcome.code, 0, outcome.stderr)
-    const units = fs.globSync(join(home, 'tmp/town/**/*.service'))
-    t.match(text(units[0]), /^ProtectSystem=/m, 'its units have the sandbox of the one in ops/')
-  })
+  await t.test('the folder of `stele setup` runs', SLOW, async (t) =>
+    runSetupFolder(t, image, join(folder, 'town'), await composeFile('compose-setup.yaml')),
+  )
   const keygen = `keygen --member city --number 1 --address /ip4/127.0.0.1/tcp/${peers} --out /data`
   const credentials = { CREDENTIALS_DIRECTORY: '/run/secrets' }
   const named = `--rpc-name 127.0.0.1 --rpc-port ${rpcPort}`

@@ -2,6 +2,7 @@
 import { execFile, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
+import { lstatSync, readdirSync, realpathSync, symlinkSync, unlinkSync } from 'node:fs'
 import { dirname, join, matchesGlob, relative, resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
@@ -15,7 +16,24 @@ export const giveToUser = (path) => execFileSync('chown', ['-R', OWNER, path])
 
 /** Moves the container's absolute paths in `text` below `root`. */
 export const below = (root, text) =>
-  text.replaceAll(/(?<=^|[\s="])\/(?=(?:app|data|etc|run|tmp|usr\/local)\b)/g, `${root}/`)
+  text.replaceAll(/(?<=^|[\s="])\/(?=(?:app|data|etc|run|tmp|usr\/local|volumes)\b)/g, `${root}/`)
+
+/** Links `source` in at `target`. A linked folder above it becomes a folder of links. */
+export function mount(root, target, source) {
+  let path = root
+  for (const part of target.split('/').slice(1)) {
+    if (existsSync(path) && lstatSync(path).isSymbolicLink()) {
+      const linked = realpathSync(path)
+      unlinkSync(path)
+      mkdirSync(path)
+      for (const name of readdirSync(linked)) symlinkSync(join(linked, name), join(path, name))
+    }
+    mkdirSync(path, { recursive: true })
+    path = join(path, part)
+  }
+  if (existsSync(path)) unlinkSync(path)
+  symlinkSync(realpathSync(source), path)
+}
 
 const lines = (name) =>
   readFileSync(join(ROOT, name), 'utf8')
@@ -113,9 +131,14 @@ export async function buildImage(folder, { reusesPortal }) {
 export function runIn(image, root, [program, ...args], environment = {}) {
   const moved = (text) => below(root, text)
   const { PATH, ...rest } = { ...image.env, ...environment }
-  const env = Object.fromEntries(Object.entries(rest).map(([name, value]) => [name, moved(value)]))
+  const set = Object.entries(rest).filter(([, value]) => value !== null)
+  const env = Object.fromEntries(set.map(([name, value]) => [name, moved(value)]))
   const options = { cwd: image.cwd, env: { ...env, PATH }, stdio: ['ignore', 'pipe', 'pipe'] }
-  const child = spawn(below(image.root, program), args.map(moved), { ...options, ...USER })
+  return watch(spawn(below(image.root, program), args.map(moved), { ...options, ...USER }))
+}
+
+/** Collects a process's output. */
+export function watch(child) {
   const stdout = []
   const stderr = []
   createInterface(child.stdout).on('line', (line) => stdout.push(line))

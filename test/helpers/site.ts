@@ -9,6 +9,7 @@ import { planOf } from '../../cli/setup/answers.ts'
 import { completeSite, siteKeys } from '../../cli/setup/complete.ts'
 import { createSite } from '../../cli/setup/create.ts'
 import { openOffline } from '../../cli/setup/offline.ts'
+import { readSite } from '../../cli/setup/site.ts'
 import { composeGenesis } from '../../cli/support/member-file.ts'
 import { cardOf } from '../../keystore/member-card.ts'
 import './home.ts'
@@ -49,7 +50,12 @@ export async function setUp(dir, answers = {}) {
 
 /** The only member of its network. */
 export async function loneSite(dir, answers) {
-  const { name, address, offline } = await setUp(dir, answers)
+  await setUp(dir, answers)
+  return foundAlone(dir)
+}
+
+export async function foundAlone(dir) {
+  const { name, address, offline } = readSite(dir)
   const { operator, node } = await siteKeys(dir)
   const place = { member: 1, node: 1, name, addresses: [address] }
   const card = cardOf(place, await openOffline(offline, PASSPHRASE), operator, node)
