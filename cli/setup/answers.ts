@@ -1,5 +1,6 @@
 /** Turns the options of `stele setup` into a plan, and asks a person for those that are missing. */
 import { resolve } from 'node:path'
+import { URL_PATH } from '../../gateway/config/url-path.ts'
 import { displayText } from '../../primitives/staff-directory.ts'
 import { usage } from '../support/usage.ts'
 import type { GivenTls } from './certificates.ts'
@@ -48,11 +49,26 @@ async function answer(flag: string, given: string | undefined, message: string, 
   throw usage(given === undefined ? `--${flag} is missing: ${message}` : `--${flag}: ${fault}`)
 }
 
-function originOf(flag: string, text: string): string {
+function urlOf(flag: string, text: string): URL {
   const url = URL.parse(text)
-  if (url?.href === `https://${url?.host}/` && HOST.test(url.hostname) && url.port !== '0')
-    return url.origin
-  throw usage(`--${flag}: give https://HOST or https://HOST:PORT, with a host name and no path`)
+  const plain = `https://${url?.host}${url?.pathname}`
+  if (url?.href === plain && HOST.test(url.hostname) && url.port !== '0') return url
+  throw usage(`--${flag}: give https://HOST or https://HOST:PORT, with a host name and no query`)
+}
+
+function portalUrlOf(text: string): string {
+  const { origin, pathname } = urlOf('portal-url', text)
+  if (pathname !== '/') throw usage('--portal-url: the portal cannot have a path')
+  return origin
+}
+
+function fhirUrlOf(text: string): string {
+  const { origin, pathname } = urlOf('fhir-url', text)
+  const path = pathname.replace(/\/$/, '')
+  if (!new RegExp(`^${URL_PATH}$`).test(path))
+    throw usage('--fhir-url: give a path such as /stele/v1, of letters, digits, - and _')
+  if (path.endsWith('/fhir')) throw usage('--fhir-url: omit the last /fhir, which the gateway adds')
+  return origin + path
 }
 
 async function tlsOf(options: SetupOptions): Promise<GivenTls | undefined> {
@@ -79,8 +95,8 @@ export async function planOf(options: SetupOptions): Promise<SitePlan> {
   const host = (await ask('host', "This machine's name in DNS", hostRule)).toLowerCase()
   const urls = {
     node: `https://${host}:${ports.rpc}`,
-    portal: originOf('portal-url', options.portalUrl ?? `https://${host}:${portal}`),
-    fhir: originOf('fhir-url', options.fhirUrl ?? `https://${host}:${fhir}`),
+    portal: portalUrlOf(options.portalUrl ?? `https://${host}:${portal}`),
+    fhir: fhirUrlOf(options.fhirUrl ?? `https://${host}:${fhir}`),
   }
   const used = [portOf(urls.portal), portOf(urls.fhir), ...Object.values(ports)]
   const twice = used.find((port, at) => used.indexOf(port) !== at)

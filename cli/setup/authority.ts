@@ -4,7 +4,7 @@ import { createPrivateKey, KeyObject } from 'node:crypto'
 import { isIP } from 'node:net'
 import * as x509 from '@peculiar/x509'
 import { DAY_MS } from '../../primitives/time.ts'
-import type { CertifiedKey } from './offline.ts'
+import type { Authority, CertifiedKey } from './offline.ts'
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 const AUTHORITY_DAYS = 7300
@@ -26,11 +26,22 @@ function nameConstraints(names: readonly string[]): x509.Extension {
   return new x509.Extension('2.5.29.30', true, value)
 }
 
+interface Signer {
+  readonly certificate: x509.X509Certificate
+  readonly key: CryptoKey
+}
+
+async function signerOf(authority: CertifiedKey): Promise<Signer> {
+  const pkcs8 = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' })
+  const key = await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, false, ['sign'])
+  return { certificate: new x509.X509Certificate(authority.cert), key }
+}
+
 async function certify(
   subject: string,
   days: number,
   extensions: readonly x509.Extension[],
-  by?: { readonly certificate: x509.X509Certificate; readonly key: CryptoKey },
+  by?: Signer,
 ): Promise<CertifiedKey> {
   const { publicKey, privateKey } = await crypto.subtle.generateKey(ALGORITHM, true, ['sign'])
   const made = await x509.X509CertificateGenerator.create({
@@ -52,13 +63,27 @@ async function certify(
   return { cert: `${made.toString('pem')}\n`, key: String(key) }
 }
 
-export const createAuthority = (institution: string, names: readonly string[]) =>
-  certify(`O=${institution}, CN=Stele private authority`, AUTHORITY_DAYS, [
-    new x509.BasicConstraintsExtension(true, 0, true),
-    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
-    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-    nameConstraints(names),
-  ])
+/**
+ * Java ignores the name constraints of a root. So the root signs one intermediate that has them too,
+ * and its key is discarded. The root's own constraints show an importer what it will trust.
+ */
+export async function createAuthority(
+  institution: string,
+  names: readonly string[],
+): Promise<Authority> {
+  const create = (name: string, pathLength: number, by?: Signer): Promise<CertifiedKey> => {
+    const extensions = [
+      new x509.BasicConstraintsExtension(true, pathLength, true),
+      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+      nameConstraints(names),
+    ]
+    return certify(`O=${institution}, CN=${name}`, AUTHORITY_DAYS, extensions, by)
+  }
+  const root = await create('Stele private authority', 1)
+  const issuer = await create('Stele issuing authority', 0, await signerOf(root))
+  return { ...issuer, root: root.cert }
+}
 
 /** Only a custodian and its gateways trust this one, so it needs no name constraints. */
 export const createLinkAuthority = (member: number) =>
@@ -72,8 +97,6 @@ export async function issueCertificate(
   names: readonly string[],
   use: 'serverAuth' | 'clientAuth' = 'serverAuth',
 ) {
-  const pkcs8 = createPrivateKey(authority.key).export({ type: 'pkcs8', format: 'der' })
-  const key = await crypto.subtle.importKey('pkcs8', pkcs8, ALGORITHM, false, ['sign'])
   const extensions = [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -85,6 +108,5 @@ export async function issueCertificate(
       })),
     ),
   ]
-  const certificate = new x509.X509Certificate(authority.cert)
-  return certify('CN=Stele services', CERTIFICATE_DAYS, extensions, { certificate, key })
+  return certify('CN=Stele services', CERTIFICATE_DAYS, extensions, await signerOf(authority))
 }

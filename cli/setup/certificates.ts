@@ -56,7 +56,12 @@ export async function certificateFor(
     pem = { cert: onlyCertificates(pair.cert), key: pair.key, ...trust }
   } else if (authority !== undefined && (certificate ?? key ?? ca) === undefined) {
     const { issueCertificate } = await import('./authority.ts')
-    pem = { ...(await issueCertificate(authority, hostNames(site))), ca: authority.cert }
+    const issued = await issueCertificate(authority, hostNames(site))
+    const { cert, root } = authority
+    pem =
+      root === undefined
+        ? { ...issued, ca: cert }
+        : { ...issued, cert: issued.cert + cert, ca: root }
   } else throw usage(`give both --certificate and --key, for ${hostNames(site).join(', ')}`)
   for (const name of hostNames(site)) await checkServes(pem, name)
   return pem

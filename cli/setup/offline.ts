@@ -13,11 +13,16 @@ export interface CertifiedKey {
   readonly key: string
 }
 
+export interface Authority extends CertifiedKey {
+  /** The certificate above it. Absent in a folder of release 0.3.0, whose authority is a root. */
+  readonly root?: string
+}
+
 export interface Recovery {
   readonly site: Site
   readonly passphrases: Readonly<Record<(typeof SERVICE_KEYS)[number], string>>
   /** Absent if the institution brought its own certificate. */
-  readonly authority?: CertifiedKey
+  readonly authority?: Authority
 }
 
 export const offlinePaths = (folder: string) => ({

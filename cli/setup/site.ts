@@ -2,6 +2,7 @@
 import { resolve } from 'node:path'
 import { Type, type Static } from 'typebox'
 import { Compile } from 'typebox/compile'
+import { URL_PATH } from '../../gateway/config/url-path.ts'
 import { replaceSetting } from '../../host/durable-file.ts'
 import { exists } from '../../host/files.ts'
 import { parseYaml, readText } from '../../host/yaml.ts'
@@ -46,12 +47,14 @@ export const sitePaths = (dir: string): SitePaths =>
     Object.entries(SITE_FILES).map(([name, file]) => [name, resolve(dir, file)]),
   ) as SitePaths
 
-const origin = Type.String({ pattern: '^https://[a-z0-9.-]+(:[0-9]{1,5})?$' })
+const ORIGIN = 'https://[a-z0-9.-]+(:[0-9]{1,5})?'
+const origin = Type.String({ pattern: `^${ORIGIN}$` })
+const originAndPath = Type.String({ pattern: `^${ORIGIN}${URL_PATH}$` })
 
 const siteSchema = Type.Object({
   version: Type.Literal(1),
   name: Type.String({ pattern: '^[a-z0-9][a-z0-9-]{0,63}$' }),
-  urls: Type.Object({ node: origin, portal: origin, fhir: origin }),
+  urls: Type.Object({ node: origin, portal: origin, fhir: originAndPath }),
   /** The multiaddress at which other nodes reach this one. */
   address: Type.String(),
   portBase: Type.Integer({ minimum: 1024, maximum: 65_526 }),

@@ -13,12 +13,13 @@ import { databaseSchema, relaySchema } from './database.ts'
 import { beaconSchema } from './genomics.ts'
 import { cohortCountsSchema } from './studies.ts'
 import { mllpSchema } from './mllp.ts'
+import { URL_PATH } from './url-path.ts'
 
 const path = (description: string) => Type.String({ minLength: 1, description })
 const ORIGIN = 'https?://[A-Za-z0-9.:\\[\\]-]+'
 const origin = (description: string) => Type.String({ pattern: `^${ORIGIN}$`, description })
 const fhirUrl = Type.String({
-  pattern: `^${ORIGIN}(/[A-Za-z0-9_-][A-Za-z0-9._~-]*)*$`,
+  pattern: `^${ORIGIN}${URL_PATH}$`,
   description:
     'Public origin of the FHIR API, with an optional path. The FHIR base is this plus `/fhir`. Other host names are refused.',
 })

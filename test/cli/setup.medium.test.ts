@@ -10,7 +10,7 @@ import t from 'tap'
 import { LAUNCHER } from '../../cli/devnet/children.ts'
 import { certificateFor } from '../../cli/setup/certificates.ts'
 import { completeSite, siteKeys } from '../../cli/setup/complete.ts'
-import { openOffline } from '../../cli/setup/offline.ts'
+import { openOffline, writeRecovery } from '../../cli/setup/offline.ts'
 import { loadConfigs } from '../../cli/setup/services.ts'
 import { sitePaths } from '../../cli/setup/site.ts'
 import { requireReachable } from '../../cli/setup/systemd.ts'
@@ -26,7 +26,9 @@ const parent = siteParent(t)
 const dir = join(parent, 'city: #1')
 const paths = sitePaths(dir)
 const offline = join(dir, 'offline')
-const membership = await loneSite(dir, { portBase: String(await freePortBase(10)) })
+const portBase = await freePortBase(10)
+const fhirUrl = `https://localhost:${portBase + 1}/Stele/v1`
+const membership = await loneSite(dir, { portBase: String(portBase), fhirUrl: `${fhirUrl}/` })
 const { ca, issue } = createAuthority(parent)
 const given = { ...issue('given'), ca, privateAuthority: false }
 const read = (path) => readFileSync(path, 'utf8')
@@ -42,7 +44,12 @@ t.test('a bad answer names its cause, and nothing is written', async (t) => {
     [{ administrator: ' ' }, /--administrator/],
     [{ portBase: '80' }, /--port-base/],
     [{ portalUrl: 'http://localhost' }, /--portal-url/],
-    [{ fhirUrl: 'https://localhost/fhir' }, /--fhir-url/],
+    [{ fhirUrl: 'https://localhost/fhir' }, /--fhir-url: omit the last/],
+    [{ fhirUrl: 'https://localhost/stele/fhir/' }, /--fhir-url: omit the last/],
+    [{ fhirUrl: 'https://localhost/a b' }, /--fhir-url: give a path/],
+    [{ fhirUrl: 'https://localhost/a//b' }, /--fhir-url: give a path/],
+    [{ fhirUrl: 'https://localhost/a?b' }, /--fhir-url: .* no query/],
+    [{ portalUrl: 'https://localhost/portal' }, /cannot have a path/],
     [{ portalUrl: 'https://localhost:8602' }, /port 8602/],
     [{ backups: 's3://bucket' }, /--backups: give a local path/],
     [{ dir: join(fresh, 'x'.repeat(80)) }, /too long/],
@@ -60,6 +67,10 @@ t.test('a bad answer names its cause, and nothing is written', async (t) => {
   ])
     await t.rejects(setUp(fresh, answers), cause, String(cause))
   t.notOk(existsSync(fresh))
+})
+
+t.test('the FHIR API may have a path', async (t) => {
+  t.has(loadConfigs(dir).gateway.fhir, { url: fhirUrl, port: portBase + 1 })
 })
 
 t.test('every file is private, and the offline folder has every passphrase', async (t) => {
@@ -108,6 +119,16 @@ t.test('the private authority certifies its own names only, of any length', asyn
     await t.resolves(certificateFor({ site: siteAt(name), authority }, {}))
     await t.rejects(certificateFor({ site: siteAt('lake.example'), authority }, {}), /subtree/)
   }
+})
+
+t.test('an authority that is a root, as in release 0.3.0, still renews', async (t) => {
+  const old = join(parent, 'old-site')
+  const root = createAuthority(parent, 'old-root')
+  const site = await setUp(old, { ...root.issue('old-leaf'), ca: root.ca, privateAuthority: false })
+  const authority = { cert: read(root.ca), key: read(join(parent, 'old-root.key')) }
+  await writeRecovery(site.offline, { site, passphrases: {}, authority }, PASSPHRASE)
+  t.match(await renewCertificate({ dir: old }), { authorityChanged: false })
+  t.equal(read(sitePaths(old).certificate).match(/BEGIN/g).length, 1)
 })
 
 t.test('a renewal keeps the authority, unless a given certificate replaces it', async (t) => {
