@@ -1,6 +1,8 @@
 /** Writes log lines to standard error without waiting for whoever reads them. */
 import { constants, fstatSync, openSync, writeSync } from 'node:fs'
 import { errorCode } from '../primitives/error.ts'
+import type { Logger } from '../primitives/ports.ts'
+import { LogRotation } from './log-rotation.ts'
 
 const WAITING_BYTES_MAX = 8 * 1024 * 1024
 const RETRY_MS = 20
@@ -9,15 +11,19 @@ const EXIT_RETRIES = 50
 /** A line goes out at once if there is room. Otherwise it waits, or is dropped and counted. */
 export class LogOutput {
   readonly #fd = nonBlockingStderr()
-  readonly #onDropped: (lines: number) => void
+  readonly #report: Logger['error']
+  readonly #rotation: LogRotation | undefined
   readonly #waiting: Buffer[] = []
   #waitingBytes = 0
   #dropped = 0
   #retry: NodeJS.Timeout | undefined
 
-  /** `onDropped` is called once the output works again. */
-  constructor(onDropped: (lines: number) => void) {
-    this.#onDropped = onDropped
+  /** `report` logs the output's own failures, once it works again. */
+  constructor(report: Logger['error']) {
+    this.#report = report
+    // `stele run`, `up` and `dev` name the file that they opened as this process's standard error.
+    const path = process.env['STELE_LOG_FILE']
+    this.#rotation = path === undefined ? undefined : new LogRotation(path, this.#fd)
     process.once('exit', () => {
       for (let left = EXIT_RETRIES; left > 0 && this.#flush() === 'EAGAIN'; left--)
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_MS)
@@ -26,10 +32,20 @@ export class LogOutput {
 
   write(line: string): void {
     if (this.#waitingBytes > WAITING_BYTES_MAX) return void this.#dropped++
+    // While lines wait, the file may end in half of one.
+    if (this.#waiting.length === 0) this.#rotate()
     const bytes = Buffer.from(line)
     this.#waiting.push(bytes)
     this.#waitingBytes += bytes.length
     this.#flush()
+  }
+
+  #rotate(): void {
+    try {
+      this.#rotation?.rotateIfFull()
+    } catch (error) {
+      this.#report({ event: 'log-not-rotated', error }, 'the log file could not be rotated')
+    }
   }
 
   /** Returns the code of the error that stopped it: a full or closed pipe, or a full disk. */
@@ -48,7 +64,11 @@ export class LogOutput {
     }
     const dropped = this.#dropped
     this.#dropped = 0
-    if (dropped > 0) this.#onDropped(dropped)
+    if (dropped > 0)
+      this.#report(
+        { event: 'log-dropped', lines: dropped },
+        'lines were dropped while the log could not be written',
+      )
     return undefined
   }
 }

@@ -14,7 +14,7 @@ export function createLogger(level: 'debug' | 'info' | 'warn' | 'error', binding
     timestamp: pino.stdTimeFunctions.isoTime,
     redact: { paths: REDACTED.flatMap((name) => [name, `*.${name}`]), censor: '[redacted]' },
     serializers: { error: (error: unknown) => describeError(error) },
-  }, new LogOutput((lines) => logger.error({ event: 'log-dropped', lines }, 'lines were dropped while the log could not be written')))
+  }, new LogOutput((fields, phrase) => logger.error(fields, phrase)))
   return {
     debug: (fields, phrase) => logger.debug(fields, phrase),
     info: (fields, phrase) => logger.info(fields, phrase),

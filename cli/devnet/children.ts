@@ -29,7 +29,7 @@ export interface Child {
 export async function startChild(name: string, args: readonly string[], folder: string, options: { readonly timeoutMs?: number; readonly env?: NodeJS.ProcessEnv; readonly signal?: AbortSignal | undefined; readonly tied?: boolean | undefined } = {}): Promise<Child> {
   const logPath = join(folder, `${name}.log`)
   // Test runners preload modules through NODE_OPTIONS; a node must start without them.
-  const { NODE_OPTIONS: _preloads, ...env } = { ...process.env, ...options.env }
+  const { NODE_OPTIONS: _preloads, ...env } = { ...process.env, ...options.env, STELE_LOG_FILE: logPath } as NodeJS.ProcessEnv
   const logged = statSync(logPath, { throwIfNoEntry: false })?.size ?? 0
   const { tied = false } = options
   const child = spawn(LAUNCHER, args, { stdio: [tied ? 'pipe' : 'ignore', 'pipe', openSync(logPath, 'a', 0o600)], env: tied ? { ...env, STELE_EXIT_WITH_STDIN: '1' } : env, detached: tied })

@@ -71,7 +71,12 @@ export class Supervisor {
   /** Returns why it ended. */
   async #runOnce(): Promise<string> {
     // That variable may hold the governance passphrase.
-    const env = { ...process.env, STELE_PASSPHRASE: undefined, STELE_EXIT_WITH_STDIN: '1' }
+    const env = {
+      ...process.env,
+      STELE_PASSPHRASE: undefined,
+      STELE_EXIT_WITH_STDIN: '1',
+      STELE_LOG_FILE: this.#log,
+    }
     const log = openSync(this.#log, 'a', 0o600)
     // Detached, so that Ctrl-C reaches only the parent, which stops the services in order.
     const child = spawn(LAUNCHER, this.#args, { stdio: ['pipe', 'pipe', log], env, detached: true })

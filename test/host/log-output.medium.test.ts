@@ -1,5 +1,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { closeSync, openSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import t from 'tap'
 
@@ -46,3 +48,16 @@ for (const [kind, redirection] of [
     t.same(await once(child, 'exit'), [0, null])
   })
 }
+
+t.test('a log file rotates between two lines, and a crash goes to the new file', async (t) => {
+  const path = join(t.testdir(), 'x.log')
+  const env = { STELE_LOG_FILE: path }
+  const log = openSync(path, 'a')
+  const args = ['--input-type=module', '-e', `${script}\nthrow new Error('the' + ' end')`]
+  await once(spawn(process.execPath, args, { env, stdio: ['ignore', 'ignore', log] }), 'exit')
+  closeSync(log)
+  const texts = [`${path}.1`, path].map((each) => readFileSync(each, 'utf8'))
+  const numbers = texts.flatMap((text) => text.match(/^\{.*/gm)).map((line) => JSON.parse(line).n)
+  t.equal(numbers.join(), [...Array(LINES).keys()].join())
+  t.ok(texts[1].includes('Error: the end'))
+})

@@ -1,7 +1,7 @@
 // Follows the installation guide with the installed package, and checks what it promises.
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect, setDefaultCACertificates } from 'node:tls'
 import { redeemInvitation } from '../../client/portal/invitations.ts'
@@ -24,8 +24,12 @@ export async function followGuide(t, guide, { restores = false } = {}) {
   await guide.follow('Set up each institution')
   await guide.follow('Found the network')
   await guide.follow('Take the governance key offline')
+  const fullLog = '\n'.repeat(10 * 2 ** 20)
+  mkdirSync(join(guide.folder, 'park/logs'))
+  writeFileSync(join(guide.folder, 'park/logs/node.log'), fullLog)
   const invitation = parsePortalLink(await guide.follow('Start'))
   const { city, park } = guide.running
+  t.ok(read('park/logs/node.log.1').startsWith(fullLog), 'a full log is rotated')
   t.notMatch(city.output, 'warning')
   t.notMatch(city.output, invitation.token, 'the link stays out of what may be a log')
   setDefaultCACertificates(FOUNDERS.map((name) => read(`${name}/tls/ca.pem`)))
