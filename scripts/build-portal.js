@@ -13,7 +13,11 @@ const hash = createHash('sha256')
 const files = ['portal', 'client', 'clinical', 'privacy', 'primitives'].flatMap((folder) =>
   readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`),
 )
-for (const path of [...files.filter((each) => /\.\w+$/.test(each)).sort(), 'package.json'])
+for (const path of [
+  ...files.filter((each) => /\.\w+$/.test(each)).sort(),
+  'package.json',
+  'NOTICE',
+])
   hash.update(`${path}\0`).update(readFileSync(join(root, path)))
 const stamp = `${hash.digest('hex')}\n`
 const isBuilt = () =>
@@ -67,6 +71,9 @@ if (!isBuilt()) {
     const notice = `\n## unpdf: ${name}\n\n${readFileSync(join(unpdf, name), 'utf8')}`
     writeFileSync(join(outDir, 'licenses.txt'), notice, { flag: 'a' })
   }
+  // The portal shows codes and their names, so its readers get the owners' notices too.
+  const owners = `\n## NOTICE\n\n${readFileSync(join(root, 'NOTICE'), 'utf8')}`
+  writeFileSync(join(outDir, 'licenses.txt'), owners, { flag: 'a' })
   writeFileSync(join(outDir, STAMP), stamp)
   // Another process may have built the same sources meanwhile, and may be reading them.
   if (isBuilt()) rmSync(outDir, { recursive: true })

@@ -4,6 +4,7 @@ import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { buildBundle } from '../cli/find-program.js'
 import { compileEntries, TSC } from './compile-entries.js'
+import { writeShippedLock } from './shipped-lock.js'
 
 const root = join(import.meta.dirname, '..')
 const dist = join(root, 'dist')
@@ -22,6 +23,7 @@ for (const name of existsSync(dist) ? readdirSync(dist) : [])
   if (!name.startsWith('portal')) rmSync(join(dist, name), { recursive: true })
 
 compileEntries()
+writeShippedLock(root)
 // The checkout runs the same bundle that the package ships.
 cpSync(buildBundle().folder, join(dist, 'program'), { recursive: true })
 await import('./build-portal.js')

@@ -17,6 +17,7 @@ import t from 'tap'
 import { SOURCES, versionOfSources } from '../../host/build-version.ts'
 import { bySize } from '../helpers/size.ts'
 import { SLOW_HEARTBEAT } from '../helpers/up.ts'
+import { checkNotices, checkVersions } from './contents.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
 import { runIn } from './run-in.ts'
@@ -100,6 +101,7 @@ t.test('installed from a tarball', async (t) => {
   t.strictSame(paths.filter((path) => !WHOLE_FOLDERS.test(path)).sort(), [
     'CHANGELOG.md',
     'LICENSE',
+    'NOTICE',
     'README.md',
     'docs/policy.cedarschema',
     'examples/claims/ana.837',
@@ -138,6 +140,8 @@ t.test('installed from a tarball', async (t) => {
   const guide = await openGuide(folder, { ...env, npm_config_prefer_offline: 'true' })
   await guide.follow('Install the package')
   const project = guide.prefix
+  checkVersions(t, ROOT, project)
+  checkNotices(t, project)
   await run(project, 'npm', 'pkg', 'set', 'type=module')
   const built = await stele(project, '--version')
   t.equal(built, `${versionOfSources(ROOT)}\n`)
