@@ -206,7 +206,7 @@ t.test("a newcomer's set-up decides numbers and ports, with one Service for a na
   const urls = {
     node: 'https://stele.bay.example:8602',
     portal: 'https://my.bay.example',
-    fhir: 'https://stele.bay.example:8601',
+    fhir: 'https://stele.bay.example:8601/api',
   }
   const setup = {
     site: JSON.stringify({ urls, address: '/dns4/stele.bay.example/tcp/8603' }),

@@ -17,7 +17,7 @@
 {{- range $name, $url := dict "peers" $peers "rpc" $urls.node "portal" $urls.portal "fhir" $urls.fhir }}
 {{- $service := get $values.services $name }}
 {{- $_ = set $service "host" (urlParse $url).hostname }}
-{{- $_ = regexFind ":[0-9]+$" $url | trimPrefix ":" | default 443 | int | set $service "port" }}
+{{- $_ = regexFind ":[0-9]+$" (urlParse $url).host | trimPrefix ":" | default 443 | int | set $service "port" }}
 {{- end }}
 
 {{- $own := dict "announce" (pick $urls "node") }}
