@@ -1,6 +1,7 @@
 /** Says of one resource which of the summary's lists for an emergency it bears on. */
 import { isDeviceData } from './facts.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from './json.ts'
+import { isFromPatientsApplication } from './origin.ts'
 import { ALERT, ALLERGY, DIRECTIVE, DUE_DATE, FULL_CODE } from './terminology/conditions.ts'
 import { GRAVE_ILLNESS, HISTORY, IN_PREGNANCY, LIMITED_CODE } from './terminology/conditions.ts'
 import { MENTION, PREGNANCY_END, PREGNANCY_STATUS } from './terminology/conditions.ts'
@@ -104,7 +105,7 @@ export function plannedDirectives(plan: Json): Json[] {
  * is of the kind `pregnancy`. `allergy` is an allergy that was recorded as a Condition.
  */
 export function emergencyKindOf(json: Json): EmergencyKind | undefined {
-  if (isDeviceData({ json })) return undefined
+  if (isDeviceData({ json }) || isFromPatientsApplication(json)) return undefined
   switch (json['resourceType']) {
     case 'Condition':
       return conditionKind(json)

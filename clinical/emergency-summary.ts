@@ -8,6 +8,7 @@ import { emergencyKindOf } from './emergency-kind.ts'
 import { objectOf, textAt, valuesAt, type Json } from './json.ts'
 import { Links, type Entry } from './links.ts'
 import { ANTIMICROBIAL, isCulture, isSusceptibility } from './microbiology.ts'
+import { isFromPatientsApplication } from './origin.ts'
 
 const ALWAYS =
   /^(?:Patient|AllergyIntolerance|Medication(?:Request|Statement|Dispense|Administration)?)$/
@@ -40,6 +41,7 @@ const isOfCulture = (json: Json): boolean =>
 
 /** By the resource alone. A condition without a clinical status counts as active unless it has ended. */
 export function isInSummary(json: Json): boolean {
+  if (isFromPatientsApplication(json)) return false
   // Before R4 a status was a plain code.
   const codes = (name: string): unknown[] => [json[name], ...valuesAt(json, `${name}.coding.code`)]
   if ([json['status'], ...codes('verificationStatus')].some((code) => UNTRUE.has(code)))

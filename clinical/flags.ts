@@ -1,4 +1,5 @@
 /** What a reader must see beside a record's name: its status, and anything that negates it. */
+import { isPatientReported } from './origin.ts'
 import { text } from './words/words.ts'
 import { endOf, expiryOf, startOf, statusOf } from './course.ts'
 import { deathOf } from './death.ts'
@@ -120,8 +121,7 @@ export function flagsOf(json: Json, isWithdrawn: boolean, { nowMs, convert }: Re
   if (json['criticality'] === 'high') add('high-risk', text.highRisk, 'danger')
   if (textsAt(json, 'meta.tag.code').includes('possible-duplicate'))
     add('possible-duplicate', text.duplicate)
-  if (type === 'DocumentReference' && textsAt(json, 'meta.tag.code').includes('PATRPT'))
-    add('from-patient', text.fromPatient)
+  if (isPatientReported(json)) add('from-patient', text.fromPatient)
   const parts = [json, ...listOf(json['component']).map(objectOf)]
   if (parts.some(isDoubtfulZero)) add('zero', text.results.zero)
   for (const part of parts)

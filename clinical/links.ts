@@ -1,6 +1,7 @@
 /** Resolves references among records, and finds the results whose report was withdrawn. */
 import { statusOf } from './course.ts'
 import { listOf, objectOf, textAt, textOf, valuesAt, type Json } from './json.ts'
+import { applicationOf } from './origin.ts'
 import { instantOf } from './values.ts'
 
 /** A record, and where it comes from. */
@@ -40,12 +41,14 @@ const scoped = ({ account, source }: Entry, names: readonly string[]): string[] 
 function namesOf(entry: Entry): string[] {
   const { json, fullUrl = '' } = entry
   const id = textOf(json?.['id'])
+  // An application may give its record the identifier of another.
+  const identifiers = applicationOf(json) === undefined ? valuesAt(json, 'identifier') : []
   return scoped(entry, [
     fullUrl,
     ...(id ? [`${textOf(json?.['resourceType'])}/${id}`, `urn:uuid:${id}`] : []),
     // An entry without an id is cited by the end of its address.
     !id && fullUrl.startsWith('http') ? fullUrl.split('/').slice(-2).join('/') : '',
-    ...valuesAt(json, 'identifier').flatMap((identifier) => keysOf({ identifier })),
+    ...identifiers.flatMap((identifier) => keysOf({ identifier })),
   ])
 }
 

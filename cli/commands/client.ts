@@ -28,6 +28,7 @@ interface Options {
   readonly keys?: string
   readonly secret?: boolean
   readonly readBack?: boolean
+  readonly mayWrite?: boolean
   readonly role?: Role | false
   readonly launchUrl?: string | false
   readonly redirectUri?: string[] | false
@@ -77,7 +78,7 @@ export function register(program: Command): void {
   const changing = settingOptions(
     subcommand('change', 'replace the settings that you give', change),
   )
-  for (const name of ['role', 'redirect-uri', 'launch-url', 'origin', 'endpoint'])
+  for (const name of ['role', 'redirect-uri', 'launch-url', 'origin', 'may-write', 'endpoint'])
     changing.option(`--no-${name}`, `clear --${name}`)
   subcommand('list', 'list the clients, with those of the configuration file', list)
   subcommand('show', "show a client's settings, and who changed them", show)
@@ -96,6 +97,7 @@ const settingOptions = (command: Command): Command =>
     .option('--redirect-uri <url>', "an application's redirect address; repeatable", repeated)
     .option('--launch-url <url>', "the page that launches it from the portal's chart")
     .option('--origin <origin>', 'an origin of its pages, for CORS; repeatable', repeated)
+    .option('--may-write', "let people approve an application's scopes to write")
     .option('--endpoint <url>', 'a URL prefix for its subscriptions; repeatable', repeated)
     .option('--governance <file>', "for a client with read-back: this member's governance key file")
     .option('--governance-passphrase-file <file>', "file containing that key's passphrase")
@@ -142,6 +144,7 @@ function withOptions(before: FhirClientSettings, options: Options): FhirClientSe
     launchUrl: (options.launchUrl ?? before.launchUrl) || undefined,
     redirectUris: (options.redirectUri ?? before.redirectUris) || undefined,
     origins: (options.origin ?? before.origins) || undefined,
+    mayWrite: (options.mayWrite ?? before.mayWrite) || undefined,
     endpoints: (options.endpoint ?? before.endpoints) || undefined,
     secretDigest: (keys === undefined && before.secretDigest) || undefined,
     keys:

@@ -11,7 +11,7 @@ import { stopSharing } from '../portal/sharing/stop.ts'
 import { invalid } from '../consent-choices.ts'
 import { CHART_PROOF, type AppRequest } from './types.ts'
 
-export type { AppRead, AppRequest } from './types.ts'
+export type { AppRead, AppRequest, AppWrite } from './types.ts'
 
 type Onward = Promise<{ readonly url: string }>
 type Answer = Readonly<Record<'request' | 'scope', string>>

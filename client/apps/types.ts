@@ -11,6 +11,11 @@ export interface AppRead {
   readonly only: readonly string[]
 }
 
+export interface AppWrite extends AppRead {
+  /** Some of the letters `c`, `u` and `d`: create, update and delete. */
+  readonly permissions: string
+}
+
 export interface AppRequest {
   readonly request: string
   /** As the institution registered it. */
@@ -20,6 +25,8 @@ export interface AppRequest {
   /** The scopes that open no record, such as `openid`. */
   readonly context: readonly string[]
   readonly reads: readonly AppRead[]
+  /** No scope of `reads` writes. A gateway of an earlier release leaves this out. */
+  readonly writes?: readonly AppWrite[]
   /** Whether a clinician came from a chart, or must choose one. */
   readonly patient: 'launched' | 'wanted' | 'none'
 }

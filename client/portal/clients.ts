@@ -19,6 +19,7 @@ export interface FhirClientSettings {
   readonly role?: Role | undefined
   readonly readBack?: boolean | undefined
   readonly redirectUris?: readonly string[] | undefined
+  readonly mayWrite?: boolean | undefined
   readonly launchUrl?: string | undefined
   readonly origins?: readonly string[] | undefined
   readonly endpoints?: readonly string[] | undefined

@@ -2,6 +2,7 @@
 import { groupBy } from '../../primitives/group-by.ts'
 import type { RecordFacts } from '../facts.ts'
 import { distinct, textsAt } from '../json.ts'
+import { isFromPatientsApplication } from '../origin.ts'
 import { LOINC_PREFIX, testOfTerm, type Test } from '../terminology/tests.ts'
 import { termsOf } from '../units/quantities.ts'
 import { conceptOrCode, conceptWords, folded } from '../values.ts'
@@ -74,6 +75,10 @@ function fluidOf(result: RecordFacts, family: Family): string {
 export const focusOf = ({ flags }: RecordFacts): string =>
   flagWords(flags.filter(({ code }) => code === 'other-subject'))
 
+/** Her own readings get a row and a graph apart from the hospital's. */
+const reporterOf = ({ json }: RecordFacts): string[] =>
+  isFromPatientsApplication(json) ? [text.fromPatient] : []
+
 const HEADING =
   /^(?:problem|condition|complaint|symptom|diagnosis|functional limitation)$|(?:finding|assertion)$/i
 
@@ -116,15 +121,18 @@ function spellingOf(all: readonly RecordFacts[], family: Family): Spelling {
   // Blood comes from a vein unless the test says otherwise.
   const implied = `${test?.name.en} ${isVital || fluidIn(test?.name.en ?? '') ? '' : 'venous'}`
   const beyond = test ? said.filter((each) => lacks(implied, each)) : qualifiers
+  const reporter = reporterOf(one)
   const section = terms.filter((term) => term.startsWith('urn:stele:hl7v2:section'))
   const others = terms.filter((term) => !standard.includes(term))
   const codes = others.map((term) => (term[0] === '|' ? source + term : term))
   return {
     all,
-    qualifiers,
+    qualifiers: [...qualifiers, ...reporter],
     // A report may have the code of its only result.
-    scope: [type, focusOf(one), findingOf(one), beyond.map(folded), section].join('\n'),
-    test: beyond.length > 0 ? undefined : test,
+    scope: [type, focusOf(one), findingOf(one), beyond.map(folded), section, ...reporter].join(
+      '\n',
+    ),
+    test: beyond.length + reporter.length > 0 ? undefined : test,
     exact: test?.codes[0] ?? standard.join(),
     local: `${title === type ? source + one.record : nameKey(title)}\n${codes}`,
   }
@@ -175,6 +183,7 @@ export function rowsOf<T extends RecordFacts>(results: readonly T[], family: Fam
       findingOf(each),
       fluidOf(each, family),
       site,
+      ...reporterOf(each),
     ]
     return [...context, title === type ? record : title, termsOf(concept)].join('\n')
   })

@@ -4,6 +4,7 @@ import { emergencyKindOf } from '../emergency-kind.ts'
 import type { ReadOptions } from '../flags.ts'
 import { isDeviceData, read, type RecordFacts } from '../facts.ts'
 import { compare, objectOf, textAt, valuesAt, type Json } from '../json.ts'
+import { isFromPatientsApplication } from '../origin.ts'
 import { dateWords } from '../values.ts'
 import { text } from '../words/words.ts'
 import { conflictOf, firstOfEach, sourceOf } from './lines.ts'
@@ -20,7 +21,7 @@ const TYPES = /^(?:AllergyIntolerance|Condition|Medication\w+|Observation|Diagno
 const typeOf = ({ json }: Entry): string => textAt(json, 'resourceType')
 export const isSummarized = (entry: Entry): boolean =>
   isCited(entry) ||
-  (TYPES.test(typeOf(entry)) && !isDeviceData(entry)) ||
+  (TYPES.test(typeOf(entry)) && !isDeviceData(entry) && !isFromPatientsApplication(entry.json)) ||
   emergencyKindOf(entry.json ?? {}) !== undefined
 
 /** A report may hold its results inside itself. */

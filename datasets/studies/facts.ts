@@ -4,6 +4,7 @@ import { hasFlag, read, type RecordFacts } from '../../clinical/facts.ts'
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
 import { isCited, Links, type Entry } from '../../clinical/links.ts'
 import { citedDrug } from '../../clinical/medication.ts'
+import { isFromPatientsApplication } from '../../clinical/origin.ts'
 import { patientOf } from '../../clinical/patient.ts'
 import { deathOf } from '../../clinical/death.ts'
 import { holds, rankOf } from '../../clinical/summary/results.ts'
@@ -192,7 +193,7 @@ const isSuspected = (json: Json): boolean =>
 
 function hasHappened(event: StudyEvent, reading: RecordFacts): boolean {
   const json = reading.json!
-  if (reading.flags.some(({ negates }) => negates)) return false
+  if (reading.flags.some(({ negates }) => negates) || isFromPatientsApplication(json)) return false
   if (hasFlag(reading, ...NOT_YET, 'other-subject') || json['intent'] === 'option') return false
   // US Core gives this intent to a medicine that the patient reports taking.
   const isReported = json['reportedBoolean'] === true || 'reportedReference' in json

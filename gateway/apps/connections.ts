@@ -8,13 +8,14 @@ import { NO_END } from '../../primitives/calls/directives.ts'
 import { AUTHORITY_PROTOCOL } from '../../primitives/protocol.ts'
 import type { Grant } from '../auth/caller.ts'
 import { callerKeys } from '../auth/enrolled.ts'
-import { parseScope, resourceScopes, Scopes } from '../auth/scopes.ts'
+import { ApplicationScopes, hasWriteScope, parseScope, resourceScopes } from '../auth/scopes.ts'
 import { Clients } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { unlessEmpty, type Ended } from '../core/lifetime.ts'
 import { forbidden } from '../core/refusal.ts'
 import type { Store } from '../core/store.ts'
 import type { Approval, ApprovedChart } from './approval.ts'
+import { withinLimit, writeLimitOf } from './write-scopes.ts'
 
 interface Connection extends Approval {
   /** The name of its list, a dot, and a random part. */
@@ -35,7 +36,7 @@ const isForAnyPatient = ({ scope }: Approval): boolean =>
 /** A patient's new choices replace her earlier ones, but a consent has no queries or offline access. */
 function supersedes(approval: Approval, earlier: Approval): boolean {
   if (!isOfPatient(approval) || earlier.client !== approval.client) return false
-  const approved = new Scopes(approval.scope)
+  const approved = new ApplicationScopes(approval.scope)
   const chosen = earlier.scope
     .split(' ')
     .filter((word) => word === 'offline_access' || parseScope(word))
@@ -85,8 +86,20 @@ export class Connections {
     const found = await this.#live(id)
     const client = found && this.#context.service(Clients).get(found.client)
     if (found === undefined || client === undefined) return undefined
-    const scope = new Scopes(client.scopes).narrow(new Scopes(found.scope).narrow(asked))
-    const shared = { ...found.reader.profile, ...(isOfPatient(found) && { name: client.name }) }
+    const isPatient = isOfPatient(found)
+    const approved = new ApplicationScopes(client.scopes).narrow(
+      new ApplicationScopes(found.scope).narrow(asked),
+    )
+    const scope = withinLimit(
+      client.mayWrite ? writeLimitOf(this.#context.config, isPatient) : '',
+      approved,
+    )
+    const isStillApproved = async (): Promise<boolean> =>
+      (await this.grantOf(id, asked))?.author !== undefined
+    const author = hasWriteScope(scope)
+      ? { account: found.owner.account, isPatient, client: client.id, isStillApproved }
+      : undefined
+    const shared = { ...found.reader.profile, ...(isPatient && { name: client.name }) }
     const { keys } = callerKeys((label) => this.#context.secret(label), shared.id)
     const signer = this.#context.clientOf({ id: fromHex(found.reader.account), ...keys })
     const charts = found.charts.map(({ account }) => ({
@@ -95,9 +108,8 @@ export class Connections {
     }))
     // A link to a page belongs to a profile, so no two connections have the same.
     const profile = { ...shared, id: `connection ${id}`, accountOf: shared.id }
-    const grant = { profile, scope, charts, connection: id, application: client.name }
-    if (!isOfPatient(found))
-      return { ...grant, purpose: 'TREAT', isForAnyPatient: isForAnyPatient(found) }
+    const grant = { profile, scope, charts, connection: id, application: client.name, author }
+    if (!isPatient) return { ...grant, purpose: 'TREAT', isForAnyPatient: isForAnyPatient(found) }
     const namesUser = scope.split(' ').some((each) => each === 'fhirUser' || each === 'profile')
     return { ...grant, scope: namesUser ? `${scope} patient/Patient.r` : scope, purpose: 'PATRQT' }
   }

@@ -2,13 +2,13 @@
 import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { Type, type Static } from 'typebox'
-import { CHART_PROOF, type AppRequest } from '../../client/apps/types.ts'
+import { CHART_PROOF, type AppRead, type AppRequest } from '../../client/apps/types.ts'
 import { signedMethod } from '../../client/gateway/call.ts'
 import { mayAskForAccess } from '../../client/portal/access-request-terms.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { RESOURCE_TYPES } from '../../primitives/resource-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { APPLICATION_SCOPES, parseScope, Scopes } from '../auth/scopes.ts'
+import { ApplicationScopes, parseScope } from '../auth/scopes.ts'
 import { Clients } from '../clients/clients.ts'
 import { actorOf } from '../core/acting.ts'
 import type { PortalApi } from '../core/api.ts'
@@ -20,6 +20,7 @@ import { Authorizations } from '../oauth/authorizations.ts'
 import type { ApprovedChart } from './approval.ts'
 import { Connections } from './connections.ts'
 import { linkStandIn, readerFor } from './readers.ts'
+import { withinLimit, writeLimitOf } from './write-scopes.ts'
 
 const PROTOCOL_PAUSE_MS = 60_000
 const SWEEP_PAUSE_MS = 3_600_000
@@ -60,6 +61,13 @@ function requirePerson(signer: Signer): void {
 
 const needsPatient = (scope: string): boolean => /(?:^| )(?:launch\/patient|patient\/)/.test(scope)
 
+const described = (scope: string): AppRead[] =>
+  scope.split(' ').flatMap((word) => {
+    const { type = '', conditions = [] } = parseScope(word) ?? {}
+    const only = conditions.flatMap(([, values]) => values)
+    return KNOWN_TYPES.has(type) ? [{ scope: word, type, only }] : []
+  })
+
 export function serveApps(api: PortalApi, context: GatewayContext): void {
   const connections = context.service(Connections)
   const clients = context.service(Clients)
@@ -78,7 +86,11 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
         throw notFound('this launch has ended, or is of another person or application')
       if (isLastUse) launches.delete(launch)
     }
-    return { client, scope: APPLICATION_SCOPES.narrow(scope), launched, redirectUri }
+    // Before protocol 3 a chart has a fixed size, which a patient's application could use up.
+    const limit = connections.isForPatientsOnly
+      ? ''
+      : writeLimitOf(context.config, signer.kind === 'patient')
+    return { client, scope, limit, launched, redirectUri }
   }
 
   /** Each account signs for this request and this owner, so its proof serves nobody else. */
@@ -97,7 +109,7 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   }
 
   api.signed('app_describe', byRequest, async ({ request }, signer): Promise<AppRequest> => {
-    const { client, scope, launched, redirectUri } = requestOf(request, signer)
+    const { client, scope, limit, launched, redirectUri } = requestOf(request, signer)
     const words = scope.split(' ').filter(Boolean)
     const { host, protocol } = new URL(redirectUri)
     return {
@@ -105,11 +117,11 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
       name: client.name,
       returnsTo: protocol.startsWith('http') ? host : protocol.slice(0, -1),
       context: words.filter((word) => parseScope(word) === undefined),
-      reads: words.flatMap((word) => {
-        const { type = '', conditions = [] } = parseScope(word) ?? {}
-        const only = conditions.flatMap(([, values]) => values)
-        return KNOWN_TYPES.has(type) ? [{ scope: word, type, only }] : []
-      }),
+      reads: described(withinLimit('', scope)),
+      writes: described(new ApplicationScopes(limit).narrow(scope)).map((each) => ({
+        ...each,
+        permissions: parseScope(each.scope)!.permissions.join(''),
+      })),
       patient: launched ? 'launched' : needsPatient(scope) ? 'wanted' : 'none',
     }
   })
@@ -124,8 +136,8 @@ export function serveApps(api: PortalApi, context: GatewayContext): void {
   })
 
   api.signed('app_approve', approval, async (params, signer) => {
-    const { client, scope: offered, launched } = requestOf(params.request, signer, true)
-    const scope = new Scopes(offered).narrow(params.scope)
+    const { client, scope: asked, limit, launched } = requestOf(params.request, signer, true)
+    const scope = new ApplicationScopes(withinLimit(limit, asked)).narrow(params.scope)
     const isPatient = signer.kind === 'patient'
     const charts = isPatient
       ? await provenCharts(params, signer)

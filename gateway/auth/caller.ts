@@ -5,12 +5,23 @@ import type { GatewayContext } from '../core/context.ts'
 import type { EarlyLogs } from '../core/early-logs.ts'
 import { badRequest, forbidden } from '../core/refusal.ts'
 import { CallerAccounts, type Profile } from './accounts.ts'
-import { ReadScopes, Scopes, type Permission } from './scopes.ts'
+import { ReadScopes, Scopes, WriteScopes, type Permission } from './scopes.ts'
 
 /** One account of a patient, and who signs the requests for it. */
 export interface ApprovedChart {
   readonly subject: Uint8Array
   readonly client: Client
+}
+
+/** The person for whom an application writes. */
+export interface Author {
+  /** Her own account, in hex. */
+  readonly account: string
+  readonly isPatient: boolean
+  /** The application's client id. */
+  readonly client: string
+  /** Asks the ledger and the registration again. */
+  readonly isStillApproved: () => Promise<boolean>
 }
 
 /** What a valid token says. Background work stores it, and calls `Tokens.renewGrant` before each use. */
@@ -22,6 +33,8 @@ export interface Grant {
   readonly connection?: string | undefined
   /** The application's name, for the audit trail. */
   readonly application?: string | undefined
+  /** Set if the application has a scope to write. */
+  readonly author?: Author | undefined
   /** The connection's patient. The first account gives the Patient its id. */
   readonly charts?: readonly ApprovedChart[] | undefined
   /** A clinician approved no patient scope, so `charts` does not confine the token. */
@@ -41,7 +54,7 @@ export interface Caller {
   readonly logs?: EarlyLogs | undefined
   /** Signs as the caller's own account. Every read must use it, never the institution's. */
   readonly client: Client
-  /** For an application they allow nothing, except in the caller of `openReading`. */
+  /** For an application they allow no read, except in the caller of `openReading`. */
   readonly scopes: Pick<Scopes, 'allows'>
   /** If set, the caller sees only these charts, as one Patient, and their institutions' directories. */
   readonly charts?: readonly ApprovedChart[] | undefined
@@ -67,7 +80,10 @@ export async function callerOf(
     client,
     admittedAt: height,
     recheck: async () => void (await callerOf(context, grant, purpose)),
-    scopes: new Scopes(grant.connection === undefined ? grant.scope : ''),
+    scopes:
+      grant.connection === undefined
+        ? new Scopes(grant.scope)
+        : new WriteScopes(grant.author ? grant.scope : ''),
     charts: grant.isForAnyPatient ? undefined : grant.charts,
     purpose,
     details: { who: profile.name, device: grant.application ?? 'FHIR gateway' },

@@ -52,11 +52,12 @@ export const resourceScopes = (text: string): ResourceScope[] =>
 const isReading = (permission: Permission): boolean => permission === 'r' || permission === 's'
 const isPlain = ({ level, query }: ResourceScope): boolean => level !== 'patient' && query === ''
 
-/** Patient scopes and granular scopes only read. */
+const names = (scope: ResourceScope, type: string, permission: Permission): boolean =>
+  [type, '*'].includes(scope.type) && scope.permissions.includes(permission)
+
+/** For systems and staff, patient scopes and granular scopes only read. */
 const grants = (scope: ResourceScope, type: string, permission: Permission): boolean =>
-  [type, '*'].includes(scope.type) &&
-  scope.permissions.includes(permission) &&
-  (isPlain(scope) || isReading(permission))
+  names(scope, type, permission) && (isPlain(scope) || isReading(permission))
 
 /** Whether all that meets the conditions of `narrow` meets those of `wide`. */
 const implies = (narrow: ResourceScope, wide: ResourceScope): boolean =>
@@ -65,6 +66,7 @@ const implies = (narrow: ResourceScope, wide: ResourceScope): boolean =>
   )
 
 export class Scopes {
+  protected readonly grants: typeof grants = grants
   readonly #words: readonly string[]
   readonly #scopes: readonly ResourceScope[]
 
@@ -94,8 +96,8 @@ export class Scopes {
       const allowedOf = (part: ResourceScope): Permission[] =>
         asked.permissions.filter(
           (permission) =>
-            grants(part, part.type, permission) &&
-            own.some((each) => grants(each, part.type, permission) && implies(part, each)),
+            this.grants(part, part.type, permission) &&
+            own.some((each) => this.grants(each, part.type, permission) && implies(part, each)),
         )
       if (allowedOf(asked).length === asked.permissions.length) return [word]
       return own.flatMap((each) => {
@@ -110,8 +112,37 @@ export class Scopes {
   }
 }
 
-/** The most that an application which a person has approved can use: it only reads. */
-export const APPLICATION_SCOPES = new Scopes(`patient/*.rs user/*.rs ${CONTEXT_SCOPES.join(' ')}`)
+/** Narrows what a person approves. Here patient scopes and granular scopes may write too. */
+export class ApplicationScopes extends Scopes {
+  protected override readonly grants: typeof grants = (scope, ...asked) =>
+    (scope.level === 'system' ? grants : names)(scope, ...asked)
+}
+
+/** The most that an application can use unless it is registered with `mayWrite`. */
+export const READ_ONLY_SCOPE: string = `patient/*.rs user/*.rs ${CONTEXT_SCOPES.join(' ')}`
+
+export const hasWriteScope = (text: string): boolean =>
+  resourceScopes(text).some(({ permissions }) => !permissions.every(isReading))
+
+/** What an application may write. `write/app-rules.ts` enforces its patient and queries. */
+export class WriteScopes {
+  readonly #scopes: readonly ResourceScope[]
+
+  constructor(text: string) {
+    this.#scopes = resourceScopes(text)
+  }
+
+  /** For at least some resources of the type. */
+  allows(type: string, permission: Permission): boolean {
+    return !isReading(permission) && this.#scopes.some((each) => names(each, type, permission))
+  }
+
+  /** Scopes that read just what this permission may write, so that one filter serves both. */
+  asReading(permission: Permission): ReadScopes {
+    const own = this.#scopes.filter(({ permissions }) => permissions.includes(permission))
+    return new ReadScopes(own.map(({ type, query }) => `user/${type}.r${query}`).join(' '), false)
+  }
+}
 
 /** Patient scopes and granular scopes count here. Only code that enforces their limits may use it. */
 export class ReadScopes {

@@ -9,10 +9,12 @@ import { groups } from '../../contracts/identity/groups.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { UNBOUNDED_ROUNDS } from '../../institution/charts/row-rounds.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
+import { LICENCES } from '../../primitives/calls/attributes.ts'
 import { groupId, READ_BACK_GROUP } from '../../primitives/calls/directives.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { confirmedAt, type ProvenRows } from '../core/confirmed-rows.ts'
+import { barred } from '../core/refusal.ts'
 import { MEMBER, type Certification, type Fact, type Held } from './certifications.ts'
 
 export interface Standing {
@@ -67,6 +69,13 @@ export async function readStanding(
   if (last && height !== undefined) return { ...last.standing, height }
   followed.last = await followed.proofs.join(null, 0)
   return followed.last.standing
+}
+
+/** A clinician needs one to add to a chart. */
+export async function requireLicence(context: GatewayContext, account: Uint8Array): Promise<void> {
+  const { licence } = (await readStanding(context, account)).held
+  if (licence?.value !== LICENCES.active || licence.untilMs <= Date.now())
+    throw barred('licence', 'the clinician has no active licence')
 }
 
 async function proveStanding(

@@ -11,7 +11,7 @@ import type { Profile } from './accounts.ts'
 import type { Grant } from './caller.ts'
 import { issuerOf, keySetOf, verifyJwt } from './jwt.ts'
 import { purposeOf, staffGrantOf } from './open-id.ts'
-import { Scopes } from './scopes.ts'
+import { ApplicationScopes, Scopes } from './scopes.ts'
 import { StaffIds } from './staff-ids.ts'
 
 export const TOKEN_LIFETIME_S = 300
@@ -71,7 +71,7 @@ export class Tokens {
         client.scopes
           .trim()
           .split(/\s+/)
-          .some((each) => new Scopes(each).narrow(each) === '')
+          .some((each) => new ApplicationScopes(each).narrow(each) === '')
       )
         throw invalidConfig(`clients.${at}.scopes`, 'must be scopes such as system/Patient.rs')
       if (client.tokenFile === undefined) continue

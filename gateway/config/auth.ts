@@ -30,6 +30,12 @@ export const applicationFields = {
   launchUrl: Type.Optional(
     Type.String({ ...ADDRESS, description: "The page that launches it from the portal's chart." }),
   ),
+  mayWrite: Type.Optional(
+    Type.Boolean({
+      description:
+        "Lets people approve an application's scopes to write. Without it, the application only reads.",
+    }),
+  ),
   origins: addresses('The origins of its pages, which may then call the FHIR API (CORS).'),
 }
 

@@ -79,9 +79,10 @@ export async function authenticate(
   return caller
 }
 
-/** An application only reads. It may share its user's profile, and so could reach her exports. */
+/** For operations. An application may share its user's profile, and so could reach her exports. */
 export function refuseApplications({ grant }: Caller): void {
-  if (grant.connection !== undefined) throw forbidden('an application can only read and search')
+  if (grant.connection !== undefined)
+    throw forbidden('an application can only read, search and write single records')
 }
 
 /** `resource` is JSON text, or a value to serialise. */

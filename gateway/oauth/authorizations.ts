@@ -1,7 +1,7 @@
 /** The authorization requests that wait for a person's answer in the portal. */
 import { randomBytes } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { APPLICATION_SCOPES, Scopes } from '../auth/scopes.ts'
+import { ApplicationScopes, READ_ONLY_SCOPE } from '../auth/scopes.ts'
 import { digestOf } from '../auth/tokens.ts'
 import { Clients, type ClientConfig } from '../clients/clients.ts'
 import type { GatewayContext } from '../core/context.ts'
@@ -35,9 +35,15 @@ export const hasScope = (scope: string, name: string): boolean => scope.split(' 
 
 const withoutSystem = (scope: string): string => scope.replaceAll(/(?<!\S)system\/\S*/g, '')
 
-/** The part of `scope` that a person may give to this client. */
-export const personalScope = (client: ClientConfig, scope: string): string =>
-  new Scopes(withoutSystem(client.scopes)).narrow(APPLICATION_SCOPES.narrow(withoutSystem(scope)))
+/**
+ * The part of `scope` that a person may give to this client. Earlier releases accepted and ignored
+ * a registration's scopes to write, so those count only with `mayWrite`.
+ */
+export function personalScope(client: ClientConfig, scope: string): string {
+  const asked = withoutSystem(scope)
+  const usable = client.mayWrite ? asked : new ApplicationScopes(READ_ONLY_SCOPE).narrow(asked)
+  return new ApplicationScopes(withoutSystem(client.scopes)).narrow(usable)
+}
 
 export class Authorizations {
   /** Anyone can make a request, so they never reach the disk. */
@@ -74,7 +80,7 @@ export class Authorizations {
     const proof = randomBytes(32).toString('base64url')
     pending.proofDigest = digestOf(proof)
     if (approval !== undefined) {
-      const scope = new Scopes(asked).narrow(withoutSystem(approval.scope))
+      const scope = new ApplicationScopes(asked).narrow(withoutSystem(approval.scope))
       const terms = { client: client.id, connection: approval.connection, scope }
       pending.approved = { ...terms, rowId: await this.#context.service(Grants).create(terms) }
     }

@@ -35,6 +35,7 @@ export function configurationOf(context: GatewayContext, isForPatientsOnly: bool
       ...backend.scopes_supported,
       'patient/*.rs',
       'user/*.rs',
+      ...(isForPatientsOnly ? [] : ['patient/*.cruds', 'user/*.cruds']),
       'openid',
       'fhirUser',
       ...(isForPatientsOnly ? [] : ['launch']),

@@ -4,7 +4,7 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import type { FastifyRequest } from 'fastify'
 import inject from 'light-my-request'
 import type { Provider } from 'oidc-provider'
-import { Scopes } from '../auth/scopes.ts'
+import { ApplicationScopes } from '../auth/scopes.ts'
 import { digestOf } from '../auth/tokens.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { badRequest } from '../core/refusal.ts'
@@ -115,7 +115,7 @@ export class AuthorizationServer {
     if (!isRefresh) required(form, 'redirect_uri')
     else if (!mayRefresh(personalScope(client, row.scope))) return ENDED
     const asked = (isRefresh && form.get('scope')?.trim()) || row.scope
-    const approved = new Scopes(row.scope)
+    const approved = new ApplicationScopes(row.scope)
     if (asked.split(/\s+/).some((each) => approved.narrow(each) !== each))
       return refuse('invalid_scope', 'a refresh may ask only for scopes that were approved')
     // The ledger is asked first, so that an outage uses up no code and no refresh token.

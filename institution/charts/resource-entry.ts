@@ -53,6 +53,13 @@ export const writtenBy = (account: string): TagMeaning => ({
   value: account,
 })
 
+/** Names the person who added a record herself. No resource can give itself this tag. */
+export const addedBy = (account: string): TagMeaning => ({
+  kind: 'source',
+  system: 'urn:stele:added-by',
+  value: account,
+})
+
 /** The type, and every code in its written and its canonical spelling. */
 export function typeAndCodes(resourceType: string, codes: readonly Coding[]): TagMeaning[] {
   const written = codes.map(({ system, code }) => ({ kind: 'code', system, value: code }) as const)

@@ -7,6 +7,7 @@
  */
 import { createHash } from 'node:crypto'
 import { textAt } from '../../clinical/json.ts'
+import { firstApplicationOf } from '../../clinical/origin.ts'
 import { identifierKey } from '../../custodian-api/patients/patient-identity.ts'
 import type { FhirResource } from '../../interop/fhir/fhir-resource.ts'
 import type { Coding } from '../../interop/fhir/codings.ts'
@@ -79,9 +80,12 @@ export function fingerprintsOf(json: JsonObject, codes: readonly Coding[]): Fing
   const identifiers = [...new Set(numbers.map(identifierKey))].slice(0, IDENTIFIERS_MAX)
   const isResult = type === 'Observation' && date !== undefined && Object.keys(json).some(isValue)
   const content = isResult ? resultOf(json, date) : statementOf(json, date, codes)
+  // Otherwise an application could keep the hospital's record out, or test for an erased one.
+  const application = firstApplicationOf(json)
+  const kind = application === undefined ? type : `${type}@${application}`
   return {
-    content: JSON.stringify([type, content]),
-    identifiers: identifiers.map((each) => `${type} ${each}`),
+    content: JSON.stringify([kind, content]),
+    identifiers: identifiers.map((each) => `${kind} ${each}`),
   }
 }
 

@@ -1,11 +1,12 @@
 /** Everything about the resources of one bundle that does not depend on other files. */
+import { applicationOf } from '../../clinical/origin.ts'
 import type { Labeller } from '../labels/labeller.ts'
 import { compareConfidentiality, joinVerdicts, type Verdict } from '../labels/verdict.ts'
 import type { FhirResource } from './fhir-resource.ts'
 import { DOCUMENT_TYPES, findCitations, referenceNames, type Citations } from './citations.ts'
 import { coarseClass } from './classes.ts'
 import { authorReference, mainCodings, recordDate } from './fields.ts'
-import { asObject, asText, valuesAt } from './json.ts'
+import { asObject, asText, valuesAt, type JsonObject } from './json.ts'
 import { linksOf } from './links.ts'
 import { drugOf, joinCodings } from './medication.ts'
 import { isLasting, nameResources, requestedName, type Naming } from './names.ts'
@@ -85,7 +86,7 @@ export function describeResources(
       return name !== undefined && awaited.push({ name, path }) > 0
     })
     const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : ofEntries
-    const citations = findCitations(citable, resolve)
+    const citations = findCitations({ ...citable, resource: withTrustedNames(resource) }, resolve)
     return {
       raw,
       description: descriptions[at]!,
@@ -211,4 +212,10 @@ function findAuthor(item: Item, { resolve }: Scope): string | undefined {
       return authorReference('Encounter', visit.resource) ?? providerOf(visit)
   }
   return providerOf(item)
+}
+
+/** An application may give its record the identifier of another, so no label spreads along that. */
+function withTrustedNames(resource: JsonObject): JsonObject {
+  if (applicationOf(resource) === undefined) return resource
+  return { ...resource, identifier: undefined, masterIdentifier: undefined }
 }

@@ -1,4 +1,4 @@
-/** A clinician lets an application read under her name, and chooses its patient if it needs one. */
+/** A clinician lets an application read and write under her name, and chooses its patient if it needs one. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { listPatients, toHex, type ListedPatient } from 'stele'
@@ -12,22 +12,24 @@ import { Button } from '../ui/button.tsx'
 import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
-import { Answer, Reads, type Asking } from './parts.tsx'
+import { Answer, Reads, Writes, type Asking } from './parts.tsx'
 
 export function ClinicianApproval(asking: Asking): JSX.Element {
   const { client, at, app } = asking
   const [kept, setKept] = useState(app.reads)
+  const [writes, setWrites] = useState(app.writes ?? [])
   const [patient, setPatient] = useState<ListedPatient>()
   // Only an open chart shows whether several accounts agree on who the patient is.
   const listed = withPlaceNames(useNetwork(), patient?.accounts ?? [])
   const account = listed.find(({ source }) => source.member === at.member) ?? listed[0]
   const mustChoose = app.patient === 'wanted' && patient === undefined
-  const isConfined = kept.some(({ scope }) => scope.startsWith('patient/'))
+  const scopes = [...kept, ...writes].map(({ scope }) => scope)
+  const isConfined = scopes.some((scope) => scope.startsWith('patient/'))
   async function approve(): Promise<{ readonly url: string }> {
     if (mustChoose) throw new UserError(text.chooseFirst)
     return approveAppAsClinician(client, at, {
       request: app.request,
-      scope: [...app.context, ...kept.map(({ scope }) => scope)].join(' '),
+      scope: [...app.context, ...scopes].join(' '),
       accounts: account ? [toHex(account.subject)] : [],
     })
   }
@@ -43,6 +45,12 @@ export function ClinicianApproval(asking: Asking): JSX.Element {
         {app.patient === 'launched' && <p>{text.launched}</p>}
         <Reads asked={app.reads} kept={kept} onChange={setKept} />
         <p>{isConfined ? text.onePatient : text.allPatients}</p>
+        <Writes
+          asked={app.writes ?? []}
+          kept={writes}
+          onChange={setWrites}
+          hint={text.writesHint(at.name)}
+        />
       </Card>
       <Note tone="warning">{text.underYourName(at.name)}</Note>
       <Answer {...asking} approve={approve} />

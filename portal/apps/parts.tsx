@@ -2,7 +2,7 @@
 import type { JSX } from 'preact'
 import type { Client } from 'stele'
 import { denyApp, errorCode } from 'stele/portal'
-import type { AppRead, AppRequest, PortalInstitution } from 'stele/portal'
+import type { AppRead, AppRequest, AppWrite, PortalInstitution } from 'stele/portal'
 import { capital } from '../sharing/questions.tsx'
 import { text } from '../text/apps.ts'
 import { typeNoun } from '../text/audit-words.ts'
@@ -23,22 +23,47 @@ export function explain(error: unknown): never {
   throw errorCode(error) === 'GATEWAY_NOT_FOUND' ? new UserError(text.ended) : error
 }
 
-function wordsFor({ type, only }: AppRead): string {
-  const kind = type === '*' ? text.everything : capital(typeNoun(type)[1])
+const readWords = ({ type, only }: AppRead): string =>
+  limitedTo(only, type === '*' ? text.everything : capital(typeNoun(type)[1]))
+
+function writeWords({ type, only, permissions }: AppWrite): string {
+  const verbs = joinWords([...permissions].map((letter) => text.verbs[letter]!))
+  return limitedTo(only, capital(`${verbs} ${text.written[type] ?? typeNoun(type)[1]}`))
+}
+
+function limitedTo(only: readonly string[], kind: string): string {
   const codes = only.map((each) => each.replace(/^.*\|(?=.)/, ''))
   const named = codes.map((code) => (Object.hasOwn(text.codes, code) ? text.codes[code]! : code))
   return only.length === 0 ? kind : text.only(kind, joinWords(named))
 }
 
+interface Choosing<T> {
+  readonly asked: readonly T[]
+  readonly kept: readonly T[]
+  readonly onChange: (kept: readonly T[]) => void
+}
+
+export function Reads(props: Choosing<AppRead>): JSX.Element {
+  return <Boxes {...props} title={text.asks} hint={text.asksHint} wordsFor={readWords} />
+}
+
+export function Writes(props: Choosing<AppWrite> & { readonly hint: string }): JSX.Element {
+  if (props.asked.length === 0) return <p>{text.onlyReads}</p>
+  return <Boxes {...props} title={text.asksToWrite} wordsFor={writeWords} />
+}
+
 /** Scopes that read alike share one box. */
-export function Reads(props: {
-  readonly asked: readonly AppRead[]
-  readonly kept: readonly AppRead[]
-  readonly onChange: (kept: readonly AppRead[]) => void
-}): JSX.Element {
-  const { asked, kept, onChange } = props
+function Boxes<T>(
+  props: Choosing<T> & {
+    readonly title: string
+    readonly hint: string
+    readonly wordsFor: (scope: T) => string
+  },
+): JSX.Element | null {
+  const { asked, kept, onChange, title, hint, wordsFor } = props
+  if (asked.length === 0) return null
   return (
-    <Group label={text.asks} hint={text.asksHint}>
+    <Group label={title} hint={hint}>
       {[...new Set(asked.map(wordsFor))].map((label) => (
         <Check
           key={label}

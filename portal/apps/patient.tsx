@@ -1,4 +1,4 @@
-/** A patient chooses what an application may read, at which hospitals and for how long. */
+/** A patient chooses what an application may read and write, at which hospitals and for how long. */
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { approveAppAsPatient, type SharingChoices } from 'stele/portal'
@@ -12,7 +12,7 @@ import { text } from '../text/apps.ts'
 import { Check, Group } from '../ui/form.tsx'
 import { Card, Note } from '../ui/page.tsx'
 import { UserError } from '../ui/states.tsx'
-import { Answer, Reads, type Asking } from './parts.tsx'
+import { Answer, Reads, Writes, type Asking } from './parts.tsx'
 
 const DEFAULT_DAYS = 30
 /** A rule names no more. Beyond that, only the token's scopes limit the types. */
@@ -28,6 +28,7 @@ export function PatientApproval(asking: Asking): JSX.Element {
   const [nowMs] = useState(client.nowMs)
   const [members, setMembers] = useState([at.member])
   const [kept, setKept] = useState(app.reads)
+  const [writes, setWrites] = useState(app.writes ?? [])
   const [context, setContext] = useState(app.context)
   const [hasFailed, setFailed] = useState(false)
   const [choices, setChoices] = useState<Omit<SharingChoices, 'grantee'>>({
@@ -39,6 +40,7 @@ export function PatientApproval(asking: Asking): JSX.Element {
   })
   const onChange = (changes: Partial<SharingChoices>): void =>
     setChoices((before) => ({ ...before, ...changes }))
+  const isAtHome = members.includes(at.member)
   const asksAll = app.reads.some(({ type, only }) => type === '*' && only.length === 0)
 
   async function approve(): Promise<{ readonly url: string }> {
@@ -49,6 +51,7 @@ export function PatientApproval(asking: Asking): JSX.Element {
       if (named.includes('*') || named.includes(type)) return [scope]
       return type === '*' ? named.map((each) => scope.replace('*', each)) : []
     })
+    if (isAtHome) scopes.push(...writes.map(({ scope }) => scope))
     const types = named.includes('*') || named.length > TYPES_MAX ? undefined : named
     const answer = { request: app.request, scope: [...context, ...scopes].join(' ') }
     const consent = { sharer, members, choices: { ...choices, types }, ...savingOf(session) }
@@ -68,6 +71,12 @@ export function PatientApproval(asking: Asking): JSX.Element {
           <Reads asked={app.reads} kept={kept} onChange={setKept} />
         )}
         <p class="muted">{text.identity}</p>
+        <Writes
+          asked={(isAtHome && app.writes) || []}
+          kept={writes}
+          onChange={setWrites}
+          hint={text.writesHint(at.name)}
+        />
         <Group label={text.hospitals} hint={hospitals.length > 1 ? text.several(at.name) : ''}>
           {hospitals.map((member) => (
             <Check

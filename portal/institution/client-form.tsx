@@ -7,7 +7,7 @@ import { text } from '../text/clients-staff.ts'
 import { roleName } from '../text/common.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
-import { Choice, Field, Form, Select } from '../ui/form.tsx'
+import { Check, Choice, Field, Form, Select } from '../ui/form.tsx'
 import { explainWith, useStaff } from './use-staff.ts'
 
 type Method = keyof typeof text.methods
@@ -36,6 +36,7 @@ export function ClientForm(props: {
   const saving = useChange()
   const [typed, setTyped] = useState(typedOf(before))
   const [role, setRole] = useState(before?.role)
+  const [mayWrite, setMayWrite] = useState(before?.mayWrite === true)
   const [method, setMethod] = useState<Method>(
     before?.secretDigest ? 'kept' : before && !before.keys ? 'none' : 'keys',
   )
@@ -53,6 +54,7 @@ export function ClientForm(props: {
       name: typed.name.trim(),
       scopes: wordsOf(typed.scopes).join(' '),
       role,
+      mayWrite: mayWrite || undefined,
       keys: method === 'keys' ? parseClientKeys(typed.keys) : undefined,
       secretDigest: digests[method],
       redirectUris: wordsOf(typed.redirectUris),
@@ -95,6 +97,7 @@ export function ClientForm(props: {
       {field('redirectUris', 'multiline')}
       {field('launchUrl', 'text')}
       {field('origins', 'multiline')}
+      <Check label={text.fields.mayWrite} checked={mayWrite} onChange={setMayWrite} />
       <ChangeStatus change={saving} />
       <Button kind="primary" submit busy={saving.isPending}>
         {text.save}

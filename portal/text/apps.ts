@@ -8,9 +8,18 @@ export const text = {
     `You need a patient’s or a clinician’s account at ${place}. Go back to the app and choose your own hospital.`,
   ended: 'This request has ended, or is for someone else. Start again in the app.',
   asks: 'It asks to read',
-  asksHint: 'Untick what it should not get. It cannot change any record.',
-  asksAll:
-    'It asks to read all kinds of record. You can give it less. It cannot change any record.',
+  asksHint: 'Untick what it should not get.',
+  asksAll: 'It asks to read all kinds of record. You can give it less.',
+  onlyReads: 'It cannot add or change any record.',
+  asksToWrite: 'It asks to write',
+  writesHint: (place: string): string =>
+    `What it adds goes into your records at ${place}, marked “From the patient”. Staff are not told, so call them if it is urgent. It can change or withdraw only what it added. Untick what it should not do.`,
+  verbs: { c: 'add', u: 'change', d: 'withdraw' } as Readonly<Record<string, string>>,
+  written: {
+    MedicationRequest: 'prescriptions',
+    Observation: 'measurements',
+    QuestionnaireResponse: 'answers to questionnaires',
+  } as Readonly<Record<string, string>>,
   everything: 'All kinds of record',
   only: (kind: string, codes: string): string => `${kind}: only ${codes}`,
   /** US Core's categories. */
@@ -31,7 +40,7 @@ export const text = {
   several: (place: string): string =>
     `${place} and the app learn that the records you choose are all yours. Other hospitals may work that out too.`,
   noHospital: 'Choose at least one hospital.',
-  offline: 'It may also read while I am not using it',
+  offline: 'It may also do this while I am not using it',
   decrypts: (place: string, app: string): string =>
     `The gateway of ${place}, a computer that it runs, decrypts these records for ${app}. Both can see them, and the app can keep a copy.`,
   canStop:

@@ -21,6 +21,7 @@ export const text = {
     redirectUris: 'Redirect addresses',
     launchUrl: 'Launch address',
     origins: 'Origins',
+    mayWrite: 'People may let this application write',
     endpoints: 'Subscription endpoints',
   },
   hints: {

@@ -1,7 +1,8 @@
 // Patient scopes and granular scopes, and which Patients may be joined.
 import fc from 'fast-check'
 import t from 'tap'
-import { APPLICATION_SCOPES, ReadScopes, Scopes } from '../../gateway/auth/scopes.ts'
+import { withinLimit, writeLimitOf } from '../../gateway/apps/write-scopes.ts'
+import { READ_ONLY_SCOPE, ReadScopes, Scopes } from '../../gateway/auth/scopes.ts'
 import { areOnePerson } from '../../gateway/fhir/interactions/hospitals.ts'
 import { filterOf } from '../../gateway/fhir/interactions/open-reading.ts'
 
@@ -26,7 +27,7 @@ t.test('a request is cut to the registration', async (t) => {
     ['user/Condition.rs?category=a', 'user/Condition.rs?category=b', ''],
   ])
     t.equal(new Scopes(registered).narrow(asked), granted, asked)
-  t.equal(APPLICATION_SCOPES.narrow('launch user/*.cruds'), 'launch user/*.rs')
+  t.equal(new Scopes(READ_ONLY_SCOPE).narrow('launch user/*.cruds'), 'launch user/*.rs')
   for (const query of ['', '&', 'code', 'code=', 'code=|', 'code=a,', 'code:not=a', 'date=2020'])
     t.equal(new Scopes('user/*.rs').narrow(`user/Condition.rs?${query}`), '', query)
 })
@@ -35,6 +36,16 @@ t.test('limited scopes allow nothing where their limits are not enforced', async
   const scopes = new Scopes('patient/*.cruds system/*.cruds?category=a')
   t.notOk([...'cruds'].some((each) => scopes.allows('Condition', each)))
   t.notOk(await sees('patient/*.rs', resource('Condition', 'a'), 's', false))
+})
+
+t.test("a clinician's application writes no more than staff who sign in", async (t) => {
+  const granted = (scopes) =>
+    withinLimit(writeLimitOf({ openId: { scopes } }, false), 'patient/*.*')
+  t.equal(granted('user/*.rs'), 'patient/*.rs')
+  t.equal(
+    granted('user/Flag.crs user/Patient.* user/Goal.c?code=a'),
+    'patient/*.rs patient/Flag.crs',
+  )
 })
 
 t.test('scopes add up, and the parameters of one must all match', async (t) => {

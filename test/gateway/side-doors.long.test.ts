@@ -1,29 +1,29 @@
 // Operations under applications' tokens and granular scopes, and writes that must open nothing.
-import { hash, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import t from 'tap'
 import { mergeAccounts } from '../../client/actions/merges.ts'
 import * as stele from '../../client/index.ts'
-import { approveAppAsPatient, ordinaryResources } from '../../client/portal/index.ts'
+import { ordinaryResources } from '../../client/portal/index.ts'
 import { linkFinder } from '../../gateway/fhir/read/ledger-links.ts'
 import { provenanceId } from '../../gateway/fhir/us-core/provenance.ts'
+import { registerApplication } from '../helpers/applications.ts'
 import { eventually } from '../helpers/dev.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { newPerson } from '../portal/apps/scene.ts'
+import { applicationWrites } from './application-writes.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 300_000 }
-const BACK = 'http://127.0.0.1/never-opened'
 const PATCH = { 'content-type': 'application/json-patch+json' }
 const meta = {
   security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
 }
 const system = `urn:uuid:${randomUUID()}`
 const net = await startSampleNetwork(t, { members: 2 })
-const { fhir, portal } = net.gateway(1)
-const app = await registerClient(net, 1, {
+const app = await registerApplication(net, 1, {
   scopes: 'launch/patient patient/*.rs',
-  redirectUris: [BACK],
+  mayWrite: false,
 })
 const desk = await registerClient(net, 1, { role: 'physician' })
 
@@ -61,40 +61,7 @@ async function newPatient(number) {
   return { ...person, id, subject: { reference: `Patient/${id}` } }
 }
 
-/** Does what the application, its browser and the patient would. */
-async function connect(sharer, scope) {
-  const verifier = randomUUID() + randomUUID()
-  const common = { client_id: app.id, redirect_uri: BACK }
-  const query = new URLSearchParams({
-    ...common,
-    response_type: 'code',
-    state: randomUUID(),
-    scope,
-    aud: fhir,
-    code_challenge_method: 'S256',
-    code_challenge: hash('sha256', verifier, 'base64url'),
-  })
-  const { headers } = await fetch(new URL(`/auth/authorize?${query}`, fhir), { redirect: 'manual' })
-  const cookie = headers
-    .getSetCookie()
-    .map((each) => each.split(';')[0])
-    .join('; ')
-  const until = new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10)
-  const request = headers.get('location').split('request=')[1]
-  const choices = { topics: [], withUnsorted: false, until }
-  const approval = { request, scope, sharer, members: [1], choices, saveWallet: async () => {} }
-  const { url } = await approveAppAsPatient(sharer.client, { member: 1, portal }, approval)
-  const back = await fetch(url, { redirect: 'manual', headers: { cookie } })
-  const code = new URL(back.headers.get('location')).searchParams.get('code')
-  const body = new URLSearchParams({
-    ...common,
-    grant_type: 'authorization_code',
-    code_verifier: verifier,
-    code,
-  })
-  const answer = await (await fetch(new URL('/auth/token', fhir), { method: 'POST', body })).json()
-  return { authorization: `Bearer ${answer.access_token}` }
-}
+const connect = (sharer, scope) => app.asPatient(sharer, scope)
 
 const ilka = await newPatient('S-101')
 const { subject } = ilka
@@ -382,6 +349,8 @@ await t.test(
     await ok('DELETE', reference)
   },
 )
+
+await t.test('applications write', { timeout: 1_800_000 }, (t) => applicationWrites(t, net))
 
 await t.test('leaves the shared gateway as it was', LONG, async () => {
   await stele.revokeConsent(ilka.client, consent)

@@ -73,6 +73,7 @@ const valuesOf = (patient, word) => ({
   invitations: { [word]: { invitee: { kind: 'patient' }, account: patient, createdMs: LATER } },
   mismatches: { [`caller ${patient}`]: { [word]: LATER } },
   'patient-uploads': { [patient]: [{ id: word }] },
+  'patient-writes': { [patient]: { [word]: 1 } },
   'record-reports': { [patient]: [{ subject: patient, record: 'reported', message: word }] },
   'studies-cases': { [patient.slice(0, 8)]: { times: { [patient]: [1] } } },
   'studies-optouts': { [patient.slice(0, 8)]: [patient] },

@@ -1,15 +1,19 @@
 // What an uploaded document may hold, a patient's limits, and the life of a report, without a network.
+import { EventEmitter } from 'node:events'
 import t from 'tap'
 import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
+import { summarize } from '../../clinical/summary/summarize.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { forbidden } from '../../gateway/core/refusal.ts'
+import { ApplicationLimits, checkPatientsResource } from '../../gateway/fhir/write/app-limits.ts'
+import { mark } from '../../gateway/fhir/write/app-marks.ts'
 import { planDocument } from '../../gateway/portal/documents/document-chart.ts'
 import {
   contentTypeOf,
   documentReference,
   readDocument,
 } from '../../gateway/portal/documents/document-content.ts'
-import { DocumentLimits } from '../../gateway/portal/documents/document-limits.ts'
+import { DocumentLimits } from '../../gateway/core/document-limits.ts'
 import { withUploadPlan } from '../../gateway/portal/imports/import-plan.ts'
 import { ReportStore } from '../../gateway/portal/documents/reports-store.ts'
 import { judgeInThread } from '../../interop/labels/document-thread.ts'
@@ -177,4 +181,57 @@ t.test("the gateway does not wait while a patient's files are read", SLOW, async
     t.match(labeller.judge('DocumentReference', late), { confidentiality }, 'out of time')
   }
   t.equal(waits().length, 0)
+})
+
+t.test("a patient's applications are bounded for a year, across restarts", SLOW, async (t) => {
+  const { clock, start } = setUp(t)
+  const count = (...sizes) => new ApplicationLimits(start()).count('ana', sizes)
+  await count(9_998 * 20_000, 1)
+  clock.ms += 364 * DAY_MS
+  await t.rejects(count(20_001), { code: 'DOCUMENT_LIMIT_REACHED' })
+  await count(1)
+  await t.rejects(count(1), { status: 409 })
+  clock.ms += DAY_MS
+  await count(1)
+  for (const valueAttachment of [{ data: 'AAAA' }, { url: 'data:application/pdf;base64,AAAA' }])
+    t.throws(() => checkPatientsResource({ extension: [{ valueAttachment }] }), { status: 403 })
+})
+
+t.test("an application's body holds its room until its work ends", async (t) => {
+  const limits = new ApplicationLimits(undefined)
+  function send(account, isPatient = true) {
+    const request = { headers: { 'content-length': 16 * 2 ** 20 } }
+    const raw = new EventEmitter()
+    limits.reserve({ account, isPatient }, request, { raw })
+    return { request, close: () => raw.emit('close') }
+  }
+  const { request, close } = send('a')
+  await limits.during(request, async () => {
+    close()
+    t.throws(() => send('a'), { status: 429 })
+  })
+  send('a').close()
+  for (const account of 'abcd') send(account)
+  t.throws(() => send('e'), { status: 429 })
+  t.ok(send('nurse', false))
+})
+
+t.test("a patient's reading is in no summary", async (t) => {
+  const reading = (value, day) => ({
+    resourceType: 'Observation',
+    status: 'final',
+    code: { coding: [{ system: 'http://loinc.org', code: '4548-4' }] },
+    effectiveDateTime: `2029-12-${day}`,
+    valueQuantity: { value, code: '%' },
+  })
+  const laboratory = reading(9, 10)
+  const hers = reading(5, 20)
+  mark(hers, { client: 'diary', isPatient: true }, SCAN.patient)
+  const told = (...all) => [
+    summarize(
+      all.map((json, at) => ({ json, source: 'City', record: `${at}` })),
+      { nowMs: NOW_MS },
+    ).results,
+  ]
+  t.same(told(laboratory, hers), told(laboratory))
 })

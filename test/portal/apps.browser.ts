@@ -10,6 +10,7 @@ import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { approvalRules } from './apps/rules.ts'
 import { addResults, BORN, HOME, newPerson, startApp, write } from './apps/scene.ts'
+import { plotted, saveWeight, sendVitals, startVitalsApp } from './apps/vitals.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
@@ -20,9 +21,9 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
   const net = await startSampleNetwork(t, { members: 2 })
   const { portal } = net.gateway(HOME)
   const [openDevice, startOf] = await Promise.all([startBrowser(t), startApp(t, net)])
+  const vitalsApp = await startVitalsApp(t, net)
 
-  async function invite(member) {
-    const identifier = { system: 'urn:example:mrn', value: randomUUID() }
+  async function invite(member, identifier = { system: 'urn:example:mrn', value: randomUUID() }) {
     const { link, account } = await createInvitation(
       net.institution(member).client,
       { member, portal: net.gateway(member).portal },
@@ -157,7 +158,48 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await signInAs(tab, 'Dr Rao')
     await press(tab, 'Allow')
     t.equal(await outcomeOn(tab), 'Done for Dr Rao: Sodium 2')
+
+    await page.goto(vitalsApp)
+    await signInAs(page, 'Dr Rao')
+    await press(page, /Olga Lind/)
+    await see(page, 'It writes under your name, only at Lakeside Clinic')
+    await press(page, 'Allow')
+    await plotted(page)
+    t.same(await saveWeight(page, 64), [64])
     await Promise.all([page, desk].map((each) => each.context().close()))
+  })
+
+  await t.test('an application plots what came by HL7, and writes back', LONG, async (t) => {
+    const identifier = { system: `urn:uuid:${randomUUID()}`, value: 'V-1' }
+    const [page, { link }] = await Promise.all([openDevice(portal), invite(HOME, identifier)])
+    await sendVitals(net, identifier)
+    await addPasskeyDevice(page)
+    await joinWithPasskey(page, link, BORN)
+    await page.goto(vitalsApp)
+    await unlockWithPasskey(page)
+    await see(page, 'Add measurements')
+    await see(page, /goes into your records at Lakeside Clinic, marked “From the patient”/)
+    await page.getByRole('checkbox', { name: /^Add, change,? and withdraw documents/ }).uncheck()
+    await checkScreen(t, page, 'app-writes')
+    await press(page, 'Allow')
+    t.same(await plotted(page), [
+      [74, 72],
+      [142, 131],
+      [91, 84],
+    ])
+    t.equal(
+      await page.evaluate(() => window.smart.state.tokenResponse.scope),
+      'launch/patient patient/Observation.rs patient/Observation.c',
+    )
+    t.same(await saveWeight(page, 70.5), [74, 72, 70.5])
+
+    await page.goto(`${portal}/#/records`)
+    await unlockWithPasskey(page)
+    await press(page, /^Results$/)
+    const row = await page.getByRole('row', { name: /From the patient/ }).innerText()
+    t.match(row, '70.5')
+    t.notMatch(row, '72', "apart from the hospital's weights")
+    await page.context().close()
   })
 
   await approvalRules(t, net)

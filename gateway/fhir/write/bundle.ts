@@ -13,6 +13,7 @@ import { parseBody } from './body.ts'
 import { isDocument, storeDocument } from './document.ts'
 import { changeOf } from './existing.ts'
 import { PATCH_LIMITS } from './json-patch.ts'
+import { Lookups } from './lookups.ts'
 import {
   etagOf,
   locationOf,
@@ -128,7 +129,8 @@ async function stepsOf(
   // Reads come after the commit, when it is too late to refuse the transaction.
   for (const url of isBatch || !steps.some(isWrite) ? [] : reads) {
     const type = /^\/?([A-Za-z]*)/.exec(url)![1]!
-    if (!caller.scopes.allows(type, 'r') && !caller.scopes.allows(type, 's'))
+    const { scopes } = (await new Lookups(context, caller).reading('s')).caller
+    if (!scopes.allows(type, 'r') && !scopes.allows(type, 's'))
       throw forbidden(`the token lacks the scope ${type}.rs`)
   }
   return steps

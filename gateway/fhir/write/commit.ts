@@ -51,10 +51,11 @@ export interface Change {
 /** The new version of each record, by its id in hex. */
 export type Versions = Map<string, number>
 
-export const authorshipOf = ({ details, client }: Caller): Authorship => ({
-  writer: details.who,
-  writerAccount: toHex(client.signer().id),
-})
+export function authorshipOf({ details, client, grant: { author } }: Caller): Authorship {
+  if (author === undefined) return { writer: details.who, writerAccount: toHex(client.signer().id) }
+  const person = author.isPatient ? 'The patient' : details.who
+  return { writer: `${person} (${details.device})`, writerAccount: author.account }
+}
 
 interface CommitParts {
   readonly by: Authorship

@@ -13,7 +13,7 @@ import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { tooLarge } from '../../core/refusal.ts'
-import { outcomeOf, type OutcomeIssue } from '../http.ts'
+import { outcomeOf, type OutcomeIssue, refuseApplications } from '../http.ts'
 import { importedWrite, uuidFrom, type Imported } from './imported.ts'
 import { asRefusal, noPatient } from './refusals.ts'
 import { groupedWarnings, writeWarning } from './responses.ts'
@@ -40,6 +40,7 @@ export async function fileDocument(
   body: Uint8Array,
   bundle: JsonObject,
 ): Promise<{ readonly outcome: object; readonly composition: Written | undefined }> {
+  refuseApplications(caller)
   const warnings = new WarningList()
   const entries = await entriesOf(caller, body, bundle, warnings.add).catch((error: unknown) => {
     throw asRefusal(error) ?? error

@@ -7,7 +7,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
 import { absent, unlinked } from '../interactions/instance.ts'
-import { RequestReading } from '../read/reading.ts'
+import type { RequestReading } from '../read/reading.ts'
 import { referencesIn } from '../read/references.ts'
 import type { Served } from '../read/served.ts'
 import { parseProvenanceId } from '../us-core/provenance.ts'
@@ -27,25 +27,27 @@ export async function changeOf(
 ): Promise<Write> {
   let write: Write = { resource: {}, type: '', isUpdate: false, fullUrl: request.fullUrl }
   await refusing([write], async () => {
-    const reading = new RequestReading(context, caller, { usesSession: true })
-    const served = await findExisting(reading, request)
+    const reading = await new Lookups(context, caller).reading('r')
+    const served = await findExisting(caller, reading, request)
     if (request.method === 'DELETE') write = { ...write, fullUrl: undefined, deletes: { served } }
     else if (served === undefined) throw notFound()
-    else write = await patchOf(reading, request, served, patch)
+    else write = await patchOf(caller, reading, request, served, patch)
   })
   return write
 }
 
 /** Undefined if a condition has no match, or if the caller deletes it once more. */
 async function findExisting(
+  caller: Caller,
   reading: RequestReading,
   { method, url, ifMatch }: WriteRequest,
 ): Promise<Served | undefined> {
-  const { context, caller } = reading
+  const { context } = reading
   const isDelete = method === 'DELETE'
   const { type, inUrl, query } = readUrl(url)
-  for (const each of isDelete ? (['d'] as const) : (['u', 'r'] as const))
-    requireScope(caller, type, each)
+  requireScope(caller, type, isDelete ? 'd' : 'u')
+  // The refusal would tell an application that another's record exists.
+  if (!isDelete || caller.grant.connection !== undefined) requireScope(reading.caller, type, 'r')
   if (isDelete && type === 'Patient')
     throw notWritable('a Patient cannot be withdrawn; merge a duplicate, or erase the chart')
   const lookups = new Lookups(context, caller)
@@ -72,6 +74,7 @@ async function findExisting(
 
 /** The patch sees what a read shows. What it leaves alone goes back to its stored form. */
 async function patchOf(
+  caller: Caller,
   reading: RequestReading,
   { fullUrl }: WriteRequest,
   served: Served,
@@ -87,7 +90,7 @@ async function patchOf(
   if (json['id'] !== shown['id']) throw badRequest('a patch cannot change the id')
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
   const asked = { method: 'PUT', url: `${type}/${id}`, ifMatch: `${version}`, fullUrl }
-  const write = writeOf(reading.caller, asked, { ...json, id }, issues)
+  const write = writeOf(caller, asked, { ...json, id }, issues)
   if (served.size === undefined) return write
 
   // Other records, and the patient's rules, know an imported record and its visit by their old names.

@@ -1,4 +1,5 @@
 /** Has the importer's planner describe and label the rewritten resources of one request. */
+import { applicationOf } from '../../../clinical/origin.ts'
 import { referenceNames } from '../../../interop/fhir/citations.ts'
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { ImportPlan, type PlannedResource } from '../../../interop/fhir/plan.ts'
@@ -32,9 +33,12 @@ export function labelDrafts(
   security: readonly unknown[],
   labeller: Labeller,
 ): PlannedResource[] | undefined {
-  const judged = new Map<unknown, WriteDraft['judgedFiles']>()
-  const judge: Labeller['judge'] = (type, json, follow) =>
-    labeller.judge(type, json, (url, path) => !!(judged.get(json)?.has(url) || follow?.(url, path)))
+  const judged = new Map<unknown, WriteDraft>()
+  const judge: Labeller['judge'] = (type, json, follow) => {
+    const { write, judgedFiles } = judged.get(json) ?? {}
+    const own = write?.labeller ?? labeller
+    return own.judge(type, json, (url, path) => !!(judgedFiles?.has(url) || follow?.(url, path)))
+  }
   const planner = new Planner({
     labeller: { ...labeller, judge },
     spool: memorySpool(),
@@ -45,10 +49,11 @@ export function labelDrafts(
   for (const ofChart of groupBy(entries, ({ draft }) => draft.account).values()) {
     const bundle = { type: 'collection', security }
     planner.add(
-      ofChart.map(({ draft: { write, resource, judgedFiles }, entry }) => {
+      ofChart.map(({ draft, entry }) => {
+        const { write, resource } = draft
         const text = JSON.stringify(resource)
         const json = JSON.parse(text) as JsonObject
-        judged.set(json, judgedFiles)
+        judged.set(json, draft)
         const bytes = Buffer.from(text)
         const fullUrl = write.patches?.source?.fullUrl
         return { resourceType: write.type, json, bytes, entry, bundle, ...(fullUrl && { fullUrl }) }
@@ -81,12 +86,14 @@ function named(
     ...referenceNames(write.standsFor),
   ]
   const { citedAs } = planned
+  // An application could choose the name of another record, and close all that cites it.
+  const takesNames = citedAs.length > 0 && applicationOf(write.resource) === undefined
   return {
     ...planned,
     name: `${write.type}/${record}`,
     digest,
     isCurrent: true,
-    citedAs: citedAs.length === 0 ? [] : [...new Set([...citedAs, ...senderNames])],
+    citedAs: takesNames ? [...new Set([...citedAs, ...senderNames])] : citedAs,
     ...(otherNames.length > 0 && { otherNames: { [`${write.type}/${planned.id}`]: otherNames } }),
   }
 }

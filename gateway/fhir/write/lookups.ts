@@ -1,5 +1,6 @@
 /** What one request asks about stored data. Every search runs under the caller's account. */
 import { followChartLog } from '../../../client/charts/log-cache.ts'
+import { applicationOf } from '../../../clinical/origin.ts'
 import {
   toIdentity,
   type PatientIdentity,
@@ -11,14 +12,19 @@ import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { isBackupCopy } from '../../../primitives/calls/chart-log.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { findResources } from '../interactions/interactions.ts'
+import { openReading } from '../interactions/open-reading.ts'
 import { EarlyLogs } from '../../core/early-logs.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { Aliases, type Alias } from '../aliases.ts'
 import { isLedgerId, prefixOf } from '../ids.ts'
 import { subjectOf } from '../locate.ts'
 import { subjectOfPrefix, subjectOfRecord } from '../chart-facts.ts'
+import { RequestReading } from '../read/reading.ts'
+import type { Served } from '../read/served.ts'
 import { allAccountsOf } from '../readable.ts'
+import { findMatches } from '../search/find.ts'
+import { parametersOf } from '../search/parameters.ts'
+import { parseQuery } from '../search/query.ts'
 import { OpenChart } from './chart.ts'
 import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
@@ -47,6 +53,13 @@ export class Lookups {
 
   maySearch(type: string): boolean {
     return this.#caller.scopes.allows(type, 's')
+  }
+
+  /** What a write reads. Only an application's patient scopes and granular scopes count for that. */
+  async reading(permission: 'r' | 's'): Promise<RequestReading> {
+    return this.#caller.grant.connection === undefined
+      ? new RequestReading(this.#context, this.#caller, { usesSession: true })
+      : openReading(this.#context, this.#caller, permission)
   }
 
   /** The server's id for one that a client chose. */
@@ -157,7 +170,7 @@ export class Lookups {
    * The id of the only match that the caller may read, within `chart` if one is given. With
    * `isRepeated`, an earlier answer in this request is good enough.
    */
-  match(
+  async match(
     type: string,
     query: string,
     {
@@ -165,7 +178,8 @@ export class Lookups {
       isRepeated = false,
     }: { readonly chart?: OpenChart; readonly isRepeated?: boolean } = {},
   ): Promise<string | undefined> {
-    requireScope(this.#caller, type, 's')
+    const reading = await this.reading('s')
+    requireScope(reading.caller, type, 's')
     const parameters = new URLSearchParams(query)
     // A search ignores these, so the condition would match more than its sender meant.
     if (
@@ -176,7 +190,10 @@ export class Lookups {
       if (chart !== undefined && isNew(chart)) return undefined
       if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
       const options = { isLocal: true, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
-      const found = await findResources(this.#context, this.#caller, type, parameters, options)
+      const known = await parametersOf(type)
+      const found = await findMatches(reading, parseQuery(type, parameters, known), known, options)
+      // A record that did not open must not count as absent.
+      reading.requireSettled()
       if (chart?.isInstitutionChart === false) this.#matches += found.length
       // A reference may lead into a merged account. A write has gone to its match already.
       const accounts =
@@ -184,11 +201,22 @@ export class Lookups {
         (isRepeated && !chart.isInstitutionChart
           ? await this.accounts(chart.account)
           : [chart.account])
-      const own = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+      const own = found
+        .filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+        .filter((each) => parameters.has('_id') || this.#mayMatch(each))
       if (own.length > 1) throw severalMatches()
       return own[0]?.id
     }
     return isRepeated ? this.#once(`match ${chart?.account} ${type}?${query}`, search) : search()
+  }
+
+  /**
+   * An application's conditions match only its own records, and nobody else's match those. Otherwise
+   * it could take an identifier first, and the hospital's conditional create would store nothing.
+   */
+  #mayMatch({ json, writerAccount }: Served): boolean {
+    const { author } = this.#caller.grant
+    return applicationOf(json) === author?.client && (!author || author.account === writerAccount)
   }
 
   #once<T>(question: string, ask: () => Promise<T>): Promise<T> {

@@ -15,8 +15,10 @@ import { recognise } from '../../../interop/fhir/record.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
+import type { Author } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, type Refusal } from '../../core/refusal.ts'
+import { ownerTagsOf } from './app-marks.ts'
 import { OpenCharts, type OpenChart } from './chart.ts'
 import type { ChosenIds } from './chosen-ids.ts'
 import type { Change } from './commit.ts'
@@ -43,6 +45,8 @@ export interface PrepareParts {
   readonly security: readonly unknown[]
   readonly takesAnyId: boolean
   readonly by: Authorship
+  /** Set if an application writes. It lowers no level, and changes no other record. */
+  readonly author: Author | undefined
   /** The writes are the entries of one document. */
   readonly isDocument: boolean
 }
@@ -182,11 +186,12 @@ export class Preparation {
   /** Another program may write after the check. Then nothing is stored in that chart. */
   #asWritten(resource: PlannedResource, target: WriteTarget): PlannedResource & WrittenResource {
     const { write } = target.homed
+    const { author, lookups } = this.#parts
     const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
     // A level may have come from a bundle or an importer's option, which the content does not show.
     const { stored, scope } = target.chart
     const floor =
-      write.patches || write.isCopy
+      write.patches || write.isCopy || author
         ? new TaggedChart(stored, scope).levelUnder(resource.name)
         : write.inExport?.floor
     return {
@@ -196,8 +201,8 @@ export class Preparation {
         write.type === 'Composition' && { madeInto: this.#entriesOf(target) }),
       by: this.#parts.by,
       sentUpdated: textAt(write.resource, 'meta.lastUpdated'),
-      moreTags: conditionTagsOf(write),
-      mayChange: AFFECTED_TYPES.filter((type) => this.#parts.lookups.mayUpdate(type)),
+      moreTags: author ? ownerTagsOf(author) : conditionTagsOf(write),
+      mayChange: AFFECTED_TYPES.filter((type) => !author && lookups.mayUpdate(type)),
       onlyAfter: latestVersion(target.place),
     }
   }

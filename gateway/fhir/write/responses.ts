@@ -3,7 +3,8 @@ import { groupLines, type ImportWarning, type WarningList } from '../../../inter
 import type { Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { informed, outcomeOf, type OutcomeIssue } from '../http.ts'
-import { readResource } from '../interactions/interactions.ts'
+import { readVersion } from '../interactions/instance.ts'
+import { Lookups } from './lookups.ts'
 import type { Written } from './results.ts'
 import type { Write } from './write.ts'
 
@@ -53,6 +54,8 @@ export async function representationOf(
   caller: Caller,
   { resource, type, id }: Written,
 ): Promise<object | undefined> {
-  if (resource !== undefined || !caller.scopes.allows(type, 'r')) return resource
-  return (await readResource(context, caller, type, id))?.json
+  if (resource !== undefined) return resource
+  const reading = await new Lookups(context, caller).reading('r')
+  if (!reading.caller.scopes.allows(type, 'r')) return undefined
+  return (await readVersion(reading, type, id))?.json
 }

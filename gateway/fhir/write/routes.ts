@@ -2,11 +2,12 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { Refusal, tooLarge } from '../../core/refusal.ts'
-import { authenticate, refuseApplications } from '../http.ts'
+import { forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
+import { authenticate, grantOf, refuseApplications } from '../http.ts'
 import { limitValues } from '../json.ts'
 import { Unfiled } from '../unfiled.ts'
 import { WriteAdmission } from './admission.ts'
+import { ApplicationLimits } from './app-limits.ts'
 import { Journal } from './journal.ts'
 import { keepOpen, WriteLoad } from './load.ts'
 import { mismatchStore } from './mismatches.ts'
@@ -73,7 +74,8 @@ export async function serveWrites(
       .service(Journal)
       .finish(async (change) => (await import('./commit.ts')).replay(context, change)),
   )
-  context.keepSwept(mismatchStore(context), context.service(Unfiled).store())
+  const limits = context.service(ApplicationLimits)
+  context.keepSwept(mismatchStore(context), context.service(Unfiled).store(), limits.store())
   const load = new WriteLoad()
   const route = (
     server: FastifyInstance,
@@ -82,23 +84,29 @@ export async function serveWrites(
     answer: Handler,
   ): void => {
     const hooks = context.service(WriteAdmission).hooks(async (request, caller) => {
+      if (url.includes('$')) refuseApplications(caller)
+      const { connection, author } = caller.grant
       // A batch may only read.
-      if (url !== '') refuseApplications(caller)
+      if (url !== '' && connection !== undefined && author === undefined)
+        throw forbidden('this application has no scope to write')
       checkHeaders(request, accepted)
       if (url !== '' && !url.endsWith('$validate'))
         await context.service(Availability).require('writes')
       load.requireRoom(0)
     })
     const handler: Handler = (request, reply) =>
-      load.runWith(request.body, () => answer(request, reply))
+      limits.during(request, async () => load.runWith(request.body, () => answer(request, reply)))
     server.route({
       method,
       url: `/fhir${url}`,
       bodyLimit: accepted.bytesMax,
       ...hooks,
-      // An import's body goes to disk.
-      preParsing: async (request, reply, body) =>
-        accepted === NDJSON ? body : load.receive(request, reply),
+      preParsing: async (request, reply, body) => {
+        const { author } = await grantOf(context, request)
+        if (author !== undefined) limits.reserve(author, request, reply)
+        // An import's body goes to disk.
+        return accepted === NDJSON ? body : load.receive(request, reply)
+      },
       onError: keepOpen,
       handler,
     })

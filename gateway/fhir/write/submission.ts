@@ -9,7 +9,7 @@ import { fromHex } from '../../../primitives/bytes.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { Refusal, tooLarge } from '../../core/refusal.ts'
-import { baseUrlOf } from '../http.ts'
+import { baseUrlOf, refuseApplications } from '../http.ts'
 import { findResources, readResource } from '../interactions/interactions.ts'
 import type { FhirJson } from '../json.ts'
 import { Lookups } from './lookups.ts'
@@ -130,6 +130,7 @@ export async function prepareSubmission(
   const sets = resources.filter(isSubmissionSet)
   // The validator refuses a malformed list of entries.
   if (sets.length !== 1 || !Array.isArray(bundle['entry'])) return 0
+  refuseApplications(caller)
   const relative = (url: string): string =>
     url.replace(`${baseUrlOf(context)}/`, '').replace(/^\/|\/_history\/\d+$/g, '')
   const documents = resources.filter(({ resourceType }) => resourceType === 'DocumentReference')

@@ -31,6 +31,7 @@ import { baseUrlOf } from '../http.ts'
 import { Aliases } from '../aliases.ts'
 import { isLedgerId } from '../ids.ts'
 import { CATALOGUE_TYPES, Unfiled } from '../unfiled.ts'
+import { rulesFor, type WriteRules } from './app-rules.ts'
 import { OpenCharts } from './chart.ts'
 import { ChosenIds } from './chosen-ids.ts'
 import { authorshipOf } from './commit.ts'
@@ -80,8 +81,11 @@ export async function transact(
   options: TransactOptions,
 ): Promise<ReadonlyMap<Write, Written>> {
   // The ids in a document are its author's, but only this gateway can have named an upload.
-  const writes = await withCopies(context, caller, sent, options.patient && 'Binary')
+  const onlyType = options.patient && 'Binary'
+  // A chart's copy from the catalogue is not an application's to change.
+  const writes = caller.grant.author ? sent : await withCopies(context, caller, sent, onlyType)
   const run = new Run(context, caller, writes, options)
+  await run.rules.admit(writes)
   // Two requests must not give one alias to two resources.
   const named = writes.filter(({ id, type, isCopy }) => id && (!isCopy || type === 'Binary'))
   const ids = named.map(({ type, id }) => `alias ${type}/${id}`)
@@ -114,6 +118,7 @@ const deletedBy = (writes: readonly Write[]) =>
   writes.flatMap(({ deletes }) => deletes?.served ?? [])
 
 class Run {
+  readonly rules: WriteRules
   readonly #context: GatewayContext
   readonly #caller: Caller
   readonly #writes: readonly Write[]
@@ -134,6 +139,7 @@ class Run {
     this.#options = options
     this.#lookups = new Lookups(context, caller)
     this.#siblings = new Siblings(writes, baseUrlOf(context))
+    this.rules = rulesFor({ context, caller, lookups: this.#lookups, siblings: this.#siblings })
     this.#institutionChart = toHex(context.institution.client.signer().id)
   }
 
@@ -188,7 +194,9 @@ class Run {
       lookups,
       accounts: new Map([...patients].map(([write, { account }]) => [write, account])),
       institutionChart,
+      // What a patient adds stays hers if a merge is undone.
       followMerge: (each) =>
+        this.#caller.grant.author?.isPatient ||
         [...each.homes].some((home) => provisional.has(home))
           ? Promise.resolve()
           : followMerge(each, lookups),
@@ -288,7 +296,9 @@ class Run {
     const preparation = new Preparation(homed, this.#prepareParts(patients), charts)
     for (const write of alone)
       await refusing([write], () => placeAlone(context, caller, lookups, write))
-    if (!(await preparation.draft()) || !(await preparation.check())) return undefined
+    if (!(await preparation.draft())) return undefined
+    await this.rules.checkTargets(preparation)
+    if (!isClean(homed.map(({ write }) => write)) || !(await preparation.check())) return undefined
     if (deleted.length > 0) await this.#checkDeletions(open, preparation)
     if (!isClean(open)) return undefined
     const linked = { siblings: this.#siblings, lookups, targets: preparation.targets }
@@ -297,6 +307,7 @@ class Run {
     const entries = drafts.flatMap(({ entry }) => entry ?? [])
     if (entries.length > 0) await refusing(alone, () => unfiled.requireRoom(entries))
     if (isClean(open)) await this.#rememberPatients(preparation, open, patients)
+    if (isClean(open)) await this.rules.count?.(preparation)
     if (!isClean(open)) return undefined
 
     const uploads = homed.flatMap(({ write }) => (write.unfiled?.owner ? write.unfiled : []))
@@ -323,6 +334,7 @@ class Run {
       security,
       takesAnyId: isImport,
       by: authorshipOf(this.#caller),
+      author: this.#caller.grant.author,
       isDocument: patient !== undefined,
     }
   }

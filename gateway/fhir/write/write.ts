@@ -2,6 +2,7 @@
 import { asText, type JsonObject } from '../../../interop/fhir/json.ts'
 import { linksOf, type Link } from '../../../interop/fhir/links.ts'
 import { UUID_URN } from '../../../interop/fhir/names.ts'
+import type { Labeller } from '../../../interop/labels/labeller.ts'
 import type { Issue } from '../../../interop/validation/validate.ts'
 import { RESOURCE_TYPES } from '../../../primitives/resource-types.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
@@ -34,7 +35,9 @@ export interface Write {
   readonly ifMatch?: number | undefined
   readonly fullUrl?: string | undefined
   /** Stands in for the UUID of a `fullUrl`. */
-  readonly uuid?: string | undefined
+  uuid?: string | undefined
+  /** Of a patient's document: knows the verdict on its files. */
+  labeller?: Labeller
   /** Of a document's entry: what identifies it in other documents. */
   businessNames?: readonly string[]
   /** Of a create that has no other name. Every attempt uses the same. */

@@ -9,7 +9,7 @@ import type {
 import { importChart } from '../../../institution/ingest/fhir-import.ts'
 import { everTagged } from '../../../institution/charts/log-index.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
-import { instanceOf } from '../../../institution/charts/resource-entry.ts'
+import { addedBy, instanceOf } from '../../../institution/charts/resource-entry.ts'
 import { NO_PACKS, readStoredChart } from '../../../institution/charts/stored-chart.ts'
 import type { PlannedResource } from '../../../interop/fhir/plan.ts'
 import { judgeInThread } from '../../../interop/labels/document-thread.ts'
@@ -18,7 +18,7 @@ import { recordIdOf, tagsOf } from '../../../primitives/calls/chart-log.ts'
 import type { WithdrawalReason } from '../../../primitives/calls/charts.ts'
 import { isWithinConfidentiality } from '../../../primitives/calls/labels.ts'
 import { errorCode } from '../../../primitives/error.ts'
-import { createTagDictionary, type TagMeaning } from '../../../privacy/tags.ts'
+import { createTagDictionary } from '../../../privacy/tags.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { labellerOf } from '../../core/labeller.ts'
 import { chartLock } from '../../core/locks.ts'
@@ -28,13 +28,6 @@ import { documentReference } from './document-content.ts'
 import { withUploadPlan } from '../imports/import-plan.ts'
 
 const SOURCE = { ...IMPORTER, value: 'portal' } as const
-
-/** No resource can give itself this tag. */
-const addedBy = ({ account }: Signer): TagMeaning => ({
-  kind: 'source',
-  system: 'urn:stele:added-by',
-  value: toHex(account),
-})
 
 const noChart = (): Refusal =>
   new Refusal(404, 'DOCUMENT_NO_CHART', 'this institution keeps no chart for the patient')
@@ -127,7 +120,7 @@ export async function storeDocument(
     if (chart === undefined) throw noChart()
     // Lists and consents go by the date on an old paper, not by the day of its upload.
     const { date } = document
-    const resource = { ...planned, ...(date && { date }), moreTags: [addedBy(signer)] }
+    const resource = { ...planned, ...(date && { date }), moreTags: [addedBy(by.writerAccount)] }
     await importChart(context.institution, chart, [resource], {
       source: SOURCE,
       by,
@@ -153,7 +146,9 @@ export function withdrawOwn(
     if (
       !chart ||
       !entry ||
-      !tagsOf(entry).some((tag) => equalBytes(tag, chart.tags.tagOf(addedBy(signer))))
+      !tagsOf(entry).some((tag) =>
+        equalBytes(tag, chart.tags.tagOf(addedBy(toHex(signer.account)))),
+      )
     )
       throw forbidden('only the person who added a document may withdraw it here')
     const withdrawal = { subject: chart.subject, records: [fromHex(record)], reason }

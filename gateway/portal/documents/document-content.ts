@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { Type } from 'typebox'
 import { DOCUMENT_KINDS, DOCUMENT_LIMITS as LIMITS } from '../../../client/portal/writing-terms.ts'
 import type { NewDocument } from '../../../client/portal/writing-terms.ts'
+import { FROM_PATIENT } from '../../../clinical/origin.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { checked } from '../../core/api.ts'
 import { badRequest, Refusal, tooLarge } from '../../core/refusal.ts'
@@ -47,11 +48,6 @@ const TYPES = {
   letter: loinc('51852-2', 'Letter'),
   scan: { text: 'Scanned document' },
   own: { text: 'Document from the patient' },
-}
-const FROM_PATIENT = {
-  system: 'http://terminology.hl7.org/CodeSystem/v3-ObservationValue',
-  code: 'PATRPT',
-  display: 'patient reported',
 }
 
 export function contentTypeOf(file: Uint8Array): string {

@@ -8,8 +8,7 @@ import { DOCUMENT_LIMITS, MISTAKES } from '../../../client/portal/writing-terms.
 import type { DocumentKind, NamedPatient } from '../../../client/portal/writing-terms.ts'
 import { catchUp } from '../../../client/proven-rows.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
-import { LICENCES } from '../../../primitives/calls/attributes.ts'
-import { readStanding } from '../../auth/standing.ts'
+import { requireLicence } from '../../auth/standing.ts'
 import type { PortalApi } from '../../core/api.ts'
 import { Availability } from '../../core/availability.ts'
 import type { GatewayContext } from '../../core/context.ts'
@@ -21,7 +20,7 @@ import { hasRole, type Signer } from '../../core/signatures.ts'
 import { readSignedBody, signedParamsOf } from '../../core/signed-body.ts'
 import { RECORDS_OFFICE } from '../../core/staff-methods.ts'
 import { LINE_BYTES_MAX, readDocument } from './document-content.ts'
-import { DocumentLimits, SMALL_BYTES } from './document-limits.ts'
+import { DocumentLimits, SMALL_BYTES } from '../../core/document-limits.ts'
 
 const addParams = Type.Object({ size: Type.Integer({ minimum: 0 }), sha256: hex32 }, CLOSED)
 const withdrawParams = Type.Object(
@@ -41,9 +40,7 @@ async function staffKinds(context: GatewayContext, signer: Signer): Promise<Docu
   if (hasRole(signer, RECORDS_OFFICE)) return ['scan']
   if (!signer.isOwn || !treatsPatients(signer))
     throw forbidden("only this institution's clinicians and records office may do that")
-  const { licence } = (await readStanding(context, signer.account)).held
-  if (licence?.value !== LICENCES.active || licence.untilMs <= Date.now())
-    throw barred('licence', 'the clinician has no active licence')
+  await requireLicence(context, signer.account)
   return ['note', 'letter', 'scan']
 }
 

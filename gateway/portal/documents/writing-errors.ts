@@ -4,7 +4,7 @@ export const WRITING_ERRORS = {
   DOCUMENT_NO_CHART:
     'The account is not a patient of this institution, or its chart is erased. Find the patient by their record number there.',
   DOCUMENT_LIMIT_REACHED:
-    'The patient has added as many documents or bytes as one institution takes in 365 days. Its records office can add more.',
+    'The patient or her applications have added as many records or bytes as one institution takes in 365 days. Its records office can add more.',
   DOCUMENT_REMOVED:
     'The document was stored, and then withdrawn or erased. To add it again, give it a new id.',
   REPORT_LIMIT_REACHED:

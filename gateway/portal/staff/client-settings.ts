@@ -3,7 +3,7 @@ import { createPublicKey, type webcrypto } from 'node:crypto'
 import { Type } from 'typebox'
 import { isPrivateJwk, type FhirClientSettings } from '../../../client/portal/clients.ts'
 import { DIRECTORY_LIMITS, printable } from '../../../primitives/staff-directory.ts'
-import { Scopes } from '../../auth/scopes.ts'
+import { ApplicationScopes } from '../../auth/scopes.ts'
 import { isSecure, plainUrl, settingsFault } from '../../clients/addresses.ts'
 import { mayBePublic } from '../../clients/public-fetch.ts'
 import { applicationFields, clientsSchema } from '../../config/auth.ts'
@@ -75,7 +75,7 @@ export function checkSettings(settings: FhirClientSettings): void {
   if (name !== printable(name).trim().toWellFormed().slice(0, DIRECTORY_LIMITS.charactersMax))
     throw badRequest('name must be one short line of text, without spaces around it')
   for (const scope of scopes.trim().split(/\s+/)) {
-    if (new Scopes(scope).narrow(scope) === '')
+    if (new ApplicationScopes(scope).narrow(scope) === '')
       throw badRequest(`scopes must be SMART scopes such as system/Patient.rs, not "${scope}"`)
   }
   if (keys !== undefined) checkKeys(keys)

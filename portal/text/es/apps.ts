@@ -9,9 +9,18 @@ export const text: typeof en.text = {
     `Necesita una cuenta de paciente o de profesional en ${place}. Vuelva a la aplicación y elija su hospital.`,
   ended: 'Esta solicitud terminó o es para otra persona. Empiece de nuevo en la aplicación.',
   asks: 'Pide leer',
-  asksHint: 'Desmarque lo que no deba recibir. No puede cambiar ningún registro.',
-  asksAll:
-    'Pide leer todos los tipos de registro. Usted puede darle menos. La aplicación no puede cambiar ningún registro.',
+  asksHint: 'Desmarque lo que no deba recibir.',
+  asksAll: 'Pide leer todos los tipos de registro. Usted puede darle menos.',
+  onlyReads: 'No puede añadir ni cambiar ningún registro.',
+  asksToWrite: 'Pide escribir',
+  writesHint: (place) =>
+    `Lo que añada irá a sus registros en ${place}, con la marca «Aportado por el paciente». No se avisa al personal, así que llame si es urgente. Solo puede cambiar o retirar lo que ella añadió. Desmarque lo que no deba hacer.`,
+  verbs: { c: 'añadir', u: 'cambiar', d: 'retirar' },
+  written: {
+    MedicationRequest: 'recetas',
+    Observation: 'mediciones',
+    QuestionnaireResponse: 'respuestas a cuestionarios',
+  },
   everything: 'Todos los tipos de registro',
   only: (kind, codes) => `${kind}: solo ${codes}`,
   codes: {
@@ -31,7 +40,7 @@ export const text: typeof en.text = {
   several: (place) =>
     `${place} y la aplicación sabrán que todos los registros que elija son suyos. Otros hospitales también podrían deducirlo.`,
   noHospital: 'Elija al menos un hospital.',
-  offline: 'También puede leer cuando no la estoy usando',
+  offline: 'También puede hacerlo cuando no la estoy usando',
   decrypts: (place, app) =>
     `Un servidor de ${place} descifra estos registros para ${app}. Ambos pueden verlos, y la aplicación puede guardar una copia.`,
   canStop:

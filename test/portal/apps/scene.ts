@@ -15,7 +15,7 @@ export const BORN = '1969-04-17'
 export const SCOPES = 'openid fhirUser offline_access launch launch/patient patient/*.rs'
 const RESTRICTED = { system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }
 
-const pageOf = (clientId) => `<!doctype html><script src="/client.js"></script><main></main>
+const diaryOf = (clientId) => `<!doctype html><script src="/client.js"></script><main></main>
 <script type="module">
   const show = (words) => (document.querySelector('main').textContent = words)
   const scope = new URLSearchParams(location.search).get('ask')
@@ -31,7 +31,7 @@ const pageOf = (clientId) => `<!doctype html><script src="/client.js"></script><
 </script>`
 
 /** Returns the address that starts a standalone launch for a scope. */
-export async function startApp(t, net) {
+export async function startApp(t, net, settings = {}, pageOf = diaryOf) {
   const id = `diary-${randomUUID()}`
   const script = readFileSync(await installSmartClient())
   const server = createServer(({ url }, response) => {
@@ -50,6 +50,7 @@ export async function startApp(t, net) {
     origins: [origin],
     redirectUris: [`${origin}/back`],
     launchUrl: start({ ask: 'launch openid fhirUser patient/Observation.read' }),
+    ...settings,
   })
   return (ask) => start({ ask, iss: net.gateway(HOME).fhir })
 }

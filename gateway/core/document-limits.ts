@@ -1,13 +1,13 @@
 /** Bounds the uploads in memory, and what one patient adds in a year. */
 import { LRUCache } from 'lru-cache'
-import { DOCUMENT_LIMITS as LIMITS } from '../../../client/portal/writing-terms.ts'
-import { toHex } from '../../../primitives/bytes.ts'
-import { DAY_MS } from '../../../primitives/time.ts'
-import type { GatewayContext } from '../../core/context.ts'
-import { BY_ACCOUNT } from '../../core/lifetime.ts'
-import { Refusal } from '../../core/refusal.ts'
-import type { Signer } from '../../core/signatures.ts'
-import type { Store } from '../../core/store.ts'
+import { DOCUMENT_LIMITS as LIMITS } from '../../client/portal/writing-terms.ts'
+import { toHex } from '../../primitives/bytes.ts'
+import { DAY_MS } from '../../primitives/time.ts'
+import type { GatewayContext } from './context.ts'
+import { BY_ACCOUNT } from './lifetime.ts'
+import { Refusal } from './refusal.ts'
+import type { Signer } from './signatures.ts'
+import type { Store } from './store.ts'
 
 /** Patients, staff's files and typed notes each have this much, so none can keep the others out. */
 const POOL_BYTES_MAX = 4 * LIMITS.bytesMax
@@ -48,12 +48,16 @@ export class DocumentLimits {
     return task().finally(() => this.#running.delete(upload))
   }
 
-  /** Counts first, so that a crash cannot store for free. A retry counts once, and a refusal not at all. */
-  async counted<T>(patient: string, id: string, size: number, task: () => Promise<T>): Promise<T> {
+  countTry(patient: string): void {
     const tries = (this.#tries.get(patient) ?? 0) + 1
     if (tries > TRIES_PER_HOUR)
       throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many uploads; try again in an hour')
     this.#tries.set(patient, tries)
+  }
+
+  /** Counts first, so that a crash cannot store for free. A retry counts once, and a refusal not at all. */
+  async counted<T>(patient: string, id: string, size: number, task: () => Promise<T>): Promise<T> {
+    this.countTry(patient)
     const store = await this.store()
     return store.exclusive(patient, async () => {
       const nowMs = this.#context.institution.client.nowMs()

@@ -1,0 +1,39 @@
+/** The most that a patient or a clinician can let an application write. */
+import { ApplicationScopes, READ_ONLY_SCOPE, resourceScopes } from '../auth/scopes.ts'
+import type { GatewayConfig } from '../config/config.ts'
+
+const PATIENT_TYPES: readonly string[] = [
+  'DocumentReference',
+  'Observation',
+  'QuestionnaireResponse',
+]
+
+/** Each is about one patient. Visits, files and drugs are left out, because other records depend on them. */
+const CLINICIAN_TYPES: readonly string[] = [
+  ...PATIENT_TYPES,
+  ...`AllergyIntolerance CarePlan ClinicalImpression Communication Condition DiagnosticReport
+  FamilyMemberHistory Flag Goal Immunization MedicationAdministration MedicationRequest
+  MedicationStatement Procedure RiskAssessment ServiceRequest Task`.split(/\s+/),
+]
+
+const atBothLevels = (rest: readonly string[]): string =>
+  rest.map((each) => `patient/${each} user/${each}`).join(' ')
+
+/** Where staff sign in to the FHIR API themselves, their applications write no more than they may. */
+export function writeLimitOf(
+  { openId }: Pick<GatewayConfig, 'openId'>,
+  isPatient: boolean,
+): string {
+  const most = atBothLevels(
+    (isPatient ? PATIENT_TYPES : CLINICIAN_TYPES).map((type) => `${type}.cud`),
+  )
+  if (isPatient || openId === undefined) return most
+  const ofStaff = resourceScopes(openId.scopes)
+    .filter(({ level, query }) => level !== 'patient' && query === '')
+    .map(({ type, permissions }) => `${type}.${permissions.join('')}`)
+  return new ApplicationScopes(atBothLevels(ofStaff)).narrow(most)
+}
+
+/** `scope` without the writes that lie beyond `limit`. */
+export const withinLimit = (limit: string, scope: string): string =>
+  new ApplicationScopes(`${READ_ONLY_SCOPE} ${limit}`).narrow(scope)

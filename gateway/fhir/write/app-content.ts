@@ -1,0 +1,96 @@
+/**
+ * What an application's resource may hold and cite. A reference is not harmless: it opens a file or
+ * a drug, passes a label on to a panel's members, and shows the label of its target.
+ */
+import { textAt } from '../../../clinical/json.ts'
+import { isPatientReported } from '../../../clinical/origin.ts'
+import { referenceNames } from '../../../interop/fhir/citations.ts'
+import { valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
+import { linksOf, type Link } from '../../../interop/fhir/links.ts'
+import { PROVIDER_TYPES, SHARED_TYPES } from '../../../interop/labels/elements.ts'
+import { forbidden } from '../../core/refusal.ts'
+import { isLedgerId } from '../ids.ts'
+import type { FhirJson } from '../json.ts'
+import { LITERAL } from './references.ts'
+import { noPatient } from './refusals.ts'
+import type { Siblings } from './siblings.ts'
+import type { Write } from './write.ts'
+
+/** These make their target a part of the resource, or replace it. */
+const CLAIMING = /^(?:result|hasMember|replaces|priorPrescription)$/
+/** Stele acts on its own URNs. Those of a sender's local codes are only names. */
+const RESERVED = /"\s*urn:stele:(?!hl7v2:facility:)/i
+
+/** A stored record that a resource refers to. */
+export interface Cited {
+  readonly type: string
+  readonly id: string
+  readonly mustBeOwn: boolean
+}
+
+const isParty = (type: string): boolean => PROVIDER_TYPES.has(type) || type === 'Device'
+
+/** The account, in hex. */
+export function patientOf(resource: JsonObject, siblings: Siblings): string {
+  const given = textAt(resource, 'subject.reference', 'patient.reference', 'for.reference')
+  const account = /^Patient\/([\da-f]{64})$/.exec(siblings.relative(given))?.[1]
+  if (account === undefined || siblings.find(given) !== undefined)
+    throw noPatient("an application must name the patient as Patient/ID, with the server's id")
+  return account
+}
+
+/** For a resource without the gateway's marks. */
+export function checkContent(resource: JsonObject, isPatient: boolean): void {
+  if (RESERVED.test(JSON.stringify(resource)))
+    throw forbidden('an application cannot use a system or an extension under urn:stele:')
+  if (isPatientReported(resource))
+    throw forbidden("only a patient's own application can mark a record as hers")
+  for (const each of valuesAt(resource, 'contained')) {
+    const type = textAt(each, 'resourceType')
+    if (isParty(type)) continue
+    if (type === 'Patient' || type === 'Binary' || (isPatient && type !== 'Questionnaire'))
+      throw forbidden(`this application cannot send a contained ${type}`)
+    if (valuesAt(each, 'identifier').length > 0)
+      throw forbidden(`an application's contained ${type} cannot have an identifier`)
+  }
+}
+
+function isClaim({ member, target }: Link, resource: JsonObject): boolean {
+  const replaces = (each: unknown): boolean =>
+    textAt(each, 'code') === 'replaces' && valuesAt(each, 'target').includes(target)
+  return CLAIMING.test(member) || valuesAt(resource, 'relatesTo').some(replaces)
+}
+
+/** Throws for a reference that no application may make. Drops an identifier beside a reference. */
+export function citedBy({ resource, patches }: Write, siblings: Siblings): Cited[] {
+  const patient = patientOf(resource, siblings)
+  return linksOf(resource).flatMap((link): Cited[] => {
+    const { target, isUrl, root } = link
+    const refuse = (rule: string): never => {
+      throw forbidden(`in ${root || 'its resource'}, an application ${rule}`)
+    }
+    const given = String(target['reference'] ?? '')
+    if (isUrl) {
+      const namesRecord = referenceNames(given).some((name) => !/^https?:/.test(name))
+      return namesRecord ? refuse('cannot name a record by a URL; send a file as data') : []
+    }
+    const mustBeOwn = isClaim(link, resource)
+    if (given === '') {
+      if (!mustBeOwn && isParty(textAt(target, 'type'))) return []
+      return refuse('needs a reference, or with an identifier the type of a provider or a device')
+    }
+    delete (target as FhirJson)['identifier']
+    if (given.startsWith('#')) return []
+    const sibling = patches?.kept.has(given) ? undefined : siblings.find(given)
+    if (sibling !== undefined) {
+      const isHers = !sibling.refusal && patientOf(sibling.resource, siblings) === patient
+      return isHers ? [] : refuse("cannot cite a refused entry, or another patient's")
+    }
+    const [, type = '', id = ''] = LITERAL.exec(siblings.relative(given)) ?? []
+    if (type === 'Binary' || SHARED_TYPES.has(type))
+      return refuse(`cannot cite a stored ${type}; put it into the resource`)
+    if (!isLedgerId(id)) return refuse("must cite a record as Type/ID, with the server's id")
+    if (type === 'Patient') return id === patient ? [] : refuse('cannot name another patient')
+    return PROVIDER_TYPES.has(type) && !mustBeOwn ? [] : [{ type, id, mustBeOwn }]
+  })
+}

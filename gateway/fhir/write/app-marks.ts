@@ -1,0 +1,72 @@
+/** Marks what an application writes: in the resource for its readers, and on the ledger for the rules. */
+import { textAt } from '../../../clinical/json.ts'
+import { APPLICATION_SYSTEM, FROM_PATIENT, RELAYED_SYSTEM } from '../../../clinical/origin.ts'
+import { addedBy } from '../../../institution/charts/resource-entry.ts'
+import type { ChartRecord } from '../../../institution/charts/stored-chart.ts'
+import { asObject, valuesAt } from '../../../interop/fhir/json.ts'
+import { hasTag } from '../../../primitives/calls/record-links.ts'
+import type { TagMeaning } from '../../../privacy/tags.ts'
+import type { Author } from '../../auth/caller.ts'
+import type { FhirJson } from '../json.ts'
+import type { OpenChart } from './chart.ts'
+
+/** No resource can give itself these tags. A client id has no space. */
+const sourceTag = (value: string): TagMeaning => ({
+  kind: 'source',
+  system: APPLICATION_SYSTEM,
+  value,
+})
+const OF_PATIENT = sourceTag('of a patient')
+
+export const ownerTagsOf = ({ account, client, isPatient }: Author): TagMeaning[] => [
+  addedBy(account),
+  sourceTag(client),
+  ...(isPatient ? [OF_PATIENT] : []),
+]
+
+function hasAll({ scope }: OpenChart, { packed }: ChartRecord, tags: TagMeaning[]): boolean {
+  const newest = packed.at(-1)
+  return newest !== undefined && tags.every((each) => hasTag(newest, scope.tags.tagOf(each)))
+}
+
+/** Whether this application wrote the newest version, and for this person. */
+export const isOwn = (author: Author, chart: OpenChart, record: ChartRecord): boolean =>
+  hasAll(chart, record, ownerTagsOf(author))
+
+export const isPatients = (chart: OpenChart, record: ChartRecord): boolean =>
+  hasAll(chart, record, [OF_PATIENT])
+
+/** Takes off what the gateway sets, so that an application can send back what it has read. */
+export function unmark(resource: FhirJson, { isPatient }: Author): void {
+  const { source: _source, ...meta } = asObject(resource['meta']) ?? {}
+  const tag = valuesAt(meta, 'tag')
+    .filter((each) => !textAt(each, 'system').startsWith('urn:stele:'))
+    .filter((each) => !isPatient || textAt(each, 'code') !== FROM_PATIENT.code)
+  resource['meta'] = { ...meta, tag }
+  if (!isPatient) return
+  for (const name of ['performer', 'author', 'source', 'authenticator', 'custodian'])
+    delete resource[name]
+}
+
+/** `patient` is her account, in hex. */
+export function mark(resource: FhirJson, { client, isPatient }: Author, patient: string): void {
+  resource['meta'] = {
+    ...asObject(resource['meta']),
+    source: `${APPLICATION_SYSTEM}:${client}`,
+    tag: [
+      ...valuesAt(resource, 'meta.tag'),
+      { system: APPLICATION_SYSTEM, code: client },
+      ...(isPatient ? [FROM_PATIENT] : []),
+    ],
+  }
+  if (!isPatient) return
+  const herself = { reference: `Patient/${patient}` }
+  if (resource['resourceType'] === 'Observation') resource['performer'] = [herself]
+  else resource['author'] = resource['resourceType'] === 'DocumentReference' ? [herself] : herself
+}
+
+/** For any other caller, whose word it then is that an application wrote the resource. */
+export function markAsRelayed(resource: FhirJson): void {
+  for (const tag of valuesAt(resource, 'meta.tag'))
+    if (textAt(tag, 'system') === APPLICATION_SYSTEM) (tag as FhirJson)['system'] = RELAYED_SYSTEM
+}
