@@ -63,6 +63,7 @@ export async function runSetupFolder(t, image, home, compose) {
     (log) => log.includes('a backup was verified'),
   )
   t.equal(fs.globSync(join(dir, 'backups/*/backup.json')).length, 1)
+  for (const { logging } of Object.values(compose.services)) t.same(logging, { driver: 'local' })
   const seenBy = (name) =>
     ['secrets', 'link'].flatMap((each) => fs.readdirSync(join(home, name, 'data', each)))
   t.same(Object.fromEntries(Object.keys(compose.services).map((name) => [name, seenBy(name)])), {
