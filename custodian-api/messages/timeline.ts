@@ -26,6 +26,8 @@ export const TIMELINE_LIMITS = {
 export interface ListField {
   readonly kind: 'token' | 'date' | 'reference'
   readonly path: string
+  /** The outline has this reference's display, which is all that HL7 v2 gives for a ward. */
+  readonly hasText?: true
 }
 
 const status = { kind: 'token', path: 'status' } as const
@@ -44,7 +46,7 @@ export const WORKLISTS: ReadonlyMap<string, Readonly<Record<string, ListField>>>
       status,
       class: { kind: 'token', path: 'class' },
       date: { kind: 'date', path: 'period' },
-      location: { kind: 'reference', path: 'location.location' },
+      location: { kind: 'reference', path: 'location.location', hasText: true },
     },
     Task: { status, owner: { kind: 'reference', path: 'owner' } },
   } as const),
@@ -120,7 +122,7 @@ const proposedVersion = struct({
   timeMs: u64,
   /** Of its content, rounded up to a power of two. */
   bytes: u32,
-  /** The codes and the date among its `WORKLISTS` fields, as JSON. Null if they are not known. */
+  /** The codes, date and wards among its `WORKLISTS` fields, as JSON. Null if they are not known. */
   outline: optional(text({ max: 4096 })),
   /** The chart's Patient records that take the place of this one, for a caller who may read one. */
   newer: array(struct({ record: id, version: u32 }), versions),

@@ -35,8 +35,10 @@ const KEY_BYTES = BYTES.time + BYTES.patient + BYTES.place
 /** The terms of every version. Only the first stays once the version is replaced. */
 const EVER = 'ever'
 const NEWEST = 'newest'
-/** To choose the rarest clause, so many postings of each are counted. */
-const COUNTED_MAX = 20_000
+/** To choose the rarest clause, so many are counted. */
+const COUNTED_MAX = { clauses: 8, postings: 20_000 } as const
+/** With more pairs of a patient and a term, the terms' postings are scanned instead. */
+const SEEKS_MAX = 100_000
 const PRUNED_AT_ONCE = 2_000
 const IN_LIST = 'IN (SELECT unhex(value) FROM json_each(?))'
 
@@ -220,9 +222,11 @@ export class TimelineStore {
     const { type, isHistory, clauses } = question
     const limit = Math.max(1, Math.min(question.limit, TIMELINE_LIMITS.versions))
     const base = isHistory ? EVER : NEWEST
-    const choices = (clauses.length > 0 ? clauses.map((each) => [...each, ANY]) : [[base]]).map(
-      (names) => listOf([this.#term(ANY, base), ...names.map((name) => this.#term(type, name))]),
-    )
+    const choices = (
+      clauses.length > 0
+        ? clauses.slice(0, COUNTED_MAX.clauses).map((each) => [...each, ANY])
+        : [[base]]
+    ).map((names) => [this.#term(ANY, base), ...names.map((name) => this.#term(type, name))])
     const keys = this.#keys({ ...question, limit }, this.#rarest(choices))
     const wanted = clauses.map((names) => new Set([...names, ANY]))
     const versions = [...new Set(keys.map((key) => toHex(key)))].flatMap(
@@ -240,25 +244,30 @@ export class TimelineStore {
     return { versions, next: keys.length === limit ? keys.at(-1)! : null }
   }
 
-  #rarest(choices: readonly string[]): string {
+  #rarest(choices: readonly Uint8Array[][]): Uint8Array[] {
     if (choices.length === 1) return choices[0]!
     const sql = `SELECT count(*) AS n FROM (SELECT 1 FROM postings WHERE term ${IN_LIST} LIMIT ?)`
-    const counts = choices.map((terms) => this.#db.get<{ n: number }>(sql, terms, COUNTED_MAX)!.n)
+    const counts = choices.map(
+      (terms) => this.#db.get<{ n: number }>(sql, listOf(terms), COUNTED_MAX.postings)!.n,
+    )
     return choices[counts.indexOf(Math.min(...counts))]!
   }
 
   /** A version comes once for each of the terms that it has. */
-  #keys(question: TimelineQuestion, terms: string): Uint8Array[] {
+  #keys(question: TimelineQuestion, terms: readonly Uint8Array[]): Uint8Array[] {
     const { subjects, asOfMs, fromMs, toMs, isDescending, after, limit } = question
     const bounds = [boundAt(fromMs), boundAt(toMs + 1n)]
     if (after !== null) bounds[Number(isDescending)] = after
     const patients = subjects ? [listOf(subjects.map((each) => this.#patient(toHex(each))))] : []
+    const seeks = (subjects?.length ?? 0) * terms.length
+    // A unary plus keeps SQLite from using an index.
+    const byPatient = seeks <= SEEKS_MAX ? 'INDEXED BY by_patient WHERE patient' : 'WHERE +patient'
     const sql = `SELECT key FROM postings
-      ${subjects ? `INDEXED BY by_patient WHERE patient ${IN_LIST} AND` : 'WHERE'}
+      ${subjects ? `${byPatient} ${IN_LIST} AND` : 'WHERE'}
       term ${IN_LIST} AND key > ? AND key < ? AND ifnull(replacedMs > ?, 1)
       ORDER BY key ${isDescending ? 'DESC' : 'ASC'} LIMIT ?`
     return this.#db
-      .all<Keyed>(sql, ...patients, terms, ...bounds, asOfMs, limit)
+      .all<Keyed>(sql, ...patients, listOf(terms), ...bounds, asOfMs, limit)
       .map(({ key }) => key)
   }
 
@@ -266,10 +275,7 @@ export class TimelineStore {
   #newer(question: TimelineQuestion, key: Uint8Array, own: Stored): ProposedVersion['newer'] {
     const since = { fromMs: BigInt(timeIn(key)), toMs: question.asOfMs, after: null }
     const inChart = { subjects: [fromHex(own.subject)], limit: TIMELINE_LIMITS.versions }
-    return this.#keys(
-      { ...question, ...since, ...inChart },
-      listOf([this.#term('Patient', NEWEST)]),
-    )
+    return this.#keys({ ...question, ...since, ...inChart }, [this.#term('Patient', NEWEST)])
       .filter((other) => Buffer.compare(other, key) !== 0)
       .flatMap((other) => {
         const { record, version } = this.#required(other)

@@ -8,7 +8,7 @@ import {
   WORKLISTS,
 } from '../../custodian-api/messages/timeline.ts'
 import type { ListField } from '../../custodian-api/messages/timeline.ts'
-import { asObject, asText, valuesAt } from '../../interop/fhir/json.ts'
+import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { tokensOf } from '../../interop/fhir/tokens.ts'
 import type { ReadEntry } from '../keys/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
@@ -47,6 +47,14 @@ function termsOf(field: ListField, value: unknown): string[] {
   return names.flatMap((name) => (typeof name === 'string' ? referenceTerm(field, name) : []))
 }
 
+/** The part of a resource that a filter on this field compares. */
+function outlineOf({ kind, path, hasText }: ListField, json: JsonObject): unknown {
+  if (kind === 'reference' && !hasText) return {}
+  const steps = path.split('.')
+  const names = hasText ? ['display'] : ['system', 'code', 'start', 'end']
+  return JSON.parse(JSON.stringify({ [steps[0]!]: json[steps[0]!] }, [...steps, ...names]))
+}
+
 export function versionFactsOf({
   descriptor,
   bytes: content,
@@ -70,10 +78,9 @@ export function versionFactsOf({
   const terms = new Set(
     fields.flatMap((field) => valuesAt(json, field.path).flatMap((each) => termsOf(field, each))),
   )
-  const kept = fields.filter(({ kind }) => kind !== 'reference').map(({ path }) => path)
-  const own = Object.fromEntries(kept.map((path) => [path, json[path]]))
-  // The list of names leaves out displays and extensions.
-  const outline = JSON.stringify(own, [...kept, 'system', 'code', 'start', 'end'])
+  const outline = JSON.stringify(
+    Object.assign({}, ...fields.map((field) => outlineOf(field, json))),
+  )
   return {
     ...plain,
     terms: terms.size > TERMS_MAX ? [ANY] : [...terms],

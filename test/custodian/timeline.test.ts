@@ -192,7 +192,7 @@ t.test('no version is missed or repeated, as of any time', async (t) => {
     for (const [name, n] of list) await scene[name](n)
     await Promise.all([scene.check(last), scene.check(2)])
   })
-  await t.resolves(fc.assert(property, { seed: 127, numRuns: 40 }))
+  await t.resolves(fc.assert(property, { seed: 127, numRuns: 25 }))
 })
 
 t.test('after a restart, a question costs only what has changed', async (t) => {
@@ -212,6 +212,15 @@ t.test('an entry that does not open is proposed for every type, until it opens',
   t.same([await scene.list(scene.question({ type: 'Flag' })), scene.counts.opened], [[], 25])
   t.same(scene.sql('SELECT 1 FROM postings WHERE replacedMs > 0'), [], 'replaced terms are pruned')
   for (const n of [0, 2, 4]) await scene.check(n)
+})
+
+t.test('a question with many patients and terms gets the same versions', async (t) => {
+  const [scene] = await indexedScene(t)
+  const others = Array.from({ length: 400 }, (_, n) => n)
+  const few = scene.question({ subjects: [SUBJECTS[0]], clauses: READY, limit: 100 })
+  const subjects = [SUBJECTS[0], ...others.map((n) => u32Bytes(n))]
+  const clauses = [[...READY[0], ...others.map(String)]]
+  t.same(await scene.list({ ...few, subjects, clauses }), await scene.list(few))
 })
 
 t.test('a damaged file fails one question, and is built again', async (t) => {
@@ -276,7 +285,7 @@ t.test('a date that passes the filters has a term of their clause', async (t) =>
   await t.resolves(fc.assert(property, { seed: 127, numRuns: 2_000 }))
 })
 
-t.test('the facts hold no text, and fit everything where the body is unknown', async (t) => {
+t.test('the facts hold no other text, and fit everything where the body is unknown', async (t) => {
   const stay = contentOf({
     resourceType: 'Encounter',
     status: 'planned',

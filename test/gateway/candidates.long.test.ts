@@ -70,6 +70,8 @@ function startGateway(fault, afterLookUp) {
         throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
       if (fault === 'old node' && method === 'custody_readable' && (await params()).startsList)
         throw new SteleError({ code: 'RPC_PARAMS_INVALID', message: 'an older release' })
+      if (afterLookUp && method === 'custody_readable' && (await params()).startsList)
+        await afterLookUp()
       if (fault === 'no ciphertext' && method === 'chart_entries')
         throw new SteleError({ code: 'VAULT_UNAVAILABLE', message: 'no holder answers' })
       if (method === 'search_evaluate') {
@@ -106,8 +108,9 @@ function startGateway(fault, afterLookUp) {
     caller,
     calls,
     count: (...names) => calls.filter((each) => names.includes(each)).length,
-    async get(url, scope = 'system/*.rs') {
-      return (await answer(context, await callerOf(context, { profile, scope }), url)).resource
+    async get(url, scope = 'system/*.rs', charts = undefined) {
+      return (await answer(context, await callerOf(context, { profile, scope, charts }), url))
+        .resource
     },
     /** The first two pages. */
     async search(path) {

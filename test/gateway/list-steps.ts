@@ -77,7 +77,9 @@ export async function testLists(t, { startGateway, newPatient, send, storeRaw, R
   })
 
   await t.test('worklists', async (t) => {
-    const location = [{ location: { reference: 'Location?identifier=urn:w|W4' } }]
+    const location = [
+      { location: { reference: 'Location?identifier=urn:w|W4', display: 'Main, ICU, 2' } },
+    ]
     const imported = { ...stay(bea, 12, { status: 'planned', location }), id: 'imported' }
     const planned = await storeRaw(
       bea.subject,
@@ -100,6 +102,7 @@ export async function testLists(t, { startGateway, newPatient, send, storeRaw, R
     })
     for (const [path, ids] of Object.entries({
       [`Encounter?location=${ward.id}`]: [...open, planned],
+      'Encounter?location:text=icu': [planned],
       'Encounter?location=Location/nowhere': [],
       'Encounter?date=ge2025&status:not=planned&_sort=date&_count=2': open.toReversed(),
       [`Task?owner=${doctor.id}&status=ready,draft`]: [task.id],
@@ -163,6 +166,22 @@ export async function testLists(t, { startGateway, newPatient, send, storeRaw, R
     await send('DELETE', `Encounter/${open[0]}`)
     await eraseRecords(bea.client, [fromHex(open[1])])
     t.has(await get(history), { total: 0 }, 'deleted and erased records are closed')
+  })
+
+  await t.test('a token for one patient gets only her history, up to its watermark', async (t) => {
+    const ids = []
+    // Each write comes after the request has checked its read session.
+    const racing = startGateway(undefined, async () =>
+      ids.unshift((await create(stay(ann, 11))).id),
+    )
+    await create(stay(bea, 11))
+    const charts = [{ subject: ann.subject, client: (await racing.caller()).client }]
+    const history = () => racing.get('Encounter/_history', 'patient/*.rs', charts)
+    for (const title of ['a first poll', 'a cached listing'])
+      t.same(idsOf(await history()), ids, title)
+    await update({ ...stay(ann, 12), id: ids[0] })
+    t.same(versionsOf(await history()).slice(1, 3), [`${ids[1]}/2`, `${ids[1]}/1`])
+    await t.rejects(startGateway('no ciphertext').get('Encounter'), { status: 503 })
   })
 
   await t.test('refusals name their cause', async (t) => {

@@ -30,11 +30,13 @@ import type { Page } from '../search/hits.ts'
 import { parametersOf } from '../search/parameters.ts'
 import { oneOf, type Query } from '../search/query.ts'
 import { startOfList, type Listed } from './permitted.ts'
-import { listParametersOf, UPDATED } from './question.ts'
+import { isPoll, listParametersOf, UPDATED } from './question.ts'
 import { fromCharts, fromTimeline, type List } from './sources.ts'
 
 /** A page is full with this much content. */
 const PAGE_BYTES = 64 * 1024 * 1024
+/** More charts that do not open are an outage, in which a page must not try every patient. */
+const UNSETTLED_MAX = 8
 
 export interface ListPage extends Page {
   readonly total: number | undefined
@@ -90,7 +92,9 @@ async function openMatches(
 }
 
 async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<Page> {
-  const { count } = list.query
+  const { reading, query } = list
+  const { count } = query
+  const unsettled = new Set<string>()
   const page: Served[] = []
   let waiting: Listed[] = []
   let bytes = 0
@@ -100,6 +104,7 @@ async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<
       if (done) break
       waiting = waiting.concat(value)
     }
+    if (waiting.length + page.length === 0) reading.requireSettled()
     if (waiting.length === 0) return { page, next: undefined }
     const due: Listed[] = []
     for (
@@ -110,6 +115,10 @@ async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<
       due.push(waiting.shift()!)
     }
     const matches = await openMatches(list, due)
+    for (const { subject } of due)
+      if (reading.chart(subject).isUnsettled) unsettled.add(toHex(subject))
+    // A poller reads no warning, and would move past what did not open.
+    if (isPoll(query) || unsettled.size > UNSETTLED_MAX) reading.requireSettled()
     for (const each of due) {
       const served = matches.get(nameOf(each))
       if (served === undefined) continue
@@ -137,7 +146,7 @@ export async function listPage(
 ): Promise<ListPage> {
   checkShape(asked)
   const { context, caller } = reading
-  const { type, filters, sort } = asked
+  const { type } = asked
   const charts = PROVIDER_TYPES.includes(type) ? reading.institutionCharts : reading.confined
   const allowance = type === 'Patient' && !charts ? context.service(SearchAllowance) : undefined
   allowance?.admit(caller.grant.profile.id)
@@ -159,9 +168,6 @@ export async function listPage(
   allowance?.charge(caller.grant.profile.id, page.length * COST_MS.patient)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (next === undefined) await caller.recheck()
-  // A poller reads no warning, and would move past what did not open.
-  if ([...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED))
-    reading.requireSettled()
   if (!charts && !after && (await context.institution.door.index('status'))?.formatOne)
     reading.warn('suppressed', 'records of release 0.1.0 are not listed until they are repacked')
   return {

@@ -31,6 +31,9 @@ export function listParametersOf(type: string): string[] {
   return [...Object.keys(WORKLISTS.get(type) ?? {}), UPDATED]
 }
 
+export const isPoll = ({ filters, sort }: Pick<Query, 'filters' | 'sort'>): boolean =>
+  [...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED)
+
 /** Whether the timeline can tell the matches. Any other filter would open patients in vain. */
 export function isList({
   type,
@@ -43,13 +46,17 @@ export function isList({
   const names = listParametersOf(type)
   if (names.length === 0 || patients.length + patientIdentifiers.length + joins.length > 0)
     return false
-  const isIndexed = (filter: Filter): boolean =>
-    names.includes(filter.parameter.name) &&
-    (filter.parameter.type === 'reference'
-      ? comparesLinks(filter) || (filter.modifier === 'identifier' && codesIn(filter) !== undefined)
-      : filter.modifier !== 'text')
-  const isPoll = [...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED)
-  return filters.every(isIndexed) && (isPoll || type === 'Patient' || WORKLISTS.has(type))
+  const isIndexed = (filter: Filter): boolean => {
+    const { parameter, modifier } = filter
+    if (!names.includes(parameter.name)) return false
+    if (modifier === 'text') return WORKLISTS.get(type)?.[parameter.name]?.hasText === true
+    if (modifier === 'identifier') return codesIn(filter) !== undefined
+    return parameter.type !== 'reference' || comparesLinks(filter)
+  }
+  return (
+    filters.every(isIndexed) &&
+    (isPoll({ filters, sort }) || type === 'Patient' || WORKLISTS.has(type))
+  )
 }
 
 function codesIn({ parameter, values }: Filter): string[] | undefined {
@@ -118,7 +125,7 @@ async function termsFor(
   field: ListField,
   filter: Filter,
 ): Promise<string[] | undefined> {
-  if (field.kind === 'reference') {
+  if (field.kind === 'reference' && filter.modifier !== 'text') {
     const names = comparesLinks(filter) ? await namesFor(reading, filter) : codesIn(filter)!
     return names.map((name) => referenceTerm(field, name))
   }

@@ -5,8 +5,8 @@ import { Refusal } from '../../core/refusal.ts'
 import { versionTimes } from '../chart-facts.ts'
 import type { FhirJson } from '../json.ts'
 import type { Chart } from '../read/chart.ts'
-import { tooCostly } from '../read/permits.ts'
-import type { RequestReading } from '../read/reading.ts'
+import { tooCostly, unavailable } from '../read/permits.ts'
+import { RequestReading } from '../read/reading.ts'
 import { rangeOf } from '../search/matching.ts'
 import { pageOf, type SortKey } from '../search/paging.ts'
 import type { TypeParameters } from '../search/parameters.ts'
@@ -39,7 +39,7 @@ async function* proposals(
 ): AsyncGenerator<Proposed[]> {
   const byDate = query.sort.find(({ parameter }) => parameter.name !== UPDATED)?.parameter
   const tests = query.filters
-    .filter(({ parameter }) => parameter.type !== 'reference')
+    .filter(({ parameter, modifier }) => parameter.type !== 'reference' || modifier === 'text')
     .map(({ parameter, modifier, values }) => ({
       parameter,
       test: valuesTest(parameter, modifier, values),
@@ -121,15 +121,22 @@ export async function* fromCharts(
 ): AsyncGenerator<Listed[]> {
   const { start } = startsOf(query.filters, UPDATED)
   const found: Listed[] = []
-  for (const chart of charts) {
-    const { subject } = chart
-    const rows = (await chart.listing())
+  // The request may have checked its read sessions before the snapshot's block.
+  const caller = { ...reading.caller, freshness: () => ({ minHeight: snapshot.height }) }
+  const fresh = new RequestReading(reading.context, caller, {
+    usesSession: true,
+    filter: reading.filter,
+  })
+  await fresh.admitApproved()
+  for (const { subject } of charts) {
+    const rows = (await fresh.chart(subject).listing())
       .ofTypes([query.type])
       .filter(({ timeMs = 0 }) => timeMs >= start)
     const timeOf = rows.some(({ version }) => version > 1)
       ? await versionTimes(reading.context, subject)
       : undefined
     for (const { id, record, version: newest, timeMs: newestMs } of rows) {
+      if (timeOf && newestMs && !timeOf(record, newest)) throw unavailable('a node is behind')
       for (let version = newest; version > 0; version--) {
         const isNewest = version === newest
         const timeMs = isNewest ? newestMs : timeOf!(record, version)
@@ -145,6 +152,8 @@ export async function* fromCharts(
       }
     }
   }
+  fresh.requireSettled()
+  for (const { diagnostics } of fresh.issues) reading.warn('suppressed', diagnostics)
   yield pageOf(
     found,
     { keyOf: ({ position }) => position, descending: [true, true] },

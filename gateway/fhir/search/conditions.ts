@@ -14,7 +14,7 @@ const BRANCHES_MAX = 1000
 export const MODIFIERS: Readonly<Partial<Record<SearchParameter['type'], readonly string[]>>> = {
   token: ['not', 'text'],
   string: ['exact', 'contains'],
-  reference: ['identifier'],
+  reference: ['identifier', 'text'],
   uri: ['below'],
 }
 
