@@ -79,4 +79,20 @@ t.test("today's code reads a network of 0b3c5777", TIMEOUT, async (t) => {
     t.same(await readable(), [keptLetter.text])
     t.same(await valuesAt(f, 2, patient, CODES.kept), [139.25])
   })
+
+  await t.test('a poll finds what the release stored and compacted', TIMEOUT, async (t) => {
+    async function versionsAt(path) {
+      const page = await get(f, 1, path)
+      const next = page.link.find(({ relation }) => relation === 'next')
+      const own = resourcesOf(page).map(({ id, meta }) => `${id}/${meta?.versionId}`)
+      return next ? [...own, ...(await versionsAt(next.url))] : own
+    }
+    const stored = await versionsAt(`Observation?patient=${(await f.person('ben')).id}&_count=1000`)
+    const polled = new Set(await versionsAt('Observation?_sort=_lastUpdated&_count=1000'))
+    t.ok(stored.length > 0)
+    t.same(
+      stored.filter((each) => !polled.has(each)),
+      [],
+    )
+  })
 })
