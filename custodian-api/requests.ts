@@ -26,7 +26,7 @@ import { candidatesAnswer, candidatesRequest, type Question } from './messages/c
 import { visitsAnswer, visitsRequest } from './messages/claims.ts'
 import { repairPace } from './messages/repair-pace.ts'
 import { tokenKeys, tokensRequest } from './messages/search-tokens.ts'
-import { proposeVersions } from './messages/timeline.ts'
+import { timelinePage, timelineRequest } from './messages/timeline.ts'
 import { factAnswer, factRequest } from './messages/record-proofs.ts'
 import { markAnswer, markRequest } from './messages/gateway-marks.ts'
 import { countRequest, genomeCount, genomeStatus } from './messages/genomics.ts'
@@ -433,7 +433,13 @@ export const REQUESTS = {
     ifUnknown: () => undefined,
     ...NO_NEW_DATA,
   }),
-  proposeVersions,
+  /** At least the versions that fit, whoever may read them. Undefined while the timeline is behind. */
+  proposeVersions: defineRequest({
+    request: timelineRequest,
+    answer: maybe('proposedVersions', timelinePage),
+    timeoutMs: TIMEOUT_MS.search,
+    ifUnknown: () => undefined,
+  }),
   /** Undefined if the dealing is of other keys. The caller must then ask their holders. */
   searchTokens: defineRequest({
     request: tokensRequest,

@@ -12,7 +12,6 @@ import {
 } from '../../primitives/codec.ts'
 import type { Infer } from '../../primitives/codec.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { defineRequest, maybe } from '../define-request.ts'
 import { checksumOf } from './candidates.ts'
 
 export const TIMELINE_LIMITS = {
@@ -24,31 +23,31 @@ export const TIMELINE_LIMITS = {
 } as const
 
 export interface ListField {
-  readonly kind: 'token' | 'date' | 'reference'
+  readonly searchType: 'token' | 'date' | 'reference'
   readonly path: string
   /** The outline has this reference's display, which is all that HL7 v2 gives for a ward. */
   readonly hasText?: true
 }
 
-const status = { kind: 'token', path: 'status' } as const
-const actor = { kind: 'reference', path: 'participant.actor' } as const
+const status = { searchType: 'token', path: 'status' } as const
+const actor = { searchType: 'reference', path: 'participant.actor' } as const
 
 /** By type and search parameter. A change needs a new layout in `timeline-store.ts`. */
 export const WORKLISTS: ReadonlyMap<string, Readonly<Record<string, ListField>>> = new Map(
   Object.entries({
     Appointment: {
       status,
-      date: { kind: 'date', path: 'start' },
+      date: { searchType: 'date', path: 'start' },
       practitioner: actor,
       location: actor,
     },
     Encounter: {
       status,
-      class: { kind: 'token', path: 'class' },
-      date: { kind: 'date', path: 'period' },
-      location: { kind: 'reference', path: 'location.location', hasText: true },
+      class: { searchType: 'token', path: 'class' },
+      date: { searchType: 'date', path: 'period' },
+      location: { searchType: 'reference', path: 'location.location', hasText: true },
     },
-    Task: { status, owner: { kind: 'reference', path: 'owner' } },
+    Task: { status, owner: { searchType: 'reference', path: 'owner' } },
   } as const),
 )
 
@@ -93,7 +92,7 @@ const terms = { max: TIMELINE_LIMITS.terms }
 /** Orders the versions by time, and then by chart. It survives a rebuild and a compaction. */
 const key = fixedBytes(24)
 
-const timelineRequest = struct({
+export const timelineRequest = struct({
   type: word,
   /** Every version, and not only those that were the newest at `asOfMs`. It takes no clauses. */
   isHistory: boolean,
@@ -130,13 +129,8 @@ const proposedVersion = struct({
 export type ProposedVersion = Infer<typeof proposedVersion>
 
 /** It may be empty although `next` is not null. */
-const timelinePage = struct({ versions: array(proposedVersion, versions), next: optional(key) })
-export type TimelinePage = Infer<typeof timelinePage>
-
-/** At least the versions that fit, whoever may read them. Undefined while the timeline is behind. */
-export const proposeVersions = defineRequest({
-  request: timelineRequest,
-  answer: maybe('proposedVersions', timelinePage),
-  timeoutMs: 60_000,
-  ifUnknown: () => undefined,
+export const timelinePage = struct({
+  versions: array(proposedVersion, versions),
+  next: optional(key),
 })
+export type TimelinePage = Infer<typeof timelinePage>

@@ -41,15 +41,16 @@ function dateTerms(value: unknown): string[] {
 }
 
 function termsOf(field: ListField, value: unknown): string[] {
-  if (field.kind === 'date') return dateTerms(value)
-  if (field.kind === 'token') return tokensOf(value).map(({ code }) => valueTerm(field, code!))
+  if (field.searchType === 'date') return dateTerms(value)
+  if (field.searchType === 'token')
+    return tokensOf(value).map(({ code }) => valueTerm(field, code!))
   const names = ['reference', 'identifier.value'].flatMap((path) => valuesAt(value, path))
   return names.flatMap((name) => (typeof name === 'string' ? referenceTerm(field, name) : []))
 }
 
 /** The part of a resource that a filter on this field compares. */
-function outlineOf({ kind, path, hasText }: ListField, json: JsonObject): unknown {
-  if (kind === 'reference' && !hasText) return {}
+function outlineOf({ searchType, path, hasText }: ListField, json: JsonObject): unknown {
+  if (searchType === 'reference' && !hasText) return {}
   const steps = path.split('.')
   const names = hasText ? ['display'] : ['system', 'code', 'start', 'end']
   return JSON.parse(JSON.stringify({ [steps[0]!]: json[steps[0]!] }, [...steps, ...names]))

@@ -3,7 +3,7 @@ import type { FastifyInstance } from 'fastify'
 import { tokenUrlOf } from '../../auth/smart.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { baseUrlOf, sendFhir } from '../http.ts'
-import { listParametersOf } from '../lists/question.ts'
+import { listParametersOf } from '../search/list-question.ts'
 import { INTERACTIONS } from './interactions.ts'
 import { PROVIDER_TYPES } from '../read/reading.ts'
 import {

@@ -14,12 +14,12 @@ import { DAY_MS } from '../../../primitives/time.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { Aliases } from '../aliases.ts'
 import { PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
-import { comparesLinks } from '../search/conditions.ts'
-import { nameOf, typeIn, wantedBy } from '../search/filter.ts'
-import { parseWantedRange, type Range } from '../search/matching.ts'
-import { LEDGER_TYPES } from '../search/parameters.ts'
-import { SEARCH_LIMITS, type Filter, type Query } from '../search/query.ts'
-import { tokensIn } from '../search/values.ts'
+import { comparesLinks } from './conditions.ts'
+import { nameOf, typeIn, wantedBy } from './filter.ts'
+import { parseWantedRange, type Range } from './matching.ts'
+import { LEDGER_TYPES } from './parameters.ts'
+import { SEARCH_LIMITS, type Filter, type Query } from './query.ts'
+import { tokensIn } from './values.ts'
 import { CATALOGUE_TYPES } from '../unfiled.ts'
 
 export const UPDATED = '_lastUpdated'
@@ -125,11 +125,11 @@ async function termsFor(
   field: ListField,
   filter: Filter,
 ): Promise<string[] | undefined> {
-  if (field.kind === 'reference' && filter.modifier !== 'text') {
+  if (field.searchType === 'reference' && filter.modifier !== 'text') {
     const names = comparesLinks(filter) ? await namesFor(reading, filter) : codesIn(filter)!
     return names.map((name) => referenceTerm(field, name))
   }
-  if (field.kind === 'date' || filter.modifier) return undefined
+  if (field.searchType === 'date' || filter.modifier) return undefined
   return codesIn(filter)?.map((code) => valueTerm(field, code))
 }
 

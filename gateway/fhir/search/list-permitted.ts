@@ -5,7 +5,7 @@ import { errorCode } from '../../../primitives/error.ts'
 import { Refusal } from '../../core/refusal.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { readableCharts, versionKey } from '../readable.ts'
-import type { SortKey } from '../search/paging.ts'
+import type { SortKey } from './paging.ts'
 
 /** The most that one `custody_readable` call names. */
 const VERSIONS_MAX = 512
