@@ -177,6 +177,14 @@ export async function applicationWrites(t, net) {
     t.equal((await ok(hers, 'POST', path, coming)).id, first.id, 'its own condition matches')
     await ok(nurses, 'DELETE', nameOf(await create(nurses, coming)))
     t.equal(await statusOf(hospital, 'POST', path, coming), 201)
+    for (const status of [200, 404]) {
+      await ok(hospital, 'DELETE', `${path}&patient=${eva.ids[0]}`)
+      t.equal(
+        await statusOf(hers, 'GET', nameOf(first)),
+        status,
+        'the hospital withdraws its own first',
+      )
+    }
   })
 
   await t.test('no write changes, opens or closes a record of another', LONG, async (t) => {

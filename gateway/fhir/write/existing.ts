@@ -54,7 +54,7 @@ async function findExisting(
   const condition = conditionOf(query)
   if (inUrl === undefined ? condition === undefined : !isFhirId(inUrl))
     throw badRequest('the URL needs an id or search parameters')
-  const id = inUrl ?? (await lookups.match(type, condition!))
+  const id = inUrl ?? (await lookups.match(type, condition!, { createsNothing: true }))
   if (id === undefined) return undefined
   if (type === 'Provenance' && parseProvenanceId(id))
     throw notWritable('this Provenance is derived from its target, and cannot be changed')

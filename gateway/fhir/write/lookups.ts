@@ -168,7 +168,8 @@ export class Lookups {
 
   /**
    * The id of the only match that the caller may read, within `chart` if one is given. With
-   * `isRepeated`, an earlier answer in this request is good enough.
+   * `isRepeated`, an earlier answer in this request is good enough. With `createsNothing`, the
+   * hospital also finds an application's record, if no other matches.
    */
   async match(
     type: string,
@@ -176,7 +177,12 @@ export class Lookups {
     {
       chart,
       isRepeated = false,
-    }: { readonly chart?: OpenChart; readonly isRepeated?: boolean } = {},
+      createsNothing = false,
+    }: {
+      readonly chart?: OpenChart
+      readonly isRepeated?: boolean
+      readonly createsNothing?: boolean
+    } = {},
   ): Promise<string | undefined> {
     const reading = await this.reading('s')
     requireScope(reading.caller, type, 's')
@@ -201,11 +207,12 @@ export class Lookups {
         (isRepeated && !chart.isInstitutionChart
           ? await this.accounts(chart.account)
           : [chart.account])
-      const own = found
-        .filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
-        .filter((each) => parameters.has('_id') || this.#mayMatch(each))
-      if (own.length > 1) throw severalMatches()
-      return own[0]?.id
+      const all = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
+      const own = all.filter((each) => this.#mayMatch(each))
+      const takesAny = parameters.has('_id') || (createsNothing && !this.#caller.grant.author)
+      const [match, other] = own.length === 0 && takesAny ? all : own
+      if (other !== undefined) throw severalMatches()
+      return match?.id
     }
     return isRepeated ? this.#once(`match ${chart?.account} ${type}?${query}`, search) : search()
   }
