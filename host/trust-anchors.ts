@@ -10,6 +10,10 @@ const hasIssued = (issuer: X509Certificate, issued: X509Certificate): boolean =>
 
 export const isRoot = (authority: X509Certificate): boolean => hasIssued(authority, authority)
 
+/** By name too, because an authority's earlier key has issued its own intermediates. */
+const isAbove = (upper: X509Certificate, lower: X509Certificate): boolean =>
+  hasIssued(upper, lower) || (lower.issuer === upper.subject && lower.subject !== upper.subject)
+
 /** An authority, and all that are above it. */
 function chainOf(authority: X509Certificate, all: readonly X509Certificate[]): X509Certificate[] {
   const chain = new Set([authority])
@@ -23,7 +27,7 @@ function chainOf(authority: X509Certificate, all: readonly X509Certificate[]): X
  */
 export function lowestAuthorities(all: readonly X509Certificate[]): X509Certificate[] {
   const intermediates = all.filter((each) => each.ca && !isRoot(each))
-  const lowest = all.filter((each) => !intermediates.some((below) => hasIssued(each, below)))
+  const lowest = all.filter((each) => !intermediates.some((below) => isAbove(each, below)))
   const hasGap = intermediates.some((each) => !chainOf(each, all).some(isRoot))
   const areSiblings = lowest.every((each) => !isRoot(each) && each.issuer === lowest[0]!.issuer)
   return hasGap && !areSiblings ? [] : lowest

@@ -116,6 +116,8 @@ t.test('a chain with a gap is refused, because its root would admit a namesake',
   const lowestOf = (...all) => lowestAuthorities(all.map(({ ca }) => new X509Certificate(text(ca))))
   t.same(lowestOf(engines, createAuthority(folder, 'lowest', 'lower')), [], 'below an intermediate')
   t.equal(lowestOf(engines, desktops).length, 2, 'siblings need no root')
+  const earlierRoot = createAuthority(testDirectory(t), 'root')
+  t.equal(lowestOf(earlierRoot, root, engines).length, 1, 'the earlier key of a root is no anchor')
 })
 
 t.test('an authority is no anchor outside the dates and uses of its chain', async (t) => {
