@@ -25,7 +25,7 @@ x-service: &service
   # Empty folders hide these two, so a service sees only the secrets that it lists.
   tmpfs:
     - &hide-secrets /data/secrets:uid=1000,gid=1000,mode=0700
-    - /data/link
+    - &hide-link /data/link
 
 # Docker would create a missing folder for root, and the service could not write to it.
 x-bind: &bind
@@ -42,6 +42,8 @@ services:
   node:
     <<: *service
     command: [start, --config, /data/config.yaml]
+    # A read-only mount would still let the node connect to the custodian's socket.
+    tmpfs: [*hide-secrets, *hide-link, /data/custodian, /data/gateway]
     secrets:
       - { source: node-passphrase, target: /data/secrets/node-passphrase }
       - { source: status-token, target: /data/secrets/status-token }

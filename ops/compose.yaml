@@ -12,6 +12,8 @@ x-service: &service
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   restart: unless-stopped
+  # Docker's default driver never rotates a log.
+  logging: { driver: local }
   stop_grace_period: 40s
   ulimits: { nofile: 65536, core: 0 }
   environment:

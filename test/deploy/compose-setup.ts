@@ -72,6 +72,8 @@ export async function runSetupFolder(t, image, home, compose) {
     gateway: ['operator-passphrase', 'status-token'],
     backup: ['backup-passphrase'],
   })
+  const hasSocket = (name) => fs.existsSync(join(home, name, 'data/custodian/custodian.sock'))
+  t.same(['node', 'gateway'].filter(hasSocket), ['gateway'])
   for (const { child } of Object.values(running)) child.kill('SIGTERM')
   for (const { ended } of Object.values(running)) t.match(await ended, { code: 0 })
 }

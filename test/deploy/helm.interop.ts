@@ -214,7 +214,9 @@ t.test("a newcomer's set-up decides numbers and ports, with one Service for a na
     custodian: 'member: 5',
   }
   t.throws(() => render('none', { setup }), /setup.peers is required/)
-  const { services, path, data } = render('setup', { setup: { ...setup, peers: '[]' } })
+  const withFhir = (type) => ({ setup: { ...setup, peers: '[]' }, services: { fhir: { type } } })
+  t.throws(() => render('none', withFhir('ClusterIP')), /peers and services.fhir share a host name/)
+  const { services, path, data } = render('setup', withFhir('LoadBalancer'))
   t.match(parse(data['config.yaml']), { node: 7, p2p: { peers: 'peers.json' } })
   t.equal(data['peers.json'], '[]')
   t.match(loadCustodianConfig(path('custodian.yaml')), { member: 5, rpc: urls.node })

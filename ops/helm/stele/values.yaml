@@ -44,7 +44,7 @@ node:
 
 custodian:
   storage: 20Gi
-  resources: { requests: { cpu: 250m, memory: 512Mi } }
+  resources: { requests: { cpu: 250m, memory: 768Mi } }
   env: []
   config: {}
 

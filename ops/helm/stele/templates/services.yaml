@@ -34,6 +34,11 @@ spec:
 {{- range $groups }}
 {{- $name := first .names }}
 {{- $service := get $services $name }}
+{{- range .names }}
+{{- if not (deepEqual (pick $service "type" "annotations") (pick (get $services .) "type" "annotations")) }}
+{{- fail (printf "services.%s and services.%s share a host name and so a Service; give them the same type and annotations" $name .) }}
+{{- end }}
+{{- end }}
 ---
 apiVersion: v1
 kind: Service
