@@ -5,7 +5,7 @@ import Fastify from 'fastify'
 import t from 'tap'
 import { refusalOf } from '../../gateway/core/refusal.ts'
 import { sendRefusal } from '../../gateway/fhir/http.ts'
-import { VALUES_MAX } from '../../gateway/fhir/json.ts'
+import { HEAP_BYTES, heapBytesOf, VALUES_MAX } from '../../gateway/fhir/json.ts'
 import { keepOpen, LOAD_LIMITS, WriteLoad } from '../../gateway/fhir/write/load.ts'
 import { eventually } from '../helpers/dev.ts'
 
@@ -88,4 +88,14 @@ t.test('bodies that would not fit into the heap together get 429', async (t) => 
   reject(new Error('failed'))
   await running
   t.equal(await load.runWith(dense, done), 'done', 'a failed write gives its room back')
+})
+
+t.test('many small bodies count against the heap too', async (t) => {
+  const small = Buffer.alloc(64_000, '0,')
+  const fitting = Math.floor(HEAP_BYTES / heapBytesOf(small))
+  const { promise, resolve } = Promise.withResolvers()
+  const running = Array.from({ length: fitting }, () => load.runWith(small, () => promise))
+  await t.rejects(load.runWith(small, t.fail), { status: 429 })
+  resolve()
+  await Promise.all(running)
 })

@@ -9,6 +9,8 @@ export const LOAD_LIMITS = { requests: 1024, bodyBytes: 256 * 2 ** 20 } as const
 const SMALL_BYTES = 64 * 1024
 /** An upload leaves this free, and half its own size, so slow ones do not starve smaller writes. */
 const SPARE_BYTES = 16 * 2 ** 20
+/** One body leaves room for a letter, and large ones together leave room for small ones. */
+const HEAP_SHARES = { one: 7 / 8, large: 15 / 16 } as const
 
 const noRoom = (): Refusal =>
   new Refusal(429, 'GATEWAY_RATE_LIMITED', 'too many uploads are in progress; try again')
@@ -53,13 +55,12 @@ export class WriteLoad {
     return isChunked ? metered(raw, reply, reserve) : raw
   }
 
-  /** Runs the write of a whole body. A large one must fit into the heap beside the other large ones. */
+  /** Runs the write of a whole body, if that fits into the heap beside the others. */
   async runWith<T>(body: unknown, task: () => T): Promise<Awaited<T>> {
     const bytes = body instanceof Uint8Array ? body : new Uint8Array(0)
-    if (bytes.length <= SMALL_BYTES) return await this.run(bytes.length, task)
-    // The largest body still leaves room for a letter or a day's results.
-    const heapBytes = Math.min(heapBytesOf(bytes), 0.9 * HEAP_BYTES)
-    if (this.#heapBytes + heapBytes > HEAP_BYTES) throw noRoom()
+    const heapBytes = Math.min(heapBytesOf(bytes), HEAP_SHARES.one * HEAP_BYTES)
+    const room = (bytes.length > SMALL_BYTES ? HEAP_SHARES.large : 1) * HEAP_BYTES
+    if (this.#heapBytes + heapBytes > room) throw noRoom()
     this.#heapBytes += heapBytes
     try {
       return await this.run(bytes.length, task)

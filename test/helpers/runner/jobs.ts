@@ -59,6 +59,7 @@ const GROUPS = [
     'lifetime',
     'review-queue',
     'callers',
+    'small-heap',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
   [
     ...['journey', 'second-file', 'devices', 'feed', 'clients', 'apps', 'join'].map(
