@@ -1,4 +1,4 @@
-// HAPI's and Medplum's clients, with their default settings, against a gateway.
+// HAPI's and Medplum's clients and Python's fhirclient, with their default settings, against a gateway.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -6,10 +6,12 @@ import { MedplumClient } from '@medplum/core'
 import t from 'tap'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { installHapi, JVM_FLAGS } from './hapi.ts'
+import { pollingSteps } from './polling-steps.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const { fhir, token } = (await startSampleNetwork(t, { members: 2 })).gateway(1)
+const net = await startSampleNetwork(t, { members: 2 })
+const { fhir, token } = net.gateway(1)
 
 await t.test("HAPI's generic client", LONG, async (t) => {
   const hapi = await installHapi()
@@ -61,3 +63,7 @@ await t.test("Medplum's client", LONG, async (t) => {
   t.equal((await client.readPatientSummary(me.id)).type, 'document')
   t.equal((await client.searchOne('Patient', { name: 'Plumley' })).id, me.id)
 })
+
+await t.test('three clients list patients, and poll during a feed', LONG, (t) =>
+  pollingSteps(t, net),
+)

@@ -11,7 +11,9 @@ import { shared } from '../helpers/shared.ts'
 import { installed, run } from './cache.ts'
 
 const POM = join(import.meta.dirname, 'hapi/pom.xml')
-const SOURCES = ['Validate', 'Client'].map((name) => join(import.meta.dirname, `hapi/${name}.java`))
+const SOURCES = ['Validate', 'Client', 'Poller'].map((name) =>
+  join(import.meta.dirname, `hapi/${name}.java`),
+)
 const IPS = 'hl7.fhir.uv.ips@2.0.0'
 const COPY_JARS = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies'
 const OID_REGISTRY = 'oidregistry.csv'

@@ -4,7 +4,7 @@ import { deployTool } from './deploy-tools.ts'
 import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
 import { installPrometheus } from './prometheus.ts'
-import { pythonWithClients } from './python.ts'
+import { pythonWithClients, pythonWithFhirclient } from './python.ts'
 import { installSmartClient } from './smart-client.ts'
 
 const folders = await Promise.all([
@@ -13,6 +13,7 @@ const folders = await Promise.all([
   installLinkClient(),
   installSmartClient(),
   pythonWithClients(),
+  pythonWithFhirclient(),
   installPrometheus(),
   deployTool('helm'),
   ...(hasRelease() ? RUNNING_RELEASES.map((release) => installRelease(release)) : []),

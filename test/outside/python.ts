@@ -11,6 +11,9 @@ export const pythonWithClients = (): Promise<string> => pythonWith(PACKAGES)
 /** The `bin` folder of a venv whose `python` can import pyx12. */
 export const pythonWithPyx12 = (): Promise<string> => pythonWith(['pyx12==4.0.0'])
 
+/** The `bin` folder of a venv whose `python` can import SMART's fhirclient. */
+export const pythonWithFhirclient = (): Promise<string> => pythonWith(['fhirclient==4.4.0'])
+
 async function pythonWith(packages: readonly string[]): Promise<string> {
   // A venv works only with the interpreter that made it.
   const python = execFileSync('python3', ['-c', 'import sys; print(sys.base_prefix, sys.version)'])
