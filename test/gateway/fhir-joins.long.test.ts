@@ -7,7 +7,6 @@ import fc from 'fast-check'
 import t from 'tap'
 import { labellerOf } from '../../cli/support/import-options.ts'
 import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
-import { findStaff } from '../../client/actions/get-directories.ts'
 import { listAudit } from '../../client/actions/list-audit.ts'
 import { createClient } from '../../client/create-client.ts'
 import { createWallet } from '../../client/wallet.ts'
@@ -19,9 +18,10 @@ import { toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { eventually } from '../helpers/dev.ts'
 import { testDirectory } from '../helpers/directory.ts'
-import { registerClient } from '../helpers/fhir-clients.ts'
+import { registerReader } from '../helpers/reading-system.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
+import { withheldLists } from './withheld-lists.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 1_800_000 }
@@ -84,15 +84,10 @@ const isPermitted = ({ resourceType, meta }) => GRANTED.includes(resourceType) &
 
 const net = await startSampleNetwork(t, { members: 2 })
 const folder = testDirectory(t)
-const reader = await registerClient(net, 2, {
-  name: 'Joiner',
-  scopes: 'system/*.rs system/Medication.cd',
-  role: 'physician',
-})
+const reader = await registerReader(net, 2, 'Joiner', 'system/*.rs system/Medication.cd')
+const { account } = reader
 let token = await reader.signIn()
 const get = (path, headers) => net.fhir(2, 'GET', path, undefined, { ...token, ...headers })
-await get('Patient/nobody')
-const [{ account }] = await findStaff(net.institution(2).client, 'Joiner', { members: [2] })
 const words = (text) => text.split(/\s+/)
 
 async function newPatient(list) {
@@ -334,3 +329,5 @@ await t.test('a search by code finds both the catalogue and the charts', LONG, a
   }
   await net.fhir(2, 'DELETE', `Medication/${json.id}`, undefined, token)
 })
+
+await t.test('lists and writes reveal nothing that is withheld', LONG, (t) => withheldLists(t, net))
