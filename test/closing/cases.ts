@@ -33,6 +33,15 @@ export const KNOWN_CASES = [
   ...known('Binary in the chart', 'letter', ERASED_OR_WITHDRAWN, { isHasty: true }),
 ]
 
+/** So that even a short run has each worklist, and both kinds of application. */
+const FIXED_CASES = [
+  ...KNOWN_CASES,
+  ...known('worklist entry', 'visit', ['she erases the record'], { siblingKind: 'task' }),
+  ...known('worklist entry', 'task', ['she stops sharing'], { siblingKind: 'appointment' }),
+  ...known("patient's application", 'result', ['she erases the record'], { siblingKind: 'letter' }),
+  ...known("clinician's application", 'problem', ['she refuses its topic']),
+]
+
 function fits({ route, kind, closing }) {
   const { needs, fits: holds = () => true } = CLOSINGS[closing]
   return !ROUTES[route].lacks?.includes(needs) && holds(ROUTES[route], route, kind)
@@ -66,7 +75,7 @@ export function planCases(seed: number, count: number) {
   }
 
   return Array.from({ length: count }, (_, index) => {
-    const plan = KNOWN_CASES[index] ?? draw()
+    const plan = FIXED_CASES[index] ?? draw()
     const { route, kind, closing } = plan
     for (const name of [route, closing, route + closing]) uses.set(name, usesOf(name) + 1)
     return { ...plan, seed, index, title: `case ${index}: ${kind}, ${route}; ${closing}` }

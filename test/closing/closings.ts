@@ -21,8 +21,9 @@ const BY_CONSENT = [...HOSPITAL_2, 'application']
 const OTHERS = [...BY_CONSENT, 'emergency', 'link']
 const EVERYONE = [...OTHERS, 'keeper', 'patient']
 const ERASURE = { binds: EVERYONE, keepsOut: true, destroys: true }
-const TO_HOSPITAL_2 = { actors: [{ member: 2 }] }
 export const ORDINARY_CONSENT = { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 }
+/** She treats the ward system of lists.ts as she does hospital 2. */
+export const granteesOf = ({ ward }) => [{ member: 2 }, { account: ward.account }]
 
 const WITHDRAWAL = {
   binds: EVERYONE,
@@ -43,7 +44,7 @@ const typesOf = ({ fact }) =>
 /** With the types that may hold a copy of the fact, such as documents, files and drugs. */
 function otherTypes(story) {
   const all = Object.values(KINDS).map(({ type }) => type)
-  all.push('Patient', 'Encounter', 'Binary', 'Medication', 'Composition', 'Provenance')
+  all.push('Patient', 'Binary', 'Medication', 'Composition', 'Provenance')
   return all.filter((type) => !typesOf(story).includes(type))
 }
 const scopesOf = (level, story) =>
@@ -80,10 +81,12 @@ const forbidden = (ruleOf, needs) =>
 const narrowed = (limitOf, more) => ({
   binds: HOSPITAL_2,
   covers: ['consent.amend'],
-  close(_scene, story) {
+  async close(_scene, story) {
     const { client, tags } = story.patient
-    const choices = { ...ORDINARY_CONSENT, ...limitOf(story) }
-    return stele.amendConsent(client, { consent: story.consent, replaces: 1, choices, tags })
+    for (const { grantee, consent } of story.consents) {
+      const choices = { ...ORDINARY_CONSENT, grantee, ...limitOf(story) }
+      await stele.amendConsent(client, { consent, replaces: 1, choices, tags })
+    }
   },
   ...more,
 })
@@ -92,6 +95,8 @@ const raised = (entry, targetOf, needs) => ({
   binds: OTHERS,
   covers: [entry, 'charts.relabel'],
   needs,
+  // The hospital cannot change what her application wrote.
+  fits: (route) => route.applicationOf !== 'patient',
   close(scene, story) {
     // A FHIR write may lower a level on purpose, so the sender's later copies have the label too.
     story.fact.isRestricted = true
@@ -101,9 +106,12 @@ const raised = (entry, targetOf, needs) => ({
   },
 })
 
-async function revokeAll(signer, { patient, consent }) {
+async function revokeAll(signer, { patient, consents }) {
   const directives = await stele.listDirectives(patient.client)
-  for (const id of [consent, ...directives.map((each) => each.id)])
+  for (const id of [
+    ...consents.map(({ consent }) => consent),
+    ...directives.map((each) => each.id),
+  ])
     await stele.revokeConsent(signer, id, { patient: patient.subject })
 }
 
@@ -181,6 +189,12 @@ export const CLOSINGS = {
       return withdrawDocument(author, portal, address, 'entered-in-error')
     },
   },
+  'its application deletes it': {
+    ...WITHDRAWAL,
+    fits: (route) => route.applicationOf !== undefined,
+    covers: ['DELETE /fhir/:type/:id'],
+    close: (scene, story) => scene.ok(1, 'DELETE', pathOf(story), undefined, story.writer),
+  },
   'she refuses its code': refusal(BY_CONSENT, byCode, { needs: 'code' }),
   'she refuses its type': refusal(BY_CONSENT, (story) => ({ types: typesOf(story) }), {
     reach: 'type',
@@ -193,12 +207,12 @@ export const CLOSINGS = {
   ),
   'she has refused its code': refusal(
     HOSPITAL_2,
-    (story) => ({ ...TO_HOSPITAL_2, ...byCode(story) }),
+    (story) => ({ actors: granteesOf(story.scene), ...byCode(story) }),
     { needs: 'code', isBeforehand: true },
   ),
   'she has refused its type': refusal(
     HOSPITAL_2,
-    (story) => ({ ...TO_HOSPITAL_2, types: typesOf(story) }),
+    (story) => ({ actors: granteesOf(story.scene), types: typesOf(story) }),
     { reach: 'type', isBeforehand: true },
   ),
   'she has forbidden collecting its code': forbidden(byCode, 'code'),

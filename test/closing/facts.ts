@@ -21,6 +21,10 @@ export const KINDS = {
   letter: { type: 'DocumentReference', system: LOINC, codes: ['18842-5', '11488-4'] },
   prescription: { type: 'MedicationRequest', system: RXNORM, codes: ['161', '5640'] },
   allergy: { type: 'AllergyIntolerance', system: SNOMED, codes: ['91935009'] },
+  visit: { type: 'Encounter', system: SNOMED, codes: ['185349003', '390906007'] },
+  appointment: { type: 'Appointment', system: SNOMED, codes: ['185349003', '390906007'] },
+  task: { type: 'Task', system: SNOMED, codes: ['185349003', '390906007'] },
+  answers: { type: 'QuestionnaireResponse', system: LOINC, codes: ['72514-3', '38208-5'] },
 }
 
 export function factOf(kind, word, { isSibling = false, isSensitive = false } = {}) {
@@ -50,7 +54,7 @@ export const patientOf = ({ number, given, time }) => ({
 const active = (system) => ({ coding: [{ system: `${TERMINOLOGY}/${system}`, code: 'active' }] })
 
 /** With `cited`, the word is not in the resource, but in the Binary or Medication of that name. */
-export function resourceOf({ time }, fact, patient, cited) {
+export function resourceOf({ time, providers = {} }, fact, patient, cited) {
   const subject = { reference: patient }
   const code = { coding: [fact.coding] }
   const named = { ...code, text: fact.text }
@@ -58,6 +62,8 @@ export function resourceOf({ time }, fact, patient, cited) {
   const drug = cited
     ? { medicationReference: { reference: cited } }
     : { medicationCodeableConcept: named }
+  const identifier = { system: FACT_IDS, value: fact.id }
+  const doctor = { reference: providers.doctor, display: fact.word }
   const elements = {
     result: {
       subject,
@@ -89,11 +95,42 @@ export function resourceOf({ time }, fact, patient, cited) {
       code: named,
       recordedDate: time,
     },
+    // These three also have the word in the elements that worklists are looked up by.
+    visit: {
+      subject,
+      status: 'onleave',
+      class: { code: fact.word },
+      type: [named],
+      period: { start: time, end: time },
+      location: [{ location: { reference: providers.ward, display: fact.word } }],
+    },
+    appointment: {
+      status: 'booked',
+      serviceType: [named],
+      start: time,
+      end: time,
+      participant: [subject, doctor].map((actor) => ({ actor, status: 'accepted' })),
+    },
+    task: {
+      for: subject,
+      status: 'ready',
+      intent: 'order',
+      code: named,
+      authoredOn: time,
+      owner: doctor,
+    },
+    answers: {
+      identifier,
+      subject,
+      status: 'completed',
+      authored: time,
+      item: [{ linkId: fact.coding.code, answer: [{ valueString: fact.text }] }],
+    },
   }
   return {
     resourceType: fact.type,
     meta: { lastUpdated: time, ...(fact.isRestricted && { security: [RESTRICTED] }) },
-    identifier: [{ system: FACT_IDS, value: fact.id }],
+    identifier: [identifier],
     ...elements[fact.kind],
   }
 }

@@ -17,7 +17,7 @@ function numbersIn(variable: string): number[] | undefined {
 }
 
 const [seed] = numbersIn('STELE_TEST_SEED') ?? [1]
-const [count] = numbersIn('STELE_MARKER_CASES') ?? [bySize({ usual: 26, full: 500 })]
+const [count] = numbersIn('STELE_MARKER_CASES') ?? [bySize({ usual: 30, full: 500 })]
 const only = numbersIn('STELE_MARKER_ONLY')
 const plans = only
   ? planCases(seed, Math.max(...only) + 1).filter(({ index }) => only.includes(index))

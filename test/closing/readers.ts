@@ -9,6 +9,7 @@ import { createHealthLink, findOwnPatients, ordinaryResources } from '../../clie
 import { ipsOfChart, partOfChart } from '../../client/summary/index.ts'
 import { flushIndex } from '../../institution/ingest/flush-index.ts'
 import { eventually } from '../helpers/dev.ts'
+import { isPolled, listsOf, readLists, typesIn, WARD_LISTS } from './lists.ts'
 import { Sightings } from './words.ts'
 
 const details = { who: 'Dr Lind', device: 'ward', reason: 'Found unconscious' }
@@ -58,10 +59,7 @@ async function getAll({ net }, member, paths, headers) {
 const everything = ({ account }) => [`Patient/${account}/$everything`]
 const namesOf = (records) => records.map(({ type, record }) => `${type}/${record}`)
 
-function searches({ account, facts, controls, records }) {
-  const types = new Set([...facts, ...controls, ...records].map(({ type }) => type))
-  return [...types.add('DocumentReference')].map((type) => `${type}?patient=${account}`)
-}
+const searches = (story) => [...typesIn(story)].map((type) => `${type}?patient=${story.account}`)
 
 /** A system of hospital 2, at that hospital's gateway. */
 const system = (covers, pathsOf, shows, more = {}) => ({
@@ -154,6 +152,22 @@ export const READERS = {
       return getAll(scene, 1, [...everything(story), ...more], story.application)
     },
   },
+  "the application's lists": {
+    party: 'application',
+    covers: ['GET /fhir/:type/_history'],
+    shows: isPolled,
+    read: (scene, story) => readLists(scene, listsOf(scene, [story]), story.application),
+  },
+  // With its usual token, the ward asks once for all stories.
+  "the ward's lists with a narrow token": {
+    party: 'system',
+    covers: [],
+    shows: (fact, { systemScope }) => systemScope !== undefined && isPolled(fact),
+    async read(scene, story) {
+      if (story.systemScope === undefined) return new Sightings()
+      return readLists(scene, listsOf(scene, [story]), await scene.ward.signIn(story.systemScope))
+    },
+  },
   'break-glass': {
     party: 'emergency',
     covers: ['emergency.declare', 'emergency.extend'],
@@ -222,6 +236,7 @@ export async function startExport(scene, member, stories) {
 
 /** These readers ask once for all the stories of a round. */
 export const BULK_READERS = {
+  ...WARD_LISTS,
   'an export': {
     party: 'hospital',
     covers: [

@@ -8,6 +8,7 @@ import { eventually } from '../helpers/dev.ts'
 import { enrolPhysician } from '../helpers/physician.ts'
 import { ORDINARY_CONSENT } from './closings.ts'
 import { factOf, resourceOf } from './facts.ts'
+import { KEEPER_LISTS, WARD_LISTS } from './lists.ts'
 import { BULK_READERS, READERS, startExport } from './readers.ts'
 import { Story } from './story.ts'
 import { Sightings, wordOf } from './words.ts'
@@ -61,8 +62,8 @@ function judge(stories, when, name, reader, seen) {
     if (story.binds(reader)) story.judge(when, name, reader, seen)
 }
 
-async function lookInBulk(scene, stories, when) {
-  for (const [name, reader] of Object.entries(BULK_READERS))
+async function lookInBulk(scene, stories, when, readers = BULK_READERS) {
+  for (const [name, reader] of Object.entries(readers))
     judge(stories, when, name, reader, await reader.read(scene, stories))
 }
 
@@ -111,6 +112,7 @@ async function plantAndClose(scene, stories) {
     await story.plant()
     await story.look(when, firstReaders(story))
   })
+  await lookInBulk(scene, stories, 'planted', WARD_LISTS)
   const earlier = await startExport(scene, 2, stories)
   judge(stories, 'planted', 'an export', BULK_READERS['an export'], await earlier.download())
   // This export stays at her hospital's gateway, where her erasure must reach it.
@@ -127,6 +129,7 @@ async function plantAndClose(scene, stories) {
     if (story.plan.isHasty) await story.sendAgain('sent again at once', 1)
     await story.look(story.plan.isHasty ? 'sent again at once' : when)
   })
+  await lookInBulk(scene, stories, 'closed', WARD_LISTS)
   judge(stories, 'closed', 'an earlier export', PARTIAL_READER, await earlier.download())
   await earlier.remove()
   // A start does what the hourly sweep does, and empties the gateway's memory.
@@ -146,7 +149,9 @@ async function sendAgain(scene, stories) {
 }
 
 /** Returns the stories, with their faults. */
-export async function playRound(scene, plans, { withRecovery, onProgress }) {
+export async function playRound(whole, plans, { withRecovery, onProgress }) {
+  // Polls then leave out the earlier rounds.
+  const scene = { ...whole, since: new Date().toISOString() }
   const stories = []
   let doctor
   for (const [at, plan] of plans.entries()) {
@@ -168,6 +173,7 @@ export async function playRound(scene, plans, { withRecovery, onProgress }) {
       await story.look(when, wholeChartReaders(story))
     })
   }
+  await lookInBulk(scene, stories, 'before new care', KEEPER_LISTS)
   const erased = stories.filter(({ erasesChart }) => erasesChart)
   await forEach(erased, 'after new care', async (story, when) => {
     await story.giveNewCare(when)

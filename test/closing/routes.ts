@@ -4,11 +4,13 @@
 // `lacks` what some closings need: a `code`, a `label` and an identifier that the sender has chosen,
 // or a sensitive `topic`.
 import assert from 'node:assert/strict'
+import { grantConsent, publishDirectory } from '../../client/index.ts'
 import * as portal from '../../client/portal/index.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { eventually } from '../helpers/dev.ts'
 import { exchange, framed } from '../helpers/mllp.ts'
 import { enrolPhysician } from '../helpers/physician.ts'
+import { ORDINARY_CONSENT } from './closings.ts'
 import * as facts from './facts.ts'
 
 const ANY = ['result', 'problem', 'letter', 'prescription']
@@ -54,6 +56,32 @@ const single = (entry, requestOf) => ({
   covers: [entry],
   send: (scene, story) =>
     inOrder(story.facts, (fact) => write(scene, ...requestOf(fact, resourceOf(story, fact)))),
+})
+
+const CREATE = single('POST /fhir/:type', (fact, resource) => ['POST', fact.type, resource])
+
+/** Each approves the application that writes, and returns the headers of its requests. */
+const APPROVERS = {
+  patient: (scene, { patient }) =>
+    scene.connectApplication(patient, 'patient/*.cruds', [], scene.writingApplication),
+  async clinician({ net, hospital, writingApplication }, { patient: { client, tags } }) {
+    const doctor = await enrolPhysician(net, 1)
+    await publishDirectory(hospital, { add: [{ account: doctor.id, name: 'Dr Aalto' }] })
+    await grantConsent(client, { ...ORDINARY_CONSENT, grantee: { account: doctor.id } }, tags)
+    return eventually(() => writingApplication.asClinician(doctor, 'user/*.cruds'), Boolean)
+  },
+}
+
+const application = (applicationOf, kinds) => ({
+  kinds,
+  applicationOf,
+  covers: ['POST /fhir/:type'],
+  async send(scene, story) {
+    story.writer ??= await APPROVERS[applicationOf](scene, story)
+    return inOrder(story.facts, (fact) =>
+      write(scene, 'POST', fact.type, resourceOf(story, fact), story.writer),
+    )
+  },
 })
 
 const bundle = (type) => ({
@@ -191,7 +219,11 @@ async function sendHeld(scene, story, copy) {
 }
 
 export const ROUTES = {
-  create: single('POST /fhir/:type', (fact, resource) => ['POST', fact.type, resource]),
+  create: CREATE,
+  'worklist entry': { ...CREATE, kinds: ['visit', 'appointment', 'task'], lacks: ['code'] },
+  "clinician's application": application('clinician', ANY),
+  "patient's application": application('patient', ['result', 'letter']),
+  "patient's questionnaire": { ...application('patient', ['answers']), lacks: ['code'] },
   update: single('PUT /fhir/:type/:id', ({ type, id }, resource) => [
     'PUT',
     `${type}/${id}`,

@@ -1,25 +1,22 @@
 // The network of the marker test. Hospital 1 keeps the charts, and hospital 2 reads them.
 import assert from 'node:assert/strict'
-import { hash, randomUUID } from 'node:crypto'
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import * as stele from '../../client/index.ts'
-import { approveAppAsPatient } from '../../client/portal/index.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import { DAY_MS } from '../../primitives/time.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
+import { registerApplication } from '../helpers/applications.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { registerClient } from '../helpers/fhir-clients.ts'
+import { registerReader } from '../helpers/reading-system.ts'
 import { startReceiver } from '../helpers/receiver.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
-
-const REDIRECT = 'http://127.0.0.1/never-opened'
 
 export async function startScene(t) {
   const net = await startSampleNetwork(t, { members: 2 })
@@ -34,7 +31,7 @@ export async function startScene(t) {
   await net.restartGateway(1, { mllp: { port: mllpPort, client: 'development' } })
   const portal = { member: 1, portal: net.gateway(1).portal }
   const scopes = 'launch/patient patient/*.rs'
-  const application = await registerClient(net, 1, { scopes, redirectUris: [REDIRECT] })
+  const reader = await registerApplication(net, 1, { scopes, mayWrite: false })
 
   /** Runs a command as hospital 1. */
   const command = (...args) => commandLine.run(...args, '--config', config, '--json')
@@ -64,44 +61,15 @@ export async function startScene(t) {
     return { wallet, client, subject, id: stele.toHex(subject), tags: wallet.tags(0) }
   }
 
-  /** Does what the application, its browser and the patient would. Returns its requests' headers. */
-  async function connectApplication({ wallet, client }, scope, topics = []) {
-    const { fhir } = net.gateway(1)
-    const verifier = randomUUID() + randomUUID()
-    const common = { client_id: application.id, redirect_uri: REDIRECT }
-    const query = new URLSearchParams({
-      ...common,
-      response_type: 'code',
-      state: randomUUID(),
-      scope,
-      aud: fhir,
-      code_challenge_method: 'S256',
-      code_challenge: hash('sha256', verifier, 'base64url'),
-    })
-    const { headers } = await eventually(
-      () => fetch(new URL(`/auth/authorize?${query}`, fhir), { redirect: 'manual' }),
-      ({ status }) => status !== 429,
-    )
-    const cookies = headers.getSetCookie().map((each) => each.split(';')[0])
-    const until = new Date(Date.now() + 3 * DAY_MS).toISOString().slice(0, 10)
-    const { url } = await approveAppAsPatient(client, portal, {
-      request: headers.get('location').split('request=')[1],
-      scope,
-      sharer: { wallet, client, relations: [0] },
-      members: [1],
-      choices: { topics, withUnsorted: false, until },
-      saveWallet: async () => {},
-    })
-    const back = await fetch(url, { redirect: 'manual', headers: { cookie: cookies.join('; ') } })
-    const body = new URLSearchParams({
-      ...common,
-      grant_type: 'authorization_code',
-      code_verifier: verifier,
-      code: new URL(back.headers.get('location')).searchParams.get('code'),
-    })
-    const answer = await fetch(new URL('/auth/token', fhir), { method: 'POST', body })
-    assert.equal(answer.status, 200)
-    return { authorization: `Bearer ${(await answer.json()).access_token}` }
+  /** Returns the headers of its requests. The gateway limits the rate of approvals. */
+  function connectApplication({ wallet, client }, scope, topics = [], application = reader) {
+    const sharer = { wallet, client, relations: [0] }
+    return eventually(() => application.asPatient(sharer, scope, { topics }), Boolean)
+  }
+
+  async function provider(resource) {
+    const { json } = await ok(1, 'POST', resource.resourceType, resource)
+    return `${json.resourceType}/${json.id}`
   }
 
   /** Deletes the custodian's folder, and recovers it from the network. */
@@ -123,6 +91,12 @@ export async function startScene(t) {
     governanceKey: (await readKeys(governance, 'governance', passphrase)).governance,
     office: (await net.person('adler')).client,
     system: await registerClient(net, 2, { role: 'physician' }),
+    ward: await registerReader(net, 1, 'Wardboard'),
+    writingApplication: await registerApplication(net, 1),
+    providers: {
+      ward: await provider({ resourceType: 'Location', name: 'Ward 3' }),
+      doctor: await provider({ resourceType: 'Practitioner', name: [{ family: 'Lind' }] }),
+    },
     receiver: await startReceiver(t),
     /** The portal takes only two uploads at once. */
     turns: new KeyedLock(),

@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict'
 import * as stele from '../../client/index.ts'
 import { DAY_MS } from '../../primitives/time.ts'
-import { CLOSINGS, ORDINARY_CONSENT } from './closings.ts'
+import { CLOSINGS, granteesOf, ORDINARY_CONSENT } from './closings.ts'
 import { factOf, oruOf, patientOf, resourceOf } from './facts.ts'
 import { newAccountsOf, ownChart, READERS } from './readers.ts'
 import { ingest, ROUTES } from './routes.ts'
@@ -32,6 +32,7 @@ export class Story {
     const { seed, index, kind, siblingKind } = plan
     const word = (name) => wordOf(seed, index, name)
     this.scene = scene
+    this.providers = scene.providers
     this.plan = plan
     this.doctor = doctor
     this.index = index
@@ -83,7 +84,11 @@ export class Story {
       await stele.sendAndWait(scene.hospital, { contract: 'charts', call: 'advanceIndex', args })
     }
     const choices = { ...ORDINARY_CONSENT, ...(isSensitive && { confidentialityMax: 'V' }) }
-    this.consent = (await stele.grantConsent(client, choices, tags)).consent
+    const granting = granteesOf(scene).map(async (grantee) => {
+      const { consent } = await stele.grantConsent(client, { ...choices, grantee }, tags)
+      return { grantee, consent }
+    })
+    this.consents = await Promise.all(granting)
     if (!this.binds({ party: 'application' })) return
     const topics = isSensitive ? ['hiv'] : []
     this.application = await scene.connectApplication(this.patient, 'patient/*.rs', topics)
