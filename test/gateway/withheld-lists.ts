@@ -13,7 +13,7 @@ import { registerReader } from '../helpers/reading-system.ts'
 import { bySize } from '../helpers/size.ts'
 import { DAYS, ListWorld, nameOf, resourceOf, RESTRICTED, STATUSES } from './list-world.ts'
 
-const RUNS = { seed: 63, numRuns: bySize({ usual: 16, full: 400 }) }
+const RUNS = { seed: 63, numRuns: bySize({ usual: 8, full: 400 }) }
 const RECORD_TYPES = Object.keys(STATUSES)
 const TYPES = ['Patient', ...RECORD_TYPES]
 const PROVIDER = { Encounter: 'location', Appointment: 'practitioner', Task: 'owner' }

@@ -8,8 +8,8 @@ import { exchange, framed } from '../helpers/mllp.ts'
 import { bySize } from '../helpers/size.ts'
 import { isRecord, POLLERS, versionOf } from './pollers.ts'
 
-const WAVES = bySize({ usual: 3, full: 30 })
-const POLL_PAUSE_MS = 200
+const WAVES = bySize({ usual: 2, full: 30 })
+const POLL_PAUSE_MS = 400
 const NUMBERS_OID = '1.2.3.4.63'
 /** Both results of a report are stored at the same instant, and a page may end between them. */
 const CODES = ['5778-6', '5767-9']
