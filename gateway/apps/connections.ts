@@ -95,9 +95,9 @@ export class Connections {
       approved,
     )
     const isStillApproved = async (): Promise<boolean> =>
-      (await this.grantOf(id, asked))?.author !== undefined
+      (await this.grantOf(id, asked))?.author?.scope === scope
     const author = hasWriteScope(scope)
-      ? { account: found.owner.account, isPatient, client: client.id, isStillApproved }
+      ? { account: found.owner.account, isPatient, client: client.id, scope, isStillApproved }
       : undefined
     const shared = { ...found.reader.profile, ...(isPatient && { name: client.name }) }
     const { keys } = callerKeys((label) => this.#context.secret(label), shared.id)

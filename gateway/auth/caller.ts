@@ -20,7 +20,8 @@ export interface Author {
   readonly isPatient: boolean
   /** The application's client id. */
   readonly client: string
-  /** Asks the ledger and the registration again. */
+  readonly scope: string
+  /** Whether the ledger and the registration still allow all of `scope`. */
   readonly isStillApproved: () => Promise<boolean>
 }
 

@@ -13,7 +13,7 @@ export const text = {
   onePatient: 'It can read only this patient’s records.',
   allPatients: 'It can read the records of every patient whom you may read.',
   writesHint: (place: string): string =>
-    `It writes under your name, only at ${place}, and without asking you again. It can change or withdraw only what it added for you. Untick what it should not do.`,
+    `It writes under your name, only at ${place}, for any patient whom it can read, and without asking you again. It can change or withdraw only what it added for you. Untick what it should not do.`,
   underYourName: (place: string): string =>
     `For 12 hours, the gateway of ${place} decrypts records for this app. Patients see your name and the app’s. The gateway uses an account that is linked to yours, which you can withdraw under Account.`,
 }

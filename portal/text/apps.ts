@@ -17,7 +17,7 @@ export const text = {
   verbs: { c: 'add', u: 'change', d: 'withdraw' } as Readonly<Record<string, string>>,
   written: {
     MedicationRequest: 'prescriptions',
-    Observation: 'measurements',
+    Observation: 'measurements and test results',
     QuestionnaireResponse: 'answers to questionnaires',
   } as Readonly<Record<string, string>>,
   everything: 'All kinds of record',

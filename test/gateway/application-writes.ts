@@ -170,6 +170,49 @@ export async function applicationWrites(t, net) {
     t.equal(await statusOf(token, 'POST', 'Condition?code=1', condition), 403, 'it cannot search')
   })
 
+  await t.test('a version hides no name, and bodies and patches are bounded', LONG, async (t) => {
+    const own = nameOf(
+      await create(
+        hers,
+        weight({ extension: [{ url: 'urn:a', extension: [{ url: 'b', valueCode: 'c' }] }] }),
+      ),
+    )
+    const citing = (version) =>
+      tryCreate(hers, weight({ hasMember: [{ reference: `${own}/_history/${version}` }] }))
+    for (const version of ['Binary?_id=7', 'Binary%3F_id=7', '7'.repeat(64)])
+      t.equal(await citing(version), 403)
+    t.equal(await citing(1), 201)
+    const doubling = Array.from({ length: 12 }, () => ({
+      op: 'copy',
+      from: '/extension/0',
+      path: '/extension/0/extension/-',
+    }))
+    t.match((await send(nurses, 'PATCH', own, doubling)).text, 'copies, moves or tests too much')
+    t.match(
+      (await send(nurses, 'POST', 'Observation', { a: Array(250_000).fill(0) })).text,
+      'too many values',
+    )
+
+    const reader = await app.asClinician(nurse, 'user/*.rs')
+    const batch = bundle('batch', { request: { method: 'GET', url: own } })
+    const large = { ...batch, language: 'a'.repeat(2 ** 18) }
+    t.equal(await statusOf(reader, 'POST', '', large), 413)
+    for (const [sent, status] of [
+      [batch, 200],
+      [large, 413],
+    ]) {
+      const body = new Blob([JSON.stringify(sent)]).stream()
+      const headers = { ...reader, 'content-type': 'application/fhir+json' }
+      const response = await fetch(net.gateway(1).fhir, {
+        method: 'POST',
+        headers,
+        body,
+        duplex: 'half',
+      })
+      t.equal(response.status, status, 'in chunks')
+    }
+  })
+
   await t.test('an application cannot keep out what the hospital sends later', LONG, async (t) => {
     const coming = weight(numbered('later'))
     const path = `Observation?${byNumber('later')}`

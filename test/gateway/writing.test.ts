@@ -193,16 +193,20 @@ t.test("a patient's applications are bounded for a year, across restarts", SLOW,
   await t.rejects(count(1), { status: 409 })
   clock.ms += DAY_MS
   await count(1)
+  t.throws(
+    () => checkPatientsResource({ content: [{ attachment: { title: 'a'.repeat(300_000) } }] }),
+    { status: 413 },
+  )
   for (const valueAttachment of [{ data: 'AAAA' }, { url: 'data:application/pdf;base64,AAAA' }])
     t.throws(() => checkPatientsResource({ extension: [{ valueAttachment }] }), { status: 403 })
 })
 
 t.test("an application's body holds its room until its work ends", async (t) => {
   const limits = new ApplicationLimits(undefined)
-  function send(account, isPatient = true) {
+  function send(account, kind = 'service') {
     const request = { headers: { 'content-length': 16 * 2 ** 20 } }
     const raw = new EventEmitter()
-    limits.reserve({ account, isPatient }, request, { raw })
+    limits.reserve({ connection: `${account}.1`, profile: { kind }, author: {} }, request, { raw })
     return { request, close: () => raw.emit('close') }
   }
   const { request, close } = send('a')
@@ -211,9 +215,9 @@ t.test("an application's body holds its room until its work ends", async (t) => 
     t.throws(() => send('a'), { status: 429 })
   })
   send('a').close()
-  for (const account of 'abcd') send(account)
+  for (const account of 'ab') send(account)
   t.throws(() => send('e'), { status: 429 })
-  t.ok(send('nurse', false))
+  t.ok(send('nurse', 'clinician'))
 })
 
 t.test("a patient's reading is in no summary", async (t) => {

@@ -80,13 +80,16 @@ export function citedBy({ resource, patches }: Write, siblings: Siblings): Cited
       return refuse('needs a reference, or with an identifier the type of a provider or a device')
     }
     delete (target as FhirJson)['identifier']
-    if (given.startsWith('#')) return []
+    if (/^#[\w.-]*$/.test(given)) return []
     const sibling = patches?.kept.has(given) ? undefined : siblings.find(given)
     if (sibling !== undefined) {
       const isHers = !sibling.refusal && patientOf(sibling.resource, siblings) === patient
       return isHers ? [] : refuse("cannot cite a refused entry, or another patient's")
     }
-    const [, type = '', id = ''] = LITERAL.exec(siblings.relative(given)) ?? []
+    const [, type = '', id = '', version = ''] = LITERAL.exec(siblings.relative(given)) ?? []
+    // Other code reads a reference from its end, and would find another record's name there.
+    if (!/^(?:\/_history\/\d{1,9})?$/.test(version))
+      return refuse('must give a version as a number')
     if (type === 'Binary' || SHARED_TYPES.has(type))
       return refuse(`cannot cite a stored ${type}; put it into the resource`)
     if (!isLedgerId(id)) return refuse("must cite a record as Type/ID, with the server's id")

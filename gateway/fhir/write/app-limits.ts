@@ -1,20 +1,25 @@
 /** Bounds what applications send at once, and what a patient's applications store. */
+import { Transform, type Readable } from 'node:stream'
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import { valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
-import type { Author } from '../../auth/caller.ts'
+import type { Grant } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { BY_ACCOUNT } from '../../core/lifetime.ts'
 import { forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
 import type { Store } from '../../core/store.ts'
+import { heapBytesOf } from '../json.ts'
 
 export const APPLICATION_LIMITS = {
   /** Of one request: its writes, and the stored records that they cite. */
   entries: 100,
   /** Of the bodies in progress. The rest of the gateway's room stays free for the hospital. */
   personBytes: 16 * 2 ** 20,
-  poolBytes: 64 * 2 ** 20,
-  leastBytes: 2 ** 19,
+  poolBytes: 32 * 2 ** 20,
+  leastBytes: 2 ** 18,
+  /** What one patch may copy, and what all of a request may make. */
+  copiedBytes: 2 ** 14,
+  patchedBytes: 2 ** 18,
   /** Of a patient's resource, without a document's files. Each code takes room on the ledger. */
   resourceBytes: 256 * 1024,
   codes: 32,
@@ -24,14 +29,26 @@ export const APPLICATION_LIMITS = {
 } as const
 const LIMITS = APPLICATION_LIMITS
 
+/** What `heapBytesOf` estimates for a byte of a file. */
+const HEAP_PER_BYTE = 8
+
+interface Room {
+  readonly person: string
+  /** Patients and clinicians each have one. */
+  readonly pool: string
+  readonly bytes: number
+}
+
 /** Day since 1970 → units. */
 type Usage = Record<string, number>
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0)
 
 /** Only a document's files are read in a thread of their own, so no other place may hold one. */
-export function checkPatientsResource({ content: _files, ...rest }: JsonObject): void {
-  const text = JSON.stringify(rest, (name, value: unknown) => {
+export function checkPatientsResource(resource: JsonObject): void {
+  const files = new Set(valuesAt(resource, 'content.attachment'))
+  const text = JSON.stringify(resource, (name, value: unknown) => {
+    if (files.has(value)) return { ...(value as JsonObject), data: undefined }
     const hasData = typeof (value as JsonObject | null)?.['data'] === 'string'
     const isFile = typeof value === 'string' ? /\bdata:[^\s,]{0,200},/i.test(value) : hasData
     if (isFile && name !== 'valueSampledData')
@@ -41,46 +58,77 @@ export function checkPatientsResource({ content: _files, ...rest }: JsonObject):
   if (Buffer.byteLength(text) > LIMITS.resourceBytes)
     throw tooLarge(`apart from its files, the resource may have ${LIMITS.resourceBytes} bytes`)
   const paths = ['code.coding', 'type.coding', 'category.coding', 'context.encounter']
-  if (paths.flatMap((path) => valuesAt(rest, path)).length > LIMITS.codes)
+  if (paths.flatMap((path) => valuesAt(resource, path)).length > LIMITS.codes)
     throw tooLarge(`the resource may have ${LIMITS.codes} codes, categories and visits`)
+}
+
+/** A body of unknown length has only the least room. */
+export function withinRoom({ headers }: FastifyRequest, body: Readable): Readable {
+  if (!('transfer-encoding' in headers)) return body
+  let bytes = 0
+  const limited = new Transform({
+    transform(chunk: Buffer, _encoding, done) {
+      bytes += chunk.length
+      if (bytes <= LIMITS.leastBytes) return done(null, chunk)
+      done(
+        tooLarge(`an application's body of over ${LIMITS.leastBytes} bytes needs Content-Length`),
+      )
+    },
+  })
+  return body.on('error', (error) => limited.destroy(error)).pipe(limited)
 }
 
 export class ApplicationLimits {
   readonly #context: GatewayContext
-  readonly #running = new Map<FastifyRequest, Author & { readonly bytes: number }>()
+  readonly #running = new Map<FastifyRequest, Room>()
   readonly #working = new WeakSet<FastifyRequest>()
 
   constructor(context: GatewayContext) {
     this.#context = context
   }
 
-  /** Holds room for a body until its response ends. Patients and clinicians each have a pool. */
-  reserve(author: Author, request: FastifyRequest, { raw }: FastifyReply): void {
-    const { headers } = request
-    if ('transfer-encoding' in headers)
-      throw new Refusal(411, 'GATEWAY_BAD_REQUEST', 'an application must send Content-Length')
-    const bytes = Math.max(Number(headers['content-length'] ?? 0), LIMITS.leastBytes)
-    if (bytes > LIMITS.personBytes)
-      throw tooLarge(`an application's body may have at most ${LIMITS.personBytes / 2 ** 20} MiB`)
-    const own = { ...author, bytes }
-    const pool = [...this.#running.values(), own].filter(
-      ({ isPatient }) => isPatient === author.isPatient,
-    )
-    const hers = pool.filter(({ account }) => account === author.account)
-    const bytesOf = (list: typeof pool): number => sum(list.map((each) => each.bytes))
-    if (bytesOf(hers) > LIMITS.personBytes || bytesOf(pool) > LIMITS.poolBytes)
-      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other writes are running; try again')
+  /** Holds room for a body until its response ends. An application that only reads sends batches. */
+  reserve(
+    { connection, profile, author }: Grant,
+    request: FastifyRequest,
+    { raw }: FastifyReply,
+  ): void {
+    const bytes = Math.max(Number(request.headers['content-length'] ?? 0), LIMITS.leastBytes)
+    const most = author === undefined ? LIMITS.leastBytes : LIMITS.personBytes
+    if (bytes > most) throw tooLarge(`this application's body may have at most ${most} bytes`)
     if (raw.destroyed) return
-    this.#running.set(request, own)
+    // The id of a connection starts with a pseudonym of its owner.
+    this.#hold(request, { person: connection!.split('.', 1)[0]!, pool: profile.kind, bytes })
     raw.once('close', () => {
       if (!this.#working.has(request)) this.#running.delete(request)
     })
   }
 
-  /** Keeps the request's room, if it has any, even if its sender hangs up. */
-  during<T>(request: FastifyRequest, work: () => Promise<T>): Promise<T> {
+  /** Keeps the request's room, if it has any, even if its sender hangs up. Dense JSON needs more. */
+  async during<T>(request: FastifyRequest, work: () => Promise<T>): Promise<T> {
+    const room = this.#running.get(request)
+    if (room === undefined) return work()
     this.#working.add(request)
-    return work().finally(() => this.#running.delete(request))
+    try {
+      const heapBytes = request.body instanceof Uint8Array ? heapBytesOf(request.body) : 0
+      const bytes = Math.max(room.bytes, heapBytes / HEAP_PER_BYTE)
+      if (bytes > LIMITS.personBytes)
+        throw tooLarge('the JSON has too many values; send it in smaller parts')
+      this.#hold(request, { ...room, bytes })
+      return await work()
+    } finally {
+      this.#running.delete(request)
+    }
+  }
+
+  #hold(request: FastifyRequest, room: Room): void {
+    this.#running.delete(request)
+    const all = [...this.#running.values(), room].filter(({ pool }) => pool === room.pool)
+    const hers = all.filter(({ person }) => person === room.person)
+    const bytesOf = (rooms: Room[]): number => sum(rooms.map(({ bytes }) => bytes))
+    if (bytesOf(hers) > LIMITS.personBytes || bytesOf(all) > LIMITS.poolBytes)
+      throw new Refusal(429, 'GATEWAY_RATE_LIMITED', 'other requests are running; try again')
+    this.#running.set(request, room)
   }
 
   /** Call it before storing versions of these sizes, so that a crash cannot store for free. */

@@ -9,6 +9,7 @@ import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, Refusal, tooLarge } from '../../core/refusal.ts'
 import { authenticate, baseUrlOf, outcomeOfRefusal, sendFhir } from '../http.ts'
 import { answerGet } from '../interactions/interactions.ts'
+import { APPLICATION_LIMITS } from './app-limits.ts'
 import { parseBody } from './body.ts'
 import { isDocument, storeDocument } from './document.ts'
 import { changeOf } from './existing.ts'
@@ -118,11 +119,12 @@ async function stepsOf(
     return changeOf(context, caller, asked, patch)
   }
   const steps: Step[] = []
+  const patchedMax = caller.grant.author ? APPLICATION_LIMITS.patchedBytes : PATCH_LIMITS.readBytes
   let patchedBytes = 0
   for (const [at, item] of entries.entries()) {
     const step = await stepOf(item, at)
     if (methods[at] === 'PATCH') patchedBytes += JSON.stringify((step as Write).resource).length
-    if (patchedBytes > PATCH_LIMITS.readBytes) throw tooLarge('the patched resources are too large')
+    if (patchedBytes > patchedMax) throw tooLarge('the patched resources are too large')
     steps.push(step)
   }
   const reads = steps.filter((step) => typeof step === 'string')

@@ -4,13 +4,14 @@ import { loadValidator } from '../../../interop/validation/validate.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
 import { requireScope, type Caller } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
-import { badRequest, forbidden, notFound, Refusal } from '../../core/refusal.ts'
+import { badRequest, forbidden, notFound, Refusal, tooLarge } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
 import { absent, unlinked } from '../interactions/instance.ts'
 import type { RequestReading } from '../read/reading.ts'
 import { referencesIn } from '../read/references.ts'
 import type { Served } from '../read/served.ts'
 import { parseProvenanceId } from '../us-core/provenance.ts'
+import { APPLICATION_LIMITS } from './app-limits.ts'
 import { parseBody } from './body.ts'
 import { patched } from './json-patch.ts'
 import { Lookups } from './lookups.ts'
@@ -81,12 +82,15 @@ async function patchOf(
   patch: Uint8Array | undefined,
 ): Promise<Write> {
   const { type, id, version, target, json: shown } = served
+  const limits = caller.grant.author && APPLICATION_LIMITS
+  if (limits && (served.size ?? 0) + (patch?.length ?? 0) > limits.patchedBytes)
+    throw tooLarge(`an application patches at most ${limits.patchedBytes} bytes; use PUT`)
   const [survivor] = type === 'Patient' ? await reading.chartsOf(fromHex(id)) : []
   if (survivor !== undefined && (survivor.hex !== id || toHex(served.subject) !== id))
     throw new Refusal(409, 'GATEWAY_PATCH_FAILED', "patch the surviving account's own Patient")
   const stored = new Map(referencesIn(shown).map((each) => [each, each.reference]))
   await reading.link([served])
-  const { json, plain } = parseBody(patched(shown, patch))
+  const { json, plain } = parseBody(patched(shown, patch, limits?.copiedBytes))
   if (json['id'] !== shown['id']) throw badRequest('a patch cannot change the id')
   const issues = (await loadValidator()).validate(plain, { takesLongIds: true })
   const asked = { method: 'PUT', url: `${type}/${id}`, ifMatch: `${version}`, fullUrl }

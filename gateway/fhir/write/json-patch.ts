@@ -29,7 +29,11 @@ const valueAt = (document: unknown, { tokens }: Pointer): unknown =>
   }, document)
 
 /** FHIR has no empty lists, so `add` begins a missing one, and one that ends empty is dropped. */
-export function patched(resource: FhirJson, patch: Uint8Array | undefined): Uint8Array {
+export function patched(
+  resource: FhirJson,
+  patch: Uint8Array | undefined,
+  readBytesMax: number = PATCH_LIMITS.readBytes,
+): Uint8Array {
   const operations = parseFhirJson(patch, '[') as unknown as unknown[]
   if (operations.length > PATCH_LIMITS.operations)
     throw tooLarge(`a patch has at most ${PATCH_LIMITS.operations} operations`)
@@ -49,7 +53,7 @@ export function patched(resource: FhirJson, patch: Uint8Array | undefined): Uint
     if (found === undefined && op !== 'add') throw failed('the element does not exist')
     if (op === 'move' && String(target).startsWith(`${source}/`)) throw failed('it contains itself')
     const text = isCarried || op === 'test' ? JSON.stringify(found) : ''
-    if ((readBytes += text.length) > PATCH_LIMITS.readBytes)
+    if ((readBytes += text.length) > readBytesMax)
       throw tooLarge('the patch copies, moves or tests too much')
     if (op === 'test' && !isDeepStrictEqual(JSON.parse(text), JSON.parse(JSON.stringify(value))))
       throw failed('the element has another value')

@@ -7,7 +7,7 @@ import { authenticate, grantOf, refuseApplications } from '../http.ts'
 import { limitValues } from '../json.ts'
 import { Unfiled } from '../unfiled.ts'
 import { WriteAdmission } from './admission.ts'
-import { ApplicationLimits } from './app-limits.ts'
+import { ApplicationLimits, withinRoom } from './app-limits.ts'
 import { Journal } from './journal.ts'
 import { keepOpen, WriteLoad } from './load.ts'
 import { mismatchStore } from './mismatches.ts'
@@ -95,17 +95,19 @@ export async function serveWrites(
       load.requireRoom(0)
     })
     const handler: Handler = (request, reply) =>
-      limits.during(request, async () => load.runWith(request.body, () => answer(request, reply)))
+      limits.during(request, () => load.runWith(request.body, () => answer(request, reply)))
     server.route({
       method,
       url: `/fhir${url}`,
       bodyLimit: accepted.bytesMax,
       ...hooks,
       preParsing: async (request, reply, body) => {
-        const { author } = await grantOf(context, request)
-        if (author !== undefined) limits.reserve(author, request, reply)
         // An import's body goes to disk.
-        return accepted === NDJSON ? body : load.receive(request, reply)
+        if (accepted === NDJSON) return body
+        const grant = await grantOf(context, request)
+        if (grant.connection === undefined) return load.receive(request, reply)
+        limits.reserve(grant, request, reply)
+        return withinRoom(request, load.receive(request, reply))
       },
       onError: keepOpen,
       handler,

@@ -18,7 +18,7 @@ export const text: typeof en.text = {
   verbs: { c: 'añadir', u: 'cambiar', d: 'retirar' },
   written: {
     MedicationRequest: 'recetas',
-    Observation: 'mediciones',
+    Observation: 'mediciones y resultados de pruebas',
     QuestionnaireResponse: 'respuestas a cuestionarios',
   },
   everything: 'Todos los tipos de registro',
