@@ -360,8 +360,8 @@ export async function applicationWrites(t, net) {
     LONG,
     async (t) => {
       const at = { member: 1, portal: net.gateway(1).portal }
-      const allow = (mayWrite, revision) =>
-        saveFhirClient(office, at, { settings: { ...app.settings, mayWrite }, revision })
+      const allow = (mayWrite, revision, more) =>
+        saveFhirClient(office, at, { settings: { ...app.settings, mayWrite, ...more }, revision })
       await allow(false, 1)
       t.equal(await tryCreate(hers, weight()), 403)
       const reader = await app.asClinician(nurse, 'offline_access user/*.*')
@@ -369,6 +369,17 @@ export async function applicationWrites(t, net) {
       await t.rejects(app.refresh(reader, 'user/Observation.c'), /invalid_scope/)
       const refreshed = await app.refresh(reader)
       t.equal(await statusOf(refreshed, 'POST', '', bundle('transaction', posting(weight()))), 403)
+
+      async function* slowly() {
+        yield Buffer.from(' ')
+        await ok(nurses, 'GET', `Condition?patient=${eva.ids[0]}`)
+        await allow(true, 3, { scopes: 'patient/*.cruds user/Observation.c' })
+        yield Buffer.from(JSON.stringify(condition))
+      }
+      const headers = { ...nurses, 'content-type': 'application/fhir+json' }
+      const upload = { method: 'POST', headers, body: slowly(), duplex: 'half' }
+      const { status } = await fetch(`${net.gateway(1).fhir}/Condition`, upload)
+      t.ok([401, 403].includes(status), 'the scope ended during the upload')
 
       await direct(eva.client, { effect: 'deny', actors: [{ account }] })
       t.equal(await tryCreate(nurses, weight()), 422, 'a refusal of the clinician')
