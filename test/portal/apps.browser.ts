@@ -160,7 +160,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     t.equal(await outcomeOn(tab), 'Done for Dr Rao: Sodium 2')
 
     await page.goto(vitalsApp)
-    await signInAs(page, 'Dr Rao')
+    // The tab is still signed in as Dr Rao.
     await press(page, /Olga Lind/)
     await see(page, 'It writes under your name, only at Lakeside Clinic')
     await press(page, 'Allow')
