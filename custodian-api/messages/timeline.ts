@@ -122,7 +122,9 @@ const proposedVersion = struct({
   /** Of its content, rounded up to a power of two. */
   bytes: u32,
   /** The codes, date and wards among its `WORKLISTS` fields, as JSON. Null if they are not known. */
-  outline: optional(text({ max: 4096 })),
+  outline: optional(text({ max: 65_536 })),
+  /** The custodian could not open it, so it may be of any type. */
+  isUnopened: boolean,
   /** The chart's Patient records that take the place of this one, for a caller who may read one. */
   newer: array(struct({ record: id, version: u32 }), versions),
 })

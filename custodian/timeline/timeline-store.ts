@@ -39,6 +39,8 @@ const NEWEST = 'newest'
 const COUNTED_MAX = { clauses: 8, postings: 20_000 } as const
 /** With more pairs of a patient and a term, the terms' postings are scanned instead. */
 const SEEKS_MAX = 100_000
+/** An answer ends after so many newer Patient records or KiB of outlines, so that other work runs. */
+const PAGE_WEIGHT_MAX = 256
 const PRUNED_AT_ONCE = 2_000
 const IN_LIST = 'IN (SELECT unhex(value) FROM json_each(?))'
 
@@ -229,18 +231,29 @@ export class TimelineStore {
     ).map((names) => [this.#term(ANY, base), ...names.map((name) => this.#term(type, name))])
     const keys = this.#keys({ ...question, limit }, this.#rarest(choices))
     const wanted = clauses.map((names) => new Set([...names, ANY]))
-    const versions = [...new Set(keys.map((key) => toHex(key)))].flatMap(
-      (name): ProposedVersion[] => {
-        const key = fromHex(name)
-        const stored = this.#required(key)
-        const { types, terms, version, bytes, outline } = stored
-        const fits = wanted.every((names) => terms.some((term) => names.has(term)))
-        if (!fits && !types.includes(ANY)) return []
-        const ids = { subject: fromHex(stored.subject), record: fromHex(stored.record) }
-        const newer = type === 'Patient' && !isHistory ? this.#newer(question, key, stored) : []
-        return [{ key, ...ids, version, timeMs: BigInt(timeIn(key)), bytes, outline, newer }]
-      },
-    )
+    const versions: ProposedVersion[] = []
+    let weight = 0
+    for (const name of new Set(keys.map((key) => toHex(key)))) {
+      const key = fromHex(name)
+      const stored = this.#required(key)
+      const { types, terms, version, bytes, outline } = stored
+      const isUnopened = types.includes(ANY)
+      if (!isUnopened && !wanted.every((names) => terms.some((term) => names.has(term)))) continue
+      const ids = { subject: fromHex(stored.subject), record: fromHex(stored.record) }
+      const newer = type === 'Patient' && !isHistory ? this.#newer(question, key, stored) : []
+      versions.push({
+        key,
+        ...ids,
+        version,
+        timeMs: BigInt(timeIn(key)),
+        bytes,
+        outline,
+        isUnopened,
+        newer,
+      })
+      weight += newer.length + (outline?.length ?? 0) / 1024
+      if (weight >= PAGE_WEIGHT_MAX) return { versions, next: key }
+    }
     return { versions, next: keys.length === limit ? keys.at(-1)! : null }
   }
 

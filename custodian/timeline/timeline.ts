@@ -216,7 +216,9 @@ export class Timeline {
     // The log advances in place, and ends with the rows of an incomplete import.
     const rows = followed.slice(0, head.revision)
     const known = store.chart(subject)
-    const from = known && nameOf(rows[known.revision - 1]) === known.lastRow ? known.revision : 0
+    const isSameLog = known && nameOf(rows[known.revision - 1]) === known.lastRow
+    // An earlier release may have applied an erasure, or the file may be an old copy.
+    const from = isSameLog && chart.lastErasure < known.revision ? known.revision : 0
     if (from === 0) store.drop(subject)
     const unopened = store.unopened(subject)
     const isDue = (entry: ChartEntry): boolean =>

@@ -25,7 +25,7 @@ export interface VersionFacts {
 /** As a type or a term, it fits every question. */
 export const ANY = '?'
 const LARGE_FILE_BYTES = 2 ** 25
-const OUTLINE_CHARACTERS_MAX = 1024
+const OUTLINE_CHARACTERS_MAX = 16_384
 const TERMS_MAX = 1_000
 
 export const UNOPENED: VersionFacts = { types: [ANY], terms: [], outline: null, bytes: 2 ** 20 }
@@ -56,10 +56,18 @@ function outlineOf({ searchType, path, hasText }: ListField, json: JsonObject): 
   return JSON.parse(JSON.stringify({ [steps[0]!]: json[steps[0]!] }, [...steps, ...names]))
 }
 
-export function versionFactsOf({
-  descriptor,
-  bytes: content,
-}: Omit<ReadEntry, 'entry'>): VersionFacts {
+export function versionFactsOf(read: Omit<ReadEntry, 'entry'>): VersionFacts {
+  try {
+    return factsOf(read)
+  } catch (error) {
+    // A plain file may be nested too deeply for the stack, and must not stop the index.
+    if (!(error instanceof RangeError)) throw error
+    const types = [read.descriptor.resourceType ?? '', 'DocumentReference']
+    return { ...UNOPENED, types, terms: [ANY] }
+  }
+}
+
+function factsOf({ descriptor, bytes: content }: Omit<ReadEntry, 'entry'>): VersionFacts {
   const { resourceType: type = '', id, fullUrl, elements } = descriptor
   const bytes = content ? 2 ** Math.ceil(Math.log2(content.length + 1)) : LARGE_FILE_BYTES
   const plain = { types: [type], terms: [], outline: '{}', bytes }

@@ -184,7 +184,8 @@ export class NodeCustody implements CustodyPort {
     const sources = () => presentSources(this.#node.parts)
     const found = await readableCharts(sources, query, () => this.#turns.next())
     if (query.startsList !== true) return { ...found, asOf }
-    const timeMs = Number(this.#node.parts.store.block(asOf.height)?.header.timeMs ?? 0)
+    const timeMs =
+      asOf.height === 0 ? 0 : Number(this.#node.parts.store.block(asOf.height)!.header.timeMs)
     const asker = { requester: fromHex(query.reader), purpose: query.purpose }
     const grantors = await grantorsOf(this.#inventory, sources(), asker)
     return { ...found, asOf, list: { timeMs, grantors } }

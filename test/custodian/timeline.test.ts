@@ -83,6 +83,8 @@ function createScene(directory) {
       append(n, 'erasure', { records: [idInChart(SUBJECTS[n % 3], keyOf(n % 4))] })
       scene.timeline.erase([SUBJECTS[n % 3]])
     },
+    eraseUnnoticed: (n) =>
+      append(n, 'erasure', { records: [idInChart(SUBJECTS[n % 3], keyOf(n % 4))] }),
     /** The ledger has lost its last block, and gets another. */
     recover(n) {
       epoch++
@@ -101,7 +103,10 @@ function createScene(directory) {
         async *read(entries) {
           for (const entry of entries.filter(({ pack }) => !pack.isUnreadable)) {
             scene.counts.opened++
-            yield { entry, ...contentOf({ resourceType: 'Task', status: entry.pack.status }) }
+            yield {
+              entry,
+              ...contentOf({ resourceType: entry.pack.type ?? 'Task', status: entry.pack.status }),
+            }
           }
           scene.afterRead?.()
         },
@@ -185,7 +190,16 @@ async function indexedScene(t) {
 
 t.test('no version is missed or repeated, as of any time', async (t) => {
   const [scene] = await indexedScene(t)
-  const names = ['write', 'writeUnreadable', 'import', 'erase', 'recover', 'restart', 'check']
+  const names = [
+    'write',
+    'writeUnreadable',
+    'import',
+    'erase',
+    'eraseUnnoticed',
+    'recover',
+    'restart',
+    'check',
+  ]
   const steps = fc.array(fc.tuple(fc.constantFrom(...names), fc.nat(63)), { minLength: 15 })
   const property = fc.asyncProperty(steps, fc.nat(63), async (list, last) => {
     scene.clear()
@@ -207,7 +221,9 @@ t.test('after a restart, a question costs only what has changed', async (t) => {
 t.test('an entry that does not open is proposed for every type, until it opens', async (t) => {
   const [scene] = await indexedScene(t)
   scene.writeUnreadable(4)
-  t.has(await scene.list(scene.question({ type: 'Flag' })), [{ version: 3, outline: null }])
+  t.has(await scene.list(scene.question({ type: 'Flag' })), [
+    { version: 3, outline: null, isUnopened: true },
+  ])
   await scene.repair()
   t.same([await scene.list(scene.question({ type: 'Flag' })), scene.counts.opened], [[], 25])
   t.same(scene.sql('SELECT 1 FROM postings WHERE replacedMs > 0'), [], 'replaced terms are pruned')
@@ -221,6 +237,26 @@ t.test('a question with many patients and terms gets the same versions', async (
   const subjects = [SUBJECTS[0], ...others.map((n) => u32Bytes(n))]
   const clauses = [[...READY[0], ...others.map(String)]]
   t.same(await scene.list({ ...few, subjects, clauses }), await scene.list(few))
+})
+
+t.test('many Patient records of one chart take several answers', async (t) => {
+  const [scene] = await indexedScene(t)
+  for (let n = 10; n < 40; n++)
+    scene.write(0, { type: 'Patient', labels: { keys: [keyOf(n)], flags: [0] } })
+  const question = scene.question({ type: 'Patient', limit: 512 })
+  t.ok((await scene.timeline.propose(question)).versions.length < 30)
+  t.equal((await scene.list(question)).length, 30)
+})
+
+t.test('a deeply nested file and a long stay have facts', async (t) => {
+  const bytes = utf8Bytes(
+    `{"resourceType":"Task","status":${'['.repeat(50_000)}${']'.repeat(50_000)}}`,
+  )
+  t.same(versionFactsOf({ descriptor: { resourceType: 'Task' }, bytes }).terms, [ANY])
+  const location = Array.from({ length: 100 }, (_, n) => ({ location: { display: `Ward ${n}` } }))
+  t.same(JSON.parse(versionFactsOf(contentOf({ resourceType: 'Encounter', location })).outline), {
+    location,
+  })
 })
 
 t.test('a damaged file fails one question, and is built again', async (t) => {

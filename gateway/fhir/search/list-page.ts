@@ -20,7 +20,7 @@ import { COST_MS, SearchAllowance } from '../patients/allowance.ts'
 import { OPENED } from '../patients/namesakes.ts'
 import { wantedOf } from '../read/listing.ts'
 import { withMergeLinks } from '../read/merged.ts'
-import { tooCostly } from '../read/permits.ts'
+import { tooCostly, unavailable } from '../read/permits.ts'
 import { CHARTS_AT_ONCE, PROVIDER_TYPES, type RequestReading } from '../read/reading.ts'
 import type { Served } from '../read/served.ts'
 import { versionKey } from '../readable.ts'
@@ -94,6 +94,7 @@ async function openMatches(
 async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<Page> {
   const { reading, query } = list
   const { count } = query
+  const unindexed = new Set<string>()
   const unsettled = new Set<string>()
   const page: Served[] = []
   let waiting: Listed[] = []
@@ -114,6 +115,8 @@ async function fill(list: List, source: AsyncIterator<Listed[], void>): Promise<
       room -= waiting[0].bytes
       due.push(waiting.shift()!)
     }
+    for (const { subject, isUnopened } of due) if (isUnopened) unindexed.add(toHex(subject))
+    if (unindexed.size > UNSETTLED_MAX) throw unavailable('the custodian has not indexed them yet')
     const matches = await openMatches(list, due)
     for (const { subject } of due)
       if (reading.chart(subject).isUnsettled) unsettled.add(toHex(subject))

@@ -20,6 +20,7 @@ export interface Listed extends Pick<ProposedVersion, 'subject' | 'record' | 've
   /** Its place in the list. */
   readonly position: SortKey
   readonly isNewest: boolean
+  readonly isUnopened?: boolean
 }
 
 export type Proposed = ProposedVersion & Pick<Listed, 'position'>
