@@ -1,4 +1,5 @@
 /** Decides which value of a chart's FHIR resources the hospital attests for a topic. */
+import { isFromPatientsApplication } from '../../clinical/origin.ts'
 import { readCoding, SYSTEM } from '../../interop/fhir/codings.ts'
 import { asList, asObject, asText, type JsonObject } from '../../interop/fhir/json.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -57,7 +58,7 @@ function newestResult(
   today: number,
 ): FactAnswer {
   const results = observations
-    .filter((each) => !VOID.has(each['status']))
+    .filter((each) => !VOID.has(each['status']) && !isFromPatientsApplication(each))
     .flatMap((each) =>
       [each, ...asList(each['component']).map(asObject)]
         .filter((part) => codesOf(part?.['code']).includes(`${SYSTEM.loinc}|${code}`))

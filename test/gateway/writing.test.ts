@@ -3,8 +3,10 @@ import { EventEmitter } from 'node:events'
 import t from 'tap'
 import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
+import { findFact } from '../../custodian/record-proofs/find-fact.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { forbidden } from '../../gateway/core/refusal.ts'
+import { servedOf } from '../../gateway/fhir/read/served.ts'
 import { ApplicationLimits, checkPatientsResource } from '../../gateway/fhir/write/app-limits.ts'
 import { mark } from '../../gateway/fhir/write/app-marks.ts'
 import { planDocument } from '../../gateway/portal/documents/document-chart.ts'
@@ -220,7 +222,7 @@ t.test("an application's body holds its room until its work ends", async (t) => 
   t.ok(send('nurse', 'clinician'))
 })
 
-t.test("a patient's reading is in no summary", async (t) => {
+t.test("a patient's reading is in no summary and no record proof", async (t) => {
   const reading = (value, day) => ({
     resourceType: 'Observation',
     status: 'final',
@@ -231,11 +233,24 @@ t.test("a patient's reading is in no summary", async (t) => {
   const laboratory = reading(9, 10)
   const hers = reading(5, 20)
   mark(hers, { client: 'diary', isPatient: true }, SCAN.patient)
+  const topic = { kind: 'result', value: { code: '4548-4', unit: '%', days: 90 } }
   const told = (...all) => [
+    findFact(all, topic, NOW_MS / DAY_MS),
     summarize(
       all.map((json, at) => ({ json, source: 'City', record: `${at}` })),
       { nowMs: NOW_MS },
     ).results,
   ]
   t.same(told(laboratory, hers), told(laboratory))
+})
+
+t.test("no reference by identifier leads to an application's record", async (t) => {
+  const json = { resourceType: 'Observation', identifier: [{ system: 'urn:lab', value: '7' }] }
+  const id = new Uint8Array(32)
+  const targetOf = () =>
+    servedOf({ subject: id, record: id, descriptor: {}, bytes: Buffer.from(JSON.stringify(json)) })
+      .target
+  t.same(targetOf().identifier, json.identifier)
+  mark(json, { client: 'diary', isPatient: true }, SCAN.patient)
+  t.equal(targetOf().identifier, undefined)
 })

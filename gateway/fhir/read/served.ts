@@ -1,6 +1,7 @@
 /** Turns a stored record into the resource that the gateway serves. */
 import { documentOf } from '../../../client/charts/document.ts'
 import type { ChartResource } from '../../../client/charts/types.ts'
+import { applicationOf } from '../../../clinical/origin.ts'
 import { asObject, asText } from '../../../interop/fhir/json.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { Refusal } from '../../core/refusal.ts'
@@ -60,7 +61,9 @@ export function servedOf(stored: Stored, timeMs: number | undefined): Served {
     ...rest,
   }
   const { fullUrl, date, writer, writerAccount } = descriptor
-  const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier: rest['identifier'] }
+  // An application may give its record the identifier by which the hospital cites another.
+  const identifier = applicationOf(found) === undefined ? rest['identifier'] : undefined
+  const target = { type, id, sourceId: asText(sourceId), fullUrl, identifier }
   const written = { size: bytes.length, timeMs, writer, writerAccount }
   return { type, id, subject, record, version, json, target, date, ...written }
 }
