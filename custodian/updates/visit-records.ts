@@ -1,5 +1,6 @@
 /** Finds all that belongs to one visit among a patient's current records. */
 import { textAt } from '../../clinical/json.ts'
+import { applicationOf, isFromPatientsApplication } from '../../clinical/origin.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import { linksOf } from '../../interop/fhir/links.ts'
 import { isClinicalType, listedIn } from '../../interop/fhir/originals.ts'
@@ -69,8 +70,10 @@ export class VisitRecords {
     )
     this.names = [visit, ...visits.flatMap(({ resource }) => visitsNamedIn(resource))]
 
-    const originals = all.filter(({ resource }) => listedIn(resource) !== undefined)
-    const records = all.filter(
+    // What a patient has reported is about her, whichever visit it cites.
+    const movable = all.filter(({ resource }) => !isFromPatientsApplication(resource))
+    const originals = movable.filter(({ resource }) => listedIn(resource) !== undefined)
+    const records = movable.filter(
       ({ resource }) => listedIn(resource) === undefined && typeOf(resource) !== 'Patient',
     )
     this.members = new Set([...visits, ...records.filter(({ resource }) => this.isOwn(resource))])
@@ -162,7 +165,9 @@ export class VisitRecords {
     })
     for (let count = 0; count < this.members.size;) {
       count = this.members.size
-      const ties = new Set([...this.members].flatMap(tiesOf))
+      // An application's record follows others, but takes none along.
+      const leading = [...this.members].filter(({ resource }) => !applicationOf(resource))
+      const ties = new Set(leading.flatMap(tiesOf))
       const reports = new Set(
         [...this.members].map(({ resource }) => digestOf(String(resource['id']))),
       )

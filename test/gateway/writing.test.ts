@@ -4,6 +4,7 @@ import t from 'tap'
 import { DOCUMENT_LIMITS, REPORT_LIMITS } from '../../client/portal/writing-terms.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
 import { findFact } from '../../custodian/record-proofs/find-fact.ts'
+import { VisitRecords } from '../../custodian/updates/visit-records.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { forbidden } from '../../gateway/core/refusal.ts'
 import { servedOf } from '../../gateway/fhir/read/served.ts'
@@ -253,4 +254,29 @@ t.test("no reference by identifier leads to an application's record", async (t) 
   t.same(targetOf().identifier, json.identifier)
   mark(json, { client: 'diary', isPatient: true }, SCAN.patient)
   t.equal(targetOf().identifier, undefined)
+})
+
+t.test("a moved visit takes no patient's record, and none through an application's", async (t) => {
+  const number = { system: 'urn:visits', value: '1' }
+  const ofVisit = (id, isPatient) => {
+    const resource = {
+      resourceType: 'Observation',
+      id,
+      encounter: { reference: 'Encounter/visit' },
+      derivedFrom: [{ reference: 'Observation/lab' }],
+    }
+    mark(resource, { client: 'diary', isPatient }, SCAN.patient)
+    return resource
+  }
+  const all = [
+    { resourceType: 'Encounter', id: 'visit', identifier: [number] },
+    { resourceType: 'Observation', id: 'lab' },
+    ofVisit('hers', true),
+    ofVisit('nurses', false),
+  ].map((resource, at) => ({ resource, record: Uint8Array.of(at) }))
+  const { members } = new VisitRecords(all, number)
+  t.same(
+    [...members].map(({ resource }) => resource.id),
+    ['visit', 'nurses'],
+  )
 })
