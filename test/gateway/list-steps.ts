@@ -1,6 +1,7 @@
 // Lists, worklists and polls, on the network of candidates.long.test.ts. No write passes the
 // gateway that reads.
 import { eraseRecords, listAudit, revokeConsent } from '../../client/actions/all.ts'
+import { COST_MS, SearchAllowance } from '../../gateway/fhir/patients/allowance.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 
 const nextOf = ({ link }) =>
@@ -74,6 +75,15 @@ export async function testLists(t, { startGateway, newPatient, send, storeRaw, R
       [0, 0, 0, 1],
       1,
     ])
+  })
+
+  await t.test('included patients count against the rate of lists of patients', async (t) => {
+    const charged = t.capture(SearchAllowance.prototype, 'charge')
+    await get('Encounter?status=in-progress&_count=2&_include=Encounter:patient')
+    t.same(
+      charged.args().map(([, costMs]) => costMs),
+      [COST_MS.search, 2 * COST_MS.patient],
+    )
   })
 
   await t.test('worklists', async (t) => {

@@ -151,10 +151,13 @@ export async function listPage(
   const { context, caller } = reading
   const { type } = asked
   const charts = PROVIDER_TYPES.includes(type) ? reading.institutionCharts : reading.confined
-  const allowance = type === 'Patient' && !charts ? context.service(SearchAllowance) : undefined
+  // An include can bring each match's Patient.
+  const namesPatients = type === 'Patient' || asked.includes.length > 0
+  const allowance = namesPatients && !charts ? context.service(SearchAllowance) : undefined
   allowance?.admit(caller.grant.profile.id)
   const countMax = request.params.has('_count') ? OPENED.max : OPENED.usual
-  const query = allowance ? { ...asked, count: Math.min(asked.count, countMax) } : asked
+  const query =
+    allowance && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
 
   const { newest, subjects } = await startOfList(reading)
   const [height = newest.height, timeMs = newest.timeMs, ...position] = request.after ?? []
@@ -168,7 +171,8 @@ export async function listPage(
     list,
     charts ? fromCharts(list, charts) : fromTimeline(list, subjects),
   )
-  allowance?.charge(caller.grant.profile.id, page.length * COST_MS.patient)
+  const patients = new Set(page.map(({ subject }) => toHex(subject)))
+  allowance?.charge(caller.grant.profile.id, patients.size * COST_MS.patient)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (next === undefined) await caller.recheck()
   if (!charts && !after && (await context.institution.door.index('status'))?.formatOne)
