@@ -2,6 +2,7 @@
 import t from 'tap'
 import { codeFaults } from '../../../client/studies/code-checks.ts'
 import { readCodeSet } from '../../../client/studies/code-set.ts'
+import { APPLICATION_SYSTEM, FROM_PATIENT, RELAYED_SYSTEM } from '../../../clinical/origin.ts'
 import { dataWarnings } from '../../../datasets/studies/findings.ts'
 import { flagsOfOutcome, tally } from '../../../datasets/studies/tallies.ts'
 import { cells, concept, DIABETES, diagnosis, METFORMIN, order, outcomes } from './one-patient.ts'
@@ -85,4 +86,16 @@ t.test('wildcards, lost zeros and rows that are not included are noticed', async
   t.equal(codeFaults(['ICD-10-CM|E10.x', 'ICD-9-CM|8.45', 'ICD-9-CM|250.x0']).length, 3)
   t.strictSame(codeFaults(['ICD-10-CM|W19.XXXA', 'ICD-9-CM|V58.67', 'ICD-9-CM|36.10']), [])
   t.strictSame(readCodeSet('code,include\n44054006,1\n46635009,0', 'SNOMED'), [DIABETES])
+})
+
+t.test("a reading from a patient's application fills no cell", async (t) => {
+  const cellOf = await cells(VALUE)
+  const measured = result('2020-01-01', 6.5)
+  const later = (...tag) => result('2021-01-01', 9.5, '%', { meta: { tag } })
+  for (const system of [APPLICATION_SYSTEM, RELAYED_SYSTEM]) {
+    const application = { system, code: 'meter' }
+    t.equal(cellOf(later(application, FROM_PATIENT)), cellOf())
+    t.equal(cellOf(measured, later(application, FROM_PATIENT)), '6.5')
+    t.equal(cellOf(measured, later(application)), '9.5', "that of a clinician's application does")
+  }
 })
