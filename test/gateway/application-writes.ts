@@ -230,6 +230,45 @@ export async function applicationWrites(t, net) {
     }
   })
 
+  await t.test('an application finds its own record that it cannot read', LONG, async (t) => {
+    const closed = (value) => weight({ meta: RESTRICTED, ...numbered(value) })
+    const path = `Observation?${byNumber('private')}`
+    const other = await create(hospital, closed('private'))
+    const own = await ok(hers, 'POST', path, closed('private'))
+    const ofNurse = await ok(nurses, 'POST', path, closed('private'))
+    t.equal(await statusOf(hers, 'GET', nameOf(own)), 404)
+    for (const url of [path, `Observation?identifier=private&patient=${subject.reference}`]) {
+      const { status, json, text } = await send(hers, 'POST', url, closed('private'))
+      t.same([status, json.resourceType], [200, 'OperationOutcome'], 'without its content')
+      t.match(text, `unchanged: ${nameOf(own)}`)
+    }
+    t.equal(await statusOf(hers, 'PATCH', path, AMEND), 404)
+    await ok(hers, 'DELETE', `${path}&status=cancelled`)
+    t.match(await ok(hers, 'PUT', path, closed('renamed')), {
+      id: own.id,
+      meta: { versionId: '2' },
+    })
+    await ok(hers, 'DELETE', path)
+
+    const twin = await create(hers, closed('renamed'))
+    const renamed = `Observation?${byNumber('renamed')}`
+    t.equal(await statusOf(hers, 'DELETE', renamed), 412, 'neither deletion above matched')
+    for (const each of [other, ofNurse]) t.equal(await statusOf(hers, 'DELETE', nameOf(each)), 404)
+    const narrow = await app.asClinician(nurse, 'user/Observation.rd?code=29463-7')
+    t.equal(await statusOf(narrow, 'DELETE', nameOf(ofNurse)), 403, 'a query needs the content')
+    await ok(hers, 'DELETE', nameOf(own))
+    await ok(hers, 'DELETE', renamed)
+    await ok(nurses, 'DELETE', `${path}&patient=${eva.ids[0]}`)
+    for (const [token, { id }] of [
+      [hers, own],
+      [hers, twin],
+      [nurses, ofNurse],
+    ])
+      t.equal(await statusOf(token, 'PUT', `Observation/${id}`, weight({ id })), 410)
+    const identifier = Array.from({ length: 32 }, (_, at) => ({ system, value: `${at}` }))
+    t.equal(await tryCreate(hers, weight({ identifier })), 413, 'each takes room on the ledger')
+  })
+
   await t.test('no write changes, opens or closes a record of another', LONG, async (t) => {
     async function victim(token, value, more) {
       const fullUrl = `urn:uuid:${randomUUID()}`

@@ -57,9 +57,11 @@ export function checkPatientsResource(resource: JsonObject): void {
   })
   if (Buffer.byteLength(text) > LIMITS.resourceBytes)
     throw tooLarge(`apart from its files, the resource may have ${LIMITS.resourceBytes} bytes`)
-  const paths = ['code.coding', 'type.coding', 'category.coding', 'context.encounter']
+  const paths = ['code.coding', 'type.coding', 'category.coding', 'context.encounter', 'identifier']
   if (paths.flatMap((path) => valuesAt(resource, path)).length > LIMITS.codes)
-    throw tooLarge(`the resource may have ${LIMITS.codes} codes, categories and visits`)
+    throw tooLarge(
+      `the resource may have ${LIMITS.codes} codes, categories, identifiers and visits`,
+    )
 }
 
 /** A body of unknown length has only the least room. */

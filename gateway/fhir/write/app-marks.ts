@@ -3,7 +3,9 @@ import { textAt } from '../../../clinical/json.ts'
 import { APPLICATION_SYSTEM, FROM_PATIENT, RELAYED_SYSTEM } from '../../../clinical/origin.ts'
 import { addedBy } from '../../../institution/charts/resource-entry.ts'
 import type { ChartRecord } from '../../../institution/charts/stored-chart.ts'
-import { asObject, valuesAt } from '../../../interop/fhir/json.ts'
+import { asObject, valuesAt, type JsonObject } from '../../../interop/fhir/json.ts'
+import { identifiersOf } from '../../../interop/fhir/search.ts'
+import type { Token } from '../../../interop/fhir/tokens.ts'
 import { hasTag } from '../../../primitives/calls/record-links.ts'
 import type { TagMeaning } from '../../../privacy/tags.ts'
 import type { Author } from '../../auth/caller.ts'
@@ -23,6 +25,18 @@ export const ownerTagsOf = ({ account, client, isPatient }: Author): TagMeaning[
   sourceTag(client),
   ...(isPatient ? [OF_PATIENT] : []),
 ]
+
+export const identifierTag = (type: string, { system, code }: Token): TagMeaning =>
+  sourceTag(`identifier ${JSON.stringify([type, system, code])}`)
+
+/** A condition may give an identifier with its system or without. */
+export const identifierTagsOf = (type: string, resource: JsonObject): TagMeaning[] =>
+  [resource['identifier'], resource['masterIdentifier']]
+    .flatMap(identifiersOf)
+    .flatMap(({ system, value: code }) => [
+      identifierTag(type, { system, code }),
+      identifierTag(type, { system: undefined, code }),
+    ])
 
 function hasAll({ scope }: OpenChart, { packed }: ChartRecord, tags: TagMeaning[]): boolean {
   const newest = packed.at(-1)

@@ -30,6 +30,7 @@ import type { Lookups } from './lookups.ts'
 import type { Preparation } from './prepare.ts'
 import { noPatient, recordClosed } from './refusals.ts'
 import type { Siblings } from './siblings.ts'
+import type { Deleted } from './withdrawals.ts'
 import { refusing, uuidOf, type Write } from './write.ts'
 import { checkContent, citedBy, patientOf, type Cited } from './app-content.ts'
 import { APPLICATION_LIMITS, ApplicationLimits, checkPatientsResource } from './app-limits.ts'
@@ -181,9 +182,10 @@ class ApplicationRules implements WriteRules {
   }
 
   /** `checkWithdrawal` makes sure that this version is still the newest. */
-  async #admitDeletion(served: Served | undefined): Promise<void> {
+  async #admitDeletion(served: Deleted | undefined): Promise<void> {
     if (served === undefined) return
-    await this.#requireScope(served.json, 'd')
+    // A record that it cannot read matches no scope with a query.
+    await this.#requireScope(served.json ?? { resourceType: served.type }, 'd')
     const accounts = await this.#accountsOf(toHex(served.subject))
     await this.#checkCited({ type: served.type, id: served.id, mustBeOwn: true }, accounts)
   }

@@ -1,4 +1,7 @@
-/** Turns a PATCH or a DELETE into a write. Each acts only on a record that the caller can read. */
+/**
+ * Turns a PATCH or a DELETE into a write. Each acts only on a record that the caller can read,
+ * except that an application can withdraw any record of its own.
+ */
 import { linksOf } from '../../../interop/fhir/links.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
@@ -12,10 +15,12 @@ import { referencesIn } from '../read/references.ts'
 import type { Served } from '../read/served.ts'
 import { parseProvenanceId } from '../us-core/provenance.ts'
 import { APPLICATION_LIMITS } from './app-limits.ts'
+import { ownRecord } from './app-records.ts'
 import { parseBody } from './body.ts'
 import { patched } from './json-patch.ts'
 import { Lookups } from './lookups.ts'
 import { notWritable, staleVersion } from './refusals.ts'
+import type { Deleted } from './withdrawals.ts'
 import { conditionOf, readUrl, refusing, versionIn, writeOf } from './write.ts'
 import type { Write, WriteRequest } from './write.ts'
 
@@ -31,7 +36,7 @@ export async function changeOf(
     const reading = await new Lookups(context, caller).reading('r')
     const served = await findExisting(caller, reading, request)
     if (request.method === 'DELETE') write = { ...write, fullUrl: undefined, deletes: { served } }
-    else if (served === undefined) throw notFound()
+    else if (served === undefined || !('target' in served)) throw notFound()
     else write = await patchOf(caller, reading, request, served, patch)
   })
   return write
@@ -42,7 +47,7 @@ async function findExisting(
   caller: Caller,
   reading: RequestReading,
   { method, url, ifMatch }: WriteRequest,
-): Promise<Served | undefined> {
+): Promise<Served | Deleted | undefined> {
   const { context } = reading
   const isDelete = method === 'DELETE'
   const { type, inUrl, query } = readUrl(url)
@@ -59,7 +64,9 @@ async function findExisting(
   if (id === undefined) return undefined
   if (type === 'Provenance' && parseProvenanceId(id))
     throw notWritable('this Provenance is derived from its target, and cannot be changed')
-  const served = await unlinked(reading, type, id, 0)
+  const served =
+    (await unlinked(reading, type, id, 0)) ??
+    (isDelete ? await ownRecord(caller, lookups, type, id) : undefined)
   if (served === undefined) {
     const refusal = await absent(reading, type, id)
     if (isDelete && refusal.status === 410) return undefined

@@ -25,6 +25,7 @@ import { allAccountsOf } from '../readable.ts'
 import { findMatches } from '../search/find.ts'
 import { parametersOf } from '../search/parameters.ts'
 import { parseQuery } from '../search/query.ts'
+import { ownMatches } from './app-records.ts'
 import { OpenChart } from './chart.ts'
 import { checkIdentity } from './mismatches.ts'
 import { severalMatches } from './refusals.ts'
@@ -169,7 +170,8 @@ export class Lookups {
   /**
    * The id of the only match that the caller may read, within `chart` if one is given. With
    * `isRepeated`, an earlier answer in this request is good enough. With `createsNothing`, the
-   * hospital also finds an application's record, if no other matches.
+   * hospital also finds an application's record, if no other matches. By an identifier, an
+   * application also finds its own records that it cannot read.
    */
   async match(
     type: string,
@@ -197,7 +199,8 @@ export class Lookups {
       if (chart?.isInstitutionChart === false) parameters.append('patient', chart.account)
       const options = { isLocal: true, listsCharts: this.#matches >= PROPOSED_MATCHES_MAX }
       const known = await parametersOf(type)
-      const found = await findMatches(reading, parseQuery(type, parameters, known), known, options)
+      const parsed = parseQuery(type, parameters, known)
+      const found = await findMatches(reading, parsed, known, options)
       // A record that did not open must not count as absent.
       reading.requireSettled()
       if (chart?.isInstitutionChart === false) this.#matches += found.length
@@ -210,9 +213,11 @@ export class Lookups {
       const all = found.filter(({ subject }) => accounts?.includes(toHex(subject)) ?? true)
       const own = all.filter((each) => this.#mayMatch(each))
       const takesAny = parameters.has('_id') || (createsNothing && !this.#caller.grant.author)
-      const [match, other] = own.length === 0 && takesAny ? all : own
+      const readable = (own.length === 0 && takesAny ? all : own).map(({ id }) => id)
+      const tagged = new Set(await ownMatches(this.#caller, this, parsed, chart))
+      const [match, other] = [...readable.filter((id) => !tagged.has(id)), ...tagged]
       if (other !== undefined) throw severalMatches()
-      return match?.id
+      return match
     }
     return isRepeated ? this.#once(`match ${chart?.account} ${type}?${query}`, search) : search()
   }

@@ -18,7 +18,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import type { Author } from '../../auth/caller.ts'
 import type { GatewayContext } from '../../core/context.ts'
 import { badRequest, forbidden, type Refusal } from '../../core/refusal.ts'
-import { ownerTagsOf } from './app-marks.ts'
+import { identifierTagsOf, ownerTagsOf } from './app-marks.ts'
 import { OpenCharts, type OpenChart } from './chart.ts'
 import type { ChosenIds } from './chosen-ids.ts'
 import type { Change } from './commit.ts'
@@ -201,7 +201,9 @@ export class Preparation {
         write.type === 'Composition' && { madeInto: this.#entriesOf(target) }),
       by: this.#parts.by,
       sentUpdated: textAt(write.resource, 'meta.lastUpdated'),
-      moreTags: author ? ownerTagsOf(author) : conditionTagsOf(write),
+      moreTags: author
+        ? [...ownerTagsOf(author), ...identifierTagsOf(write.type, write.resource)]
+        : conditionTagsOf(write),
       mayChange: AFFECTED_TYPES.filter((type) => !author && lookups.mayUpdate(type)),
       onlyAfter: latestVersion(target.place),
     }

@@ -11,10 +11,14 @@ import { Unfiled } from '../unfiled.ts'
 import type { OpenCharts } from './chart.ts'
 import { staleVersion } from './refusals.ts'
 
+/** It has no `size` if it is in no chart. If its writer cannot read it, `size` is 0 and it has no `json`. */
+export type Deleted = Pick<Served, 'type' | 'id' | 'subject' | 'record' | 'version' | 'size'> &
+  Partial<Pick<Served, 'json'>>
+
 /** A newer version may be one that the caller cannot read. `written` are the request's other ids. */
 export async function checkWithdrawal(
   charts: OpenCharts,
-  { id, subject, record, version, size }: Served,
+  { id, subject, record, version, size }: Deleted,
   written: ReadonlySet<string | undefined>,
 ): Promise<void> {
   if (written.has(id)) throw badRequest('another entry of the request writes the same resource')
@@ -26,7 +30,7 @@ export async function checkWithdrawal(
 export async function withdraw(
   context: GatewayContext,
   caller: Caller,
-  list: readonly Served[],
+  list: readonly Deleted[],
 ): Promise<void> {
   const { institution, signal, logger } = context
   const unfiled = context.service(Unfiled)

@@ -13,6 +13,7 @@ import { dropJoined } from '../read/merged.ts'
 import type { Served } from '../read/served.ts'
 import type { UnfiledPlace } from '../unfiled.ts'
 import { asRefusal, notWritable } from './refusals.ts'
+import type { Deleted } from './withdrawals.ts'
 
 export const ENTRIES_MAX = 20_000
 
@@ -52,7 +53,7 @@ export interface Write {
     readonly source: Served['target'] | undefined
   }
   /** Of a DELETE, which has no resource. Without `served`, nothing is left to do. */
-  readonly deletes?: { readonly served: Served | undefined }
+  readonly deletes?: { readonly served: Deleted | undefined }
   /** Its place in the catalogue or among the uploads. */
   unfiled?: UnfiledPlace | undefined
   /** The caller did not send it, but cited it. */
