@@ -30,7 +30,7 @@ export interface ListField {
 }
 
 const status = { searchType: 'token', path: 'status' } as const
-const actor = { searchType: 'reference', path: 'participant.actor' } as const
+const actor = { searchType: 'reference', path: 'participant.actor', hasText: true } as const
 
 /** By type and search parameter. A change needs a new layout in `timeline-store.ts`. */
 export const WORKLISTS: ReadonlyMap<string, Readonly<Record<string, ListField>>> = new Map(
@@ -47,7 +47,12 @@ export const WORKLISTS: ReadonlyMap<string, Readonly<Record<string, ListField>>>
       date: { searchType: 'date', path: 'period' },
       location: { searchType: 'reference', path: 'location.location', hasText: true },
     },
-    Task: { status, owner: { searchType: 'reference', path: 'owner' } },
+    Task: {
+      status,
+      intent: { searchType: 'token', path: 'intent' },
+      priority: { searchType: 'token', path: 'priority' },
+      owner: { searchType: 'reference', path: 'owner' },
+    },
   } as const),
 )
 
@@ -121,7 +126,7 @@ const proposedVersion = struct({
   timeMs: u64,
   /** Of its content, rounded up to a power of two. */
   bytes: u32,
-  /** The codes, date and wards among its `WORKLISTS` fields, as JSON. Null if they are not known. */
+  /** The codes, date and names among its `WORKLISTS` fields, as JSON. Null if they are not known. */
   outline: optional(text({ max: 65_536 })),
   /** The custodian could not open it, so it may be of any type. */
   isUnopened: boolean,

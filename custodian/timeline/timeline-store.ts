@@ -18,7 +18,7 @@ import { ANY, type VersionFacts } from './version-facts.ts'
  * in the chart's log. `replacedMs` is the time of the record's next version.
  */
 const LAYOUT = {
-  version: 1,
+  version: 2,
   schema: `
     CREATE TABLE feed (one INT PRIMARY KEY, height INT, origin TEXT);
     CREATE TABLE due (key BLOB PRIMARY KEY, atMs INT, sealed BLOB) WITHOUT ROWID;

@@ -9,6 +9,7 @@ import {
 } from '../../custodian-api/messages/timeline.ts'
 import type { ListField } from '../../custodian-api/messages/timeline.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
+import { statedType } from '../../interop/fhir/stated-type.ts'
 import { tokensOf } from '../../interop/fhir/tokens.ts'
 import type { ReadEntry } from '../keys/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
@@ -48,9 +49,21 @@ function termsOf(field: ListField, value: unknown): string[] {
   return names.flatMap((name) => (typeof name === 'string' ? referenceTerm(field, name) : []))
 }
 
+/** Only those that `practitioner` or `location` covers, which leaves out the patient's name. */
+function participantsOf(actors: readonly unknown[]): unknown[] {
+  return actors.flatMap((each) => {
+    const actor = asObject(each) ?? {}
+    const type = statedType(actor)
+    const isCovered = !type || type === 'Practitioner' || type === 'Location'
+    const display = asText(actor['display'])
+    return isCovered && display ? { actor: { type, display } } : []
+  })
+}
+
 /** The part of a resource that a filter on this field compares. */
 function outlineOf({ searchType, path, hasText }: ListField, json: JsonObject): unknown {
   if (searchType === 'reference' && !hasText) return {}
+  if (path === 'participant.actor') return { participant: participantsOf(valuesAt(json, path)) }
   const steps = path.split('.')
   const names = hasText ? ['display'] : ['system', 'code', 'start', 'end']
   return JSON.parse(JSON.stringify({ [steps[0]!]: json[steps[0]!] }, [...steps, ...names]))

@@ -1,8 +1,8 @@
 /** The search parameters of FHIR R4 and US Core, as paths into a resource's JSON. */
 import { readJson } from '@medplum/definitions'
 import type { SearchParameter as Definition } from '@medplum/fhirtypes'
-import { asList, asObject, asText, type JsonObject } from './json.ts'
-import { localName } from './references.ts'
+import { asList, asObject, type JsonObject } from './json.ts'
+import { statedType } from './stated-type.ts'
 
 /** An element's name, or a function that selects from a value. */
 type Step = string | ((value: JsonObject) => unknown)
@@ -87,9 +87,6 @@ function pathOf(expression: string): Step[] | undefined {
     return `${name}${choice.charAt(0).toUpperCase()}${choice.slice(1)}`
   })
 }
-
-const statedType = ({ reference, type }: JsonObject): unknown =>
-  /^([A-Z][A-Za-z]+)[/?]/.exec(localName(asText(reference) ?? ''))?.[1] ?? type
 
 /** The values that a parameter covers in a resource. */
 export function valuesOf({ paths, type }: SearchParameter, resource: unknown): unknown[] {

@@ -2,7 +2,13 @@
 import type { Chart } from './chart.ts'
 import { concept, describedConcept, standardConcept, wordsOf } from './codes.ts'
 import { RESTRICTED } from './confidentiality.ts'
-import { clinician, entityIdentifier, identifierKey, placeName } from './datatypes.ts'
+import {
+  clinician,
+  clinicianIdentifier,
+  entityIdentifier,
+  identifierKey,
+  placeName,
+} from './datatypes.ts'
 import { CLEARED, clearedPaths, table, type Element } from './json.ts'
 import { cutBefore, named, type Segment } from './message.ts'
 import { textOf } from './observation-value.ts'
@@ -45,7 +51,7 @@ export function mapAppointment(chart: Chart): void {
   const listed = segments.filter(({ name }) => name in START_FIELDS)
   const parts = listed.filter((part) => !isRemoved(part))
   const participants = parts.flatMap((part) =>
-    actorsOf(part).map(
+    actorsOf(part, facility).map(
       (actor) =>
         actor && { type: [standardConcept('v3-ParticipationType', ROLES[part.name])], actor },
     ),
@@ -88,11 +94,20 @@ export function mapAppointment(chart: Chart): void {
   addObservations(chart, segments, {})
 }
 
-function actorsOf(part: Segment): (Element | undefined)[] {
+/** Each states its type, or a search for a clinician would match a room too. */
+function actorsOf(part: Segment, facility: string): (Element | undefined)[] {
   if (part.name === 'AIS') return []
-  if (part.name === 'AIP') return part.all(3).map(clinician)
+  if (part.name === 'AIP') {
+    return part.all(3).map((xcn) => {
+      const name = clinician(xcn)
+      return (
+        name && { type: 'Practitioner', identifier: clinicianIdentifier(xcn, facility), ...name }
+      )
+    })
+  }
+  const type = part.name === 'AIL' ? 'Location' : 'Device'
   const names = part.all(3).map(part.name === 'AIL' ? placeName : wordsOf)
-  return names.filter(Boolean).map((display) => ({ display }))
+  return names.filter(Boolean).map((display) => ({ type, display }))
 }
 
 /** From TQ1, or else SCH-11, or else the first service or resource that has a time. */

@@ -103,6 +103,13 @@ export function clinician(xcn: Value): Element | undefined {
   return display === '' ? undefined : { display }
 }
 
+/** An XCN's id. Without an assigning authority, only `facility` knows what it means. */
+export function clinicianIdentifier(xcn: Value, facility: string): Identifier | undefined {
+  if (xcn(1) === '') return undefined
+  const system = authorityUri(xcn(9, 1), xcn(9, 2)) ?? localUri('facility', facility, 'PRN')
+  return { type: identifierType(xcn(13)), system, value: xcn(1, 1) }
+}
+
 /** A PL. A part with one `&`, such as `A&E`, is a name. With two it is a name and its OID. */
 export function placeName(pl: Value): string {
   const names = [4, 1, 2, 3].map((at) =>

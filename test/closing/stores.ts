@@ -73,7 +73,7 @@ function searchCandidates(seen, path, masterKey) {
 
 function searchTimeline(seen, path, masterKey) {
   const { decrypt, mac } = fileCipher(masterKey, valueBytesMax)
-  const db = IndexDb.read(path, { version: 1 })
+  const db = IndexDb.read(path, { version: 2 })
   try {
     for (const { key, sealed } of db.all(
       'SELECT key, sealed FROM versions UNION ALL SELECT key, sealed FROM due',

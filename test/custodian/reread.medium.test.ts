@@ -5,6 +5,7 @@ import { isOriginal } from '../../institution/tombstones/fingerprints.ts'
 import { EDGE_CASES } from '../helpers/ccda.ts'
 import { CROSSING_CASES, isMet, patientOf } from '../helpers/crossing-cases.ts'
 import { al1, chartLines, registration } from '../helpers/departments.ts'
+import { sent } from '../helpers/feed-messages.ts'
 import { MemoryChart } from '../helpers/memory-chart.ts'
 import { releasedFeed, rereadInMemory, resourcesIn } from '../helpers/reread.ts'
 import { bySize } from '../helpers/size.ts'
@@ -95,6 +96,18 @@ t.test('"no known allergy" stays ended by an allergy from another route', async 
   chart.records.delete('AllergyIntolerance/a')
   await rereadInMemory(chart)
   t.same(chartLines(chart, 'AllergyIntolerance'), ['inactive'])
+})
+
+t.test("a clinician's id neither joins appointments nor changes on rereading", async (t) => {
+  const chart = new MemoryChart()
+  const booking = (n) =>
+    sent('SIU^S12', n, `SCH||A${n}|||||||||^^30^2024032${n}0900`, 'AIP|1||7^Reyes')
+  await chart.send(booking(1), booking(2), booking(1))
+  t.same(
+    chart.list('Appointment').map(({ participant }) => participant[1].actor.identifier.value),
+    ['7', '7'],
+  )
+  t.same(await rereadInMemory(chart), NOTHING)
 })
 
 t.test("it does not guess a sender's settings", async (t) => {

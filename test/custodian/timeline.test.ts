@@ -119,7 +119,7 @@ function createScene(directory) {
       epoch++
     },
     sql(statement) {
-      const db = IndexDb.open(join(directory, 'search', 'timeline.db'), { version: 1 })
+      const db = IndexDb.open(join(directory, 'search', 'timeline.db'), { version: 2 })
       const rows = db.all(statement)
       db.close()
       return rows
@@ -334,6 +334,13 @@ t.test('the facts hold no other text, and fit everything where the body is unkno
     terms: [ANY],
     outline: null,
   })
+  const participant = ['Patient', 'RelatedPerson', 'Location'].map((type) => ({
+    actor: { reference: `${type}/a`, display: 'x' },
+  }))
+  t.equal(
+    versionFactsOf(contentOf({ resourceType: 'Appointment', participant })).outline,
+    '{"participant":[{"actor":{"type":"Location","display":"x"}}]}',
+  )
   const scan = { descriptor: { resourceType: 'Observation' }, bytes: utf8Bytes('%PDF-') }
   t.same(versionFactsOf(scan).types, ['DocumentReference'])
 })

@@ -386,5 +386,5 @@ await t.test('a search across patients gives the same by either path', LONG, asy
 })
 
 await t.test('lists, worklists and polls', LONG, (t) =>
-  testLists(t, { startGateway, newPatient, send, storeRaw, RESTRICTED }),
+  testLists(t, { net, startGateway, newPatient, send, storeRaw, RESTRICTED }),
 )

@@ -1,6 +1,6 @@
 // Lists, worklists and polls, on the network of candidates.long.test.ts. No write passes the
 // gateway that reads.
-import { eraseRecords, listAudit, revokeConsent } from '../../client/actions/all.ts'
+import { agreeToMerge, eraseRecords, listAudit, revokeConsent } from '../../client/actions/all.ts'
 import { COST_MS, SearchAllowance } from '../../gateway/fhir/patients/allowance.ts'
 import { fromHex } from '../../primitives/bytes.ts'
 
@@ -12,7 +12,7 @@ const idsOf = (...pages) => resourcesOf(...pages).map(({ id }) => id)
 const versionsOf = (...pages) =>
   resourcesOf(...pages).map(({ id, meta }) => `${id}/${meta.versionId}`)
 
-export async function testLists(t, { startGateway, newPatient, send, storeRaw, RESTRICTED }) {
+export async function testLists(t, { net, startGateway, newPatient, send, storeRaw, RESTRICTED }) {
   const { get } = startGateway()
   async function pagesOf(path, scope) {
     const page = await get(path, scope)
@@ -100,6 +100,7 @@ export async function testLists(t, { startGateway, newPatient, send, storeRaw, R
       resourceType: 'Task',
       status: 'ready',
       intent: 'order',
+      priority: 'stat',
       for: to(ann),
       owner: to(doctor),
     })
@@ -117,6 +118,9 @@ export async function testLists(t, { startGateway, newPatient, send, storeRaw, R
       'Encounter?date=ge2025&status:not=planned&_sort=date&_count=2': open.toReversed(),
       [`Task?owner=${doctor.id}&status=ready,draft`]: [task.id],
       [`Appointment?date=2024-05-01&practitioner=Practitioner/${doctor.id}`]: [visit.id],
+      'Task?intent=order&priority=stat': [task.id],
+      'Task?intent=plan': [],
+      'Task?priority=routine': [],
       'Appointment?date=2024-05-02': [],
       [`Location/_history?_since=${start}`]: [ward.id],
     }))
@@ -194,9 +198,74 @@ export async function testLists(t, { startGateway, newPatient, send, storeRaw, R
     await t.rejects(startGateway('no ciphertext').get('Encounter'), { status: 503 })
   })
 
+  await t.test('patients and appointments that came by HL7 v2 are listed', async (t) => {
+    async function ingest(...segments) {
+      const headers = { 'content-type': 'x-application/hl7-v2+er7' }
+      const { status, text } = await net.fhir(1, 'POST', '$ingest', segments.join('\r'), headers)
+      t.equal(status, 200, 'the message is accepted', { text })
+    }
+    const msh = (type, id) =>
+      `MSH|^~\\&|REG|RIVERSIDE|STELE|HIE|20250303080000-0500||${type}|${id}|P|2.5.1`
+    const pid = 'PID|1||A123^^^RIVERSIDE^MR||Quill^Nora||19700412|F'
+    await ingest(msh('ADT^A28', 'A0042'), 'EVN|A28|202503030800', pid)
+    const first = await send('GET', 'Patient?_count=20')
+    // On a shared network, the patients of earlier files may fill the first page.
+    const page = nextOf(first) ? await send('GET', `Patient?_lastUpdated=gt${start}`) : first
+    t.equal(resourcesOf(page).filter(({ name }) => name?.[0].family === 'Quill').length, 1)
+
+    const booking = [
+      'SCH||A1|||||||||^^30^202503200900',
+      pid,
+      'AIG|1||5^Scope',
+      'AIL|1||East^Room7',
+      'AIP|1||77^Reyes^Ida',
+    ]
+    for (const id of ['S1', 'S2']) await ingest(msh('SIU^S12', id), ...booking)
+    for (const [filter, total] of Object.entries({
+      'practitioner:identifier=77': 1,
+      'practitioner:text=reyes': 1,
+      'location:text=room7': 1,
+      'location:identifier=77': 0,
+      'location:text=reyes,scope': 0,
+      'practitioner:text=room7,scope,quill': 0,
+    }))
+      t.equal((await send('GET', `Appointment?${filter}`)).total, total, filter)
+  })
+
+  await t.test('two merged patients are listed as reads serve them', async (t) => {
+    const since = await watermark()
+    const kept = await newPatient()
+    const old = await newPatient()
+    const parameter = [
+      { name: 'source-patient', valueReference: to(old) },
+      { name: 'target-patient', valueReference: to(kept) },
+    ]
+    await send('POST', 'Patient/$merge', { resourceType: 'Parameters', parameter })
+    await agreeToMerge(old.client, { other: kept.subject })
+    await agreeToMerge(kept.client, { other: old.subject })
+    const pages = await pagesOf(`Patient?_lastUpdated=gt${since}&_count=1`)
+    t.same(
+      resourcesOf(...pages).map(({ id, active, link }) => [
+        id,
+        active,
+        link[0].type,
+        link[0].other,
+      ]),
+      [
+        [kept.id, undefined, 'replaces', to(old)],
+        [old.id, false, 'replaced-by', to(kept)],
+      ],
+    )
+  })
+
   await t.test('refusals name their cause', async (t) => {
     for (const [path, message] of Object.entries({
       'Encounter?status=planned&type=a': /filters only by: status, class, date, location/,
+      'Observation?_count=2': /use Observation\?_sort=_lastUpdated$/,
+      'Task?status=ready&owner:text=a': /does not take: owner:text$/,
+      'Task?owner:identifier=urn:a|': /does not take: owner:identifier without a value$/,
+      'Encounter?location.name=a': /does not take: a chain on location$/,
+      'Patient?active=true': /does not take: active$/,
       'Patient?_summary=count': /cannot be counted/,
       'Patient?_offset=5': /or skipped/,
       'Patient?_sort=family': /must be one of: _lastUpdated/,

@@ -60,8 +60,12 @@ function nameQueryOf({ filters }: Query): NameQuery {
     }
   }
   if (query.names.length + query.born.length > 0) return query
+  const faults = filters
+    .filter(({ parameter }) => parameter.name !== '_lastUpdated')
+    .map(({ parameter: { name }, modifier }) => (modifier ? `${name}:${modifier}` : name))
+  const cause = faults.length > 0 ? `. It does not take: ${faults.join(', ')}` : ''
   throw badRequest(
-    'a search for Patient needs _id, identifier, name, family, given or birthdate. A list of all patients filters only by _lastUpdated',
+    `a search for Patient needs _id, identifier, name, family, given or birthdate. A list of all patients filters only by _lastUpdated${cause}`,
   )
 }
 

@@ -35,28 +35,44 @@ export const isPoll = ({ filters, sort }: Pick<Query, 'filters' | 'sort'>): bool
   [...filters, ...sort].some(({ parameter }) => parameter.name === UPDATED)
 
 /** Whether the timeline can tell the matches. Any other filter would open patients in vain. */
-export function isList({
-  type,
-  patients,
-  patientIdentifiers,
-  joins,
-  filters,
-  sort,
-}: Query): boolean {
-  const names = listParametersOf(type)
-  if (names.length === 0 || patients.length + patientIdentifiers.length + joins.length > 0)
-    return false
-  const isIndexed = (filter: Filter): boolean => {
-    const { parameter, modifier } = filter
-    if (!names.includes(parameter.name)) return false
-    if (modifier === 'text') return WORKLISTS.get(type)?.[parameter.name]?.hasText === true
-    if (modifier === 'identifier') return codesIn(filter) !== undefined
-    return parameter.type !== 'reference' || comparesLinks(filter)
-  }
+function isIndexed(type: string, filter: Filter): boolean {
+  const { parameter, modifier } = filter
+  if (!listParametersOf(type).includes(parameter.name)) return false
+  if (modifier === 'text') return WORKLISTS.get(type)?.[parameter.name]?.hasText === true
+  if (modifier === 'identifier') return codesIn(filter) !== undefined
+  return parameter.type !== 'reference' || comparesLinks(filter)
+}
+
+export function isList(query: Query): boolean {
+  const { type, patients, patientIdentifiers, joins, filters } = query
   return (
-    filters.every(isIndexed) &&
-    (isPoll({ filters, sort }) || type === 'Patient' || WORKLISTS.has(type))
+    listParametersOf(type).length > 0 &&
+    patients.length + patientIdentifiers.length + joins.length === 0 &&
+    filters.every((filter) => isIndexed(type, filter)) &&
+    (isPoll(query) || type === 'Patient' || WORKLISTS.has(type))
   )
+}
+
+/** The sentences to append to the refusal of a search that does not say where to look. */
+export function whyNoList({ type, filters, joins }: Query): string {
+  const names = listParametersOf(type)
+  if (names.length === 0) return ''
+  const spelled = ({ parameter: { name }, modifier }: Filter): string => {
+    if (modifier === 'identifier' && names.includes(name))
+      return `${name}:identifier without a value`
+    return modifier ? `${name}:${modifier}` : name
+  }
+  const faults = [
+    ...filters.filter((filter) => !isIndexed(type, filter)).map(spelled),
+    ...joins.map(({ parameter, isReverse }) =>
+      isReverse ? '_has' : `a chain on ${parameter.name}`,
+    ),
+  ]
+  const advice =
+    faults.length > 0
+      ? `It does not take: ${faults.join(', ')}`
+      : `To list all, use ${type}?_sort=${UPDATED}`
+  return `. A list across patients filters only by: ${names.join(', ')}. ${advice}`
 }
 
 function codesIn({ parameter, values }: Filter): string[] | undefined {

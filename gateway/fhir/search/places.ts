@@ -5,7 +5,7 @@ import { groupBy } from '../../../primitives/group-by.ts'
 import { requireScope } from '../../auth/caller.ts'
 import { badRequest } from '../../core/refusal.ts'
 import { isFhirId } from '../ids.ts'
-import { listParametersOf } from './list-question.ts'
+import { whyNoList } from './list-question.ts'
 import { locate } from '../locate.ts'
 import { findPatients, type NamePage, type NamePaging } from '../patients/search.ts'
 import { AUDIT_ROLE, auditEventsOf } from '../read/audit-events.ts'
@@ -206,7 +206,6 @@ export async function placesOf(
   if (scanned !== undefined) return { charts: scanned }
   const others = ['code', ...INTO_A_CHART].filter((name) => known.filters.has(name))
   const ways = ['patient', 'subject', 'patient.identifier', ...others, '_id']
-  const listable = isLocal ? '' : listParametersOf(type).join(', ')
-  const orList = listable && `. A list across patients filters only by: ${listable}`
+  const orList = isLocal ? '' : whyNoList(query)
   throw badRequest(`a search for ${type} must name one of: ${ways.join(', ')}${orList}`)
 }
