@@ -82,7 +82,8 @@ export async function testLists(t, { net, startGateway, newPatient, send, storeR
     await get('Encounter?status=in-progress&_count=2&_include=Encounter:patient')
     t.same(
       charged.args().map(([, costMs]) => costMs),
-      [COST_MS.search, 2 * COST_MS.patient],
+      [COST_MS.search, ...[2, -2, 2].map((count) => count * COST_MS.patient)],
+      'the page is reserved, given back, and charged as served',
     )
   })
 

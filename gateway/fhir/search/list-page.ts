@@ -154,7 +154,6 @@ export async function listPage(
   // An include can bring each match's Patient.
   const namesPatients = type === 'Patient' || asked.includes.length > 0
   const allowance = namesPatients && !charts ? context.service(SearchAllowance) : undefined
-  allowance?.admit(caller.grant.profile.id)
   const countMax = request.params.has('_count') ? OPENED.max : OPENED.usual
   const query =
     allowance && type === 'Patient' ? { ...asked, count: Math.min(asked.count, countMax) } : asked
@@ -167,12 +166,16 @@ export async function listPage(
     throw badRequest('_cursor is too old; repeat the search')
   const after = request.after && position
   const list = { reading, query, known: await parametersOf(type), isHistory, snapshot, after }
-  const { page, next } = await fill(
-    list,
-    charts ? fromCharts(list, charts) : fromTimeline(list, subjects),
+  const { id } = caller.grant.profile
+  // A full page is paid for in advance, so that parallel lists cannot outrun the limit.
+  allowance?.admit(id)
+  allowance?.charge(id, query.count * COST_MS.patient)
+  const source = charts ? fromCharts(list, charts) : fromTimeline(list, subjects)
+  const { page, next } = await fill(list, source).finally(() =>
+    allowance?.charge(id, -query.count * COST_MS.patient),
   )
   const patients = new Set(page.map(({ subject }) => toHex(subject)))
-  allowance?.charge(caller.grant.profile.id, patients.size * COST_MS.patient)
+  allowance?.charge(id, patients.size * COST_MS.patient)
   // A caller who has been shut out must get a refusal, not an answer that looks complete.
   if (next === undefined) await caller.recheck()
   if (!charts && !after && (await context.institution.door.index('status'))?.formatOne)
