@@ -4,6 +4,7 @@
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
 import { textAt } from '../../clinical/json.ts'
+import { applicationOf } from '../../clinical/origin.ts'
 import { fingerprintKeyOf } from '../../custodian-api/patients/tombstone-blocks.ts'
 import { coarseClass } from '../../interop/fhir/classes.ts'
 import { dateFacets } from '../../interop/fhir/facets.ts'
@@ -136,7 +137,8 @@ export class ClosedRecords implements Tombstones {
   /** For records of release 0.3.0 and earlier. This is a guess, which `meta.lastUpdated` can overrule. */
   #alikeWithoutFingerprints(arrival: Arrival): ChartEntry[] {
     const { type, json, codes, date, updated, isConverted } = arrival
-    if (type === 'Binary') return []
+    // No application wrote these, and a refusal would confirm its guess at an erased code.
+    if (type === 'Binary' || applicationOf(json) !== undefined) return []
     if (isOriginal(json)) return this.#alikeDocuments(arrival)
     const mayOverrule = !isConverted || (codes.length === 0 && date === undefined)
     return this.#unprintedOf(type).filter(

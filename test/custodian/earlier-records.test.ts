@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import t from 'tap'
+import { APPLICATION_SYSTEM } from '../../clinical/origin.ts'
 import { readChart, readRows } from '../../contracts/charts/read.ts'
 import { CurrentChart } from '../../custodian/updates/current-chart.ts'
 import { draftUpdate, plan } from '../../custodian/updates/drafts.ts'
@@ -168,4 +169,12 @@ t.test('a text that stays beside a report is as closed as that report', async (t
     texts.map(({ draft }) => draft.confidentiality),
     ['R', 'R'],
   )
+})
+
+t.test('an application cannot test for an erased code', async (t) => {
+  const result = RESULTS.find(({ resourceType }) => resourceType === 'Observation')
+  const bars = new Released(RESULTS).erase((each) => each === result)
+  const guess = { resourceType: 'Observation', code: result.code }
+  t.equal(bars(guess), 'erased')
+  t.equal(bars({ ...guess, meta: { tag: [{ system: APPLICATION_SYSTEM, code: 'a' }] } }), undefined)
 })
