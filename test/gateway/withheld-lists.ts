@@ -182,10 +182,11 @@ async function addWithheld(world, ida, joy, applications) {
   const [stranger, former, unnamed] = await Promise.all(
     [[], TYPES, ['Condition']].map((types) => world.addPatient(types)),
   )
+  // Six turns in a row give every combination of status, day and provider.
   await Promise.all([
-    ...[stranger, former, unnamed].map((patient) => world.add(patient, RECORD_TYPES)),
-    world.add(joy, ['Appointment', 'Task']),
+    ...[stranger, former, unnamed, stranger, former].map((each) => world.add(each, RECORD_TYPES)),
     world.add(ida, RECORD_TYPES, RESTRICTED),
+    world.add(joy, ['Appointment', 'Task']),
   ])
   await world.correct(await world.add(ida, RECORD_TYPES), RESTRICTED)
   await world.add(ida, ['Observation'], RESTRICTED, applications.patient)
