@@ -422,7 +422,7 @@ export const REQUESTS = {
     ifUnknown: () => [],
     ...NO_NEW_DATA,
   }),
-  /** At least the live records that fit, whoever may read them. Undefined: list the chart. */
+  /** At least the live records that fit, including withheld ones. Undefined: list the chart. */
   proposeRecords: defineRequest({
     request: candidatesRequest,
     answer: candidatesAnswer,
@@ -433,7 +433,7 @@ export const REQUESTS = {
     ifUnknown: () => undefined,
     ...NO_NEW_DATA,
   }),
-  /** At least the versions that fit, whoever may read them. Undefined while the timeline is behind. */
+  /** At least the versions that fit, including withheld ones. Undefined while the timeline is behind. */
   proposeVersions: defineRequest({
     request: timelineRequest,
     answer: maybe('proposedVersions', timelinePage),
