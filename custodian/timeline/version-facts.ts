@@ -33,7 +33,8 @@ export const UNOPENED: VersionFacts = { types: [ANY], terms: [], outline: null, 
 
 function dateTerms(value: unknown): string[] {
   const { start, end } = asObject(value) ?? { start: value, end: value }
-  const [first, last] = [start, end].map((each) => asText(each)?.slice(0, 10) ?? '')
+  const first = asText(start)?.slice(0, 10) ?? ''
+  const last = asText(end)?.slice(0, 10) ?? ''
   const firstMs = first ? Date.parse(first) : -Infinity
   if (Number.isNaN(firstMs)) return [ANY]
   // A shorter text is a whole month or year.

@@ -123,10 +123,13 @@ const credentialsOf = ({ root }) => fs.globSync('*/*', { cwd: `${root}/run/crede
 
 t.test('the chart runs what `stele setup` made', SLOW, async (t) => {
   const start = await podOf(render('--set=linkSecret=stele-link'), 'StatefulSet')
-  const [early, stopped] = ['backup', 'backup'].map(start)
+  const early = start('backup')
+  const stopped = start('backup')
   for (const each of [early, stopped]) await logs(each, "waiting for the node's folder")
   t.match(await stop(stopped), { code: 0 }, 'a waiting backup can be stopped')
-  const [node, custodian, single] = ['node', 'custodian', 'gateway'].map(start)
+  const node = start('node')
+  const custodian = start('custodian')
+  const single = start('gateway')
   await early.ready()
   t.match(await stop(early), { code: 0 }, 'a backup that starts first waits for the node')
   await Promise.all([node, custodian, single].map(passesProbes))

@@ -145,7 +145,9 @@ export class ApplicationLimits {
         ...sizes.map((size) => Math.ceil(size / LIMITS.unitBytes)),
       ])
       if (sum(Object.values(usage)) > LIMITS.unitsPerYear) {
-        const message = `a patient's applications may store ${LIMITS.unitsPerYear} records in 365 days, and a record counts once for each ${LIMITS.unitBytes} bytes`
+        const message =
+          `a patient's applications may store ${LIMITS.unitsPerYear} records in 365 days, ` +
+          `and a record counts once for each ${LIMITS.unitBytes} bytes`
         throw new Refusal(409, 'DOCUMENT_LIMIT_REACHED', message)
       }
       await store.put(patient, usage)
