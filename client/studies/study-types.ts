@@ -1,4 +1,5 @@
 /** What the gateway says about studies. */
+import type { FittedModel, StudyModel } from './model-types.ts'
 
 export type StudyEvent =
   | 'diagnosis'
@@ -116,6 +117,8 @@ export interface Study {
   }
   /** Makes it a weekly count. `epsilon` is for each week, `budget` for all. */
   readonly series?: { readonly start: string; readonly epsilon: number; readonly budget: number }
+  /** Makes it a regression, which releases no table. It excludes `series`, `reward` and `l`. */
+  readonly model?: StudyModel
   /** How long a site may stay silent or undecided. */
   readonly waitDays: number
   /** For each table. Its patients share the coins equally, up to the voted cap for each. */
@@ -164,6 +167,8 @@ export interface StudyStatus {
   readonly waitingFor: readonly StudyWait[]
   readonly tables: readonly StudyTable[]
   readonly series?: StudySeries
+  /** The fits of a study with a `model`, oldest first. */
+  readonly models?: readonly FittedModel[]
 }
 
 export interface OfferedStudy {
