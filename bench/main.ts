@@ -1,8 +1,8 @@
 /**
- * `npm run bench`: every figure of docs/reference/performance.md in one run, each beside its reference. See `--help`, and docs/reference/performance.md for the method.
+ * `npm run bench`: each figure beside its reference. See `--help`, and bench/README.md for the method.
  * Three nodes run as processes of their own with fsync on, as does etcd when it is installed (Debian: `etcd-server`); all is removed at the end.
  */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { measureCapacity } from './capacity/capacity.ts'
@@ -22,18 +22,17 @@ import { syncMs } from './measure.ts'
 import { BenchNetwork, NODES } from './network.ts'
 import { readOptions, USAGE } from './options.ts'
 import type { Options } from './options.ts'
+import { writePage } from './page.ts'
 import { measurePresentations } from './presentations.ts'
 import { measureRecall } from './recall.ts'
 import { measureRecoding } from './recoding.ts'
-import { formatMarkdown, formatTable, isMet, ratioOf, replaceFigures } from './report.ts'
+import { formatMarkdown, formatTable, isMet, ratioOf } from './report.ts'
 import type { Report, Row } from './report.ts'
 import { measureSearch } from './search.ts'
 import { measureStudy } from './study.ts'
 import { openInstitutions } from './transactions.ts'
 import { measureWideArea } from './wide-area.ts'
 
-const PAGE = join(import.meta.dirname, '../docs/reference/performance.md')
-const RAW = join(import.meta.dirname, 'last-run.json')
 const WITH_ETCD = ['latency', 'throughput']
 
 /** Progress goes to standard error, so that standard output holds the result alone. */
@@ -138,12 +137,9 @@ async function main(): Promise<void> {
   const cleanup = new Cleanup()
   cleanup.onSignals()
   try {
+    if (options.write) return await writePage(options, (section) => run(section, cleanup))
     const report = await run(options, cleanup)
     console.log(options.format === 'json' ? toJson(report) : options.format === 'markdown' ? formatMarkdown(report) : formatTable(report))
-    if (options.write) {
-      writeFileSync(PAGE, replaceFigures(readFileSync(PAGE, 'utf8'), formatMarkdown(report)))
-      writeFileSync(RAW, `${toJson(report)}\n`)
-    }
   } finally {
     await cleanup.run()
   }

@@ -53,8 +53,8 @@ export const USAGE = `npm run bench -- [--quick] [--only NAME]… [--json | --ma
   --only NAME      one of ${FIGURES.join(', ')}; repeatable (${ONLY_WHEN_NAMED.join(', ')} run only when named)
   --no-etcd        skip etcd even if it is installed
   --json           one JSON document on standard output instead of the table
-  --markdown       the table as in docs/reference/performance.md
-  --write          also write the table to docs/reference/performance.md and the raw figures to bench/last-run.json
+  --markdown       the table in Markdown
+  --write          measure and rewrite docs/reference/performance.md and bench/last-run.json, at that page's fixed sizes; give --peer too
   --transactions N, --runs N, --growth N   override the default sizes
   --patients N     with --only study: the patients of the larger study, at three hospitals together
 

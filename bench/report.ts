@@ -41,7 +41,7 @@ export function formatNumber(value: number): string {
   return value.toFixed(Math.min(digits, 3)).replace(/\B(?=(\d{3})+(?!\d))(?<!\.\d*)/g, ',')
 }
 
-function withSpread(values: readonly number[], unit: Unit): string {
+export function withSpread(values: readonly number[], unit: Unit): string {
   const value = `${formatNumber(median(values))}${unit === '/s' || unit === '%' ? unit : ` ${unit}`}`
   return values.length < 2 ? value : `${value} (${formatNumber(Math.min(...values))} to ${formatNumber(Math.max(...values))})`
 }
@@ -73,7 +73,7 @@ export function formatTable({ machine, quick, rows, notes }: Report): string {
   return [machineLine(machine), ...quickNote(quick), '', ...table, '', ...notes].join('\n')
 }
 
-/** The same for docs/reference/performance.md, without the last column: the page gives no verdicts on goals. */
+/** The same in Markdown, without the verdicts on goals. */
 export function formatMarkdown({ machine, quick, rows, notes }: Report): string {
   const line = (parts: readonly string[]): string => `| ${parts.slice(0, -1).join(' | ')} |`
   return [machineLine(machine), ...quickNote(quick), '', line(HEAD), line(HEAD.map(() => '---')), ...rows.map((row) => line(cells(row))), '', ...notes.map((note) => `- ${note}`)].join('\n')

@@ -12,7 +12,7 @@ export function settleAfterStart(): void {
   setTimeout(() => {
     // The last-resort flavour also gives back the pages that V8 keeps in reserve. Together with the launcher's bound on the young generation it keeps an idle node under 150 MiB.
     collect({ type: 'major', execution: 'sync', flavor: 'last-resort' })
-    // V8 waits for 400 calls. A node of a quiet hospital runs each function but once a transaction (docs/reference/performance.md). Not from the beginning: what only starting needs is not worth optimising.
+    // V8 waits for 400 calls. A node of a quiet hospital runs each function but once a transaction (bench/README.md). Not from the beginning: what only starting needs is not worth optimising.
     setFlagsFromString('--invocation-count-for-maglev=120')
   }, DELAY_MS).unref()
 }
