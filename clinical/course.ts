@@ -1,5 +1,15 @@
 /** A record's status, and when a medicine or a condition begins and ends. */
-import { compare, listOf, lookUp, objectOf, textAt, textOf, valuesAt, type Json } from './json.ts'
+import {
+  compare,
+  listOf,
+  lookUp,
+  objectOf,
+  textAt,
+  textOf,
+  textsAt,
+  valuesAt,
+  type Json,
+} from './json.ts'
 import { numberIn } from './units/quantities.ts'
 import { codesOf, conceptWords, DAY_MS, hasPassed, instantOf, valueWords } from './values.ts'
 import { text } from './words/words.ts'
@@ -48,13 +58,37 @@ export function lastDayOf(json: Json): string {
 export const daysIn = (duration: unknown): number =>
   numberIn(duration) * (lookUp(DAYS, textAt(duration, 'code', 'unit')) ?? NaN)
 
-/** Positive only if each dosage says how long it lasts. */
-export const courseDays = (json: Json): number =>
-  dosagesOf(json).reduce((sum, dosage) => {
-    // A course that is taken when needed, such as a rescue pack, may begin at any time.
-    if (dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']) return NaN
-    return sum + daysIn(valuesAt(dosage, 'timing.repeat.boundsDuration')[0])
-  }, 0)
+/** A course that is taken when needed, such as a rescue pack, may begin at any time. */
+const dosageDays = (dosage: Json): number =>
+  dosage['asNeededBoolean'] || dosage['asNeededCodeableConcept']
+    ? NaN
+    : daysIn(valuesAt(dosage, 'timing.repeat.boundsDuration')[0])
+
+/** Whether they last equally long, and each has times of day or weekdays that no other has. */
+function areInterleaved(dosages: readonly Json[]): boolean {
+  const differIn = (field: string): boolean => {
+    const times = dosages.map((each) => textsAt(each, `timing.repeat.${field}`))
+    const all = times.flat()
+    return times.every((own) => own.length > 0) && new Set(all).size === all.length
+  }
+  const lengths = new Set(dosages.map(dosageDays))
+  return lengths.size === 1 && ['when', 'timeOfDay', 'dayOfWeek'].some(differIn)
+}
+
+/**
+ * Positive only if each dosage says how long it lasts. Dosages of one `sequence` run at the same
+ * time. Those without a number follow each other, as in a taper, unless they are interleaved.
+ */
+export function courseDays(json: Json): number {
+  const dosages = dosagesOf(json)
+  const isOneStep = areInterleaved(dosages)
+  const steps = new Map<unknown, number>()
+  for (const dosage of dosages) {
+    const step = dosage['sequence'] ?? (isOneStep ? 'all' : dosage)
+    steps.set(step, Math.max(steps.get(step) ?? 0, dosageDays(dosage)))
+  }
+  return [...steps.values()].reduce((sum, days) => sum + days, 0)
+}
 
 /** How often its course is supplied. NaN if it goes on, as a British repeat prescription does. */
 export function fillsOf(json: Json): number {

@@ -18,6 +18,21 @@ const REMEMBERED_MAX = 10_000
 
 const marksOf = (unit: string): string => String(unit.toLowerCase().match(MARKS))
 
+/** These say only that something is counted, or are compared as `MARKS`. */
+const PLAIN_ANNOTATION = /^(?:cell|count|beat|breath|score|ratio|calc|173.*|)$/
+
+/** What a unit says in braces, such as `creat` for `mg/g{Creatinine}`. */
+const annotationsOf = (unit: string): string =>
+  [...unit.toLowerCase().matchAll(/\{([^{}]*)\}/g)]
+    .map(([, words]) => words!.replaceAll(/[^a-z\d]|s$|(?<=log)10|^(?:of.)?total/g, ''))
+    .map((words) => words.replace(/^cre?(?:a|at|atinine)?$/, 'creat').replace(/^hgb$/, 'hb'))
+    .filter((words) => !PLAIN_ANNOTATION.test(words))
+    .join()
+
+/** Laboratories often leave an annotation out, but two different ones name different quantities. */
+const doAnnotationsDiffer = (...units: readonly string[]): boolean =>
+  new Set(units.map(annotationsOf).filter(Boolean)).size > 1
+
 /** The unit in grams or moles as far as the analyte allows, and the factor that leads there. */
 function commonForm(written: string, test: Test | undefined): [string, number] {
   const code = ucumCode(written, test) ?? written
@@ -50,9 +65,11 @@ export async function loadUnits(): Promise<Convert> {
       if (a === 'mmol/mol' && b === '%') return value * NGSP.slope + NGSP.intercept
       if (a === '%' && b === 'mmol/mol') return (value - NGSP.intercept) / NGSP.slope
     }
-    if (marksOf(source) !== marksOf(target)) return NaN
+    if (marksOf(source) !== marksOf(target) || doAnnotationsDiffer(source, target)) return NaN
     const scaled = (value * sourceFactor) / targetFactor
     if (a === b) return scaled
+    // A logarithm does not grow in proportion to its volume.
+    if (/log/i.test(source)) return NaN
     if (!PLAIN.test(a) || !PLAIN.test(b)) return NaN
     const { toVal, msg } = ucum.convertUnitTo(a, scaled, b)
     // A message means that it guessed what a unit stands for.

@@ -8,7 +8,7 @@ import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
 import { codesOf, leavesOf, needsAge, type VALUE_WARNINGS } from './criteria.ts'
 import { dayNumber, isExact, spanOf, type Span } from './days.ts'
-import { doubtOf, systemOf, type DOUBTS } from './doubts.ts'
+import { withDoubts, type DOUBTS } from './doubts.ts'
 import type { Fact, PatientFacts } from './facts.ts'
 import { termOf } from './terms.ts'
 import { indexOf, meets, periodOf, type Timeline } from './timeline.ts'
@@ -56,12 +56,11 @@ export async function loadEngine(study: Study): Promise<Engine> {
   const convert = columns.some(({ kind }) => kind === 'measurement') ? await loadUnits() : undefined
   const selectors = leavesOf(study).map(({ path, criterion, role }) => {
     const terms = Map.groupBy(codesOf(study, criterion), termOf)
-    const systems = new Set([...terms.keys()].map(systemOf))
-    return { path, events: criterion, terms, systems, isValue: role === 'measurement' }
+    return { path, events: criterion, terms, isValue: role === 'measurement' }
   })
   const needsEnd = selectors.some(({ events }) => events.window?.anchor === 'end')
 
-  return (chart, period, carried = []) => {
+  const engine: Engine = (chart, period, carried = []) => {
     const { patient, facts } = chart
     const today = dayNumber(period.until)
     const known = facts.filter(({ start }) => start.first <= today)
@@ -70,11 +69,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
     const eventsOf = (events: StudyEvents): Fact[] => found.get(events)!
     const matched = [...codes]
     const met = selectors.flatMap(({ path, events }) => (eventsOf(events)[0] ? [path] : []))
-    const doubts = selectors.flatMap(({ path, events, systems, isValue }) => {
-      const reason = doubtOf(chart, eventsOf(events), isValue ? 'result' : events.event, systems)
-      return reason ? [{ path, reason }] : []
-    })
-    const findings = { matched, met, ...(doubts.length > 0 && { doubts }) }
+    const findings = { matched, met }
     const removed = (removedBy: string, isUndecided = false): Outcome => {
       return { removedBy, isUndecided, ...findings, warnings: [] }
     }
@@ -132,6 +127,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
       ),
     }
   }
+  return withDoubts(study, engine, convert)
 }
 
 /** The facts of a criterion's kind and codes. Adds the codes that matched to `matched`. */

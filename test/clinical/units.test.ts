@@ -143,3 +143,19 @@ t.test("Cerner's units, and the scales of D-dimer", async (t) => {
   t.equal(convert(1, 'ug/mL FEU', 'ng/mL FEU'), 1000)
   t.equal(convert(1, 'ug/mL FEU', 'ng/mL DDU'), undefined)
 })
+
+t.test('different annotations name different quantities', async (t) => {
+  for (const [from, to, expected] of [
+    ['{Log_copies}/mL', '{copies}/mL'],
+    ['{Log_copies}/mL', '{Log_IU}/mL'],
+    ['{Log_copies}/mL', '{Log_copies}/L'],
+    ['ug{FEU}/mL', 'ng{DDU}/mL'],
+    ['{copies}/mL', '{IU}/mL'],
+    ['mg/g{creat}', 'mg/g{protein}'],
+    ['{log10copies}/mL', '{Log_copies}/mL', 3],
+    ['mg/g{Creatinine}', 'ug/mg{creat}', 3],
+    ['mg/g{creat}', 'mg/g', 3],
+    ['{beats}/min', '{count}/min', 3],
+  ])
+    t.equal(convert(3, from, to), expected, `${from} to ${to}`)
+})

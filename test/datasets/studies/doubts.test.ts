@@ -1,12 +1,16 @@
 // What the report says where a cell or a code set may mislead.
+import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { codeFaults } from '../../../client/studies/code-checks.ts'
 import { readCodeSet } from '../../../client/studies/code-set.ts'
 import { APPLICATION_SYSTEM, FROM_PATIENT, RELAYED_SYSTEM } from '../../../clinical/origin.ts'
 import { dataWarnings } from '../../../datasets/studies/findings.ts'
+import { loadEngine } from '../../../datasets/studies/row.ts'
+import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { flagsOfOutcome, tally } from '../../../datasets/studies/tallies.ts'
 import { cells, concept, DIABETES, diagnosis, METFORMIN, order, outcomes } from './one-patient.ts'
-import { record, result, STROKE, studyOf, VALUE } from './one-patient.ts'
+import { record, result, stay, STROKE, studyOf, VALUE } from './one-patient.ts'
+import { factsOfBundle, TODAY } from './sources.ts'
 
 async function warnings(column) {
   const outcomeOf = await outcomes(column)
@@ -26,6 +30,48 @@ t.test('records that no code of a criterion could match are reported', async (t)
     ofMetformin(order('2020', { medicationCodeableConcept: undefined, medicationReference })),
     passedOver,
   )
+})
+
+t.test('a record that cannot change the row is no doubt', async (t) => {
+  const uncoded = (day) => diagnosis(day, DIABETES, { code: { text: 'Illness' } })
+  const column = { kind: 'presence', event: 'diagnosis', codes: [DIABETES] }
+  t.equal(ofDiabetes(diagnosis('2020'), uncoded('2021')), '', 'the criterion is met anyway')
+  const recent = await warnings({ ...column, since: '2022-01-01' })
+  t.equal(recent(uncoded('2021')), '', 'it is outside the period')
+  t.match(recent(uncoded('2023')), 'passed over')
+  t.equal((await outcomes(column, { ageMin: 80 }))(uncoded('2021')).doubts, undefined)
+
+  const national = await warnings({ ...column, codes: ['ICD-10-CM|E11.9'] })
+  t.equal(national(diagnosis('2020', 'http://hl7.org/fhir/sid/icd-10|J45.9')), '')
+  t.match(national(diagnosis('2020', 'http://hl7.org/fhir/sid/icd-10|E11.9')), 'passed over')
+  t.equal((await warnings({ ...column, event: 'visit' }))(stay('2020-01-01')), '')
+
+  const measured = await warnings(VALUE)
+  const local = (day, unit) => result(day, 8, unit, { code: concept('urn:lab|7') })
+  const known = result('2022-01-01', 7)
+  t.equal(measured(known, local('2023-01-01', 'mL'), local('2021-01-01', '%')), '')
+  t.match(measured(known, local('2023-01-01', '%')), 'passed over')
+
+  const has = [DIABETES, STROKE].map((code) => ({ event: 'diagnosis', codes: [code] }))
+  const { doubts } = (await outcomes({ kind: 'sex' }, { has }))(uncoded('2021'))
+  t.strictSame(doubts, [{ path: 'cohort.has.0', reason: 'uncoded' }], 'two doubts in a row')
+})
+
+t.test('concurrent dosages and international units give the right cells', async (t) => {
+  const read = (name) =>
+    readFileSync(new URL(`../../cases/studies/${name}.json`, import.meta.url), 'utf8')
+  async function rowOf(name, change = (text) => text) {
+    const evaluate = await loadEngine(parseStudy(read(`${name}.study`)))
+    return evaluate(factsOfBundle(change(read(name))), { until: TODAY }).row.slice(1)
+  }
+  const unnumbered = (text) => text.replaceAll(/"sequence": ?1,/g, '')
+  const inTurn = (text) => text.replace(/"sequence": ?1/, '"sequence": 0')
+  const taper = (text) => unnumbered(text).replace('EVE', 'MORN')
+  t.strictSame(await rowOf('lab-units'), ['30', '2.5'])
+  t.strictSame(await rowOf('concurrent-dosages'), ['yes', 'no'])
+  t.strictSame(await rowOf('concurrent-dosages', unnumbered), ['yes', 'no'])
+  t.strictSame(await rowOf('concurrent-dosages', inTurn), ['yes', 'yes'])
+  t.strictSame(await rowOf('concurrent-dosages', taper), ['yes', 'yes'])
 })
 
 t.test('an ingredient finds its products by name, and reports the unknown ones', async (t) => {
