@@ -34,14 +34,64 @@ export interface StudyEvents {
   readonly when?: 'starts' | 'overlaps' | 'current'
 }
 
-/** Met by a number of days with such events, or else a group with one of `any`, `all` and `none`. */
+/** Bounds on a result's number. `min` and `max` are included, and `above` and `below` are not. */
+export interface StudyValue {
+  readonly min?: number
+  readonly max?: number
+  readonly above?: number
+  readonly below?: number
+  /** The result is converted to this unit first. */
+  readonly unit?: string
+  /** In place of `unit`: only results in these units count, each with its number as written. */
+  readonly writtenIn?: readonly string[]
+}
+
+/** A window in which an event's first day must lie, or with `of: end` its last day. */
+export interface StudyTiming extends StudyWindow {
+  readonly of?: 'start' | 'end'
+}
+
+/**
+ * One of three things: a number of events, a group with one of `any`, `all` and `none`, or a fact
+ * about the patient with one of `age`, `sex`, `observed` and `day`. Its reference event is the
+ * index event, or inside `where` the event that is being tested.
+ */
 export interface StudyCriterion extends StudyEvents {
-  /** Default: 1, or 0 if `atMost` is given. */
+  /** Default: 1, or 0 if `atMost` is given. Beside `any`, they count the members that are met. */
   readonly atLeast?: number
   readonly atMost?: number
+  /** What `atLeast` and `atMost` count. Default: `days`. */
+  readonly count?: 'days' | 'records'
+  /** Only the patient's earliest event with these codes can count. */
+  readonly firstEver?: true
+  readonly value?: StudyValue
+  /** `system|code`. The result's coded value must be one of these. */
+  readonly answers?: readonly string[]
+  /** Further windows around the reference event. All must hold. */
+  readonly timing?: readonly StudyTiming[]
+  /** The event belongs to the same visit as the reference event. */
+  readonly sameVisit?: true
+  /** An event counts only if all of these are met, with that event as their reference. */
+  readonly where?: readonly StudyCriterion[]
   readonly any?: readonly StudyCriterion[]
   readonly all?: readonly StudyCriterion[]
   readonly none?: readonly StudyCriterion[]
+  /** The age at the reference event. `by: year` subtracts the year of birth from the event's. */
+  readonly age?: { readonly min?: number; readonly max?: number; readonly by?: 'year' }
+  readonly sex?: 'female' | 'male'
+  /** The records reach at least this many days before and after the reference event. */
+  readonly observed?: { readonly before?: number; readonly after?: number }
+  /** The reference event begins within these days. */
+  readonly day?: { readonly since?: string; readonly until?: string }
+}
+
+/** Selects events, or lists several such selections under `any`. Either form may have `where`. */
+export interface StudyIndex extends StudyCriterion {
+  /**
+   * `first`, the default, and `last` choose an event and then test the cohort's ages, `has` and
+   * `lacks` at it. The other two choose among the events at which these hold.
+   */
+  readonly pick?: 'first' | 'last' | 'first-qualifying' | 'last-qualifying'
 }
 
 export interface StudyCodeSet {
@@ -53,9 +103,11 @@ export interface StudyCohort {
   /** With an index event, ages are those on its day. */
   readonly ageMin?: number
   readonly ageMax?: number
+  /** The day for `ageMin`, `ageMax` and the age column, in place of the index event or today. */
+  readonly ageOn?: string
   readonly sex?: 'female' | 'male'
   /** The event from which windows count. A patient without one is left out. Default: `first`. */
-  readonly index?: StudyEvents & { readonly pick?: 'first' | 'last' }
+  readonly index?: StudyIndex
   /** Every criterion must be met. */
   readonly has: readonly StudyCriterion[]
   /** No criterion may be met. */

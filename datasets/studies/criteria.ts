@@ -2,6 +2,8 @@
 import type { Study, StudyCriterion, StudyEvents } from '../../client/studies/study-types.ts'
 
 export const GROUPS = ['any', 'all', 'none'] as const
+/** The fields that make a criterion a fact about the patient, which selects no events. */
+export const TRAITS = ['age', 'sex', 'observed', 'day'] as const
 
 /** Why a record could not be used for a cell. */
 export const VALUE_WARNINGS = {
@@ -18,10 +20,27 @@ export interface Placed {
   readonly path: string
   readonly criterion: StudyCriterion
   readonly role: 'criterion' | 'index' | 'measurement' | 'days'
+  /** It stands inside a `where`, so its windows count from the enclosing event. */
+  readonly isNested?: boolean
+  /** A matching record can help to meet the cohort's rules, or those of the column. */
+  readonly isInclusion: boolean
+  /** A matching record can count against them, so an unread record may wrongly admit a patient. */
+  readonly isExclusion: boolean
 }
+
+type Position = Omit<Placed, 'criterion'>
 
 export const isGroup = (criterion: StudyCriterion): boolean =>
   GROUPS.some((group) => criterion[group] !== undefined)
+
+export const isTrait = (criterion: StudyCriterion): boolean =>
+  TRAITS.some((trait) => criterion[trait] !== undefined)
+
+/** `atLeast` and `atMost` with their defaults, for events and for the members of a group alike. */
+export function boundsOf(criterion: StudyCriterion): { atLeast: number; atMost: number } {
+  const { all, none, atMost = Infinity, atLeast = atMost === Infinity ? 1 : 0 } = criterion
+  return none ? { atLeast: 0, atMost: 0 } : { atLeast: all?.length ?? atLeast, atMost }
+}
 
 export const timingOf = ({ when, event }: StudyEvents): NonNullable<StudyEvents['when']> =>
   when ?? (event === 'medicine' ? 'overlaps' : 'starts')
@@ -30,34 +49,56 @@ export const timingOf = ({ when, event }: StudyEvents): NonNullable<StudyEvents[
 export const countsStopped = ({ when, window, until }: StudyEvents): boolean =>
   when === undefined ? window !== undefined || until !== undefined : when !== 'current'
 
-function withMembers(criterion: StudyCriterion, path: string): Placed[] {
-  const members = GROUPS.flatMap((group) => listed(criterion[group] ?? [], `${path}.${group}`))
-  return [{ path, criterion, role: 'criterion' }, ...members]
+function withMembers(criterion: StudyCriterion, position: Position): Placed[] {
+  const { path, isInclusion, isExclusion } = position
+  // A lower bound keeps the polarity, and an upper bound reverses it. An exact count does both.
+  const { atLeast, atMost } = boundsOf(criterion)
+  const own = {
+    ...position,
+    isInclusion: (atLeast > 0 && isInclusion) || (atMost < Infinity && isExclusion),
+    isExclusion: (atLeast > 0 && isExclusion) || (atMost < Infinity && isInclusion),
+  }
+  return [
+    { ...own, criterion },
+    ...GROUPS.flatMap((group) => listed(criterion[group], { ...own, path: `${path}.${group}` })),
+    ...listed(criterion.where, {
+      ...own,
+      path: `${path}.where`,
+      role: 'criterion',
+      isNested: true,
+    }),
+  ]
 }
 
-const listed = (criteria: readonly StudyCriterion[], path: string): Placed[] =>
-  criteria.flatMap((each, at) => withMembers(each, `${path}.${at}`))
+const listed = (criteria: readonly StudyCriterion[] | undefined, list: Position): Placed[] =>
+  (criteria ?? []).flatMap((each, at) => withMembers(each, { ...list, path: `${list.path}.${at}` }))
 
-/** Every place that selects events, and every group. */
+function topLevel(path: string, role: Placed['role'] = 'criterion'): Position {
+  const isExclusion = path === 'cohort.lacks'
+  return { path, role, isInclusion: !isExclusion, isExclusion }
+}
+
+/** Every criterion at any depth, each before its members. */
 export function criteriaOf({ cohort, columns }: Study): Placed[] {
   const ofColumns = columns.flatMap((column, at): Placed[] => {
     const path = `columns.${at}`
-    if (column.kind === 'presence') return withMembers(column, path)
-    if (column.kind === 'category') return listed(column.categories, `${path}.categories`)
+    if (column.kind === 'presence') return withMembers(column, topLevel(path))
+    if (column.kind === 'category') return listed(column.categories, topLevel(`${path}.categories`))
     if (column.kind !== 'measurement' && column.kind !== 'days') return []
-    return [{ path, criterion: column, role: column.kind }]
+    return withMembers(column, topLevel(path, column.kind))
   })
   const { index, has, lacks } = cohort
   return [
-    ...(index ? [{ path: 'cohort.index', criterion: index, role: 'index' } as const] : []),
-    ...listed(has, 'cohort.has'),
-    ...listed(lacks, 'cohort.lacks'),
+    ...(index ? withMembers(index, topLevel('cohort.index', 'index')) : []),
+    ...listed(has, topLevel('cohort.has')),
+    ...listed(lacks, topLevel('cohort.lacks')),
     ...ofColumns,
   ]
 }
 
+/** The criteria that select events. */
 export const leavesOf = (study: Study): Placed[] =>
-  criteriaOf(study).filter(({ criterion }) => !isGroup(criterion))
+  criteriaOf(study).filter(({ criterion }) => !isGroup(criterion) && !isTrait(criterion))
 
 /** Its own codes and the members of its code set. */
 export const codesOf = ({ codeSets }: Study, { codes, codeSet }: StudyEvents): string[] => [
@@ -67,8 +108,12 @@ export const codesOf = ({ codeSets }: Study, { codes, codeSet }: StudyEvents): s
 
 /** Each code of the study once, as it is written. */
 export function listedCodes(study: Study): string[] {
-  const lists = [...(study.codeSets ?? []), ...criteriaOf(study).map(({ criterion }) => criterion)]
-  return [...new Set(lists.flatMap(({ codes }) => codes))]
+  const members = (study.codeSets ?? []).flatMap(({ codes }) => codes)
+  const own = criteriaOf(study).flatMap(({ criterion: { codes, answers = [] } }) => [
+    ...codes,
+    ...answers,
+  ])
+  return [...new Set([...members, ...own])]
 }
 
 export const needsAge = ({ cohort, columns }: Study): boolean =>

@@ -113,7 +113,7 @@ export function indexOf(
     .eventsOf(events)
     .filter(({ start, value }) => mayBeWithin(start, period) && !value?.isMissing)
   if (possible.length === 0) return null
-  const tied = outermost(possible, events.pick ?? 'first')
+  const tied = outermost(possible, events.pick === 'last' ? 'last' : 'first')
   if (!tied.every(({ start }) => isExact(start))) return undefined
   // Of several records of one stay, the longest is the stay.
   const endOf = ({ end }: Fact): number => (end && isExact(end) ? end.first : 0)
