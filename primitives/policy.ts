@@ -10,7 +10,10 @@ export type ImplicitPolicy = (typeof IMPLICIT_POLICIES)[number]
 export const SEARCH_FIELDS = ['type', 'code', 'category', 'date', 'identifier'] as const
 export type SearchField = (typeof SEARCH_FIELDS)[number]
 
-/** Part of consensus. They bound the engine's time and stack depth (docs/staff/policy.md). */
+/**
+ * Part of consensus. They bound the engine's time and stack depth
+ * (docs/reference/records/policy.md).
+ */
 export const POLICY_LIMITS = {
   /** Of the rules, without comments. */
   characters: 32_768,

@@ -1,4 +1,7 @@
-/** Chooses among the accounts that hold a patient's numbers (docs/staff/patient-identity.md). */
+/**
+ * Chooses among the accounts that hold a patient's numbers
+ * (docs/reference/records/patient-matching.md).
+ */
 import { fold } from '../../clinical/names.ts'
 import { isSsn } from '../../interop/fhir/patient-numbers.ts'
 import {

@@ -19,7 +19,7 @@ export interface Lifetime<T> {
    *
    * - `none`: the store holds no patient's data.
    * - `dependent`: the `remove` of another store deletes these values with its own.
-   * - `kept`: an erasure does not reach the values, and docs/staff/erasure.md says why.
+   * - `kept`: an erasure does not reach the values, and docs/reference/records/erasure.md says why.
    */
   readonly patientsOf:
     | ((value: T, key: string) => readonly string[])

@@ -1,5 +1,5 @@
 /**
- * The rules by which closed entries keep a resource out (docs/staff/erasure.md#what-stays-out).
+ * The rules by which closed entries keep a resource out (docs/reference/records/tombstones.md).
  * They read only the chart's log, so an undo lifts a tombstone and a recovery has nothing to restore.
  */
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'

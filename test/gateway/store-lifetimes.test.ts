@@ -151,7 +151,7 @@ const entriesOf = async (store) => Array.fromAsync((await store).entries())
 t.test(
   "every store says whether it holds patients' data, and the docs name those that keep it",
   async (t) => {
-    const docs = readFileSync(join(ROOT, 'docs/staff/erasure.md'), 'utf8')
+    const docs = readFileSync(join(ROOT, 'docs/reference/records/erasure.md'), 'utf8')
     const rawTables = []
     let count = 0
     for (const path of globSync('gateway/**/*.ts', { cwd: ROOT })) {

@@ -59,7 +59,7 @@ export const IDENTITY_EFFECTS = {
     demand(keys.size === 0, 'authority', () => 'an account was claimed twice')
     keys.add(sent.args.signKey)
     const account = ruled(facts, sent)
-    // Protocol 2 records no time of a claim (docs/staff/erasure.md, "The delay").
+    // Protocol 2 records no time of a claim (docs/operators/upgrading.md).
     if (facts.protocol >= 3) account.handedOverMs = facts.now
   },
   'identity.addKey'(facts, { by, args: { key } }) {
