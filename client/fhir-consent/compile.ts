@@ -1,4 +1,7 @@
-/** Compiles a FHIR R4 Consent to the terms of a directive (docs/integrators/fhir-consent.md). */
+/**
+ * Compiles a FHIR R4 Consent to the terms of a directive
+ * (docs/reference/interfaces/fhir-consent.md).
+ */
 import { directiveTerms } from '../../primitives/calls/directives.ts'
 import type { DirectiveTerms, Rule } from '../../primitives/calls/directives.ts'
 import { encode } from '../../primitives/codec.ts'

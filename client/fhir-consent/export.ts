@@ -1,4 +1,7 @@
-/** Rebuilds a FHIR R4 Consent from the terms of a directive or a grant (docs/integrators/fhir-consent.md). */
+/**
+ * Rebuilds a FHIR R4 Consent from the terms of a directive or a grant
+ * (docs/reference/interfaces/fhir-consent.md).
+ */
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import type { ConsentTerms } from '../../primitives/calls/consent.ts'
 import { localPurposeId } from '../../primitives/calls/directives.ts'

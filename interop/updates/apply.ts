@@ -1,4 +1,7 @@
-/** Applies a converted message or document to a chart. docs/integrators/updates.md has the rules. */
+/**
+ * Applies a converted message or document to a chart.
+ * docs/reference/interfaces/updates.md has the rules.
+ */
 import { textAt, valuesAt } from '../../clinical/json.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { Conversion } from '../conversion.ts'

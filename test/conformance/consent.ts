@@ -8,7 +8,7 @@ const USAGE = `npm run conformance:consent -- FILE.ndjson [--json]
 
 Decides each case on a chain in memory and prints "ID permit", "ID deny" or "ID unsupported".
 Where a case has "expected", it compares. Reasons, differences and totals go to standard error.
-docs/integrators/fhir-consent.md describes the cases and the method.
+docs/reference/interfaces/fhir-consent.md describes the cases and the method.
 
   --json    one JSON document on standard output: totals, and an outcome for each case
   --help    this text
