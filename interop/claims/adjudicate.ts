@@ -13,6 +13,7 @@ import type {
 } from './model.ts'
 import { comparable, type Fee, type Plan } from './plan.ts'
 import {
+  allowedForOtherComponent,
   areOtherItems,
   billedUnits,
   dayCount,
@@ -21,6 +22,7 @@ import {
   isRoomRange,
   isSameService,
   keyOf,
+  soleComponent,
 } from './services.ts'
 import { share, thousandthsOf, unique } from './values.ts'
 
@@ -43,8 +45,12 @@ const DAYS_MAX = 100_000
 
 /** A key for the service of each line or, with `adjudication`, of each accepted line. */
 export function lineKeys(claim: Claim, adjudication?: Adjudication): LineKey[] {
-  const lines = claim.lines.filter((_, index) => adjudication?.lines[index]?.denial === undefined)
-  return lines.map((line) => keyOf(claim, line))
+  return claim.lines.flatMap((line, index) => {
+    const decision = adjudication?.lines[index]
+    if (decision?.denial !== undefined) return []
+    const key = keyOf(claim, line)
+    return decision && soleComponent(key) ? { ...key, allowed: decision.allowed } : key
+  })
 }
 
 /**
@@ -80,8 +86,14 @@ function coverageFault(
 }
 
 /** A procedure that the plan does not list is priced by its revenue code. */
-const feeOf = ({ code, revenueCode = '' }: ClaimLine, { fees }: Plan): Fee | undefined =>
+const wholeFeeOf = ({ code, revenueCode = '' }: ClaimLine, { fees }: Plan): Fee | undefined =>
   fees.get(comparable(code)) ?? fees.get(revenueCode)
+
+/** A plan may list a component by itself, as `71046-26`. */
+function feeOf(claim: Claim, line: ClaimLine, plan: Plan): Fee | undefined {
+  const key = keyOf(claim, line)
+  return plan.fees.get(key.code + (soleComponent(key) ?? '')) ?? wholeFeeOf(line, plan)
+}
 
 /** The first rule that a line breaks by itself. */
 function faultOf(claim: Claim, line: ClaimLine, plan: Plan, facts: Facts): Verdict | undefined {
@@ -95,7 +107,7 @@ function faultOf(claim: Claim, line: ClaimLine, plan: Plan, facts: Facts): Verdi
       !isAfter(line.date, endDate),
   )
   if (!isRecorded) return 'unrecorded'
-  const fee = feeOf(line, plan)
+  const fee = feeOf(claim, line, plan)
   if (fee?.covered !== true) return 'uncovered'
   const codes = claim.diagnoses
     .filter((_, index) => line.diagnoses.length === 0 || line.diagnoses.includes(index))
@@ -109,6 +121,8 @@ interface Payable {
   readonly line: ClaimLine
   readonly key: LineKey
   readonly fee: Fee
+  /** The fee for both components, which together they never exceed. */
+  readonly wholeFee: Fee | undefined
   readonly repeated: readonly boolean[]
   readonly bundled: readonly boolean[]
 }
@@ -129,7 +143,7 @@ function verdictsOf(claim: Claim, plan: Plan, facts: Facts): (Verdict | Payable)
     const fault = repeated.every(Boolean) ? 'duplicate' : faultOf(claim, line, plan, facts)
     if (fault !== undefined) return fault
     accepted.push({ key, line })
-    return { line, key, fee: feeOf(line, plan)!, repeated }
+    return { line, key, fee: feeOf(claim, line, plan)!, wholeFee: wholeFeeOf(line, plan), repeated }
   })
   const keys = accepted.map(({ key }) => key)
   return verdicts.map((verdict) => {
@@ -151,6 +165,8 @@ interface Used {
   readonly units: Map<Fee, Map<number, bigint>>
   /** By day. */
   readonly copays: Map<number, Cents>
+  /** The accepted lines of this claim and of earlier ones. */
+  readonly decided: LineKey[]
   paidByOthers: Cents
 }
 
@@ -204,7 +220,7 @@ function copayOf({ payable, days }: Units, fee: Fee, allowed: Cents, used: Used)
 }
 
 function price(claim: Claim, service: Payable, used: Used): LineDecision {
-  const { line, fee } = service
+  const { line, key, fee, wholeFee } = service
   const { number, charge } = line
   const units = unitsOf(service, used)
   const { billed, repeated, bundled, payable } = units
@@ -213,7 +229,11 @@ function price(claim: Claim, service: Payable, used: Used): LineDecision {
   const unbundled = chargeFor(billed - repeated - bundled)
   const eligible = chargeFor(payable)
   const feeUnits = payable + thousandthsOf(fee.baseUnits)
-  const allowed = Number(least(BigInt(eligible), share(fee.allowed, feeUnits, 1000n)))
+  const alone = Number(least(BigInt(eligible), share(fee.allowed, feeUnits, 1000n)))
+  const taken = allowedForOtherComponent(key, used.decided)
+  const whole = wholeFee && taken > 0 ? Number(share(wholeFee.allowed, feeUnits, 1000n)) : Infinity
+  const allowed = Math.min(alone, Math.max(0, whole - taken))
+  if (soleComponent(key)) used.decided.push({ ...key, allowed })
   const copay = copayOf(units, fee, allowed, used)
   const coinsurance = Number(share(allowed - copay, BigInt(fee.coinsurance), 100_00n))
 
@@ -232,6 +252,7 @@ function price(claim: Claim, service: Payable, used: Used): LineDecision {
   ].filter(({ amount }) => amount > 0)
   const reason = [
     allowed < eligible ? "Covered up to the plan's price." : 'Covered.',
+    allowed < alone && 'The professional and the technical part share one price.',
     repeated > 0n && 'Some of these days were already billed.',
     bundled > 0n && 'On some days it is part of another service.',
     payable < billed - repeated - bundled && 'More units were billed than the plan allows.',
@@ -261,7 +282,12 @@ export function adjudicate(claim: Claim, plan: Plan, facts: Facts): Adjudication
     throw refuse(`is not in ${plan.currency}, the plan's currency`)
   if (claim.lines.reduce((all, line) => all + dayCount(line), 0) > DAYS_MAX)
     throw refuse(`has lines that together span more than ${DAYS_MAX} days`)
-  const used: Used = { units: new Map(), copays: new Map(), paidByOthers: 0 }
+  const used: Used = {
+    units: new Map(),
+    copays: new Map(),
+    decided: [...facts.paidLines],
+    paidByOthers: 0,
+  }
   const lines = verdictsOf(claim, plan, facts).map((verdict, index) =>
     typeof verdict === 'string' ? deny(claim.lines[index]!, verdict) : price(claim, verdict, used),
   )

@@ -98,6 +98,8 @@ export interface LineKey extends Days {
   readonly parts: readonly string[]
   /** The drug or the prescription, if the claim names one. */
   readonly item: string
+  /** What was allowed for the line, if it is decided and bills only one component. */
+  readonly allowed?: Cents
 }
 
 /** A part of a charge that is not paid. */

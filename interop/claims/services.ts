@@ -1,6 +1,6 @@
 /** Says which service a line bills, on which days, and how many of the plan's units that is. */
 import { DAY_MS } from '../../primitives/time.ts'
-import type { Claim, ClaimLine, Days, LineKey } from './model.ts'
+import type { Cents, Claim, ClaimLine, Days, LineKey } from './model.ts'
 import { comparable, type Fee } from './plan.ts'
 import { SYSTEMS } from './systems.ts'
 import { share, thousandthsOf, unique } from './values.ts'
@@ -102,6 +102,24 @@ export const isSameService = (a: LineKey, b: LineKey): boolean =>
   a.person === b.person &&
   (a.item === b.item || a.item === '' || b.item === '') &&
   a.parts.some((part) => b.parts.includes(part))
+
+/** `26` or `TC`, if the line bills only that component. */
+export const soleComponent = ({ parts }: LineKey): string | undefined =>
+  COMPONENTS.find((component) => parts.every((part) => part.startsWith(component)))
+
+/** What was allowed for the other component of the same service, on the days of this line. */
+export function allowedForOtherComponent(key: LineKey, decided: readonly LineKey[]): Cents {
+  const own = soleComponent(key)
+  if (own === undefined) return 0
+  const other = COMPONENTS.find((each) => each !== own)!
+  const counterpart = { ...key, parts: key.parts.map((part) => part.replace(own, other)) }
+  return decided
+    .filter((each) => isSameService(counterpart, each))
+    .reduce((sum, each) => {
+      const sharedDays = daysWithin(each, [key]).filter(Boolean).length
+      return sum + Number(share(each.allowed ?? 0, BigInt(sharedDays), BigInt(dayCount(each))))
+    }, 0)
+}
 
 /**
  * A revenue code alone names a department, which can bill several items in one claim. Two such

@@ -28,6 +28,8 @@ const DECISIONS: Readonly<Record<string, string>> = {
   'Covered.': 'Cubierto.',
   'More units were billed than the plan allows.':
     'Se facturaron más unidades de las que permite el seguro.',
+  'The professional and the technical part share one price.':
+    'La parte profesional y la técnica comparten un solo precio.',
   'Some of these days were already billed.': 'Algunos de estos días ya se facturaron.',
   'On some days it is part of another service.': 'Algunos días es parte de otro servicio.',
   'Another plan has paid toward it.': 'Otro seguro contribuyó al pago.',

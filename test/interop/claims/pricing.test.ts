@@ -16,6 +16,9 @@ const fees = [
   { code: '99232', allowed: 70, maxUnits: 1, copay: 10 },
   { code: '36415', allowed: 3, bundledInto: ['99231'] },
   { code: '73560', allowed: 30 },
+  { code: '71046', allowed: 35 },
+  { code: '71046-26', allowed: 11 },
+  { code: '71046-TC', allowed: 24 },
   { code: 'J3490', allowed: 5 },
   { code: 'A0428', allowed: 100 },
   { code: '0120', allowed: 400, maxUnits: 1 },
@@ -181,4 +184,20 @@ t.test('a room is paid for no more nights than its dates have', async (t) => {
     [5, 9].map((units) => decisionsOf([stay(units)])[0].paid),
     [400_000, 400_000],
   )
+})
+
+t.test('the components of a service together get at most its fee', async (t) => {
+  for (const [first, second, decision] of [
+    ['73560:26*60*UN*1', '73560:TC*90*UN*1', '30, 0'],
+    ['73560:TC*12*UN*1', '73560:26*90*UN*1', '12, 18'],
+    ['73560:26*25*UN*2', '73560:TC*90*UN*2', '25, 35'],
+    ['73560:26:LT*60*UN*1', '73560:RT:TC*90*UN*1', '30, 30'],
+    ['71046:26*60*UN*1', '71046:TC*90*UN*1', '11, 24'],
+  ]) {
+    t.equal(decide(bill(line(first), line(second))), decision, first)
+    t.equal(decide(bill(line(first)), bill(line(second))), decision, 'in separate claims')
+  }
+  const reading = (day: number): Claim => bill(line('73560:26*60*UN*1', day))
+  const facility = claimOf('I', ['SV2*0320*HC:73560*20*UN*1'], '20260302-20260302')
+  t.equal(decide(facility, reading(2), reading(3)), '20, 10, 30')
 })
