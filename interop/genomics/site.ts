@@ -10,6 +10,12 @@ const FLOAT = /^[-+]?(?:(?:\d+(?:\.\d*)?|\.\d+)(?:e[-+]?\d+)?|inf|infinity|nan)$
 /** Bases, a spanning deletion, a symbolic allele, a breakend or a single breakend. */
 const ALT =
   /^(?:[ACGTN]+|\*|<[^\s<>]+>|(?:[ACGTN]+|\.)([[\]])[^\s[\]]+:\d+\1|([[\]])[^\s[\]]+:\d+\2(?:[ACGTN]+|\.)|\.[ACGTN]+|[ACGTN]+\.)$/i
+/**
+ * What arrays and their converters write in place of bases: I and D for an insertion and a deletion,
+ * a dash or 0 for an absent allele, and IUPAC's codes for an ambiguous base.
+ */
+const UNSPELLED = /^(?:[-+0I]|INS|DEL|[ACGTNRYSWKMBDHV]+)$/i
+const BASES = /^[ACGTN]+$/i
 const GENOTYPE = /^[/|]?(?:\d+|\.)(?:[/|](?:\d+|\.))*$/
 const PLOIDY_MAX = 1_000
 /** Each ALT allele is compared with REF, so their product bounds the work. */
@@ -21,7 +27,8 @@ const OPTIONAL_COLUMNS = [2, 5, 7]
 /** Reports a fault in one INFO or FORMAT field. */
 type Report = (kind: keyof typeof STORED, key: string, cause: string) => void
 
-export function readSite(header: VcfHeader, line: string, tolerate: Tolerate): Site {
+/** Undefined for a site whose alleles are not spelled out, which no question could match. */
+export function readSite(header: VcfHeader, line: string, tolerate: Tolerate): Site | undefined {
   const report: Report = (kind, key, cause) =>
     STORED[kind].includes(key) ? fail(cause) : tolerate(`${kind} ${quote(key)}`, cause)
   const cells = line.split('\t')
@@ -40,8 +47,14 @@ export function readSite(header: VcfHeader, line: string, tolerate: Tolerate): S
   if (!/^\d+$/.test(pos) || Number(pos) > INTEGER.max)
     fail(`POS ${quote(pos)} is not a whole number from 0 to ${INTEGER.max}`)
   if (/\s/.test(id)) tolerate('ID', `ID ${quote(id)} has white space`)
-  if (!/^[ACGTN]+$/i.test(ref)) fail(`REF ${quote(ref)} may have only the bases A, C, G, T and N`)
   const alts = alt === '.' ? [] : alt.split(',')
+  const unspelled =
+    ref === '.' ? ref : [ref, ...alts].find((each) => !BASES.test(each) && UNSPELLED.test(each))
+  if (unspelled !== undefined) {
+    tolerate('allele', `a site has the allele ${quote(unspelled)} in place of bases`)
+    return undefined
+  }
+  if (!BASES.test(ref)) fail(`REF ${quote(ref)} may have only the bases A, C, G, T and N`)
   if (ref.length * alts.length > COMPARED_BASES_MAX)
     fail(`REF is too long for ${alts.length} ALT alleles; split the site with bcftools norm`)
   for (const each of alts)

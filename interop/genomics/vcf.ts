@@ -47,6 +47,7 @@ export async function readVcf(chunks: Chunks, sink: VcfSink = {}): Promise<VcfRe
   let line = 1
   let headerBytes = 0
   let blankLines = 0
+  let skippedSites = 0
   const counts = { sites: 0, alleles: 0, variantCalls: 0, missingCalls: 0 }
   const tooLarge = (rule: string): Error =>
     genomicsError('VCF_TOO_LARGE', `line ${line}: ${rule}`, { line })
@@ -87,6 +88,7 @@ export async function readVcf(chunks: Chunks, sink: VcfSink = {}): Promise<VcfRe
   let bounds: Bounds | undefined
   const readDataLine = (text: string): void => {
     const site = readSite(header!, text, tolerate)
+    if (site === undefined) return void skippedSites++
     checkOrder(site)
     if (site.chrom !== bounds?.chrom) bounds = boundsOf(header!, site.chrom)
     if (site.pos > bounds.last)
@@ -111,6 +113,8 @@ export async function readVcf(chunks: Chunks, sink: VcfSink = {}): Promise<VcfRe
     })
     if (header === undefined) fail('the file is empty')
     if (!isInBody) fail('the file ends before its #CHROM line')
+    if (skippedSites > 0 && counts.sites === 0)
+      fail('no site has bases as its REF and ALT; convert the file again with a reference genome')
   } catch (error) {
     const isOfFile = error instanceof LineFault || errorCode(error) === 'VCF_INVALID'
     if (isOfFile && foreign.length > 0) throw notVcf(foreign)
@@ -119,6 +123,9 @@ export async function readVcf(chunks: Chunks, sink: VcfSink = {}): Promise<VcfRe
   const { version, assembly = null, samples } = header
   if (samples.length === 0 && firstFault !== undefined) throw firstFault
   const listed = warnings.list()
+  // The list of warnings is bounded, and lost genotypes must be told even when it is full.
+  if (skippedSites > 0)
+    listed.push(`${skippedSites} of ${skippedSites + counts.sites} sites are left out`)
   return { version, assembly, samples, ...counts, ...(listed.length > 0 && { warnings: listed }) }
 }
 

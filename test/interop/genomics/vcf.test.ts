@@ -291,3 +291,16 @@ t.test('alleles and chromosomes have one spelling', async (t) => {
   })
   t.doesNotThrow(() => fc.assert(property, { seed: 27 }))
 })
+
+t.test("an array's sites without bases are left out, and the others are kept", async (t) => {
+  const site = (alleles, pos) => `1 ${pos} . ${alleles} . . . GT 0/1 1/1`
+  const good = [site('A C', 5), site('G T', 20)]
+  for (const alleles of ['I D', 'D I', 'd .', 'N D,I', '- AT', 'A -', 'A 0', '. .', 'R A']) {
+    const text = fileOf([good[0], site(alleles, 9), good[1]])
+    const { sites, warnings } = await read(text)
+    t.equal(sites, 2, alleles)
+    t.match(warnings.join(), /line 4: a site has the allele.*1 of 3 sites are left out/)
+    t.equal(await partOf(text, 0), await partOf(fileOf(good), 0))
+  }
+  await t.rejects(read(fileOf([site('I D', 9)])), /no site has bases/)
+})
