@@ -12,6 +12,7 @@ import { errorCode, SteleError } from '../../primitives/error.ts'
 import { deidentifyFhir } from './deidentify-fhir.ts'
 import type { NewFile } from './new-file.ts'
 import { readFlatTable } from './flat-table.ts'
+import { withHeldRows } from './held-rows.ts'
 
 export interface DeidentifyInput extends DeidentifierOptions {
   /** Files or folders: FHIR JSON or NDJSON, or flat tables (`.csv`, `.tsv`, `.xlsx`) when the mapping's rows are `Row`. */
@@ -32,17 +33,19 @@ export async function deidentifyFiles({ sources, mapping, reading = {}, onReadin
   const write = async (rows: readonly string[][]): Promise<void> => {
     if (header !== '') await out.write(header)
     header = ''
-    for (const row of rows) await out.write(formatCsvRecord(row))
+    for (const row of rows) await out.write(formatCsvRecord(deidentifier.finishRow(row)))
   }
   if (mapping.rows !== 'Row') {
-    const fileCount = await deidentifyFhir({ sources, labeller, onProgress, onWarning }, deidentifier, write)
+    const fileCount = await withHeldRows((hold) => deidentifyFhir({ sources, labeller, onProgress, onWarning }, deidentifier, hold), write)
     return { ...deidentifier.report(), sources: fileCount }
   }
   const files = await listFiles(sources, ['.csv', '.tsv', '.xlsx'])
-  for (const [at, file] of files.entries()) {
-    onProgress?.('reading files', at, files.length)
-    await write(await readRows(file, at + 1))
-  }
+  await withHeldRows(async (hold) => {
+    for (const [at, file] of files.entries()) {
+      onProgress?.('reading files', at, files.length)
+      await hold(await readRows(file, at + 1))
+    }
+  }, write)
   return deidentifier.report()
 
   async function readRows(file: string, table: number): Promise<string[][]> {

@@ -1,4 +1,5 @@
 import { shiftDate, shiftDays } from './date-shift.ts'
+import type { FreeTextColumn } from './free-text-column.ts'
 import type { IdentifierKind } from './identifier-kinds.ts'
 import type { ColumnMapping, Mapping } from './mapping.ts'
 import { isCodeMember } from './member-names.ts'
@@ -27,6 +28,7 @@ export interface CellContext {
   readonly asOf: Day
   readonly projectKey?: Uint8Array
   readonly report: ReportDraft
+  readonly freeText: readonly FreeTextColumn[]
 }
 
 /**
@@ -59,7 +61,7 @@ export function cellOf(value: unknown, column: ColumnMapping, at: number, person
       return datedCell(day, take, person, isBirth, context) ?? unreadable()
     }
     case 'number': return /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d{1,2})?$/.test(text) ? rounded(text, column.decimals) : unreadable()
-    default: return screened(text, column, at, person, context.report)
+    default: return screened(text, column, at, person, context)
   }
 }
 
@@ -105,11 +107,13 @@ function earlier(a: Day | undefined, b: Day): Day {
   return a !== undefined && dayNumber(a) < dayNumber(b) ? a : b
 }
 
-function screened(text: string, { path }: ColumnMapping, at: number, { needles }: Person, report: ReportDraft): string | undefined {
+function screened(text: string, { path }: ColumnMapping, at: number, { needles }: Person, { report, freeText }: CellContext): string | undefined {
   // What stands beside a code is a word of a vocabulary, and a vocabulary's White is not Mr. White.
   const coded = isBesideCode(path)
   const kind = screenValue(text, coded ? new Set() : needles, coded || isCodeMember(path.at(-1)?.name ?? ''))
-  return kind === undefined ? text : stopped(kind, at, report)
+  if (kind === undefined) return freeText[at]!.admit(text)
+  freeText[at]!.observe(text)
+  return stopped(kind, at, report)
 }
 
 function stopped(kind: IdentifierKind, at: number, report: ReportDraft): undefined {

@@ -11,6 +11,7 @@ import { cellOf } from './cell.ts'
 import type { CellContext, Person } from './cell.ts'
 import { createExportLevel } from './export-level.ts'
 import type { ExportLevel } from './export-level.ts'
+import { FreeTextColumn } from './free-text-column.ts'
 import { identifierKind } from './identifier-kinds.ts'
 import { countIdentifiers } from './inventory.ts'
 import type { ColumnMapping, Mapping } from './mapping.ts'
@@ -45,6 +46,8 @@ export interface Deidentifier {
   addResources(resources: readonly SourceResource[], sourceOf: (resource: SourceResource) => number): string[][]
   /** The row of one record of a flat table, or none; line and table, from 1, name it in errors and mark who has no number. */
   addRow(record: Readonly<Record<string, string>>, line: number, table?: number): string[]
+  /** A row as it may be written. Call it once for each row, after the last was added. */
+  finishRow(row: readonly string[]): string[]
   report(): DeidentifyReport
 }
 
@@ -74,7 +77,8 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
   const report = emptyReport(mapping.columns.map(({ name }) => name), ceiling)
   const level = createExportLevel(mapping, labeller, report)
   const pastAges = mapping.columns.flatMap(({ take, path }, at) => (take === 'age' && !termsOf(path).some(isBirthMember) ? [at] : []))
-  const context: ColumnContext = { level, units: mapping.columns.map(() => new Set()), mapping, tellsPastAges: pastAges.length > 0, asOf: mapping.asOf ?? asOf, report, ...(mapping.dates === 'shift' && projectKey !== undefined && { projectKey }) }
+  const freeText = mapping.columns.map((column, at) => new FreeTextColumn(column, at, report))
+  const context: ColumnContext = { level, freeText, units: mapping.columns.map(() => new Set()), mapping, tellsPastAges: pastAges.length > 0, asOf: mapping.asOf ?? asOf, report, ...(mapping.dates === 'shift' && projectKey !== undefined && { projectKey }) }
   const seen = new Set<string>()
 
   /** True when the person is new. */
@@ -169,7 +173,7 @@ export function createDeidentifier(mapping: Mapping, { asOf, projectKey, duplica
     if (!admit({ known: marks, left: marks }, { line })) return []
     return rowOf({ resourceType: 'Row', resource: record, date: undefined, subject: undefined, reference: '', confidentiality }, undefined, [], personOfRow(record, key ?? place))
   }
-  return { addBundle, addResources, addRow, report: () => report }
+  return { addBundle, addResources, addRow, finishRow: (row) => row.map((cell, at) => freeText[at]?.finish(cell) ?? cell), report: () => report }
 }
 
 function toItem(origin: SourceResource): Item {
@@ -234,7 +238,7 @@ function columnCell(column: ColumnMapping, at: number, items: readonly Item[], p
       return ''
     }
     const cell = cellOf(isBounded ? `${comparator}${String(value)}` : value, column, at, born, isBirth, context)
-    if (cell === undefined) return []
+    if (cell === undefined || cell === '') return cell ?? []
     context.level.note(item.confidentiality)
     if (unit !== undefined) counts.units = context.units[at]!.add(unit).size
     return cell

@@ -36,6 +36,7 @@ export interface ColumnMapping {
   readonly take: Take
   readonly pick: Pick
   readonly role: ColumnRole
+  readonly freeText: 'remove' | 'keep'
   /** Digits after the point that a `number` keeps: a measurement of 14 digits marks its person like a number plate. */
   readonly decimals: number
 }
@@ -90,7 +91,7 @@ function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
   const object = objectOf(source, `columns[${at}]`)
   const name = object['name']
   if (typeof name !== 'string' || !NAME.test(name)) throw refuse('a column has no usable name', { member: `columns[${at}].name`, rule: 'a letter, then letters, digits, _ or -; at most 64' })
-  onlyMembers(object, ['name', 'from', 'path', 'where', 'take', 'pick', 'role', 'decimals'], `columns[${at}]`, name)
+  onlyMembers(object, ['name', 'from', 'path', 'where', 'take', 'pick', 'role', 'decimals', 'freeText'], `columns[${at}]`, name)
   const take = choiceOf(object['take'] ?? 'text', TAKES, `columns[${at}].take`, name)
   const path = object['path'] ?? ''
   if (typeof path !== 'string' || (path === '' && take !== 'count' && take !== 'present')) throw refuse('a column has no path', { member: `columns[${at}].path`, column: name, rule: 'a path to the value, or take: count or present' })
@@ -101,6 +102,7 @@ function readColumn(source: unknown, at: number, rows: string): ColumnMapping {
   return {
     name, decimals, from, path: readPath(path, from, `columns[${at}].path`, name), take,
     pick: choiceOf(object['pick'] ?? 'first', PICKS, `columns[${at}].pick`, name), role: choiceOf(object['role'], ROLES, `columns[${at}].role`, name),
+    freeText: choiceOf(object['freeText'] ?? 'remove', ['remove', 'keep'], `columns[${at}].freeText`, name),
     ...(object['where'] !== undefined && { where: readWhere(object['where'], from, `columns[${at}].where`, name) }),
   }
 }

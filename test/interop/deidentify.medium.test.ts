@@ -195,7 +195,8 @@ t.test('a name is found however it is written, be it short or in a script withou
   for (const [name, value] of [['Maria de la Cruz', 'dolor de la cabeza'], ['Bo Ng', 'angina'], ['J.', 'Hepatitis J'], ['शर्मा', 'शर्म'], ['이', '이상 없음']] as const) t.notOk(found([name], value), `${name}: ${value}`)
   t.equal(screenValue('CT of the head', needlesOf(['Voss'], ['12 Elm Ct'])), undefined, 'short words of an address say nothing')
   const flat = createDeidentifier(mappingOf([{ name: 'finding', path: 'finding', role: 'sensitive' }], { rows: 'Row' }), { asOf: AS_OF })
-  t.strictSame(flat.addRow({ prefix: 'Mrs.', last_name: 'Voss', finding: 'Mrs. Klein rang' }, 2), ['Mrs. Klein rang'])
+  t.strictSame(flat.addRow({ prefix: 'Mrs.', last_name: 'Voss', finding: 'Mrs. Klein rang' }, 2), [''])
+  t.hasStrict(flat.report().screened, { name: 0, text: 1 }, 'a title is not her name, but the note is free text')
   const beside = (name: string): string => flat.addRow({ [name]: 'White', finding: 'White' }, flat.report().rows + 2)[0]!
   for (const name of 'name NAME_LAST surname lastname PAT_NAME patientName2 PATIENTFIRSTNAME member_first_name mothersMaidenName next_of_kin contact_name name_of_father'.split(' ')) t.equal(beside(name), '', name)
   for (const name of 'doctor_name attending_last_name name_of_physician race_name patient_race_name payor_name specialty_name patient_name_suffix'.split(' ')) t.equal(beside(name), 'White', `${name} is not the person's, nor a relative's`)

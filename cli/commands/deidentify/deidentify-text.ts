@@ -1,6 +1,7 @@
 import { IDENTIFIER_KINDS } from '../../../interop/deidentify/identifier-kinds.ts'
 import type { IdentifierKind } from '../../../interop/deidentify/identifier-kinds.ts'
 import type { Mapping } from '../../../interop/deidentify/mapping.ts'
+import { freeTextLines, methodLine } from '../../../interop/deidentify/method.ts'
 import { hasPersonColumn, PERSON_COLUMN } from '../../../interop/deidentify/person-column.ts'
 import type { DeidentifyReport, SkipReason } from '../../../interop/deidentify/report.ts'
 import { RESTRICTED_ZIP3 } from '../../../interop/deidentify/safe-harbor.ts'
@@ -22,7 +23,7 @@ export function formatDeidentifyReport(report: DeidentifyReport, mapping: Mappin
     '', table([['REMOVED', 'VALUES', 'STOPPED'], ...kinds]), '',
     `left in coarser form: ${coarse.ages} ages (${coarse.agesPooled} as 90+), ${coarse.years} years (${coarse.yearsPooled} pooled), ${coarse.zip3} ZIP areas (${coarse.zip3Restricted} as 000)${dates === 'shift' ? `, ${coarse.datesShifted} dates moved` : ''}`,
     ...columns,
-    dates === 'year' ? 'method: Safe Harbor, 45 CFR §164.514(b)(2); whether the remaining columns single anybody out is what `stele anonymize` measures' : 'method: dates moved per person; this is not Safe Harbor but needs an expert\'s determination, 45 CFR §164.514(b)(1)',
+    ...freeTextLines(report, mapping), methodLine(mapping),
   ].join('\n')
 }
 

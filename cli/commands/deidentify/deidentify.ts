@@ -3,6 +3,7 @@ import { basename } from 'node:path'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
 import type { Mapping } from '../../../interop/deidentify/mapping.ts'
+import { methodOf } from '../../../interop/deidentify/method.ts'
 import { hasPersonColumn, PERSON_COLUMN } from '../../../interop/deidentify/person-column.ts'
 import { dayOf } from '../../../interop/deidentify/safe-harbor.ts'
 import type { Day } from '../../../interop/deidentify/safe-harbor.ts'
@@ -57,7 +58,7 @@ Examples:
   stele anonymize table.csv --definition table.yaml --k 5 --out release.csv
 
 A mapping that would output one of the 18 Safe Harbor identifiers is rejected before any data is
-read. Existing files are never overwritten.`)
+read. Free text is recognised by its content and removed. Existing files are never overwritten.`)
     .action(run)
 }
 
@@ -80,7 +81,7 @@ async function run(sources: readonly string[], options: Options): Promise<void> 
       labeller, ceiling: options.confidentialityMax, onWarning: (warning) => warnings.push(warning),
       ...(projectKey && { projectKey }), reading: options, onReading: (file, reading) => tables.push({ file: basename(file), ...reading }),
     }, out)
-    const report = { ...removed, ...(tables.length > 0 && { tables }) }
+    const report = { ...removed, method: methodOf(mapping), ...(tables.length > 0 && { tables }) }
     progress.clear()
     await out.finish()
     await writeWhole(options.report, `${JSON.stringify(report, null, 2)}\n`)

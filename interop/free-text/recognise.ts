@@ -1,0 +1,148 @@
+/**
+ * Tells free text from a label, such as the name of a diagnosis, by one value alone. Neither the
+ * column's name nor the value's frequency counts: a note can stand anywhere, and can be repeated.
+ *
+ * A label is a noun phrase of known words. A value is free text if it has the grammar of a note, if it
+ * seems to name a person or a place, or if too little of it is understood to rule that out.
+ * docs/researchers/deidentification.md#free-text gives the measured errors.
+ */
+import {
+  COLLOQUIAL,
+  EPONYM_HEADS,
+  INTRODUCERS,
+  NAMES,
+  NARRATIVE,
+  TITLES,
+  WORD_NAMES,
+} from './note-words.ts'
+import { isKnownWord } from './vocabulary.ts'
+import { wordKey, wordsIn } from './words.ts'
+
+/** Hardly any title in a code system is longer. The bounds also limit the work for one value. */
+const LABEL_MAX = { characters: 500, words: 35 } as const
+/** A code, or a short category such as `entered-in-error`. */
+const CODE = /^[A-Za-z\d]*(?:[-_](?:[a-z\d]+|[A-Z\d]+)){0,2}$/
+const MONTH = 'jan|feb|march|apr|june?|july?|aug|sept?|oct|nov|dec'
+const DAY_MONTH = `(?:${MONTH}|may|january|february|april|august|(?:septem|octo|novem|decem)ber)`
+const STREET = 'street|road|avenue|lane|boulevard|terrace|crescent'
+
+const NOTE_PATTERNS: readonly RegExp[] = [
+  // A second sentence, or a whole one. A short word before a full stop may be an abbreviation.
+  /(?:\p{L}{7}|(?<!\p{L})\p{Ll}{4,})[.!?] \p{Lu}\p{L}* \p{L}/u,
+  /\S \S+ (?:\p{Ll}{4,}|\p{Lu}{4,}|\p{L}{6,})[.!]$/u,
+  /[。！？।؟]/u,
+  // The phrases of a history.
+  /\b(?:pt|patient) (?:is|has|states|reports|reported|lives|will|feels)\b/i,
+  /\b(?:lives|works|resides|teaches) (?:at|in|on|near|for|as|next)\b/i,
+  /\b(?:last|next|this) (?:night|week|weekend|morning|evening)\b/i,
+  /\b(?:for|x) ?(?:a|an|two|three|several|\d{1,2}) (?:days?|weeks?|months?)$/i,
+  /\b(?:his (?!bundle)\p{L}|i(?: am| have|['’]m)\b|will (?:be|call|come|see|return)\b)/iu,
+  /\b(?:seen|sent|found|discussed|reviewed|signed) (?:by|with|at)\b/i,
+  // A street address.
+  new RegExp(`\\b\\d+[a-z]?,? (?:\\p{L}+ ){1,3}(?:${STREET})\\b`, 'iu'),
+  /\b\d+[a-z]?,? (?:\p{L}{3,} ){1,2}(?:st|rd|ave|blvd|ln|close|drive|court|way|place)\b/iu,
+  new RegExp(`\\b(?:on|at|in|off) (?!an? |the |public |local )\\p{L}+ (?:${STREET})\\b`, 'iu'),
+  /(?:stra(?:ss|ß)e|str\.|weg|gasse|platz|straat|gatan) \d|\b(?:calle|avenida|rua|rue de|po box) /i,
+  // The number of a chart, a room or a telephone, a day, or an age over 89.
+  /\b(?:mrn|chart|record|acct|account|policy|id|number|no|nr|tel|ext|zip|ref)[ .:#]+[a-z]*-?\d{3}/i,
+  /\b(?:room|bed|apt|flat) #?\d|\b(?:on|since|dob) \d{1,2}\/\d|[a-z] \d{3}-\d{4}$/i,
+  new RegExp(`\\b\\d\\d?(?:st|nd|rd|th)? (?:of )?${DAY_MONTH}\\b`, 'i'),
+  new RegExp(`\\b${DAY_MONTH} \\d\\d?(?:st|nd|rd|th)?\\b`, 'i'),
+  /\b(?:9\d|1[01]\d)[ -]?(?:y\/?o|years?[ -]old)|\baged? (?:9[1-9]|1[01]\d)\b/i,
+  // Scripts without blanks: a long run, or the particles, titles and verbs of a sentence.
+  /[\p{sc=Han}\p{sc=Hiragana}，、,]{13}|[\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]{22}/u,
+  /[她我了在由陪送昨今]|先生|女士|医生|醫生|女儿|儿子|邻居|丈夫|妻子|来院|家住|さん|[をはでへ]|が(?!ん)|した|ます/u,
+]
+
+interface Word {
+  readonly key: string
+  readonly isLower: boolean
+  /** An initial capital, then lower case. */
+  readonly isTitled: boolean
+  /** The word is in no vocabulary. Numbers, codes and abbreviations do not count. */
+  readonly isUnknown: boolean
+}
+
+function readWords(text: string): Word[] {
+  const hasLower = /\p{Ll}/u.test(text)
+  return wordsIn(text.replaceAll(/['’]s\b|\b[od]['’]/gi, '')).map((word) => {
+    const key = wordKey(word)
+    const isCode = /\d|^[a-z]{1,2}$|^[b-df-hj-np-tv-xz]+$/.test(key)
+    const isAcronym = hasLower && /^[A-Z]{3,4}$/.test(word)
+    return {
+      key,
+      isLower: /^\p{Ll}/u.test(word),
+      isTitled: /^\p{Lu}\p{Ll}/u.test(word),
+      isUnknown: NAMES.has(key) || !(isCode || isAcronym || isKnownWord(key)),
+    }
+  })
+}
+
+/** A name typed in lower case. The endings are those of participles and of Latin terms. */
+const isHastyName = (word: Word | undefined): boolean =>
+  word?.isLower === true && word.isUnknown && !/(?:ing|ed|um|us|ae|ii|is|al)$/.test(word.key)
+
+/** Whether the word at this place seems to name a person or a place. */
+function isNameAt(words: readonly Word[], at: number): boolean {
+  const word = words[at]!
+  const before = words[at - 1]
+  const after = words[at + 1]
+  // A writer who uses capitals gives them to names. Without capitals, any word may be a name.
+  const usesCase = words.some(({ isTitled }) => isTitled)
+  const mayBeName = (each: Word | undefined): boolean =>
+    each !== undefined &&
+    !(usesCase && each.isLower) &&
+    (each.isUnknown || WORD_NAMES.has(each.key))
+  if (before !== undefined && TITLES.has(before.key)) {
+    const isAddressed = before.isTitled && word.isTitled && before.key.length <= 3
+    if (isAddressed || word.isUnknown || WORD_NAMES.has(word.key)) return true
+  }
+  const head = words
+    .slice(at + 1, at + 4)
+    .find((each) => EPONYM_HEADS.has(each.key) || !mayBeName(each))
+  if (head !== undefined && EPONYM_HEADS.has(head.key)) return false
+  if (NAMES.has(word.key)) return true
+  if (isHastyName(word) && isHastyName(after)) return true
+  if (!mayBeName(word)) return false
+  if (mayBeName(after)) return true
+  if (
+    after !== undefined &&
+    /^(?:is|has|will|lives|reports|states|informed|aware|notified)$/.test(after.key)
+  )
+    return true
+  if (before === undefined) return false
+  if (INTRODUCERS.has(before.key)) return word.isUnknown || (word.isTitled && before.isLower)
+  if (!word.isUnknown || !word.isTitled) return false
+  // A capital in mid-sentence marks a proper noun. An initial or a given name may come first.
+  const lead = before.isLower ? before : words[at - 2]
+  return lead?.isLower === true && (lead.key.length > 3 || INTRODUCERS.has(lead.key))
+}
+
+function isNote(text: string): boolean {
+  if (CODE.test(text)) return false
+  if (text.length > LABEL_MAX.characters) return true
+  if (NOTE_PATTERNS.some((pattern) => pattern.test(text))) return true
+  if (wordsIn(text).length < 2) return false
+  // RxNorm ends a product's name with its brand in brackets.
+  const words = readWords(text.replace(/(\d (?:MG|UNT|MEQ)\b.*)\[[^\]]{1,50}\]$/, '$1'))
+  if (words.filter(({ key }) => /^\D{3}/.test(key)).length > LABEL_MAX.words) return true
+  if (words.some(({ key }, at) => NARRATIVE.has(key) || isNameAt(words, at))) return true
+  // A signature, as in "Asthma - Hansen". A brand in parentheses does not end the value.
+  if (words.at(-1)?.isUnknown === true && /\P{L}\p{Lu}\p{Ll}{3,}$/u.test(text)) return true
+  // A long title of ICD can have a few such words, so they must also be a fair share of all.
+  const colloquial = new Set(words.map(({ key }) => key).filter((key) => COLLOQUIAL.has(key))).size
+  if (words.length > 3 && colloquial >= Math.max(2, words.length / 5)) return true
+  const unknown = words.filter(({ isUnknown }) => isUnknown).length
+  return unknown >= 3 && unknown * 2 >= words.length
+}
+
+/** A cell may list several values, separated by `|` or `;`. It is free text if any of them is. */
+export function isFreeText(cell: string): boolean {
+  if (CODE.test(cell) || !/\p{L}/u.test(cell)) return false
+  const plain = cell.normalize('NFKC').replaceAll(/\p{Cf}/gu, '')
+  return plain.split(/[|;]/).some((value) => isNote(value.replaceAll(/\s+/g, ' ').trim()))
+}
+
+/** Whether no word of the value can be a name. This is stricter than not being free text. */
+export const hasOnlyKnownWords = (value: string): boolean =>
+  readWords(value).every(({ key, isUnknown }) => !isUnknown && !WORD_NAMES.has(key))
