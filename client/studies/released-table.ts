@@ -16,9 +16,13 @@ export interface ReleasedTable {
 interface Manifest {
   readonly findings?: Pick<ReleasedTable, 'warnings' | 'matches'>
   readonly notes?: readonly string[]
+  /** The last columns of the file, which restate others as numbers. */
+  readonly derived?: readonly unknown[]
 }
 
 /**
+ * Gives the study's own columns, without those that restate them as numbers.
+ *
  * @example
  * const { columns, rows } = readStudyTable(await fetchStudy(client, at, { study, format: 'csv' }))
  */
@@ -29,8 +33,10 @@ export function readStudyTable(files: readonly StudyFile[]): ReleasedTable {
     return new TextDecoder().decode(file.bytes)
   }
   const lines = csvRows(content('.csv').replaceAll('\r\n', '\n').trimEnd(), ',')
-  const [columns = [], ...rows] = lines.filter((cells) => cells.length > 0)
-  const { findings, notes = [] } = JSON.parse(content('.manifest.json')) as Manifest
+  const { findings, notes = [], derived = [] } = JSON.parse(content('.manifest.json')) as Manifest
+  const [columns = [], ...rows] = lines
+    .filter((cells) => cells.length > 0)
+    .map((cells) => cells.slice(0, cells.length - derived.length))
   return {
     columns,
     rows,

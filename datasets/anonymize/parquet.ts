@@ -19,13 +19,13 @@ export function withOneTextPerNumber(table: Table, { definition: { attributes },
 
 /**
  * A release as one Parquet file: generalised and categorical columns as UTF-8, columns of whole numbers as INT64, of decimals as DOUBLE, of dates as DATE, empty cells as
- * null. Held in memory as a whole. Parquet has no formulas, so cells stand as they are.
+ * null. Held in memory as a whole. Parquet has no formulas, so cells stand as they are. `integers` are further columns after those of the release.
  */
-export function writeParquet(release: Release, gapTypes?: Plan['gapTypes']): Uint8Array {
-  const names = releaseHeader(release)
-  const cells: string[][] = names.map(() => [])
+export function writeParquet(release: Release, gapTypes?: Plan['gapTypes'], integers: ReadonlyMap<string, readonly string[]> = new Map()): Uint8Array {
+  const names = [...releaseHeader(release), ...integers.keys()]
+  const cells = names.map((name) => [...integers.get(name) ?? []])
   for (const row of releaseRows(release)) for (let at = 0; at < row.length; at++) cells[at]!.push(row[at]!)
-  const types = names.map((name, at) => (at < release.quasi.length ? 'categorical' : gapTypes?.get(name) ?? release.payload[at - release.quasi.length]!.type))
+  const types = names.map((name, at) => (integers.has(name) ? 'integer' : at < release.quasi.length ? 'categorical' : gapTypes?.get(name) ?? release.payload[at - release.quasi.length]!.type))
   const columnData = names.map((name, at) => {
     const column = cells[at]!
     // Cells have at most 15 digits, which a double holds without loss.

@@ -16,6 +16,7 @@ import { writeParquet } from '../anonymize/parquet.ts'
 import { releaseReport } from '../anonymize/report/release-report.ts'
 import { definitionOf } from './definition.ts'
 import type { Findings } from './findings.ts'
+import { numericColumns, type NumericColumn } from './numeric-columns.ts'
 import { severalHospitalsTexts, studySections } from './report.ts'
 
 export type TableFormat = 'csv' | 'parquet'
@@ -31,6 +32,28 @@ export interface Provenance {
   readonly sites: readonly { readonly member: number; readonly patients: number }[]
 }
 
+/** The released columns come first and unchanged, so that a program that reads them keeps working. */
+function tableBytes(
+  format: TableFormat,
+  release: Release,
+  { columns }: Study,
+): { readonly bytes: Uint8Array; readonly derived: readonly NumericColumn[] } {
+  const header = releaseHeader(release)
+  const rows = [...releaseRows(release)]
+  const derived = numericColumns(columns, header, rows)
+  if (format === 'parquet') {
+    const measurements = columns.filter(({ kind }) => kind === 'measurement')
+    const types = new Map(measurements.map(({ name }) => [name, 'decimal' as const]))
+    const integers = new Map(derived.map(({ name, cells }) => [name, cells]))
+    return { bytes: writeParquet(release, types, integers), derived }
+  }
+  const records = [
+    [...header, ...derived.map(({ name }) => name)],
+    ...rows.map((row, at) => [...row, ...derived.map(({ cells }) => cells[at]!)]),
+  ]
+  return { bytes: utf8Bytes(records.map(formatCsvRecord).join('')), derived }
+}
+
 export function tableFiles(
   format: TableFormat,
   release: Release,
@@ -39,19 +62,12 @@ export function tableFiles(
   const { study, table, sites, findings, ...ids } = provenance
   const base = `${study.name}-${table.number}`
   const name = `${base}.${format}`
-  const numbers = study.columns.filter(({ kind }) => kind === 'measurement')
-  const bytes =
-    format === 'parquet'
-      ? writeParquet(release, new Map(numbers.map((column) => [column.name, 'decimal'])))
-      : utf8Bytes(
-          [releaseHeader(release), ...releaseRows(release)]
-            .map((row) => formatCsvRecord(row))
-            .join(''),
-        )
+  const { bytes, derived } = tableBytes(format, release, study)
   const file = { name, sha256: sha256Hex(bytes) }
   const at = new Date(table.timeMs).toISOString()
   const manifest = {
     file,
+    derived: derived.map(({ cells: _cells, ...column }) => column),
     ledger: { ...ids, release: table.release, releaseHash: releaseHash(release), time: at },
     sites,
     study,

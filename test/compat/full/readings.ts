@@ -192,9 +192,13 @@ export const ONLINE: Readings = {
       study: 'who-we-treat',
       format: 'csv',
     })
+    // The released columns must keep their bytes. Columns that restate them as numbers follow them.
+    const manifest = files.find(({ name }) => name.endsWith('.manifest.json'))
+    const { derived = [] } = JSON.parse(atob(manifest.base64))
+    const appended = new RegExp(`(?:,\\w*){${derived.length}}(?=\r\n)`, 'g')
     const table = files
       .filter(({ name }) => name.endsWith('.csv'))
-      .map(({ base64 }) => atob(base64))
+      .map(({ base64 }) => atob(base64).replaceAll(appended, ''))
     const { items } = await call(f, 'lindqvist', 'study_list')
     return { studies: items.map((study) => omit(study, 'message')), table }
   }),
