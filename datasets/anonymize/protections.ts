@@ -15,6 +15,8 @@ import { meansUnknown, mergeSpellings, numberKey, personKey, spellingKey } from 
 export interface Warning {
   readonly code:
     | 'looks-like-identifier'
+    | 'free-text'
+    | 'numbers-as-categories'
     | 'homogeneous-classes'
     | 'information-lost'
     | 'spellings-merged'

@@ -1,12 +1,20 @@
 // Finds what the steward should know about a release that meets its policy. Warnings are computed
 // from the released rows and quote no cell, so they reveal nothing about suppressed rows.
-import { columnOf, rational, rationalToText } from '../../contracts/anonymization/kernel/index.ts'
+import {
+  cellText,
+  columnOf,
+  rational,
+  rationalToText,
+} from '../../contracts/anonymization/kernel/index.ts'
 import type {
+  AttributeDefinition,
   DatasetDefinition,
   Release,
   ReleasedPayload,
   Table,
 } from '../../contracts/anonymization/kernel/index.ts'
+import { isFreeText } from '../../interop/free-text/recognise.ts'
+import { typeOfValues } from './columns.ts'
 import { identifierSigns } from './identifiers.ts'
 import { hasModel, hiddenBreaches } from './protections.ts'
 import { meansUnknown, spellingKey } from './spellings.ts'
@@ -14,6 +22,8 @@ import type { Warning } from './protections.ts'
 
 /** The normalised certainty penalty from which a column counts as lost. */
 const LOSS_MIN = 0.9
+/** A column with no more different numbers than this may well hold categories. */
+const CATEGORIES_MAX = 5
 
 const percent = (share: string): string => `${Number((Number(share) * 100).toFixed(2))} %`
 
@@ -23,11 +33,16 @@ export function releaseWarnings(
   definition: DatasetDefinition,
   original?: Table,
 ): Warning[] {
+  const distances = release.payload.flatMap((column) => distanceWarning(column, definition))
   return [
+    ...definition.attributes.flatMap((each) =>
+      freeTextWarning(each, publishedTexts(release, each)),
+    ),
     ...release.payload.flatMap(identifierWarning),
+    ...distances,
     ...release.payload.flatMap((column) => homogeneityWarning(column, release, definition)),
     ...countedApartWarnings(release, definition),
-    ...release.quasi.flatMap((_, at) => lossWarning(release, at, original)),
+    ...release.quasi.flatMap((_, at) => lossWarning(release, at, original, distances[0]?.column)),
     ...release.quasi.flatMap(({ name, values }) => {
       const { ranges } = definition.attributes.find((each) => each.name === name)!
       const isExact = ranges !== 'rounded' && values.some(({ kind }) => kind === 'range')
@@ -63,6 +78,55 @@ export const exactRangeEnds = (column: string): Warning => ({
     `Ranges of ${column} end at people's own values, including the lowest and the highest. ` +
     'To hide them, give the column bands and use the algorithm local or hierarchy.',
 })
+
+function publishedTexts(
+  { quasi, payload }: Release,
+  { name }: AttributeDefinition,
+): readonly string[] {
+  const generalised = quasi
+    .find((each) => each.name === name)
+    ?.values.flatMap((value) => (value.kind === 'set' ? value.values : cellText(value)))
+  // A quasi-identifier often names a town or an employer, and k covers that. It does not cover a note.
+  if (generalised !== undefined)
+    return generalised.filter((text) => text.split(' ').length > 3 || /[。，]/.test(text))
+  return payload.find((each) => each.name === name)?.values ?? []
+}
+
+/** A value that the definition lists under `order` is a category that its author has read. */
+export function freeTextWarning(
+  { name, type, order }: AttributeDefinition,
+  values: readonly string[],
+): Warning[] {
+  if (type !== 'categorical') return []
+  const listed = new Set(order)
+  if (!values.some((value) => !listed.has(value) && isFreeText(value))) return []
+  const message =
+    `${name} seems to hold free text, which can name people and places. k and the risk figures ` +
+    'do not cover that. Leave the column out, or pass the table through `stele deidentify` first.'
+  return [{ code: 'free-text', column: name, message }]
+}
+
+/** The ordered distance is the weaker promise, and is wrong for codes, so the steward must choose it. */
+function distanceWarning(
+  { name, type, values }: ReleasedPayload,
+  { policy }: DatasetDefinition,
+): Warning[] {
+  const model = policy.closeness?.find(
+    (each) => each.attribute === name && each.distance === 'equal',
+  )
+  if (model === undefined) return []
+  const known = values.filter((value) => !meansUnknown(value))
+  const hasGaps = known.length < values.length
+  if (known.length <= CATEGORIES_MAX) return []
+  if ((hasGaps ? typeOfValues(name, known) : type) === 'categorical') return []
+  const message =
+    `t-closeness takes each of the ${known.length} values of ${name} as a category of its own, ` +
+    'which forces large classes. For measurements and dates, replace --t by a --definition with ' +
+    '`version: 1` and ' +
+    `\`policy: { closeness: [{ attribute: ${name}, distance: ordered, t: ${model.t} }] }\`.` +
+    (hasGaps ? ' That distance needs a value in every row, so add --missing drop-row.' : '')
+  return [{ code: 'numbers-as-categories', column: name, message }]
+}
 
 function identifierWarning(column: ReleasedPayload): Warning[] {
   const signs = identifierSigns(column)
@@ -107,14 +171,23 @@ function countedApartWarnings(release: Release, definition: DatasetDefinition): 
   }))
 }
 
-function lossWarning({ quasi, metrics }: Release, at: number, original?: Table): Warning[] {
+/** `unordered` names a column of numbers that t-closeness takes as categories. */
+function lossWarning(
+  { quasi, metrics }: Release,
+  at: number,
+  original?: Table,
+  unordered?: string,
+): Warning[] {
   const { name, values } = quasi[at]!
   const varied = original !== undefined && columnOf(original, name)!.values.length > 1
   const isOneLabel = varied && values.length === 1 && values[0]!.kind !== 'exact'
   const share = isOneLabel ? '1.0000' : rationalToText(metrics.ncpByColumn[at]!, 4)
   if (Number(share) < LOSS_MIN) return []
-  const message =
-    `${name} has lost ${percent(share)} of its information. Check its type and hierarchy: one ` +
-    'rare value or band can keep a whole column general. Or use fewer quasi-identifiers.'
+  const advice =
+    unordered === undefined
+      ? 'Check its type and hierarchy: one rare value or band can keep a whole column general. ' +
+        'Or use fewer quasi-identifiers.'
+      : `The likely cause is t-closeness of ${unordered} without \`distance: ordered\`.`
+  const message = `${name} has lost ${percent(share)} of its information. ${advice}`
   return [{ code: 'information-lost', column: name, message, share }]
 }

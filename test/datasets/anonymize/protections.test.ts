@@ -284,3 +284,39 @@ t.test(
     })
   },
 )
+
+t.test('a published note is warned of in every role, also if it is repeated', async (t) => {
+  const x = AGES.map((age) => (age < 50 ? 'Asthma' : 'Brought in by Orla Quillfeather'))
+  for (const role of ['sensitive', 'keep', 'qi']) {
+    const { codes, summary } = await make({ age: AGES, x }, { [role]: ['x'] })
+    t.ok(codes.includes('free-text x'), role)
+    t.notMatch(JSON.stringify(summary.warnings), /Orla/)
+  }
+  const attributes = [{ name: 'x', role: 'sensitive', type: 'categorical', order: x }]
+  t.match(definitionWarnings({ attributes, algorithm: { name: 'joint' } }), [{ code: 'free-text' }])
+  const labels = AGES.map(() => 'Acute kidney failure')
+  t.notOk(
+    (await make({ age: AGES, labels }, { keep: ['labels'] })).codes.includes('free-text labels'),
+  )
+})
+
+t.test(
+  't-closeness of numbers points to the ordered distance, which keeps the classes',
+  async (t) => {
+    const age = Array.from({ length: 120 }, (_, row) => 20 + (row >> 1))
+    const x = age.map((_, row) => 130 + 2 * ((row * 47) % 120))
+    const options = { k: 10, sensitive: ['x'], algorithm: 'local' }
+    for (const cells of [x, x.map((each) => each / 10), x.with(3, '')]) {
+      const { codes, summary } = await make(
+        { age, x: cells },
+        { ...options, t: '0.2', missing: 'keep' },
+      )
+      t.strictSame(codes, ['numbers-as-categories x', 'information-lost age'])
+      for (const { message } of summary.warnings) t.match(message, /distance: ordered/)
+    }
+    const definition = { policy: { closeness: [{ attribute: 'x', distance: 'ordered', t: 0.2 }] } }
+    const { codes, labels } = await make({ age, x }, options, { definition })
+    t.strictSame(codes, [])
+    t.ok(labels.length >= 6)
+  },
+)
