@@ -4,30 +4,30 @@
  * Each section fixes its own sizes, so that the method which the page describes stays true. The page
  * shows the main rows, and bench/last-run.json keeps all of them.
  */
-import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { machineLine } from "./machine.ts";
-import { readOptions, type Options } from "./options.ts";
-import { replaceFigures, withSpread, type Report, type Row } from "./report.ts";
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { machineLine } from './machine.ts'
+import { readOptions, type Options } from './options.ts'
+import { replaceFigures, withSpread, type Report, type Row } from './report.ts'
 
-const PAGE = join(import.meta.dirname, "../docs/reference/performance.md");
-const RAW = join(import.meta.dirname, "last-run.json");
+const PAGE = join(import.meta.dirname, '../docs/reference/performance.md')
+const RAW = join(import.meta.dirname, 'last-run.json')
 
 export interface Section {
-  readonly heading: string;
+  readonly heading: string
   /** The flags of `npm run bench` that measure this section. */
-  readonly flags: string;
+  readonly flags: string
   /** The titles of the measured column and, if the section has one, of the reference's column. */
-  readonly columns: readonly string[];
+  readonly columns: readonly string[]
   /** Each pattern selects at least one row for the page. */
-  readonly shown: readonly RegExp[];
+  readonly shown: readonly RegExp[]
 }
 
 export const SECTIONS: readonly Section[] = [
   {
-    heading: "The FHIR API",
-    flags: "--only fhir --runs 1 --jobs read,across,write,large",
-    columns: ["Stele", "HAPI FHIR"],
+    heading: 'The FHIR API',
+    flags: '--only fhir --runs 1 --jobs read,across,write,large',
+    columns: ['Stele', 'HAPI FHIR'],
     shown: [
       /^import bundles/,
       /^\$everything/,
@@ -38,15 +38,15 @@ export const SECTIONS: readonly Section[] = [
     ],
   },
   {
-    heading: "The HL7 v2 feed",
-    flags: "--only feed --runs 1",
-    columns: ["Stele"],
+    heading: 'The HL7 v2 feed',
+    flags: '--only feed --runs 1',
+    columns: ['Stele'],
     shown: [/^MLLP/],
   },
   {
-    heading: "Capacity",
-    flags: "--only capacity --patients 5000 --runs 3",
-    columns: ["Measured", "With a tenth of the patients"],
+    heading: 'Capacity',
+    flags: '--only capacity --patients 5000 --runs 3',
+    columns: ['Measured', 'With a tenth of the patients'],
     shown: [
       /first load|disk in all|memory after the load/,
       /: (chart|search with|write|erasure)/,
@@ -54,87 +54,66 @@ export const SECTIONS: readonly Section[] = [
     ],
   },
   {
-    heading: "The ledger",
-    flags:
-      "--only latency --only throughput --only failover --runs 3 --transactions 10000",
-    columns: ["Stele", "etcd"],
+    heading: 'The ledger',
+    flags: '--only latency --only throughput --only failover --runs 3 --transactions 10000',
+    columns: ['Stele', 'etcd'],
     shown: [/one client over HTTP/, /^signed transactions/, /^failover.*p50/],
   },
-];
+]
 
 /** Measures every section in turn. A section is saved before the next one begins. */
 export async function writePage(
   { fhir: { peer }, quick, etcd }: Options,
   measure: (options: Options) => Promise<Report>,
 ): Promise<void> {
-  if (quick)
-    throw new RangeError("--write cannot publish the figures of a --quick run");
-  const reports: Record<string, Report> = {};
+  if (quick) throw new RangeError('--write cannot publish the figures of a --quick run')
+  const reports: Record<string, Report> = {}
   for (const section of SECTIONS) {
-    const options = readOptions(section.flags.split(" "));
+    const options = readOptions(section.flags.split(' '))
     const report = await measure({
       ...options,
       etcd,
       fhir: { ...options.fhir, peer },
-    });
-    reports[section.heading] = report;
-    writeFileSync(RAW, `${JSON.stringify(reports, null, 2)}\n`);
-    writeFileSync(PAGE, withReports(readFileSync(PAGE, "utf8"), reports));
+    })
+    reports[section.heading] = report
+    writeFileSync(RAW, `${JSON.stringify(reports, null, 2)}\n`)
+    writeFileSync(PAGE, withReports(readFileSync(PAGE, 'utf8'), reports))
   }
 }
 
 /** Returns the page with the tables of these reports, which are keyed by their section's heading. */
-export function withReports(
-  page: string,
-  reports: Readonly<Record<string, Report>>,
-): string {
-  let text = replaceFigures(
-    page,
-    machineLine(Object.values(reports)[0]!.machine),
-  );
+export function withReports(page: string, reports: Readonly<Record<string, Report>>): string {
+  let text = replaceFigures(page, machineLine(Object.values(reports)[0]!.machine))
   for (const section of SECTIONS) {
-    const report = reports[section.heading];
-    if (report === undefined) continue;
-    const start = text.indexOf(`\n## ${section.heading}\n`);
-    if (start < 0)
-      throw new RangeError(`the page lacks the heading "${section.heading}"`);
-    text =
-      text.slice(0, start) +
-      replaceFigures(text.slice(start), tableOf(section, report));
+    const report = reports[section.heading]
+    if (report === undefined) continue
+    const start = text.indexOf(`\n## ${section.heading}\n`)
+    if (start < 0) throw new RangeError(`the page lacks the heading "${section.heading}"`)
+    text = text.slice(0, start) + replaceFigures(text.slice(start), tableOf(section, report))
   }
-  return text;
+  return text
 }
 
 function tableOf({ columns, shown }: Section, report: Report): string {
   const rows = shown.flatMap((pattern) => {
-    const found = report.rows.filter(({ figure }) => pattern.test(figure));
-    if (found.length === 0)
-      throw new RangeError(`the benchmark gave no figure like ${pattern}`);
-    return found;
-  });
+    const found = report.rows.filter(({ figure }) => pattern.test(figure))
+    if (found.length === 0) throw new RangeError(`the benchmark gave no figure like ${pattern}`)
+    return found
+  })
   const lines = [
-    ["Figure", ...columns],
-    ["---", ...columns.map(() => "--:")],
+    ['Figure', ...columns],
+    ['---', ...columns.map(() => '--:')],
     ...rows.map((row) => cellsOf(row).slice(0, 1 + columns.length)),
-  ];
-  return lines.map((cells) => `| ${cells.join(" | ")} |`).join("\n");
+  ]
+  return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n')
 }
 
-function cellsOf({
-  figure,
-  values,
-  unit,
-  reference,
-  missing = "",
-}: Row): string[] {
+function cellsOf({ figure, values, unit, reference, missing = '' }: Row): string[] {
   // A failover's reference is a setting of Stele's, so it does not belong in etcd's column.
-  const isMeasured =
-    reference !== undefined && reference.name !== "election timeout";
+  const isMeasured = reference !== undefined && reference.name !== 'election timeout'
   return [
-    figure
-      .replace(/^./, (letter) => letter.toUpperCase())
-      .replace(/\$\w+/, "`$&`"),
+    figure.replace(/^./, (letter) => letter.toUpperCase()).replace(/\$\w+/, '`$&`'),
     withSpread(values, unit),
     isMeasured ? withSpread(reference.values, unit) : missing,
-  ];
+  ]
 }

@@ -32,7 +32,7 @@ const SYSTEMS: readonly (readonly [string, ...string[]])[] = [
 ]
 
 /** Without what spellings differ in: case, scheme, `www.`, a final slash, a SNOMED CT edition. */
-function keyOf(system: string): string {
+export function systemKey(system: string): string {
   return system
     .trim()
     .toLowerCase()
@@ -46,9 +46,11 @@ export const SYSTEM_SPELLINGS: ReadonlyMap<string, string> = new Map(
   SYSTEMS.flatMap((spellings) => spellings.map((each) => [each, spellings[0]] as const)),
 )
 
-const URI_BY_KEY = new Map([...SYSTEM_SPELLINGS].map(([spelling, uri]) => [keyOf(spelling), uri]))
+const URI_BY_KEY = new Map(
+  [...SYSTEM_SPELLINGS].map(([spelling, uri]) => [systemKey(spelling), uri]),
+)
 
 /** The FHIR URI of a known code system in any of its spellings. Undefined for any other system. */
 export function codeSystemUri(system: string): string | undefined {
-  return URI_BY_KEY.get(keyOf(system))
+  return URI_BY_KEY.get(systemKey(system))
 }

@@ -1,7 +1,8 @@
 /** Finds codes that cannot exist, from their form and check digit. No terminology is needed. */
 import type { StudyEvent } from './study-types.ts'
 import { INGREDIENT_SYSTEM } from '../../clinical/terminology/ingredient-codes.ts'
-import { codeSystemUri, SYSTEM_SPELLINGS } from '../../primitives/code-systems.ts'
+import { ACT_CODE, STUDY_SPELLINGS, studySystemUri, unpaddedIcd } from './code-spelling.ts'
+import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { editDistance } from '../../primitives/nearest-word.ts'
 
 const WARNINGS_MAX = 20
@@ -39,6 +40,8 @@ const DISEASE: StudyEvent[] = ['diagnosis', 'visit', 'result', 'allergy']
 const SERVICE: StudyEvent[] = ['procedure', 'visit', 'result', 'vaccination']
 const ICD_10 = { form: /^[A-Z]\d[\dA-Z](?:\.?[\dA-Z]{1,4})?$/i, example: 'E11.9', events: DISEASE }
 
+const VISIT_CLASSES = 'AMB EMER FLD HH IMP ACUTE NONAC OBSENC PRENC SS VR'.split(' ')
+
 const KNOWN: readonly System[] = [
   {
     name: 'LOINC',
@@ -53,7 +56,7 @@ const KNOWN: readonly System[] = [
   { name: 'CVX', form: /^(?:0[1-9]|[1-9]\d\d?)$/, example: '08', events: DRUG },
   {
     name: 'ATC',
-    form: /^[A-Z](?:\d\d(?:[A-Z](?:[A-Z](?:\d\d)?)?)?)?$/,
+    form: /^[A-Z](?:\d\d(?:[A-Z](?:[A-Z](?:\d\d)?)?)?)?$/i,
     example: 'A10BA02',
     events: DRUG,
   },
@@ -74,36 +77,52 @@ const KNOWN: readonly System[] = [
   },
   { name: 'ICD-9-CM', form: /^(?:\d{2,3}|V\d\d|E\d{3})(?:\.?\d\d?)?$/i, example: '008.45' },
   { name: 'ICD-10-GM', ...ICD_10 },
+  { name: 'HCPCS', form: /^(?:[A-Z]\d{4}|\d{4}[\dA-Z])$/i, example: 'G0121' },
+  {
+    name: 'ActCode',
+    form: new RegExp(`^(?:${VISIT_CLASSES.join('|')})$`),
+    example: `one of the visit classes ${VISIT_CLASSES.join(', ')}`,
+    events: ['visit'],
+  },
 ]
-const SYSTEMS = new Map(KNOWN.map((each) => [codeSystemUri(each.name)!, each]))
-const ACT_CODE = 'http://terminology.hl7.org/CodeSystem/v3-ActCode'
+const SYSTEMS = new Map(KNOWN.map((each) => [studySystemUri(each.name)!, each]))
 
 function split(written: string): { system: string; uri: string | undefined; code: string } {
   const bar = written.indexOf('|')
   const system = written.slice(0, bar)
-  const uri = system === INGREDIENT_SYSTEM ? system : codeSystemUri(system)
+  const uri = system === INGREDIENT_SYSTEM ? system : studySystemUri(system)
   return { system, uri, code: written.slice(bar + 1) }
 }
 
 /** False if no record of this kind has a code of that system. */
 export function canStandIn(event: StudyEvent, written: string): boolean {
-  const { uri = '' } = split(written)
+  const { system, uri = '' } = split(written)
   if (uri === INGREDIENT_SYSTEM) return event === 'medicine'
-  return uri === ACT_CODE ? event === 'visit' : (SYSTEMS.get(uri)?.events?.includes(event) ?? true)
+  return SYSTEMS.get(codeSystemUri(system) ?? '')?.events?.includes(event) ?? true
+}
+
+/**
+ * The faults for which a criterion is refused. Stored studies are checked again when they run, so
+ * this must not grow: visit classes, and spellings that only studies know, get a warning instead.
+ */
+export function faultOf(written: string): string[] {
+  const uri = codeSystemUri(split(written).system)
+  return uri === undefined || uri === ACT_CODE ? [] : formFault(written)
 }
 
 /** A sentence if the code cannot exist, and otherwise none. */
-export function faultOf(written: string): string[] {
+function formFault(written: string): string[] {
   const { uri = '', code } = split(written)
   const known = SYSTEMS.get(uri)
   if (known === undefined) return []
-  if (!known.form.test(code))
+  const isPadded = uri.includes('/icd-10') && !/\.x/i.test(code)
+  if (!known.form.test(isPadded ? unpaddedIcd(code) : code))
     return [`${written} cannot exist: a code of ${known.name} looks like ${known.example}.`]
   return known.check?.(code) === false ? [`${written} cannot exist: its check digit is wrong.`] : []
 }
 
 function unknownSystem(system: string): string {
-  const [nearest] = [...SYSTEM_SPELLINGS]
+  const [nearest] = [...STUDY_SPELLINGS]
     .map(([spelling, uri]) => ({
       uri,
       edits: editDistance(system.toLowerCase(), spelling.toLowerCase()),
@@ -118,7 +137,7 @@ function unknownSystem(system: string): string {
 export function codeFaults(codes: readonly string[]): string[] {
   const unknown = codes.map(split).flatMap(({ system, uri }) => (uri ? [] : [system]))
   const systems = [...new Set(unknown)].slice(0, WARNINGS_MAX).map(unknownSystem)
-  const faults = codes.flatMap(faultOf)
+  const faults = codes.flatMap(formFault)
   const more = faults.length - WARNINGS_MAX
   const rest = more > 0 ? [`${more} more codes cannot exist.`] : []
   return [...systems, ...faults.slice(0, WARNINGS_MAX), ...rest]

@@ -1,7 +1,7 @@
-/** Reads the members of a code set from a FHIR ValueSet or a CSV export. */
-import { codeSystemUri } from '../../primitives/code-systems.ts'
-import { SteleError } from '../../primitives/error.ts'
+/** Reads a code set from a FHIR ValueSet, an ATLAS concept set or a CSV export. */
 import { isObject, objectOf, textAt, valuesAt, type Json } from '../../clinical/json.ts'
+import { exceptionsTo, studySystemUri, termOf } from './code-spelling.ts'
+import { conceptItems, readConceptId, readMark, refuse, type ConceptItem } from './concept-set.ts'
 
 /** Headings in lower case and without punctuation, the best first. */
 const CODE_HEADINGS = [
@@ -20,20 +20,51 @@ const CODE_HEADINGS = [
   'dmdid',
   'dmd',
 ]
-const SYSTEM_HEADINGS = ['system', 'codesystem', 'vocabularyid', 'vocabulary', 'codesystemoid']
+const SYSTEM_HEADINGS = [
+  'system',
+  'codesystem',
+  'vocabularyid',
+  'vocabulary',
+  'codesystemoid',
+  'codesystemname',
+]
 /** ATLAS exports all sets of a cohort in one file, and VSAC all sets of a measure. */
-const SET_HEADINGS = ['conceptsetid', 'valuesetoid']
+const SET_HEADINGS = [
+  'conceptsetid',
+  'codesetid',
+  'valuesetoid',
+  'valuesetid',
+  'valueseturl',
+  'oid',
+  'valuesetname',
+  'conceptsetname',
+  'valueset',
+  'conceptset',
+]
+const DESCENDANT_HEADINGS = ['descendants', 'includedescendants']
+const MAPPED_HEADINGS = ['mapped', 'includemapped']
 /** ATLAS lists these among a concept's descendants, but only OMOP databases have their codes. */
 const OMOP_ONLY = ['RxNormExtension', 'OMOPExtension']
 const NESTING_MAX = 32
 
-function refuse(message: string): never {
-  throw new SteleError({ code: 'STUDY_INVALID', message })
+const uriOf = (system: string): string => studySystemUri(system) ?? system
+
+interface Listed {
+  readonly codes: string[]
+  /** Excluded codes that one of `codes` would match by its prefix. */
+  readonly except: string[]
+  readonly warnings: string[]
 }
 
-/** VSAC has its own name for SNOMED CT. */
-const uriOf = (system: string): string =>
-  codeSystemUri(system.replace(/^SNOMEDCT_US$/i, 'SNOMED CT')) ?? system
+export interface CodeSetFile {
+  /** Whether the file is a concept set, whose `items` a vocabulary can expand. */
+  readonly isExpression: boolean
+  readonly items: readonly ConceptItem[]
+  /** The members, unless the file stands for codes that it does not list. */
+  readonly listed?: Listed
+  /** Otherwise the first place that does so. */
+  readonly openAt?: string
+}
 
 /**
  * The members as `system|code`, each once. `system` is for a CSV file that names none.
@@ -44,13 +75,54 @@ const uriOf = (system: string): string =>
  * // ['http://snomed.info/sct|44054006']
  */
 export function readCodeSet(text: string, system?: string): string[] {
+  const { listed, openAt } = readCodeSetFile(text, system)
+  if (listed === undefined)
+    refuse(`${openAt} stands for codes that it does not list; expand it with \`stele study check\``)
+  const [excluded] = listed.except
+  if (excluded !== undefined)
+    refuse(`${excluded} is excluded, but a code above it matches it; list only the codes wanted`)
+  if (listed.codes.length === 0) refuse('the file lists no code')
+  return listed.codes
+}
+
+/** Also reads the files that are more than a list of codes. Throws `STUDY_INVALID`. */
+export function readCodeSetFile(text: string, system?: string): CodeSetFile {
   const content = text.replace(/^\uFEFF/, '')
   if (/^\s*</.test(content) || content.startsWith('PK\u0003'))
     refuse('the file is XML or a workbook; save it as a FHIR ValueSet in JSON, or as CSV')
-  const codes = /^\s*[{[]/.test(content) ? valueSetCodes(content) : csvCodes(content, system)
-  if (codes.length === 0) refuse('the file lists no code')
-  return [...new Set(codes)]
+  if (!/^\s*[{[]/.test(content)) return csvFile(content, system)
+  const json = objectOf(jsonOf(content))
+  if (json['resourceType'] === 'ValueSet')
+    return { isExpression: false, items: [], listed: valueSetCodes(json) }
+  const expression = json['expression'] ?? json
+  if (valuesAt(expression, 'items').length === 0)
+    refuse('the JSON is not a FHIR ValueSet, nor an ATLAS concept set with items')
+  const items = conceptItems(expression).map((item, at) => ({ ...item, place: `item ${at + 1}` }))
+  return fileOfItems(items, true)
 }
+
+type PlacedItem = ConceptItem & { readonly place: string }
+
+function fileOfItems(items: readonly PlacedItem[], isExpression: boolean): CodeSetFile {
+  const open = items.find(
+    (item) => item.includeDescendants || item.includeMapped || !item.code || !item.vocabulary,
+  )
+  if (open !== undefined) return { isExpression, items, openAt: open.place }
+  const included: string[] = []
+  const excluded: string[] = []
+  const omitted = new Set<string>()
+  for (const { vocabulary, code, place, isExcluded } of items) {
+    if (OMOP_ONLY.includes(withoutBlanks(vocabulary))) omitted.add(vocabulary)
+    else (isExcluded ? excluded : included).push(member(withoutBlanks(vocabulary), code, place))
+  }
+  const warnings = [...omitted].map(
+    (name) => `The codes of ${name} are left out, because only OMOP databases have them.`,
+  )
+  return { isExpression, items, listed: { ...without(included, excluded), warnings } }
+}
+
+/** Many of ATLAS's vocabularies have a blank in their name, such as "Nebraska Lexicon". */
+const withoutBlanks = (vocabulary: string): string => vocabulary.replaceAll(' ', '')
 
 function jsonOf(text: string): unknown {
   try {
@@ -61,28 +133,17 @@ function jsonOf(text: string): unknown {
   }
 }
 
-function valueSetCodes(text: string): string[] {
-  const json = objectOf(jsonOf(text))
-  if (json['resourceType'] !== 'ValueSet')
-    refuse('the JSON is not a FHIR ValueSet; from ATLAS, export the included concepts as CSV')
-  const { expansion, compose } = json
-  if (isObject(expansion) && 'contains' in expansion) return expandedCodes(expansion)
+function valueSetCodes({ expansion, compose }: Json): Listed {
+  if (isObject(expansion) && 'contains' in expansion) return without(expandedCodes(expansion), [])
   const listed = (part: string): string[] =>
     valuesAt(compose, part).flatMap((each, at) => composedCodes(objectOf(each), `${part}.${at}`))
-  const excluded = new Set(listed('exclude'))
-  return without(listed('include'), excluded)
+  return without(listed('include'), listed('exclude'))
 }
 
-/** An ICD code also matches the codes below it, so those cannot be taken out. */
-function without(included: readonly string[], excluded: ReadonlySet<string>): string[] {
-  const kept = included.filter((code) => !excluded.has(code))
-  const plain = (code: string): string => code.replace(/\.(?=\w*$)/, '')
-  const members = new Set(kept.map(plain))
-  for (const code of excluded)
-    for (const cut of /icd-?(?:9|10)/i.test(code) ? [1, 2, 3, 4] : [])
-      if (members.has(plain(code).slice(0, -cut)))
-        refuse(`${code} is excluded, but a code above it matches it; list only the codes wanted`)
-  return kept
+function without(included: readonly string[], excluded: readonly string[]): Listed {
+  const barred = new Set(excluded.map(termOf))
+  const codes = [...new Set(included)].filter((code) => !barred.has(termOf(code)))
+  return { codes, except: exceptionsTo(codes, excluded), warnings: [] }
 }
 
 function member(system: string, code: string, place: string): string {
@@ -146,51 +207,82 @@ export function csvRows(text: string, delimiter: string): string[][] {
 
 const headingOf = (cell: string): string => cell.toLowerCase().replaceAll(/[^a-z\d]/g, '')
 
-function csvCodes(written: string, system: string | undefined): string[] {
-  const text = written.replaceAll(/\r\n?/g, '\n')
-  const columnOf = (row: readonly string[], names: readonly string[]): number =>
-    names.map((name) => row.map(headingOf).indexOf(name)).find((at) => at !== -1) ?? -1
+const columnOf = (row: readonly string[], names: readonly string[]): number =>
+  names.map((name) => row.map(headingOf).indexOf(name)).find((at) => at !== -1) ?? -1
+
+/** The column of OHDSI's ids. Outside a concept set, "concept id" may mean a SNOMED CT code. */
+const idColumnOf = (row: readonly string[]): number =>
+  hasExpressionColumns(row) ? columnOf(row, ['conceptid']) : -1
+
+const hasExpressionColumns = (row: readonly string[]): boolean =>
+  columnOf(row, [...DESCENDANT_HEADINGS, ...MAPPED_HEADINGS]) !== -1
+
+/** VSAC's text download quotes nothing, so one of its descriptions may begin with a quote. */
+function rowsByBars(text: string): string[][] {
+  const rows = csvRows(text, '|')
+  if (rows.length > 0) return rows
+  const split = text.split('\n').map((line) => line.split('|').map((cell) => cell.trim()))
+  return split[0]!.length > 1 && !split[0]!.join().includes('"') ? split : []
+}
+
+/** The rows under the delimiter that gives the most headings, and the index of the headings. */
+function findTable(text: string): { rows: string[][]; top: number } {
+  const isTop = (row: readonly string[]): boolean =>
+    columnOf(row, CODE_HEADINGS) !== -1 || idColumnOf(row) !== -1
   // VSAC puts lines about the set above the headings, one of which begins with "Code System".
-  const [table] = [',', ';', '\t']
-    .map((delimiter) => csvRows(text, delimiter))
-    .map((rows) => ({ rows, top: rows.findIndex((row) => columnOf(row, CODE_HEADINGS) !== -1) }))
+  const [table] = [...[',', ';', '\t'].map((each) => csvRows(text, each)), rowsByBars(text)]
+    .map((rows) => ({ rows, top: rows.findIndex(isTop) }))
     .filter(({ top }) => top !== -1)
     .sort((a, b) => b.rows[b.top]!.length - a.rows[a.top]!.length)
   if (table === undefined)
     refuse('the file has no column headed "code" or "concept code", or a quote is not closed')
-  const { rows, top } = table
+  return table
+}
+
+function csvFile(text: string, system: string | undefined): CodeSetFile {
+  const { rows, top } = findTable(text.replaceAll(/\r\n?/g, '\n'))
   const headings = rows[top]!
-  const codeAt = columnOf(headings, CODE_HEADINGS)
-  const systemAt = columnOf(headings, SYSTEM_HEADINGS)
-  if (systemAt === -1 && system === undefined)
-    refuse('the file has no column for the code system; give `system`, such as SNOMED CT')
   const columnsOf = (names: readonly string[]): number[] =>
-    names.map((name) => columnOf(headings, [name]))
-  const widening = columnsOf(['descendants', 'includedescendants', 'mapped', 'includemapped'])
+    names.map((name) => columnOf(headings, [name])).filter((column) => column !== -1)
+  const idAt = idColumnOf(headings)
+  const codeAt = columnOf(headings, CODE_HEADINGS)
+  const systemColumns = columnsOf(SYSTEM_HEADINGS)
+  if (systemColumns.length === 0 && idAt === -1 && system === undefined)
+    refuse('the file has no column for the code system; give `system`, such as SNOMED CT')
+  const descendants = columnsOf(DESCENDANT_HEADINGS)
+  const mapped = columnsOf(MAPPED_HEADINGS)
   const excluding = columnsOf(['exclude', 'excluded', 'isexcluded'])
   const includeAt = columnOf(headings, ['include', 'included', 'isincluded'])
-  const setAt = columnOf(headings, SET_HEADINGS)
-  const sets = new Set<string>()
-  const included: string[] = []
-  const excluded = new Set<string>()
+  const setColumns = columnsOf(SET_HEADINGS)
+  const setNames = new Map<number, string>()
+  const items: PlacedItem[] = []
   for (const [at, row] of rows.entries()) {
     if (at <= top || !row.some(Boolean) || row.join() === headings.join()) continue
     const place = `row ${at + 1}`
     if (row.slice(headings.length).some(Boolean)) refuse(`${place} has more cells than headings`)
-    if (row[setAt] && sets.add(row[setAt]).size > 1)
-      refuse(
-        `${place} begins a second set; keep one set, or delete "${headings[setAt]}" to join them`,
-      )
-    const isSet = (column: number): boolean => /^(?:true|yes|y|1)$/i.test(row[column] ?? '')
-    if (widening.some(isSet))
-      refuse(`${place} stands for codes that it does not list; export the included concepts`)
-    // Many of ATLAS's vocabularies have a blank in their name, such as "Nebraska Lexicon".
-    const named = row[systemAt]?.replaceAll(' ', '') ?? ''
-    if (OMOP_ONLY.includes(named)) continue
-    const code = member(named || (system ?? ''), row[codeAt] ?? '', place)
-    const isLeftOut = /^(?:false|no|n|0)$/i.test(row[includeAt] ?? '')
-    if (isLeftOut || excluding.some(isSet)) excluded.add(code)
-    else included.push(code)
+    // A column headed "OID" may hold the code system instead of the set.
+    for (const column of setColumns.filter((each) => row[each] && !studySystemUri(row[each]))) {
+      if ((setNames.get(column) ?? row[column]) !== row[column])
+        refuse(
+          `${place} begins a second set; keep one set, or delete "${headings[column]}" to join them`,
+        )
+      setNames.set(column, row[column]!)
+    }
+    const isMarked = (column: number): boolean => readMark(row[column], place)
+    const systems = systemColumns.map((column) => row[column] ?? '')
+    const vocabulary = systems.find(studySystemUri) ?? (systems[0] || (system ?? ''))
+    const id = readConceptId(row[idAt] ?? '', place)
+    const code = row[codeAt] ?? ''
+    if (id === undefined || /E\+/i.test(code)) member(withoutBlanks(vocabulary), code, place)
+    items.push({
+      place,
+      id,
+      vocabulary,
+      code,
+      isExcluded: /^(?:false|no|n|0)$/i.test(row[includeAt] ?? '') || excluding.some(isMarked),
+      includeDescendants: descendants.some(isMarked),
+      includeMapped: mapped.some(isMarked),
+    })
   }
-  return without(included, excluded)
+  return fileOfItems(items, hasExpressionColumns(headings))
 }

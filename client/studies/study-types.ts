@@ -97,6 +97,8 @@ export interface StudyIndex extends StudyCriterion {
 export interface StudyCodeSet {
   readonly name: string
   readonly codes: readonly string[]
+  /** Codes below a listed ICD, ATC or NDC code that do not match. The nearest code decides. */
+  readonly except?: readonly string[]
 }
 
 export interface StudyCohort {
@@ -156,6 +158,8 @@ export interface Study {
   readonly purpose: 'HRESCH' | 'PUBHLTH'
   /** Member numbers, ascending. */
   readonly sites: readonly number[]
+  /** The gateway sets it if a code is an ATC class, is padded, or has a rarer system spelling. */
+  readonly codeRules?: 2
   readonly codeSets?: readonly StudyCodeSet[]
   readonly cohort: StudyCohort
   readonly columns: readonly StudyColumn[]

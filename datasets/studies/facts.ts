@@ -14,12 +14,10 @@ import { conceptWords } from '../../clinical/values.ts'
 import { readCoding, SYSTEM, type Coding } from '../../interop/fhir/codings.ts'
 import { drugOf } from '../../clinical/terminology/drugs.ts'
 import { INGREDIENT_SYSTEM, ingredientCode } from '../../clinical/terminology/ingredient-codes.ts'
-import { codeSystemUri } from '../../primitives/code-systems.ts'
-import { codingTerms } from '../../privacy/search/terms.ts'
 import { dayNumber, spanOf } from './days.ts'
 import { daysOf, type EventDays } from './event-days.ts'
 import { denialDay, replacements } from './later-records.ts'
-import { padded } from './terms.ts'
+import { recordTerms as termsOf } from './terms.ts'
 import { containedDiagnoses, deathAtDischarge, Visits } from './visits.ts'
 
 const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
@@ -68,7 +66,7 @@ export interface StoredResource {
 
 export interface Fact extends EventDays {
   readonly event: StudyEvent
-  /** What the record is about, as the search index spells it: an ICD code also by its category. */
+  /** What the record is about, as `recordTerms` spells it: an ICD code also by its category. */
   readonly terms: readonly string[]
   /** What a criterion that names the kind of event matches: also a coded result or a visit's diagnosis. */
   readonly namedTerms: readonly string[]
@@ -217,14 +215,6 @@ const visitCodings = (json: Json): Coding[] =>
     'type.coding',
   )
 
-const ICD_10_PCS = codeSystemUri('ICD-10-PCS')
-
-/** The search index knows the categories of ICD's diagnoses, but not those of its procedures. */
-const withProcedureGroups = ({ system, code }: Coding): Coding[] =>
-  codeSystemUri(system) === ICD_10_PCS
-    ? [3, 4, 5, 6, code.length].map((length) => ({ system, code: code.slice(0, length) }))
-    : [{ system, code }]
-
 /** The ingredients that the terminology recognises in a medicine, or in the parts of a mixture. */
 function ingredientCodings(entry: Stored, links: Links<Stored>): Coding[] {
   const { name, concept = entry.json!['medicationCodeableConcept'] } = citedDrug(entry, links)
@@ -234,13 +224,6 @@ function ingredientCodings(entry: Stored, links: Links<Stored>): Coding[] {
     .flatMap((part) => drugOf(concept, part)?.ingredients ?? [])
     .map((each) => ({ system: INGREDIENT_SYSTEM, code: ingredientCode(each) }))
 }
-
-/** A criterion always has a system, so the terms without one are left out. */
-const termsOf = (codings: readonly Coding[]): string[] =>
-  codings
-    .flatMap(withProcedureGroups)
-    .flatMap(({ system, code }) => codingTerms('code', system, code))
-    .flatMap(({ value }) => (value.startsWith('|') ? [] : [padded(value)]))
 
 const isLoose = (term: string): boolean => !NEEDS_OWN_RECORD.test(term)
 

@@ -2,13 +2,14 @@
 import { Type, type Static, type TObject, type TProperties, type TSchema } from 'typebox'
 import { Value } from 'typebox/value'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../client/studies/studies.ts'
-import type { Study, StudyColumn } from '../../client/studies/study-types.ts'
+import type { Study, StudyCodeSet, StudyColumn } from '../../client/studies/study-types.ts'
 import { parseYaml } from '../../host/yaml.ts'
 import { QUERY_LIMITS } from '../../primitives/calls/aggregate-query.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { checkCriteria, demand, invalid, isDay, isDistinct, isPlain } from './check-criteria.ts'
 import { isQuasiIdentifier, NO_CATEGORY, OTHER, placesOf, valueCount } from './columns.ts'
 import { criteriaOf } from './criteria.ts'
+import { checkExceptions, joinMembers } from './code-checks.ts'
 import { parseVariant } from './variant.ts'
 
 /** Sites add up one count for each class and each combination of published values. */
@@ -94,6 +95,7 @@ const column = closed({
 const codeSet = closed({
   name: setName,
   codes,
+  except: codes,
   file: Type.Optional(line(1_000)),
   system: Type.Optional(line(200)),
 })
@@ -104,6 +106,7 @@ const schema = closed({
   description: line(2_000),
   purpose: Type.Enum(['HRESCH', 'PUBHLTH'], { default: 'HRESCH' }),
   sites: Type.Array(Type.Integer({ minimum: 1 }), { minItems: 1, maxItems: 64 }),
+  codeRules: Type.Optional(Type.Literal(2)),
   codeSets: Type.Optional(Type.Array(codeSet, { maxItems: 32 })),
   cohort: closed(
     {
@@ -145,7 +148,7 @@ const checker = {
 }
 
 /** Gives the members of the code set in a file that a study names. */
-export type LoadCodeSet = (file: string, system: string | undefined) => string[]
+export type LoadCodeSet = (file: string, system: string | undefined) => Omit<StudyCodeSet, 'name'>
 
 /**
  * Throws `STUDY_INVALID`. Reading the JSON of the result gives the same result. A study's id is the
@@ -170,6 +173,7 @@ export function parseStudy(text: string, load?: LoadCodeSet): Study {
   for (const [field, value] of Object.entries({ title, description }))
     demand(isPlain(value.replaceAll('\n', ' ')), field, 'must be plain text')
   checkCriteria(study)
+  checkExceptions(study)
   const readsGenomes = columns.some(({ kind }) => kind === 'variant')
   const isLow = readsGenomes && study.privacy.confidentiality === 'N'
   demand(!isLow, 'privacy.confidentiality', 'must be R, because genomes are sensitive')
@@ -186,16 +190,28 @@ export function parseStudy(text: string, load?: LoadCodeSet): Study {
 
 /** The members travel in the study, so that stewards approve them and not a file's name. */
 function resolved(
-  { name, codes: listed = [], file, system }: Static<typeof codeSet>,
+  { name, codes: listed = [], except, file, system }: Static<typeof codeSet>,
   path: string,
   load: LoadCodeSet | undefined,
-): { name: string; codes: string[] } {
+): StudyCodeSet {
   demand(system === undefined || file !== undefined, `${path}.system`, 'is only for a file')
-  if (file === undefined) return { name, codes: listed }
+  if (file === undefined) return { name, codes: listed, ...(except && { except }) }
   if (load === undefined)
     throw invalid(`${path}.file`, 'is read only by `stele study`; list the members under codes')
+  const loaded = namingFile(path, file, () => load(file, system))
+  return { name, ...joinMembers({ codes: listed, except: except ?? [] }, loaded) }
+}
+
+/** Calls `read` for each code set file that the study file names. */
+export function mapCodeSetFiles<T>(text: string, read: (file: string, system?: string) => T): T[] {
+  return (readFields(text).codeSets ?? []).flatMap(({ file, system }, at) =>
+    file === undefined ? [] : [namingFile(`codeSets.${at}`, file, () => read(file, system))],
+  )
+}
+
+function namingFile<T>(path: string, file: string, read: () => T): T {
   try {
-    return { name, codes: [...new Set([...listed, ...load(file, system)])] }
+    return read()
   } catch (error) {
     if (!(error instanceof SteleError)) throw error
     throw invalid(`${path} (${file}):`, error.message)

@@ -1,17 +1,41 @@
-/** Gives the spellings of one code one term, in a study and in a record alike. */
-import { parseTerm } from '../../privacy/search/terms.ts'
+/** Matches the codes of a record against those of a criterion. */
+import { lineageOf, termOf } from '../../client/studies/code-spelling.ts'
+import type { Study, StudyEvents } from '../../client/studies/study-types.ts'
+import type { Coding } from '../../interop/fhir/codings.ts'
 
-const DASHED_NDC = /(?<=\/ndc\|)(\d{4,5})-(\d{3,4})-(\d\d?)$/
+export { termOf }
 
-/** An NDC with dashes may lack the zeros of its 11 digits, and a CVX code its leading zero. */
-export const padded = (term: string): string =>
-  term
-    .replace(
-      DASHED_NDC,
-      (_, labeller: string, product: string, pack: string) =>
-        labeller.padStart(5, '0') + product.padStart(4, '0') + pack.padStart(2, '0'),
-    )
-    .replace(/(?<=\/cvx\|)(?=\d$)/, '0')
+/**
+ * For each coding its own term, followed by the terms above it. `codeMatcher` relies on that order.
+ * A criterion always has a system, so a coding without one is left out.
+ */
+export const recordTerms = (codings: readonly Coding[]): string[] =>
+  codings.flatMap(({ system, code }) =>
+    // A canonical URL may end in `|version`.
+    system.trim() && code.trim() ? lineageOf(`${system.split('|', 1)[0]}|${code}`) : [],
+  )
 
-/** `code` is `system|code`. */
-export const termOf = (code: string): string => padded(parseTerm('code', code).value)
+/**
+ * Gives a function from a record's terms to the criterion's codes that match, as the study writes
+ * them. A code under the set's `except` hides the set's codes above it, for that coding only.
+ */
+export function codeMatcher(
+  { codeSets }: Pick<Study, 'codeSets'>,
+  { codes, codeSet }: Pick<StudyEvents, 'codes' | 'codeSet'>,
+): (terms: readonly string[]) => string[] {
+  const set = codeSets?.find(({ name }) => name === codeSet)
+  const own = Map.groupBy(codes, termOf)
+  const members = Map.groupBy(set?.codes ?? [], termOf)
+  const excepted = new Set(set?.except?.map(termOf))
+  return (terms) => {
+    const matched: string[] = []
+    let hidden = ''
+    for (const term of terms) {
+      const isAboveHidden = term.length < hidden.length && hidden.startsWith(term)
+      hidden = isAboveHidden || excepted.has(term) ? term : ''
+      if (own.has(term)) matched.push(...own.get(term)!)
+      if (hidden === '' && members.has(term)) matched.push(...members.get(term)!)
+    }
+    return matched
+  }
+}

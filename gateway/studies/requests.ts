@@ -5,6 +5,7 @@ import type { Study, StudyStatus } from '../../client/studies/study-types.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { requests } from '../../contracts/credentials/tables.ts'
 import { studyId } from '../../datasets/studies/definition.ts'
+import { withCodeRules } from '../../datasets/studies/code-checks.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -62,7 +63,7 @@ export function prepare(
 }
 
 export function checkedStudy(context: GatewayContext, text: string, isAnonymous: boolean): Study {
-  const study = parseSentStudy(text)
+  const study = withCodeRules(parseSentStudy(text))
   demandLevelFits(study, labellerOf(context))
   demandReachable(context, study)
   // A series outlasts a credential, and a reward spends the institution's coins.

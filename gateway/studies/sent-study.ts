@@ -13,7 +13,7 @@ export function parseSentStudy(text: string): Study {
     studyError('STUDY_INVALID', `a study of more than ${OTHER_CHARACTERS_MAX} characters ${rule}`)
   let codes = 0
   const withoutCodes = (key: string, value: unknown): unknown => {
-    if (key !== 'codes' || !Array.isArray(value)) return value
+    if ((key !== 'codes' && key !== 'except') || !Array.isArray(value)) return value
     codes += value.length
     return value.filter((code) => typeof code !== 'string')
   }

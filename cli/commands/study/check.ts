@@ -1,44 +1,35 @@
 /** Reads a study file with the code sets that it names, and `stele study check`. */
 import { statSync } from 'node:fs'
-import { dirname, resolve } from 'node:path'
-import { readCodeSet } from '../../../client/studies/code-set.ts'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../../client/studies/studies.ts'
 import type { Study } from '../../../client/studies/study-types.ts'
 import { codeWarnings } from '../../../datasets/studies/code-checks.ts'
 import { leavesOf } from '../../../datasets/studies/criteria.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import type { Vocabulary } from '../../../datasets/vocabulary/athena.ts'
 import { readText } from '../../../host/yaml.ts'
 import { print, printJson, say } from '../../support/output.ts'
+import { codeSetLoader, vocabularyFor, type VocabularyOption } from './code-set-files.ts'
 import { studyText } from './text.ts'
 
-/** An expansion with displays and designations is far larger than its codes. */
-const CODE_SET_BYTES_MAX = 64 * 1024 * 1024
-
-function loadCodeSet(path: string, system: string | undefined): string[] {
-  const stat = statSync(path, { throwIfNoEntry: false })
-  if (!stat?.isFile()) throw studyError('STUDY_INVALID', `there is no file ${path}`)
-  if (stat.size > CODE_SET_BYTES_MAX) throw studyError('STUDY_INVALID', 'the file is above 64 MiB')
-  return readCodeSet(readText(path), system)
-}
-
-export function readStudy(path: string): Study {
+export function readStudy(path: string, vocabulary?: Vocabulary): Study {
   const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
   if (size > 4 * STUDY_FILE_CHARACTERS_MAX) {
     const message = `the file may have at most ${STUDY_FILE_CHARACTERS_MAX} characters`
     throw studyError('STUDY_INVALID', message)
   }
-  return parseStudy(readText(path), (file, system) =>
-    loadCodeSet(resolve(dirname(path), file), system),
-  )
+  return parseStudy(readText(path), codeSetLoader(path, vocabulary))
 }
 
 export function warnOfCodes(study: Study): void {
   for (const warning of codeWarnings(study)) say(`warning: ${warning}`)
 }
 
-export async function check(path: string, { json }: { readonly json?: boolean }): Promise<void> {
-  const study = readStudy(path)
+export async function check(
+  path: string,
+  { json, ...options }: VocabularyOption & { readonly json?: boolean },
+): Promise<void> {
+  const study = readStudy(path, await vocabularyFor(path, options))
   const { demandLevelFits } = await import('../../../datasets/studies/level.ts')
   const { createLabeller } = await import('../../../interop/labels/labeller.ts')
   demandLevelFits(study, createLabeller())

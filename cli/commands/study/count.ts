@@ -3,6 +3,7 @@ import { countCohort, type CohortCount } from '../../../client/studies/studies.t
 import { withPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { print, printJson, say, table } from '../../support/output.ts'
 import { readStudy } from './check.ts'
+import { vocabularyFor, type VocabularyOption } from './code-set-files.ts'
 
 function countText({ steps, cohort, margin, hiddenBelow, sites, warnings }: CohortCount): string {
   const amount = (patients: number | null): string =>
@@ -20,8 +21,11 @@ function countText({ steps, cohort, margin, hiddenBelow, sites, warnings }: Coho
   ].join('\n')
 }
 
-export function count(path: string, options: PortalOptions): Promise<void> {
-  const text = JSON.stringify(readStudy(path))
+export async function count(
+  path: string,
+  options: PortalOptions & VocabularyOption,
+): Promise<void> {
+  const text = JSON.stringify(readStudy(path, await vocabularyFor(path, options)))
   return withPortal(options, async ({ client, at }) => {
     say('the sites are reading the charts of consenting patients')
     const counted = await countCohort(client, at, { text })

@@ -15,6 +15,7 @@ import { anonymousOptionsOf } from '../../support/anonymous.ts'
 import { withPortal, type OpenPortal, type PortalOptions } from '../../support/open-portal.ts'
 import { EXIT, print, printJson, say } from '../../support/output.ts'
 import { readStudy, warnOfCodes } from './check.ts'
+import { vocabularyFor, type VocabularyOption } from './code-set-files.ts'
 import { progressText, statusText } from './text.ts'
 import { writeFiles } from './write-files.ts'
 
@@ -40,8 +41,8 @@ const withStudy = (
     })
   })
 
-export function request(path: string, options: Options): Promise<void> {
-  const study = readStudy(path)
+export async function request(path: string, options: Options & VocabularyOption): Promise<void> {
+  const study = readStudy(path, await vocabularyFor(path, options))
   warnOfCodes(study)
   const asked = { text: JSON.stringify(study), again: options.again === true }
   return withStudy(study.name, options, async (portal, own) => {

@@ -21,6 +21,8 @@ Examples:
 A study is named by its name, or by the first eight characters of its id. A file with \`series\`
 sets up a weekly count. \`stele up --volunteers 10\` has patients to try it on. See docs/researchers/studies.md.`
 
+const VOCABULARY = ['--vocabulary <dir>', "Athena's files, to expand concept sets"] as const
+
 const researchers = () => import('./researchers.ts')
 const stewards = () => import('./stewards.ts')
 const patients = () => import('./patients.ts')
@@ -41,12 +43,14 @@ export function register(program: Command): void {
   study
     .command('check <file>')
     .description('check a study file and show what it asks for')
+    .option(...VOCABULARY)
     .option('--json', 'print JSON')
     .action(async (file, options) => (await import('./check.ts')).check(file, options))
-  add('count <file>', 'as a researcher: count the cohort with noise; spends privacy budget').action(
-    async (file, options) => (await import('./count.ts')).count(file, options),
-  )
+  add('count <file>', 'as a researcher: count the cohort with noise; spends privacy budget')
+    .option(...VOCABULARY)
+    .action(async (file, options) => (await import('./count.ts')).count(file, options))
   asResearcher('request <file>', 'send a study to its sites; safe to repeat')
+    .option(...VOCABULARY)
     .option('--again', 'ask for a new table of a study that has delivered one')
     .option('--wait', 'show progress until it ends; Ctrl-C does not stop the study')
     .action(async (file, options) => (await researchers()).request(file, options))

@@ -10,7 +10,10 @@ import { columnText, stepText } from '../../../datasets/studies/words.ts'
 import { table } from '../../support/output.ts'
 import { dayText } from '../../support/usage.ts'
 
-function membersText({ codes }: StudyCodeSet): string {
+const membersText = ({ codes, except = [] }: StudyCodeSet): string =>
+  codesText(codes) + (except.length > 0 ? `; except ${codesText(except)}` : '')
+
+function codesText(codes: readonly string[]): string {
   const bySystem = Map.groupBy(codes, (code) => code.slice(0, code.indexOf('|')))
   const lists = [...bySystem].map(
     ([system, own]) => `${system} ${own.map((code) => code.slice(system.length + 1)).join(' ')}`,

@@ -166,7 +166,7 @@ t.test('a set of thousands of codes travels in the study', async (t) => {
     codeSets: [{ name: 'all', file: 'all.csv' }],
     cohort: { has: [{ codeSet: 'all' }] },
   })
-  t.strictSame(parseStudy(text, () => codes).codeSets, [{ name: 'all', codes }])
+  t.strictSame(parseStudy(text, () => ({ codes })).codeSets, [{ name: 'all', codes }])
   t.throws(() => parseStudy(text), { message: /codeSets.0.file is read only by/ })
 })
 
