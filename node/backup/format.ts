@@ -1,4 +1,4 @@
-/** What a backup holds, as a sequence of items. docs/operators/backup.md describes the format. */
+/** What a backup holds, as a sequence of items. docs/reference/operations/backups.md describes the format. */
 import { boolean, bytes, fixedBytes, optional, struct } from '../../primitives/codec.ts'
 import { text, u32, u64, variant, type Infer } from '../../primitives/codec.ts'
 import { SteleError } from '../../primitives/error.ts'

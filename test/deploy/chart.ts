@@ -7,7 +7,9 @@ import { deployTool } from '../outside/deploy-tools.ts'
 import { ROOT } from './image.ts'
 
 export const CHART = join(ROOT, 'ops/helm/stele')
-export const GUIDE = readFileSync(join(ROOT, 'docs/operators/deployment.md'), 'utf8')
+export const GUIDE = ['docs/operators/deployment.md', 'docs/reference/operations/containers.md']
+  .map((page) => readFileSync(join(ROOT, page), 'utf8'))
+  .join('\n')
 const program = await deployTool('helm')
 
 /** The guide's block that starts with this file's name. */
