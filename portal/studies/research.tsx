@@ -42,18 +42,31 @@ function Consent({ purpose }: Pick<Study, 'purpose'>): JSX.Element {
   const sharer = useSharer()
   const places = usePlaces()
   const everywhere = useEverywhere()
-  const load = useLoad(() => researchConsentAt(sharer, purpose), [sharer])
-  const [label, hint] = text.purposes[purpose] as [string, string]
-  const set = (isOn: boolean): Promise<void> =>
-    everywhere.run(() => setResearchConsent(sharer, purpose, isOn)).then(load.reload)
+  const membersOf = (sensitive: boolean): Promise<number[]> =>
+    researchConsentAt(sharer, purpose, { sensitive })
+  const load = useLoad(() => Promise.all([membersOf(false), membersOf(true)]), [sharer])
+
+  function choice(members: readonly number[], sensitive: boolean): JSX.Element {
+    const [label, hint] = (sensitive ? text.sensitive : text.purposes)[purpose] as [string, string]
+    const set = (isOn: boolean): Promise<void> =>
+      everywhere
+        .run(() => setResearchConsent(sharer, purpose, isOn, { sensitive }))
+        .then(load.reload)
+    return (
+      <>
+        <Check label={label} hint={hint} checked={members.length > 0} onChange={set} />
+        {members.length > 0 && members.length < sharer.relations.length && (
+          <p class="muted">{text.onlyAt(places(members))}</p>
+        )}
+      </>
+    )
+  }
   return (
     <Loaded load={load}>
-      {(members) => (
+      {([ordinary, extended]) => (
         <>
-          <Check label={label} hint={hint} checked={members.length > 0} onChange={set} />
-          {members.length > 0 && members.length < sharer.relations.length && (
-            <p class="muted">{text.onlyAt(places(members))}</p>
-          )}
+          {choice(ordinary, false)}
+          {ordinary.length > 0 && choice(extended, true)}
           <EverywhereStatus of={everywhere}>{text.saved}</EverywhereStatus>
         </>
       )}

@@ -8,7 +8,7 @@ import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
 
 export const RESEARCH_CONSENT_DAYS = 5 * 365
 
-/** The class `research` keeps it from opening any clinical record to a person. */
+/** The action `export` opens no record to a person, at any level. */
 const isForStudies = ({ terms: { rules } }: StoredConsent): boolean =>
   rules.every(
     ({ effect, actions, filters, actors }) =>
@@ -29,6 +29,14 @@ export const isOwnResearchConsent = (consent: StoredConsent, member: number): bo
       purposes.every((each) => each === 'HRESCH' || each === 'PUBHLTH'),
   )
 
+export interface ResearchScope {
+  /** Only the extension to sensitive records, which is a consent of its own up to level V. */
+  readonly sensitive?: boolean
+}
+
+const reachesSensitive = ({ terms: { rules } }: StoredConsent): boolean =>
+  rules.some(({ labels }) => labels?.levels.some((level) => level === 'R' || level === 'V'))
+
 async function currentAt(
   { client }: Sharer,
   at: SharerAccount,
@@ -46,31 +54,42 @@ async function currentAt(
 export async function researchConsentAt(
   sharer: Sharer,
   purpose: Study['purpose'],
+  { sensitive = false }: ResearchScope = {},
 ): Promise<number[]> {
   const accounts = accountsOf(sharer)
   const found = await Promise.all(accounts.map((at) => currentAt(sharer, at, purpose)))
-  return accounts.filter((_, i) => found[i]!.length > 0).map(({ member }) => member)
+  const counts = (consent: StoredConsent): boolean => !sensitive || reachesSensitive(consent)
+  return accounts.filter((_, i) => found[i]!.some(counts)).map(({ member }) => member)
 }
 
-/** Gives or ends the consent at all hospitals. It is safe to repeat. */
+/**
+ * Gives or ends the consent at all hospitals. It is safe to repeat. The extension to sensitive records
+ * is given only where the patient consents already, and ending the ordinary consent ends both.
+ */
 export function setResearchConsent(
   sharer: Sharer,
   purpose: Study['purpose'],
   consents: boolean,
+  { sensitive = false }: ResearchScope = {},
 ): Promise<HospitalOutcome[]> {
   const { client } = sharer
   // One attempt at a permit: sending it again could undo a revocation from another device.
   return atEach(accountsOf(sharer), consents ? 1 : 3, async (at, done) => {
     const signed = { account: at.account }
     const current = await currentAt(sharer, at, purpose)
+    const extended = current.filter(reachesSensitive)
+    const isDue = sensitive ? current.length > 0 && extended.length === 0 : current.length === 0
     if (!consents) {
-      for (const { id } of current) await revokeConsent(client, id, signed)
-    } else if (current.length === 0 && (await hasChart(client, at))) {
+      // The wider consent ends first, so that a failure cannot leave it alone in force.
+      for (const { id } of new Set([...extended, ...(sensitive ? [] : current)]))
+        await revokeConsent(client, id, signed)
+    } else if (isDue && (await hasChart(client, at))) {
       const choices = {
         grantee: { member: at.member },
         purposes: [purpose],
         actions: ['export'],
         classes: ['research'],
+        confidentialityMax: sensitive ? 'V' : 'N',
         days: RESEARCH_CONSENT_DAYS,
       } as const
       // These terms have no tag, so any dictionary will do.

@@ -1,5 +1,8 @@
 import type * as en from '../research.ts'
 
+const SENSITIVE =
+  'Por ejemplo, los de salud mental, VIH, sexualidad, embarazo, drogas, maltrato y genes. Ninguna persona podrá leerlos por este permiso. Puede retirarlo.'
+
 export const text: typeof en.text = {
   title: 'Investigación',
   lead: 'Puede ayudar a la investigación. Los investigadores reciben tablas y totales, nunca su nombre ni sus registros.',
@@ -11,9 +14,13 @@ export const text: typeof en.text = {
       'Por ejemplo, cuántas personas tienen gripe cada semana.',
     ],
   },
+  sensitive: {
+    HRESCH: ['Permitir que los estudios usen también mis registros delicados', SENSITIVE],
+    PUBHLTH: ['Contar también mis registros delicados', SENSITIVE],
+  },
   onlyAt: (places) => `Solo está activado en ${places}.`,
   small:
-    'Su hospital revisa antes cada estudio. No se incluyen los registros delicados, como los de salud mental. Su permiso dura cinco años. Si lo retira, las tablas ya hechas quedan como están.',
+    'Su hospital revisa antes cada estudio. No se incluyen los registros delicados, como los de salud mental, salvo que usted los añada. Una estancia por otra enfermedad sí cuenta, sin esas partes. Su permiso dura cinco años. Si lo retira, las tablas ya hechas quedan como están.',
   saved: 'Guardado.',
   studies: 'Estudios en sus hospitales',
   none: 'Aún no hay estudios',

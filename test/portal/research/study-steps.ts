@@ -86,6 +86,11 @@ export async function studySteps(t, net, openDevice) {
   const ben = await open(1, 'Ben Okafor', '/research')
   await tick(ben, /Use my data in studies/)
   await ben.getByRole('checkbox', { name: /Use my data in studies/, checked: true }).waitFor()
+  for (const checked of [true, false]) {
+    const name = /Let studies use my sensitive records too/
+    await tick(ben, name)
+    await ben.getByRole('checkbox', { name, checked }).waitFor()
+  }
 
   const researcher = await open(4, 'Prof Lindqvist', '/catalogue')
   await see(researcher, 'Systolic blood pressure')
