@@ -9,12 +9,15 @@ import { marginOf } from './series.ts'
 import {
   doubtFlag,
   hiddenFlag,
+  isUnreadFlag,
   isValueFlag,
   metFlag,
   undecidedFlag,
+  unreadFlag,
   valueFlag,
   type Tallies,
 } from './tallies.ts'
+import { consentHint, unreadWarnings } from './unread.ts'
 import { criterionText, stepText } from './words.ts'
 import { termOf } from './terms.ts'
 
@@ -29,13 +32,15 @@ export interface SiteMatches {
   readonly flags: readonly string[]
 }
 
+const isOfTable = (flag: string): boolean => isValueFlag(flag) || isUnreadFlag(flag)
+
 /**
  * Criteria are also met by patients outside the cohort. If that were told anew for each table, a
  * change would show the record of a patient who came or left. Unusable values are the table's own.
  */
 export const siteFindings = (first: SiteMatches, flags: readonly string[]): SiteMatches => ({
   ...first,
-  flags: [...first.flags.filter((flag) => !isValueFlag(flag)), ...flags.filter(isValueFlag)],
+  flags: [...first.flags.filter((flag) => !isOfTable(flag)), ...flags.filter(isOfTable)],
 })
 
 /** The fewest patients of a site about whom the researcher's gateway may learn anything. */
@@ -70,16 +75,22 @@ export function noisyMatches(
   )
 }
 
-/** `allNo` names the table's columns in which every row says `no`. */
+/**
+ * `allNo` names the table's columns in which every row says `no`. `unread` are the sensitive codes
+ * that the researcher's gateway knows of, which a site of an earlier release does not report.
+ */
 export function findingsOf(
   study: Study,
   sites: readonly SiteMatches[],
   allNo: readonly string[],
+  unread: readonly string[] = [],
 ): Findings {
-  const flags = sites.flatMap((site) => site.flags)
+  const flags = [...sites.flatMap((site) => site.flags), ...unread.map(unreadFlag)]
+  const present = new Set(flags)
   const hiddenBelow = study.privacy.k
   const counts = sites.map((site) => new Map(site.counts))
-  const matches = listedCodes(study).map((code) => {
+  const read = listedCodes(study).filter((code) => !present.has(unreadFlag(code)))
+  const matches = read.map((code) => {
     const sum = counts.reduce((total, site) => total + (site.get(code) ?? 0), 0)
     return { code, patients: sum < hiddenBelow ? null : sum }
   })
@@ -113,7 +124,7 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
     .filter(({ path }) => !present.has(metFlag(path)))
     .map(({ path, criterion }) => {
       const place = placeOf(path)
-      return `Few or no consenting patients had a record for ${place} (${criterionText(criterion)}). Check its codes and its kind of event: a missing record does not mean "no".`
+      return `Few or no consenting patients had a record for ${place} (${criterionText(criterion)})${consentHint(study)}. Check its codes and its kind of event: a missing record does not mean "no".`
     })
   const undecided = stepsOf(study)
     .filter((step) => present.has(undecidedFlag(step)))
@@ -127,17 +138,25 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
         return `The column ${name} ${shown} where ${words}.`
       })
   })
-  return [...unmatched, ...undecided, ...unusable, ...doubtful, ...codeWarnings(study)]
+  const unread = listedCodes(study).filter((code) => present.has(unreadFlag(code)))
+  return [
+    ...unreadWarnings(study, unread),
+    ...unmatched,
+    ...undecided,
+    ...unusable,
+    ...doubtful,
+    ...codeWarnings(study),
+  ]
 }
 
-/** Names the step after which fewer than `needed` patients are left, and gives no count. */
+/** Names the consent or the step that leaves fewer than `needed` patients, and gives no count. */
 export function smallCohortText(
   study: Study,
   tallies: Tallies | undefined,
   { cohort, needed }: { readonly cohort: number; readonly needed: number },
 ): string {
   const text = `fewer than ${needed} consenting patients are in the cohort`
-  if (tallies === undefined) return text
+  if (tallies === undefined || consentHint(study)) return text + consentHint(study)
   const { removed, flags } = tallies
   let left = cohort
   for (const step of stepsOf(study).toReversed()) {

@@ -22,10 +22,13 @@ export interface Tallies {
 
 export const metFlag = (path: string): string => `met ${path}`
 export const doubtFlag = (path: string, reason: string): string => `${reason} ${path}`
+/** The site runs the study without this code, because its own lists call the code sensitive. */
+export const unreadFlag = (code: string): string => `unread ${code}`
 export const undecidedFlag = (step: string): string => `undecided ${step}`
 export const valueFlag = (column: string, reason: string): string => `value ${reason} ${column}`
 /** For a cell that looks like any other. */
 export const hiddenFlag = (column: string, reason: string): string => `hidden ${reason} ${column}`
+export const isUnreadFlag = (flag: string): boolean => flag.startsWith('unread ')
 /** It explains an empty cell. The other flags tell what the table does not show. */
 export const isValueFlag = (flag: string): boolean => flag.startsWith('value ')
 

@@ -8,9 +8,10 @@ import {
 import { groupsOf, oncePerPatient } from '../../datasets/federated/merged-people.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
+import { demandLevelFits, textWithout } from '../../datasets/studies/level.ts'
 import type { Period } from '../../datasets/studies/row.ts'
 import { dayOf } from '../../datasets/studies/series.ts'
-import { tally, type Tallies } from '../../datasets/studies/tallies.ts'
+import { tally, unreadFlag, type Tallies } from '../../datasets/studies/tallies.ts'
 import { systemRandom } from '../../host/system.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
 import { fromHex } from '../../primitives/bytes.ts'
@@ -19,7 +20,8 @@ import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { uniformFromBytes } from '../../privacy/dp/uniform.ts'
 import type { GatewayContext } from '../core/context.ts'
-import { optOutKey, studyFiles, type OwnedText } from './stores.ts'
+import { labellerOf } from '../core/labeller.ts'
+import { optOutKey, studyFiles, studyOf, type OwnedText } from './stores.ts'
 
 /** Keeps the document of a release within what gateways send each other. */
 export const COHORT_MAX = 50_000
@@ -57,7 +59,10 @@ export async function buildCohort(
   const optOuts = (await (await studyFiles(context, 'optOuts')).get(optOutKey(offered))) ?? []
   const optedOut = new Set((await groupsOf(state, optOuts.map(fromHex))).flat())
   const patients = (await listPatients(context)).filter((account) => !optedOut.has(account))
-  const asked = { study: offered.offer.text, request: request ?? null, since: since ?? null, until }
+  const study = studyOf(offered)
+  const unread = demandLevelFits(study, labellerOf(context))
+  const text = unread.length > 0 ? textWithout(study, unread) : offered.offer.text
+  const asked = { study: text, request: request ?? null, since: since ?? null, until }
   const batches = Array.from(
     { length: Math.ceil(patients.length / ACCOUNTS_AT_ONCE) },
     (_, at) => at,
@@ -75,17 +80,16 @@ export async function buildCohort(
     if (rows > rowsMax)
       throw studyError('STUDY_COHORT_LARGE', `the cohort has more than ${rowsMax} patients`)
   })
+  const outcomes = parts.flatMap((part) => part.outcomes ?? [])
+  const { flags, ...counts } = tally(outcomes, floor)
   return {
     consenting: parts.reduce((sum, { consenting }) => sum + consenting, 0),
     cohort: await oncePerPatient(
       state,
       parts.flatMap(({ cohort }) => cohort),
     ),
-    tallies: parts.every(({ outcomes }) => outcomes !== undefined)
-      ? tally(
-          parts.flatMap(({ outcomes }) => outcomes!),
-          floor,
-        )
+    tallies: parts.every((part) => part.outcomes !== undefined)
+      ? { ...counts, flags: [...flags, ...unread.map(unreadFlag)].toSorted() }
       : undefined,
   }
 }

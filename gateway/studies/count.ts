@@ -2,10 +2,13 @@
 import type { CohortCount } from '../../client/studies/count-types.ts'
 import { totalCount, type SiteCount } from '../../datasets/studies/count.ts'
 import { stepsOf } from '../../datasets/studies/criteria.ts'
+import { demandLevelFits } from '../../datasets/studies/level.ts'
 import { dayOf } from '../../datasets/studies/series.ts'
+import { unreadWarnings } from '../../datasets/studies/unread.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
+import { labellerOf } from '../core/labeller.ts'
 import { Refusal } from '../core/refusal.ts'
 import type { Signer } from '../core/signatures.ts'
 import { institutionNames } from './studies-contract.ts'
@@ -45,5 +48,7 @@ export async function countCohort(
     const { epsilon, countsLeft } = answers[at]!
     return { member, name: nameOf(member), epsilon, countsLeft }
   })
-  return { day: dayOf(Date.now()), ...totalCount(study, answers), sites }
+  const total = totalCount(study, answers)
+  const unread = unreadWarnings(study, demandLevelFits(study, labellerOf(context)))
+  return { day: dayOf(Date.now()), ...total, warnings: [...unread, ...total.warnings], sites }
 }

@@ -8,6 +8,9 @@ import { selectionFile } from '../../datasets/federated/selection.ts'
 import { NO_MEASUREMENT } from '../../datasets/studies/columns.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { findingsOf } from '../../datasets/studies/findings.ts'
+import { demandLevelFits } from '../../datasets/studies/level.ts'
+import { consentHint } from '../../datasets/studies/unread.ts'
+import { labellerOf } from '../core/labeller.ts'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import { institutionsOf } from '../core/addresses.ts'
 import { unpack } from './files.ts'
@@ -35,7 +38,7 @@ export async function makeTable(run: Run, requested: Requested): Promise<StudyTa
   if (patients < privacy.k)
     throw studyError(
       'STUDY_COHORT_SMALL',
-      `fewer than k = ${privacy.k} consenting patients are in the cohort`,
+      `fewer than k = ${privacy.k} consenting patients are in the cohort${consentHint(run.study)}`,
     )
 
   run.activity = 'The sites are computing the table.'
@@ -60,7 +63,8 @@ export async function makeTable(run: Run, requested: Requested): Promise<StudyTa
     payload.filter(({ values }) => values.every((value) => value === only)).map(({ name }) => name)
   const given = selected.flatMap(({ findings }) => findings ?? [])
   if (given.length === sites.length) {
-    const findings = findingsOf(run.study, given, columnsOfOnly('no'))
+    const unread = demandLevelFits(run.study, labellerOf(run.context))
+    const findings = findingsOf(run.study, given, columnsOfOnly('no'), unread)
     await (await studyFiles(run.context, 'findings')).put(release, findings)
   }
   if (run.study.reward !== undefined) await settleReward(run.context, request)

@@ -275,15 +275,21 @@ await t.test(
   async (t) => {
     const [age, , hba1c] = TABLE.columns
     const columns = [age, { ...hba1c, unit: 'kg' }]
+    const lacks = [{ codes: ['ICD-10-CM|E10.9', 'ICD-10-CM|O24.410'] }]
     const study = {
       ...TABLE,
       name: 'reworded',
+      cohort: { ...TABLE.cohort, lacks },
       sites: [3],
       columns,
       privacy: { k: 2, overlaps: 9 },
     }
     const { id, tables, message } = await run(study)
     t.match(message, /No row has a value for hba1c/)
+    const review = await api.getStudyRisk(stewards[2].client, at(3), id)
+    const [, report] = await api.fetchStudy(researcher, at(4), { study: id, format: 'csv' })
+    for (const text of [review.warnings.join(), Buffer.from(report.bytes).toString()])
+      t.match(text, /exclusion cohort.lacks.0 has sensitive codes.*runs without.*O24.410/s)
     const who = consenting.find(({ member }) => member === 3)
     await api.setStudyOptOut(await volunteerClient(net.institution(3), who), at(3), {
       study: id,

@@ -6,6 +6,7 @@ import { codeWarnings } from '../../../datasets/studies/code-checks.ts'
 import { leavesOf } from '../../../datasets/studies/criteria.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { unreadWarnings } from '../../../datasets/studies/unread.ts'
 import type { Vocabulary } from '../../../datasets/vocabulary/athena.ts'
 import { readText } from '../../../host/yaml.ts'
 import { print, printJson, say } from '../../support/output.ts'
@@ -21,8 +22,12 @@ export function readStudy(path: string, vocabulary?: Vocabulary): Study {
   return parseStudy(readText(path), codeSetLoader(path, vocabulary))
 }
 
-export function warnOfCodes(study: Study): void {
-  for (const warning of codeWarnings(study)) say(`warning: ${warning}`)
+/** Throws if a criterion has only codes above the study's level. */
+export async function warnOfCodes(study: Study): Promise<void> {
+  const { demandLevelFits } = await import('../../../datasets/studies/level.ts')
+  const { createLabeller } = await import('../../../interop/labels/labeller.ts')
+  const unread = unreadWarnings(study, demandLevelFits(study, createLabeller()))
+  for (const warning of [...unread, ...codeWarnings(study)]) say(`warning: ${warning}`)
 }
 
 export async function check(
@@ -30,12 +35,9 @@ export async function check(
   { json, ...options }: VocabularyOption & { readonly json?: boolean },
 ): Promise<void> {
   const study = readStudy(path, await vocabularyFor(path, options))
-  const { demandLevelFits } = await import('../../../datasets/studies/level.ts')
-  const { createLabeller } = await import('../../../interop/labels/labeller.ts')
-  demandLevelFits(study, createLabeller())
+  await warnOfCodes(study)
   if (json === true) printJson(study)
   else print(studyText(study))
-  warnOfCodes(study)
   const loose = leavesOf(study)
     .filter(({ criterion, role }) => criterion.event === undefined && role !== 'measurement')
     .map(({ path: place }) => place)

@@ -43,7 +43,7 @@ const withStudy = (
 
 export async function request(path: string, options: Options & VocabularyOption): Promise<void> {
   const study = readStudy(path, await vocabularyFor(path, options))
-  warnOfCodes(study)
+  await warnOfCodes(study)
   const asked = { text: JSON.stringify(study), again: options.again === true }
   return withStudy(study.name, options, async (portal, own) => {
     const started =
