@@ -142,6 +142,13 @@ export class LabelGraph {
     )
   }
 
+  /** The packed level that a resource inherits if it cites these names. */
+  levelUnder(names: readonly string[]): number {
+    return names
+      .flatMap((name) => verticesOf(name, 'to'))
+      .reduce((level, vertex) => level | this.#level(vertex), 0)
+  }
+
   /** The level of each closed name and record id, for `lacks` of a merged account. */
   closedNames(): [term: string, level: number][] {
     return [...this.#levels].filter(

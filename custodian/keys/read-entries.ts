@@ -13,7 +13,12 @@ import { errorCode } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import type { RpcIndexPacks } from '../../primitives/rpc-types.ts'
 import { chunkCount, type BlobRef } from '../../privacy/blob.ts'
-import { entriesInPack, openEntry, type ServedEntry } from '../../privacy/packs/pack-format.ts'
+import {
+  descriptorKeyOf,
+  entriesInPack,
+  openEntry,
+  type ServedEntry,
+} from '../../privacy/packs/pack-format.ts'
 import type { PackKeyStore } from './pack-key-store.ts'
 
 /** Of a larger resource, only the descriptor is read. */
@@ -68,11 +73,18 @@ async function contentOf(
   return { descriptor, bytes: await entryContent(client, opened, RESOURCE_BYTES_MAX, { signal }) }
 }
 
+interface FoundEntry {
+  readonly entry: ChartEntry
+  readonly open: () => OpenedEntry
+  /** Leaves the body encrypted. */
+  readonly openDescriptor: () => Uint8Array
+}
+
 /** The entries whose key and ciphertext are there, by pack. `open` throws `PACK_DAMAGED`. */
 export async function* findEntries(
   parts: ReadParts,
   entries: readonly ChartEntry[],
-): AsyncGenerator<{ readonly entry: ChartEntry; readonly open: () => OpenedEntry }> {
+): AsyncGenerator<FoundEntry> {
   const { client, packs, signal } = parts
   const lists = [...groupBy(entries, (entry) => toHex(entry.pack.pack))]
   // Packs that follow each other are usually in the same compacted pack.
@@ -91,7 +103,10 @@ export async function* findEntries(
       const sealed = find?.(entry)
       if (key === undefined || sealed === undefined) return []
       const place = { record: sealed.record, version, pack, slot, key }
-      return [{ entry, open: () => ({ ...openEntry(pack, sealed, 'body', key), ...place }) }]
+      const open = (): OpenedEntry => ({ ...openEntry(pack, sealed, 'body', key), ...place })
+      const openDescriptor = (): Uint8Array =>
+        openEntry(pack, sealed, 'descriptor', descriptorKeyOf(key)).descriptor
+      return [{ entry, open, openDescriptor }]
     })
   }
   for (let from = 0; from < lists.length; from += PACKS_PER_REQUEST) {

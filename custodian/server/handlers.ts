@@ -201,7 +201,12 @@ export const HANDLERS: Handlers = {
   },
   async studyOutcomes(request, { client, keys, config, genomes }) {
     const { studyRows } = await import('../studies/rows.ts')
-    return studyRows({ client, packs: keys.packs, member: config.member, genomes }, request)
+    const { labels } = keys.patients
+    const tagKeyOf = (account: Uint8Array) => keys.tagKey(account)
+    return studyRows(
+      { client, packs: keys.packs, labels, tagKeyOf, member: config.member, genomes },
+      request,
+    )
   },
   countGenomes: (request, { genomes }) => genomes.count(request),
   genomeStatus: ({ subject }, { genomes }) => genomes.status(subject),

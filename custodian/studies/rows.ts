@@ -15,16 +15,17 @@ import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { flagsOfOutcome } from '../../datasets/studies/tallies.ts'
 import { parseVariant } from '../../datasets/studies/variant.ts'
 import { forEachBounded } from '../../primitives/bounded.ts'
-import { flagsOf } from '../../primitives/calls/chart-log.ts'
+import { flagsOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../primitives/calls/pack-labels.ts'
 import type { Genomes } from '../genomics/genomes.ts'
-import { readEntries, type ReadParts } from '../keys/read-entries.ts'
+import { readEntries } from '../keys/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 import { currentEntries } from '../search/read-items.ts'
 import type { RowsAnswer, RowsRequest } from '../../custodian-api/messages/studies.ts'
+import { readStayCopies, type StayParts } from './closed-stays.ts'
 
-interface Parts extends Omit<ReadParts, 'signal'> {
+interface Parts extends Omit<StayParts, 'signal'> {
   readonly member: number
   readonly genomes: Pick<Genomes, 'carries'>
 }
@@ -125,21 +126,22 @@ async function useOf(
  * undefined if one cannot be read.
  */
 async function readChart(
-  { client, packs }: Parts,
+  parts: Parts,
   account: Uint8Array,
   { privacy }: Study,
   today: string,
 ): Promise<PatientFacts | null | undefined> {
-  const { chart } = await followChartLog(client, account)
-  const entries = currentEntries(chart).filter((entry) => {
-    const flags = decodeFlags(flagsOf(entry))
-    const isPermitted = isWithinConfidentiality(flags.confidentiality, privacy.confidentiality)
-    return isPermitted && flags.class !== 'device' && flags.class !== 'genomic'
-  })
+  const { chart } = await followChartLog(parts.client, account)
+  const current = currentEntries(chart).filter(
+    (entry) => !['device', 'genomic'].includes(decodeFlags(flagsOf(entry)).class),
+  )
+  const isOpen = (entry: ChartEntry): boolean =>
+    isWithinConfidentiality(decodeFlags(flagsOf(entry)).confidentiality, privacy.confidentiality)
+  const entries = current.filter(isOpen)
   const signal = AbortSignal.timeout(TIMEOUT_MS.chart + TIMEOUT_MS.perEntry * entries.length)
   const resources: StoredResource[] = []
   let read = 0
-  for await (const { descriptor, bytes } of readEntries({ client, packs, signal }, entries)) {
+  for await (const { descriptor, bytes } of readEntries({ ...parts, signal }, entries)) {
     read++
     const { resourceType = '', codes, date, fullUrl } = descriptor
     const json = isRead(resourceType) ? resourceIn(bytes, resourceType) : undefined
@@ -149,5 +151,8 @@ async function readChart(
     resources.push({ json: coded, codes, date, fullUrl })
   }
   if (read !== entries.length) return undefined
-  return resources.length === 0 ? null : factsOf(resources, today)
+  if (resources.length === 0) return null
+  const closed = current.filter((entry) => !isOpen(entry))
+  const copies = await readStayCopies({ ...parts, signal }, account, closed, resources)
+  return copies && factsOf([...resources, ...copies], today)
 }

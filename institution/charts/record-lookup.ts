@@ -87,7 +87,7 @@ export async function hasRecords(client: Client, subject: Uint8Array): Promise<b
 
 /** Its tag is the same each time, and reveals nothing to a party without the tag key. */
 export function secretOf(
-  kind: 'resource' | 'content' | 'import' | 'link',
+  kind: 'resource' | 'content' | 'import' | 'link' | 'stay',
   parts: readonly (string | number)[],
 ): TagMeaning {
   const value = toHex(sha256(utf8Bytes(JSON.stringify(parts))))

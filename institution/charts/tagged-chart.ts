@@ -5,6 +5,7 @@ import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { REFERENCE_SYSTEM } from '../../interop/fhir/record.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
 import { isClosed, packLevel, unpackLevel } from '../../interop/fhir/spread.ts'
+import { carriedCopy } from '../../interop/labels/stay-copy.ts'
 import { topicsOf } from '../../interop/labels/verdict.ts'
 import { isDocumentOnly } from '../../interop/fhir/originals.ts'
 import { codingIn, keysOf } from '../../interop/updates/keys.ts'
@@ -141,7 +142,9 @@ export const jsonOf = ({ bytes }: { readonly bytes: Uint8Array }): Resource =>
   parseWithDecimals(Buffer.from(bytes).toString()) as Resource
 
 /** Raises a resource to a packed level, and through the custodian all that cites it. */
-export function atLeast<T extends PlannedResource>(resource: T, floor: number): T {
+export function atLeast<T extends PlannedResource>(given: T, floor: number): T {
+  const stayCopy = given.stayCopy && isClosed(floor) && carriedCopy(given.stayCopy)
+  const resource = stayCopy ? { ...given, stayCopy } : given
   const bits = packLevel(resource) | floor
   if (bits === packLevel(resource)) return resource
   const level = unpackLevel(bits)

@@ -2,9 +2,10 @@
  * Gives packed records the labels that an import would give them now. It works from the source's
  * files, because a stored resource lacks the labels that its sender put on the bundle.
  */
-import { topicFacets } from '../../interop/fhir/facets.ts'
+import { resolverOf, topicFacets } from '../../interop/fhir/facets.ts'
 import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { LEVEL_BY_SENSITIVITY, type Sensitivity } from '../../interop/fhir/sensitivity-table.ts'
+import { isClosed } from '../../interop/fhir/tally.ts'
 import { compareConfidentiality, type Confidentiality } from '../../interop/labels/verdict.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { flagsOf, newestOf, recordIdOf, tagsOf } from '../../primitives/calls/chart-log.ts'
@@ -17,6 +18,10 @@ import type { Institution } from '../core/institution.ts'
 import type { RecordScope } from '../charts/record-lookup.ts'
 import { withAllergyMark } from '../charts/resource-entry.ts'
 import { retry } from '../core/retry.ts'
+import { hasStayCopy, revokesStayCopy, stayCopyTag } from '../charts/stay-copies.ts'
+import { requireTagKey } from '../enrolment/identity-check.ts'
+import { ImportRun } from '../writes/import-run.ts'
+import type { ResourceDraft } from '../writes/pack-import.ts'
 import { levelOf, type StoredChart } from '../charts/stored-chart.ts'
 
 export interface RelabelOptions {
@@ -32,6 +37,8 @@ export interface RelabelResult {
     resource: string
     from: Confidentiality
     to: Confidentiality
+    /** It is a closed stay, which is stored again with a copy for studies. */
+    getsStayCopy?: true
   }[]
   /** Records that have other versions or other content, or are in format 1. */
   different: number
@@ -76,6 +83,19 @@ async function matchRecords(
   return matched
 }
 
+/** The tags of the copies that the files no longer allow, as after staff have set a minimum level. */
+function revokedCopies(
+  chart: StoredChart,
+  scope: RecordScope,
+  resources: readonly PlannedResource[],
+): Set<string> {
+  const entries = resources.flatMap((each) => {
+    const stored = chart.find(scope, each).packed.slice(-1)
+    return stored.filter((entry) => revokesStayCopy(scope.tags, each, entry))
+  })
+  return new Set(entries.map((entry) => toHex(stayCopyTag(scope.tags, entry))))
+}
+
 /** Safe to repeat. Records that are not among `resources` keep their levels and topics. */
 export async function relabelChart(
   parts: Pick<Institution, 'client' | 'door' | 'member'>,
@@ -85,7 +105,9 @@ export async function relabelChart(
 ): Promise<RelabelResult> {
   const memory = new EarlierLabels(scope, parts)
   const topics = new Set(topicTags(scope, SENSITIVITIES).map(toHex))
-  const outcome = await changeChart(parts, scope.subject, async (chart) => {
+  const { outcome, stays } = await changeChart(parts, scope.subject, async (chart) => {
+    const revoked = revokedCopies(chart, scope, resources)
+    const lackingCopy: ResourceDraft[] = []
     const result: RelabelResult = { changed: [], different: 0, unexplained: 0 }
     const matched = await matchRecords(chart, scope, resources, withoutTopic, result)
     const judged = matched.size > 0 ? await memory.replace([...matched.values()], isPreview) : []
@@ -98,21 +120,34 @@ export async function relabelChart(
       const record = recordIdOf(chart.log.chart, entry)
       const from = flags.confidentiality
       const to = (now ?? flags).confidentiality
-      const tags = tagsOf(entry).filter((tag) => !now || !topics.has(toHex(tag)))
+      const tags = tagsOf(entry)
+        .filter((tag) => !now || !topics.has(toHex(tag)))
+        .filter((tag) => !revoked.has(toHex(tag)))
       tags.push(...topicTags(scope, now?.sensitivities ?? []))
       if (!kinds.includes('instance') && /[RV]/.test(to)) tags.push(scope.tags.padding(record)[0]!)
       const next = withAllergyMark(
         { ...flags, confidentiality: to, record, tags, kinds },
         scope.tags,
       )
-      if (from === to && listed(next.tags) === listed(tagsOf(entry))) return []
-      result.changed.push({ record: toHex(record), resource: now?.resourceType ?? '', from, to })
-      return [next]
+      const isSame = from === to && listed(next.tags) === listed(tagsOf(entry))
+      // A descriptor cannot change, so the copy needs a new version of the same content.
+      const getsStayCopy = now?.stayCopy && isClosed(now) && !hasStayCopy(scope.tags, entry)
+      if (getsStayCopy) lackingCopy.push({ ...now, isChange: true, onlyAfter: entry.version })
+      if (isSame && !getsStayCopy) return []
+      const change = { record: toHex(record), resource: now?.resourceType ?? '', from, to }
+      result.changed.push({ ...change, ...(getsStayCopy && { getsStayCopy }) })
+      return isSame ? [] : [next]
     })
     if (!isPreview) await sendLabels(parts, chart, due)
-    return result
+    return { outcome: result, stays: lackingCopy }
   })
   if (isPreview || resources.length === 0) return outcome
+  if (stays.length > 0) {
+    const { subject, source } = scope
+    const tagKey = await requireTagKey(parts.door, subject)
+    const run = new ImportRun(parts, { source, indexSoon: true }, resolverOf(resources))
+    await run.storePacks({ subject, tagKey }, stays)
+  }
   // What cites a record whose level has risen follows it.
   await closeEntries(parts, scope, await memory.needs(), () => {})
   await retry(parts.client, () => parts.door.backUp(scope.subject))

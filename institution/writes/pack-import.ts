@@ -27,6 +27,7 @@ import { recordIdIn } from '../charts/record-names.ts'
 import { instanceOf, resourceEntry, taggerOf, withSummaryFlags } from '../charts/resource-entry.ts'
 import type { EntryContent, Tagger } from '../charts/resource-entry.ts'
 import { IMPORT_DEFAULTS } from '../core/retry.ts'
+import { revokesStayCopy, stayCopySealer } from '../charts/stay-copies.ts'
 import { latestVersion, readStoredChart } from '../charts/stored-chart.ts'
 import type { ChartRecord, PackParts, StoredChart } from '../charts/stored-chart.ts'
 import { SUMMARY_RULE } from '../charts/summary-rule.ts'
@@ -150,8 +151,13 @@ export async function planVersions(
           findKeys: async () => timeOf(clamp(earlier.resource)),
         }))
       const current = { confidentiality: resource.confidentiality, ...timeOf(clamp(resource)) }
+      // Like a higher level, this makes a new version of the same content.
+      const closesStay =
+        revokesStayCopy(scope.tags, resource, found.packed.at(-1)) &&
+        (await stored.live.at(-1)?.isSame())
       const isThere =
         !isChange &&
+        !closesStay &&
         (await hasPlace(
           current,
           [...stored.live, ...planned].slice(resource.isCurrent === true ? -1 : 0),
@@ -278,6 +284,7 @@ async function entriesOf(
 ): Promise<readonly PlannedEntry[]> {
   const { parts } = chart
   const { tagOf, entryOf } = entryMakerOf(parts, scope)
+  const withStayCopy = stayCopySealer(scope.tags, parts.client.random)
   const unlinked = plan.versions.map(({ changedMs, ...place }) => {
     const { resource, digest } = place.known
     const note = encodeNote({
@@ -285,10 +292,13 @@ async function entriesOf(
       changedMs: changedMs === undefined ? null : BigInt(Math.trunc(changedMs)),
     })
     const entry = entryOf(resource, resolve, by)
-    const tags = withFirstTags(entry.tags, chart.byId(place.record), place.known, tagOf)
+    const stored = chart.byId(place.record)
+    const tags = withFirstTags(entry.tags, stored, place.known, tagOf)
     // Without an id, this is the tag by which the patient can share it alone.
     const own = (resource.id ?? fullUrlOf(resource)) ? [] : scope.tags.padding(place.record)
-    const built = { ...entry, tags: [...tags, ...own.slice(0, 1)], ...place, note }
+    const plain = { ...entry, tags: [...tags, ...own.slice(0, 1)], ...place, note }
+    const { stayCopy }: Partial<PlannedResource> = resource
+    const built = stayCopy ? withStayCopy(plain, stayCopy, stored.packed.at(-1)) : plain
     return { ...built, descriptor: describe?.(resource, built) ?? built.descriptor }
   })
   const linked = unlinked.map((entry) => ({

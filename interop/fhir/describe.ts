@@ -1,6 +1,7 @@
 /** Everything about the resources of one bundle that does not depend on other files. */
 import { applicationOf } from '../../clinical/origin.ts'
 import type { Labeller } from '../labels/labeller.ts'
+import { stayCopyOf, type StayCopy } from '../labels/stay-copy.ts'
 import { compareConfidentiality, joinVerdicts, type Verdict } from '../labels/verdict.ts'
 import type { FhirResource } from './fhir-resource.ts'
 import { DOCUMENT_TYPES, findCitations, referenceNames, type Citations } from './citations.ts'
@@ -13,7 +14,7 @@ import { isLasting, nameResources, requestedName, type Naming } from './names.ts
 import type { Mention } from './patients.ts'
 import { areTwoServers, fullName, indexReferences } from './references.ts'
 import type { RawResource } from './source.ts'
-import { packLevel } from './spread.ts'
+import { isClosed, packLevel } from './spread.ts'
 import {
   findMentions,
   findSubject,
@@ -41,6 +42,7 @@ export interface Described extends Citations {
   readonly verdict: Verdict
   /** What stands under `labelledAs`. */
   readonly senderVerdict: Verdict | undefined
+  readonly stayCopy: StayCopy | undefined
   /** Its attachments that are a Binary of another file, if that file is there. */
   readonly awaited: readonly { readonly name: string; readonly path: string }[]
 }
@@ -87,6 +89,10 @@ export function describeResources(
     })
     const bundleVerdict = at === 0 ? judgeBundle([raw], labeller) : ofEntries
     const citations = findCitations({ ...citable, resource: withTrustedNames(resource) }, resolve)
+    const citationsOf = (part: JsonObject): Citations =>
+      findCitations({ ...citable, resource: part, links: linksOf(part) }, resolve)
+    const mayHaveCopy =
+      resourceType === 'Encounter' && !(bundleVerdict && isClosed(packLevel(bundleVerdict)))
     return {
       raw,
       description: descriptions[at]!,
@@ -95,6 +101,7 @@ export function describeResources(
       mentions: findMentions(items[at]!, scope),
       verdict: bundleVerdict === undefined ? own : joinVerdicts(own, bundleVerdict),
       senderVerdict: citations.labelledAs.length > 0 ? judgeHeading(citable, labeller) : undefined,
+      stayCopy: mayHaveCopy ? stayCopyOf(resource, labeller, citationsOf) : undefined,
       awaited,
       ...citations,
     }

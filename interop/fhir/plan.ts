@@ -1,6 +1,7 @@
 /** The plan of an import: its patients, and each resource with its owner, name and final verdict. */
 import type { Conversion } from '../conversion.ts'
 import type { Labeller } from '../labels/labeller.ts'
+import type { StayCopy } from '../labels/stay-copy.ts'
 import { topicsOf, type Verdict } from '../labels/verdict.ts'
 import type { Validator } from '../validation/validate.ts'
 import type { FhirResource } from './fhir-resource.ts'
@@ -60,6 +61,8 @@ export interface PlannedResource extends FhirResource, Naming, ResourceSummary {
   readonly cites: readonly string[]
   /** What to remember for later imports of this patient, and pass to them as `earlier`. */
   readonly leaves: readonly NamedVerdict[]
+  /** Of an Encounter: what studies read in its place if secondary diagnoses close it. */
+  readonly stayCopy?: StayCopy | undefined
 }
 
 /** A message or C-CDA document of the input. */
@@ -315,6 +318,7 @@ export class ImportPlan {
       const level = unpackLevel(bits)
       const source = loaded[graph.raisedBy(at) ?? -1]
       const { names = [], level: senderBits = 0 } = head.labelled ?? {}
+      const stayCopy = this.#decisions.stayCopyOf(row, head)
       return {
         ...body.description,
         ...this.#withDrugCodes(row, body.description),
@@ -325,6 +329,7 @@ export class ImportPlan {
         topics: topicsOf(level.sensitivities),
         ...(bits !== planned && { follows: source ? nameOf(source.head) : 'an earlier import' }),
         ...(head.order === 'converted' && { isConverted: true }),
+        ...(stayCopy && { stayCopy }),
         bytes: store.bytes(row),
         citedAs: head.citedAs,
         cites: citesOf(each),

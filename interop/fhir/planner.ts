@@ -7,6 +7,7 @@ import { SteleError } from '../../primitives/error.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 import { SHARED_TYPES } from '../labels/elements.ts'
 import type { Labeller } from '../labels/labeller.ts'
+import type { StayCopy } from '../labels/stay-copy.ts'
 import { describeResources, MentionList, type Described } from './describe.ts'
 import { Citers } from './citers.ts'
 import { Column, combineHashes, HashIndex, hashText } from './hash-index.ts'
@@ -78,6 +79,8 @@ export interface Decisions {
   readonly lacksBinary: Uint8Array
   /** The rows of each resource that has several versions, newest first. */
   readonly versions: readonly (readonly number[])[]
+  /** The copy of a stay for studies, unless another resource of the import rules it out. */
+  readonly stayCopyOf: (row: number, head: Head) => StayCopy | undefined
   /** Why the files cannot be stored as they are. */
   readonly refusal: SteleError | undefined
 }
@@ -100,6 +103,10 @@ export class Planner {
   readonly #leftOut = new Set<number>()
   /** The rows of each resource that has several versions, under its last row. */
   readonly #versions = new Map<number, number[]>()
+  /** The hashed names of the stays that are closed as a whole in any of their rows. */
+  readonly #closedStays = new Set<number>()
+  /** The names of the places and people that their sender has closed. No chart may know them. */
+  readonly #closedProviders = new Set<string>()
   #valueCount = 0
   #isAllConverted = true
   #refusal: SteleError | undefined
@@ -163,6 +170,10 @@ export class Planner {
       ),
       lacksBinary,
       versions: [...this.#versions.values()].map((rows) => this.#newestFirst(rows)),
+      stayCopyOf: (row, { stayCopy }) => {
+        const isAtClosedPlace = stayCopy?.guards.some((name) => this.#closedProviders.has(name))
+        return isAtClosedPlace || this.#closedStays.has(this.#names.get(row)) ? undefined : stayCopy
+      },
       refusal: this.#refusal ?? (isPart ? undefined : this.#nothingToRoute(owners)),
     }
   }
@@ -214,6 +225,7 @@ export class Planner {
       ...(verdict.reasons.length > 0 && { reasons: verdict.reasons }),
       ...(verdict.unjudged.length > 0 && { unjudged: verdict.unjudged }),
       ...(awaited.length > 0 && { awaited }),
+      ...(described.stayCopy && { stayCopy: described.stayCopy }),
       ...(isClosed(senderLevel) && {
         labelled: { names: described.labelledAs, level: senderLevel },
       }),
@@ -229,6 +241,10 @@ export class Planner {
     if (raw.isLeftOut === true) this.#leftOut.add(row)
     if (awaited.length > 0) this.#awaiting.push(row)
     if (isClosed(senderLevel)) this.#labelled.push(row)
+    if (isClosed(senderLevel) && DIRECTORY_TYPES.has(type))
+      for (const name of described.labelledAs) this.#closedProviders.add(name)
+    if (type === 'Encounter' && !head.stayCopy && isClosed(packLevel(verdict)))
+      this.#closedStays.add(this.#names.get(row))
   }
 
   #findOwners({ patients }: ResolvedPatients, patientsOf: (row: number) => number[]): Int32Array {

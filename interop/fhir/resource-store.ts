@@ -1,4 +1,5 @@
 /** Keeps what is known of each resource of an import outside the heap, until it is asked for. */
+import type { StayCopy } from '../labels/stay-copy.ts'
 import type { Reason, Unjudged } from '../labels/verdict.ts'
 import type { Description } from './describe.ts'
 import { Column } from './hash-index.ts'
@@ -36,6 +37,8 @@ export interface Head extends SourcePosition {
   readonly order?: 'newest-first' | 'oldest-first' | 'converted'
   /** A hash of its main code and date, which a correction seldom changes. */
   readonly gist: number
+  /** Use `Decisions.stayCopyOf`, which also knows the other resources. */
+  readonly stayCopy?: StayCopy
 }
 
 /** What storing needs besides. */

@@ -16,6 +16,7 @@ import { claim } from '../e2e/tombstone-steps.ts'
 import { eventually } from '../helpers/dev.ts'
 import { skipDelay } from '../helpers/erasure.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { closedStaySteps } from './closed-stay-steps.ts'
 import { generateExport, KNOWN, levelIn, NEWCOMERS, SKIPPED } from './export.ts'
 import { holdUploads, openRoutes } from './routes.ts'
 
@@ -180,3 +181,5 @@ for (const { route, send, space, lines, patients, accounts, empty } of cases) {
     t.same(await named('erased'), [], 'the erased patient stays out')
   })
 }
+
+await closedStaySteps(t, net, routes, seed)

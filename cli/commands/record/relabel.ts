@@ -106,10 +106,12 @@ async function relabel(options: Options): Promise<void> {
 }
 
 function report(account: string, { changed, different, unexplained }: RelabelResult): void {
-  const rows = changed.map(({ record, resource, from, to }) => [
+  const rows = changed.map(({ record, resource, from, to, getsStayCopy }) => [
     record,
     resource || '-',
-    from === to ? `${to}, new tags` : `${from} to ${to}`,
+    from === to
+      ? `${to}, ${getsStayCopy ? 'new version for studies' : 'new tags'}`
+      : `${from} to ${to}`,
   ])
   if (rows.length > 0) print(`Account ${account}\n${table([['RECORD', 'TYPE', 'LEVEL'], ...rows])}`)
   const note = (count: number, why: string): void => {

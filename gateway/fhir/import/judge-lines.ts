@@ -72,12 +72,13 @@ export async function judgeLines(
     await rest()
   }
   // The planner would refuse the whole part for a repeated id. `refusedRepeats` refuses only lines.
-  const { graph, owners, lacksBinary } = planner.finish()
+  const { graph, owners, lacksBinary, store, stayCopyOf } = planner.finish()
   return rows.map((row, at) => ({
     ...lines[at]!,
     owner: owners[row]!,
     floor: isClosed(graph.levelOf(row)) ? graph.levelOf(row) : 0,
     hasItsFiles: lacksBinary[row] === 0,
+    hasStayCopy: stayCopyOf(row, store.head(row)) !== undefined,
   }))
 }
 

@@ -42,9 +42,9 @@ export async function storeLines(
   for (const { bytes } of lines) imported.push(await writeOfLine(caller, bytes))
   const writes = imported.map(({ write }) => write)
   const patientAt = lines.findIndex(({ kind }) => kind === 'patient')
-  lines.forEach(({ floor, hasItsFiles, owner }, at) => {
+  lines.forEach(({ floor, hasItsFiles, hasStayCopy, owner }, at) => {
     const patient = owner === lines[patientAt]?.owner ? writes[patientAt] : undefined
-    writes[at]!.inExport = { floor, hasItsFiles, patient }
+    writes[at]!.inExport = { floor, hasItsFiles, hasStayCopy, patient }
   })
   const store = () => transact(context, caller, writes, { isAtomic: false, isImport: true })
   const written = await around(writes, store).finally(() =>

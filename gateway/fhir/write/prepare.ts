@@ -190,12 +190,14 @@ export class Preparation {
     const joins = write.type === 'Patient' && target.place.packed.at(-1)?.state === 'live'
     // A level may have come from a bundle or an importer's option, which the content does not show.
     const { stored, scope } = target.chart
-    const floor =
-      write.patches || write.isCopy || author
-        ? new TaggedChart(stored, scope).levelUnder(resource.name)
-        : write.inExport?.floor
+    const keepsLevel = write.patches || write.isCopy || author
+    const floor = keepsLevel
+      ? new TaggedChart(stored, scope).levelUnder(resource.name)
+      : write.inExport?.floor
     return {
       ...(floor ? atLeast(resource, floor) : resource),
+      ...(write.inExport &&
+        !keepsLevel && { stayCopy: write.inExport.hasStayCopy ? resource.stayCopy : undefined }),
       ...(joins && { joins: write.isUpdate ? 'update' : 'create' }),
       ...(this.#parts.isDocument &&
         write.type === 'Composition' && { madeInto: this.#entriesOf(target) }),

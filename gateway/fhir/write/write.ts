@@ -23,6 +23,8 @@ export interface ExportVerdict {
   readonly floor: number
   /** The export holds each Binary that it attaches, so `floor` covers their content. */
   readonly hasItsFiles: boolean
+  /** It is a stay, and nothing in the export rules out its copy for studies. */
+  readonly hasStayCopy: boolean
 }
 
 export interface Write {

@@ -4,6 +4,9 @@ import { join } from 'node:path'
 import { readStudy } from '../../../cli/commands/study/check.ts'
 import { factsOf, isRead } from '../../../datasets/studies/facts.ts'
 import { readBundle } from '../../../interop/fhir/bundle.ts'
+import { planImport } from '../../../interop/fhir/plan.ts'
+import { memorySpool } from '../../../interop/fhir/resource-store.ts'
+import { isClosed } from '../../../interop/fhir/tally.ts'
 import { corpusPath } from '../../helpers/corpus.ts'
 
 export const TODAY = '2026-06-01'
@@ -20,8 +23,19 @@ export function syntheaBundles() {
 }
 
 /** With the codes and dates that an import would store. */
-export function factsOfBundle(text) {
-  const resources = readBundle(Buffer.from(text)).filter(({ resourceType }) => isRead(resourceType))
+export const factsOfBundle = (text) => factsOfResources(readBundle(Buffer.from(text)))
+
+/** Only from the resources that the importer leaves open. */
+export async function openFactsOf(text, labeller) {
+  const open = async function* () {
+    yield Buffer.from(text)
+  }
+  const plan = await planImport([{ name: 'bundle', open }], { labeller, spool: memorySpool() })
+  return factsOfResources(plan.allResources().filter((each) => !isClosed(each)))
+}
+
+function factsOfResources(all) {
+  const resources = all.filter(({ resourceType }) => isRead(resourceType))
   const stored = resources.map(({ bytes, codes, date, reference }) => {
     return { json: JSON.parse(Buffer.from(bytes)), codes, date, fullUrl: reference }
   })

@@ -1,0 +1,181 @@
+/**
+ * Makes the copy of an Encounter that a study reads if secondary diagnoses close the original.
+ *
+ * A cited diagnosis may arrive or be closed long after its stay. So every stay that such a diagnosis
+ * could close gets a copy, and the copy lists what must hold when a study uses it. This module
+ * judges the stay's own content, and `custodian/studies/closed-stays.ts` judges its references.
+ */
+import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
+import { PATIENT_LABEL, type Citations } from '../fhir/citations.ts'
+import { linksOf } from '../fhir/links.ts'
+import { isClosed, packLevel } from '../fhir/spread.ts'
+import type { Labeller } from './labeller.ts'
+
+export interface StayCopy {
+  /** The Encounter, with only the fields that studies read. */
+  readonly json: Json
+  /** The references to its principal diagnoses and its enclosing stay. The study must read them all. */
+  readonly needs: readonly unknown[]
+  /** The copy is void while any of these names is closed. */
+  readonly guards: readonly string[]
+  /** The names of its secondary diagnoses and its enclosing stay, which may close the original. */
+  readonly causes: readonly string[]
+  /** The packed level of the secondary diagnoses that the original states itself. */
+  readonly level: number
+  /** The original took its level from an earlier version, so that version must have had a copy. */
+  readonly isCarried?: boolean
+}
+
+/** `true` keeps a primitive value. */
+interface Shape {
+  readonly [field: string]: Shape | true
+}
+
+const CODING: Shape = { system: true, code: true }
+const CONCEPT: Shape = { coding: CODING }
+const PERIOD: Shape = { start: true, end: true }
+const IDENTIFIER: Shape = { system: true, value: true }
+const REFERENCE: Shape = { reference: true, identifier: IDENTIFIER }
+const CONDITION: Shape = {
+  resourceType: true,
+  id: true,
+  subject: { reference: true },
+  code: { coding: { ...CODING, extension: { url: true, valueCoding: CODING } } },
+  category: CONCEPT,
+  clinicalStatus: CONCEPT,
+  verificationStatus: CONCEPT,
+  onsetDateTime: true,
+  onsetPeriod: PERIOD,
+  abatementDateTime: true,
+  recordedDate: true,
+}
+const ENCOUNTER: Shape = {
+  resourceType: true,
+  id: true,
+  meta: { tag: CODING },
+  identifier: IDENTIFIER,
+  status: true,
+  class: CODING,
+  type: CONCEPT,
+  period: PERIOD,
+  partOf: REFERENCE,
+  reasonCode: CONCEPT,
+  reasonReference: REFERENCE,
+  diagnosis: { condition: REFERENCE },
+  hospitalization: { dischargeDisposition: CONCEPT },
+  contained: CONDITION,
+}
+
+function pick(value: unknown, shape: Shape | true): unknown {
+  if (shape === true) return typeof value === 'object' ? undefined : value
+  if (Array.isArray(value)) return value.map((each) => pick(objectOf(each), shape))
+  const json = objectOf(value)
+  const fields = Object.keys(shape).filter((field) => json[field] !== undefined)
+  return Object.fromEntries(fields.map((field) => [field, pick(json[field], shape[field]!)]))
+}
+
+/** In FHIR's diagnosis roles, in SNOMED CT and in words. */
+const PRINCIPAL_USE = /^(?:CC|8319008|63161005)$|princip|primary|\bmain\b|haupt/i
+const SECONDARY_USE = /^(?:CM|85097005)$|secondary|comorbid|neben/i
+
+const usesOf = (diagnosis: unknown): string[] =>
+  ['use.coding.code', 'use.coding.display', 'use.text'].flatMap((path) => textsAt(diagnosis, path))
+
+/** Where neither rank nor role tells, the first diagnosis of each role is a principal one. */
+function secondaryDiagnoses(stay: Json): unknown[] {
+  const roles = new Set<string | undefined>()
+  return valuesAt(stay, 'diagnosis').filter((diagnosis) => {
+    const uses = usesOf(diagnosis)
+    const rank = Number(objectOf(diagnosis)['rank'])
+    const isPrincipal = rank <= 1 || uses.some((use) => PRINCIPAL_USE.test(use))
+    const isSecondary =
+      rank > 1 || uses.some((use) => SECONDARY_USE.test(use)) || roles.has(uses[0])
+    if (isSecondary && !isPrincipal) return true
+    roles.add(uses[0])
+    return false
+  })
+}
+
+const LISTS = ['diagnosis', 'reasonCode', 'reasonReference', 'contained'] as const
+
+/** The stay's lists of diagnoses, each with only the items that pass. */
+const listsOf = (stay: Json, keeps: (item: unknown, list: string) => boolean): Json =>
+  Object.fromEntries(
+    LISTS.map((list) => [list, valuesAt(stay, list).filter((item) => keeps(item, list))]),
+  )
+
+const citedDiagnoses = (stay: Json): unknown[] =>
+  ['diagnosis.condition', 'reasonReference'].flatMap((path) => valuesAt(stay, path))
+
+const isCondition = (json: unknown): boolean => textAt(json, 'resourceType') === 'Condition'
+
+/** The items of `LISTS` that state or cite a secondary diagnosis. */
+function secondaryItems(stay: Json): Set<unknown> {
+  const items = new Set([
+    ...secondaryDiagnoses(stay),
+    ...valuesAt(stay, 'reasonCode').slice(1),
+    ...valuesAt(stay, 'reasonReference').slice(1),
+  ])
+  const citedIn = (json: Json): Set<string> => new Set(textsAt(citedDiagnoses(json), 'reference'))
+  const all = citedIn(stay)
+  const principal = citedIn(listsOf(stay, (item) => !items.has(item)))
+  for (const condition of valuesAt(stay, 'contained').filter(isCondition)) {
+    const name = `#${textAt(condition, 'id')}`
+    if (all.has(name) && !principal.has(name)) items.add(condition)
+  }
+  return items
+}
+
+/** A contained diagnosis that points at another record may be closed by that record. */
+const standsAlone = (condition: Json): boolean =>
+  !('identifier' in condition) &&
+  linksOf(condition).every(({ root }) => /^(?:subject|encounter)$/.test(root))
+
+/** Undefined if no secondary diagnosis can close the stay, or if other content of it is sensitive. */
+export function stayCopyOf(
+  stay: Json,
+  labeller: Labeller,
+  citationsOf: (stay: Json) => Citations,
+): StayCopy | undefined {
+  const secondary = secondaryItems(stay)
+  if (secondary.size === 0 && stay['partOf'] === undefined) return undefined
+  // The copy would lose an extension that changes the meaning of the rest.
+  if (valuesAt([stay, ...valuesAt(stay, 'contained')], 'modifierExtension').length > 0) return
+  const levelOf = (json: Json): number =>
+    packLevel(labeller.judge('Encounter', { ...json, resourceType: 'Encounter' }))
+
+  const rest = { ...stay, ...listsOf(stay, (item) => !secondary.has(item)) }
+  // A generated narrative only repeats the other fields, the secondary diagnoses among them.
+  const text = textAt(stay, 'text.status') === 'generated' ? undefined : stay['text']
+  if (isClosed(levelOf({ ...rest, text }))) return undefined
+
+  const open = listsOf(stay, (item, list) => {
+    if (list === 'contained' && !isCondition(item)) return false
+    if (!secondary.has(item)) return true
+    if (list === 'contained' && !standsAlone(objectOf(item))) return false
+    return !isClosed(levelOf({ [list]: [item] }))
+  })
+  const json = objectOf(pick({ ...stay, ...open }, ENCOUNTER))
+  if (isClosed(levelOf(json))) return undefined
+
+  const { cites, labelledAs } = citationsOf({ ...rest, partOf: undefined })
+  const needs = [...citedDiagnoses(rest), ...valuesAt(stay, 'partOf')]
+    .filter((each) => /^[^#]/.test(textAt(each, 'reference', 'identifier.value')))
+    .map((each) => pick(each, REFERENCE))
+  return {
+    json,
+    needs,
+    guards: [...cites.keys(), ...labelledAs, PATIENT_LABEL],
+    causes: [...citationsOf(stay).cites.keys()].filter((name) => !cites.has(name)),
+    level: levelOf(listsOf(stay, (item) => secondary.has(item))),
+  }
+}
+
+/**
+ * The copy of a version that takes over an earlier version's level. Reasons that were carried over
+ * are not judged by the institution's word lists again, so only the principal one stays.
+ */
+export function carriedCopy(copy: StayCopy): StayCopy {
+  const reasonCode = valuesAt(copy.json, 'reasonCode').slice(0, 1)
+  return { ...copy, json: { ...copy.json, reasonCode }, isCarried: true }
+}

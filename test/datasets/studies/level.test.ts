@@ -1,0 +1,82 @@
+// What a study on the ordinary consent leaves out, and how it says so.
+import fc from 'fast-check'
+import t from 'tap'
+import { listedCodes } from '../../../datasets/studies/criteria.ts'
+import { findingsOf, smallCohortText } from '../../../datasets/studies/findings.ts'
+import { demandLevelFits, textWithout } from '../../../datasets/studies/level.ts'
+import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { unreadFlag } from '../../../datasets/studies/tallies.ts'
+import { unreadWarnings } from '../../../datasets/studies/unread.ts'
+import { createLabeller } from '../../../interop/labels/labeller.ts'
+import { stayCopyOf } from '../../../interop/labels/stay-copy.ts'
+import { concept, DIABETES, stay, studyOf } from './one-patient.ts'
+
+const labeller = createLabeller()
+const DEPRESSION = 'http://hl7.org/fhir/sid/icd-10-cm|F32.9'
+const mixed = { event: 'diagnosis', codes: [DIABETES, DEPRESSION] }
+const withCohort = (cohort, more) =>
+  parseStudy(JSON.stringify({ ...studyOf({ kind: 'sex' }), cohort, ...more }))
+
+t.test('a study runs without its sensitive codes', async (t) => {
+  const inSet = (codes, own) =>
+    withCohort({ has: [{ codeSet: 'set', codes: own }] }, { codeSets: [{ name: 'set', codes }] })
+  for (const study of [
+    withCohort({ has: [mixed] }),
+    inSet(mixed.codes),
+    inSet([DEPRESSION], [DIABETES]),
+  ]) {
+    const unread = demandLevelFits(study, labeller)
+    t.strictSame(unread, [DEPRESSION])
+    t.strictSame(listedCodes(parseStudy(textWithout(study, unread))), [DIABETES])
+    const site = { day: '2026-01-01', counts: [], flags: unread.map(unreadFlag) }
+    const { warnings, matches } = findingsOf(study, [site], [])
+    t.match(warnings[0], /runs without these sensitive codes of cohort.has.0: .*F32.9/)
+    t.strictSame(matches, [{ code: DIABETES, patients: null }], 'an unread code has no count')
+  }
+})
+
+t.test('every negative position is warned of', async (t) => {
+  for (const [cohort, isExclusion] of [
+    [{ has: [mixed] }, false],
+    [{ lacks: [mixed] }, true],
+    [{ has: [{ none: [mixed] }] }, true],
+    [{ has: [{ ...mixed, atMost: 1 }] }, true],
+    [{ lacks: [{ none: [mixed] }] }, false],
+  ]) {
+    const [first] = unreadWarnings(withCohort(cohort), [DEPRESSION])
+    t.equal(first.startsWith('The exclusion'), isExclusion, JSON.stringify(cohort))
+  }
+})
+
+t.test('a small cohort at level R is put down to the consent', async (t) => {
+  const study = withCohort({ has: [mixed] }, { privacy: { confidentiality: 'R' } })
+  const tallies = { removed: new Map([['cohort.has.0', 5]]), flags: [] }
+  const text = smallCohortText(study, tallies, { cohort: 0, needed: 2 })
+  t.match(text, 'needs a consent to sensitive records')
+  t.notMatch(text, 'cohort.has.0')
+})
+
+t.test('the copy of a stay holds no sensitive code and no text in any shape', async (t) => {
+  const planted = fc.constantFrom(concept(DEPRESSION), { text: 'MARK' }, concept(DIABETES))
+  const item = fc.oneof(
+    planted,
+    planted.map((code) => ({ resourceType: 'Condition', id: 'c', code, note: [{ text: 'MARK' }] })),
+    fc.nat(3).map((rank) => ({ rank, condition: { reference: '#c', display: 'MARK' } })),
+    fc.jsonValue({ maxDepth: 2 }),
+  )
+  const field = fc.constantFrom(
+    'reasonCode',
+    'diagnosis',
+    'contained',
+    'type',
+    'extension',
+    'partOf',
+  )
+  const fields = fc.dictionary(field, fc.oneof(item, fc.array(item, { maxLength: 3 })))
+  const uncited = () => ({ cites: new Map(), labelledAs: [] })
+  const copies = fc
+    .sample(fields, { seed: 64, numRuns: 1000 })
+    .flatMap((each) => stayCopyOf({ ...stay('2020-01-01'), ...each }, labeller, uncited) ?? [])
+  t.ok(copies.length > 100)
+  t.notMatch(JSON.stringify(copies), /MARK|F32/)
+})
