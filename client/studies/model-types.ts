@@ -48,4 +48,6 @@ export interface FittedModel extends StudyModel {
   readonly incomplete: number | null
   readonly rounds: number
   readonly terms: readonly ModelTerm[]
+  /** What could mislead, such as a code that hardly any patient has. */
+  readonly warnings?: readonly string[]
 }

@@ -248,6 +248,12 @@ export interface StudyRisk {
   readonly before: { readonly highest: number; readonly average: number }
   /** The bound that the table must meet. A series has noise instead. */
   readonly after?: { readonly highest: number }
+  /** For a model, whose risks above are zero: the patients with every value, and their events. */
+  readonly model?: {
+    readonly complete: number
+    readonly events?: number
+    readonly parameters: number
+  }
   /** The average risk if that column were left out, the most telling column first. */
   readonly drivers: readonly { readonly column: string; readonly averageWithout: number }[]
   readonly warnings: readonly string[]

@@ -23,7 +23,7 @@ export interface SiteCount {
  * A study with the same cohort, and none of the researcher's columns. Cells are made only for the
  * cohort, so a cell that fails or takes long would tell without noise that somebody is in it.
  */
-export function cohortOnly(study: Study): Study {
+export function cohortOnly({ model: _model, ...study }: Study): Study {
   const columns: StudyColumn[] = [{ name: 'person', kind: needsAge(study) ? 'age' : 'sex' }]
   // Such a window removes the patients whose index event has no end.
   if (leavesOf(study).some(({ criterion }) => criterion.window?.anchor === 'end')) {

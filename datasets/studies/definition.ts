@@ -31,6 +31,8 @@ export function definitionOf(study: Study): LabelledDefinition {
   const { columns, privacy, sites, series } = study
   const attributes = columns.map((column): AttributeDefinition => {
     const base = { name: column.name, type: 'categorical' } as const
+    // A model publishes no column, so its values need no list.
+    if (study.model !== undefined) return { ...base, role: 'sensitive' }
     if (!isQuasiIdentifier(column)) return { ...base, role: 'sensitive', order: valuesOf(column) }
     const hierarchy = hierarchyFromPaths(column.name, pathsOf(column))
     return { ...base, role: 'quasi-identifier', hierarchy }

@@ -17,6 +17,12 @@ export const STUDY_ERRORS = {
   STUDY_COHORT_LARGE: 'A site has more patients in the cohort than a study can take. Narrow it.',
   STUDY_BUDGET_SPENT:
     'A series has spent its privacy budget, or a table would single out people more often than `privacy.overlaps` allows. A larger budget needs new approvals. For a cohort count, only the site can raise `cohortCounts`.',
+  STUDY_MODEL_SMALL:
+    'A model has too few patients or events, or a coefficient would describe fewer than k patients. Remove the column that the message names, or widen the cohort.',
+  STUDY_MODEL_OVERLAP:
+    "A model's patients, or one of its columns, differ from an earlier model's by 1 to k − 1. Use the same patients and values, or a cohort that differs by at least k.",
+  STUDY_MODEL_UNSTABLE:
+    'A model has no finite or no unique estimate, or did not converge. Remove the column that the message names.',
   STUDY_REWARD_REFUSED:
     "The study's reward is above `studyRewardMax` of the researcher's gateway or above the institution's balance, or the coin is off. Nothing was released.",
   STUDY_RECORDS_UNREADABLE:

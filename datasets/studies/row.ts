@@ -97,7 +97,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
     const cellOf = (column: StudyColumn): Cell => {
       switch (column.kind) {
         case 'age':
-          return ageBand(years!)
+          return study.model ? String(years) : ageBand(years!)
         case 'sex':
           return ['female', 'male'].find((sex) => sex === patient['gender']) ?? OTHER
         case 'region':

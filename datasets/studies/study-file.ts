@@ -6,6 +6,7 @@ import type { Study, StudyCodeSet, StudyColumn } from '../../client/studies/stud
 import { parseYaml } from '../../host/yaml.ts'
 import { QUERY_LIMITS } from '../../primitives/calls/aggregate-query.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { checkModel } from '../models/check-model.ts'
 import { checkCriteria, demand, invalid, isDay, isDistinct, isPlain } from './check-criteria.ts'
 import { isQuasiIdentifier, NO_CATEGORY, OTHER, placesOf, valueCount } from './columns.ts'
 import { criteriaOf } from './criteria.ts'
@@ -15,6 +16,8 @@ import { parseVariant } from './variant.ts'
 /** Sites add up one count for each class and each combination of published values. */
 export const COMBINATIONS_MAX = 50_000
 const VALUES_MAX = 2_000
+/** A model lists no values, so its numbers can be as fine as the records have them. */
+const MODEL_STEPS_MAX = 1e9
 
 const closed = <P extends TProperties>(properties: P, options: object = {}): TObject<P> =>
   Type.Object(properties, { additionalProperties: false, ...options })
@@ -137,6 +140,9 @@ const schema = closed({
       budget: Type.Number({ minimum: 0.01, maximum: 4_000 }),
     }),
   ),
+  model: Type.Optional(
+    closed({ kind: Type.Enum(['linear', 'logistic', 'cox']), outcome: line(40) }),
+  ),
   waitDays: Type.Number({ exclusiveMinimum: 0, maximum: 28, default: 14 }),
   reward: Type.Optional(closed({ coins: Type.Integer({ minimum: 1, maximum: 1e12 }) })),
 })
@@ -164,7 +170,8 @@ export function parseStudy(text: string, load?: LoadCodeSet): Study {
     sites: written.sites.toSorted((a, b) => a - b),
     ...(codeSets && { codeSets }),
   } as unknown as Study
-  written.columns.forEach((each, at) => checkColumn(each, `columns.${at}`))
+  const stepsMax = study.model ? MODEL_STEPS_MAX : VALUES_MAX
+  written.columns.forEach((each, at) => checkColumn(each, `columns.${at}`, stepsMax))
   for (const each of criteriaOf(study)) (each.criterion as { codes?: unknown }).codes ??= []
   const { sites, cohort, columns, title, description } = study
   demand(isDistinct(sites), 'sites', 'must name each member once')
@@ -177,7 +184,8 @@ export function parseStudy(text: string, load?: LoadCodeSet): Study {
   const readsGenomes = columns.some(({ kind }) => kind === 'variant')
   const isLow = readsGenomes && study.privacy.confidentiality === 'N'
   demand(!isLow, 'privacy.confidentiality', 'must be R, because genomes are sensitive')
-  if (study.series === undefined) checkTable(study)
+  if (study.model !== undefined) checkModel(study, study.model)
+  else if (study.series === undefined) checkTable(study)
   else checkSeries(study, study.series)
   const size = JSON.stringify(study).length
   demand(
@@ -233,7 +241,7 @@ function readFields(text: string): Written {
   }
 }
 
-function checkColumn(written: Written['columns'][number], path: string): void {
+function checkColumn(written: Written['columns'][number], path: string, stepsMax: number): void {
   const { name: _name, kind, ...fields } = written
   const { needs = [], takes = [] } = FIELDS[kind]
   const allowed = [...needs, ...takes]
@@ -260,7 +268,7 @@ function checkColumn(written: Written['columns'][number], path: string): void {
     demand(from >= 0, `${path}.window.from`, 'must not lie before the index event')
     const isWhole = Number.isInteger(step) && step > 0 && to % step === 0
     demand(isWhole, `${path}.step`, 'must be a number of days that divides window.to')
-    demand(to / step <= VALUES_MAX, path, `may have at most ${VALUES_MAX} steps`)
+    demand(to / step <= stepsMax, path, `may have at most ${stepsMax} steps`)
   }
   if (each.kind !== 'measurement') return
   const { min, max, step, unit } = each
@@ -269,7 +277,7 @@ function checkColumn(written: Written['columns'][number], path: string): void {
   demand(placesOf(each) <= 6, path, 'may have at most six decimal places')
   const steps = (max - min) / step
   demand(Math.abs(steps - Math.round(steps)) < 1e-6, path, 'needs whole steps from min to max')
-  demand(steps <= VALUES_MAX, path, `may have at most ${VALUES_MAX} steps`)
+  demand(steps <= stepsMax, path, `may have at most ${stepsMax} steps`)
 }
 
 function checkLabels(labels: readonly string[], reserved: string, path: string): void {

@@ -37,10 +37,10 @@ export function criterionText(criterion: StudyCriterion): string {
   return joined([eventsText(criterion), remark && `(${remark})`])
 }
 
-export function columnText(column: StudyColumn, { cohort }: Study): string {
+export function columnText(column: StudyColumn, { cohort, model }: Study): string {
   switch (column.kind) {
     case 'age':
-      return `age${cohort.index ? ' at the index event' : ''}, in bands of five years or more`
+      return `age${cohort.index ? ' at the index event' : ''}, in ${model ? 'years' : 'bands of five years or more'}`
     case 'sex':
       return 'sex'
     case 'region':

@@ -3,6 +3,7 @@ import { EventEmitter, once } from 'node:events'
 import { getDirectories } from '../../client/actions/get-directories.ts'
 import { provenStanding } from '../../client/portal/standing.ts'
 import type { OfferedStudy, StudyRisk } from '../../client/studies/study-types.ts'
+import { modelRisk } from '../../datasets/models/risk.ts'
 import { studyId, type Offer } from '../../datasets/studies/definition.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { dataWarnings } from '../../datasets/studies/findings.ts'
@@ -139,7 +140,7 @@ export async function assessRisk(context: GatewayContext, offered: Offered): Pro
   const study = studyOf(offered)
   const { consenting, cohort, tallies } = await buildCohort(context, offered, periodNow(study))
   const rows = cohort.map(({ row }) => row)
-  const risk = riskOf(study, consenting, rows)
+  const risk = study.model ? modelRisk(study, consenting, rows) : riskOf(study, consenting, rows)
   if (tallies === undefined) return risk
   return { ...risk, warnings: [...risk.warnings, ...dataWarnings(study, tallies.flags)] }
 }

@@ -9,6 +9,7 @@ import { SteleError } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { refusalOf } from '../core/refusal.ts'
 import { institutionNames } from './studies-contract.ts'
+import { makeModel } from './run-model.ts'
 import { countNextWeek } from './run-series.ts'
 import { makeTable } from './run-table.ts'
 import { Run } from './run.ts'
@@ -60,6 +61,7 @@ export class Coordinator {
       waitingFor: run?.waitingFor ?? [],
       tables,
       ...(series && { series }),
+      ...(study.model && { models: requested.models ?? [] }),
     }
   }
 
@@ -80,14 +82,18 @@ export class Coordinator {
       run.nameOf = await institutionNames(this.#context)
       if (run.study.series !== undefined)
         return { weeks: [...requested.weeks, await countNextWeek(run, requested)] }
+      if (run.study.model !== undefined) {
+        const model = await makeModel(run, requested)
+        const notes = warningNotes(model.warnings, 'manifest').join('')
+        const message = `Model ${model.number} is ready, with ${model.patients} patients.${notes}`
+        return { models: [...(requested.models ?? []), model], end: { state: 'done', message } }
+      }
       const table = await makeTable(run, requested)
       const notes = table.emptyColumns.map(
         (name) => ` No row has a value for ${name}; check its code and unit.`,
       )
       const findings = await (await studyFiles(this.#context, 'findings')).get(table.release)
-      const { warnings = [] } = findings ?? {}
-      notes.push(...warnings.slice(0, WARNINGS_SHOWN).map((warning) => ` ${warning}`))
-      if (warnings.length > WARNINGS_SHOWN) notes.push(' The report has more warnings.')
+      notes.push(...warningNotes(findings?.warnings, 'report'))
       const message = `Table ${table.number} is ready, with ${table.rows} rows.${notes.join('')}`
       return { tables: [...requested.tables, table], end: { state: 'done', message } }
     } catch (error) {
@@ -101,6 +107,11 @@ export class Coordinator {
       return undefined
     }
   }
+}
+
+function warningNotes(warnings: readonly string[] = [], file: string): string[] {
+  const notes = warnings.slice(0, WARNINGS_SHOWN).map((warning) => ` ${warning}`)
+  return warnings.length > WARNINGS_SHOWN ? [...notes, ` The ${file} has more warnings.`] : notes
 }
 
 function endOf({ study }: Run, code: string, reason: string): NonNullable<Requested['end']> {

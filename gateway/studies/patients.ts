@@ -16,6 +16,10 @@ async function usesOf(
 ): Promise<number[]> {
   if (studyOf(offered).series !== undefined)
     return [...((await (await studyFiles(context, 'cases')).get(offered.id))?.times[account] ?? [])]
+  if (studyOf(offered).model !== undefined) {
+    const uses = (await (await studyFiles(context, 'models')).get(offered.id)) ?? []
+    return uses.filter(({ accounts }) => accounts.includes(account)).map(({ timeMs }) => timeMs)
+  }
   const times: number[] = []
   for (const release of offered.releases) {
     const places = await (await studyFiles(context, 'placed')).get(release)

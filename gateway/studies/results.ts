@@ -2,6 +2,7 @@
 import type { StudyFile, StudyStatus } from '../../client/studies/study-types.ts'
 import { readDocument } from '../../contracts/anonymization/document.ts'
 import { releaseOfForm } from '../../contracts/anonymization/release-forms.ts'
+import { modelFiles } from '../../datasets/models/model-files.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { seriesCsv } from '../../datasets/studies/series.ts'
 import { tableFiles, type TableFormat } from '../../datasets/studies/table-files.ts'
@@ -11,9 +12,11 @@ import { fromBase64, studyFiles } from './stores.ts'
 
 export async function resultFiles(
   context: GatewayContext,
-  { id, study, tables, series, message }: StudyStatus,
+  status: StudyStatus,
   { format, table: number }: { readonly format: TableFormat; readonly table?: number },
 ): Promise<StudyFile[]> {
+  const { id, study, tables, series, message } = status
+  if (study.model !== undefined) return modelFiles(status, format, number)
   if (series !== undefined && format !== 'csv')
     throw studyError('STUDY_NO_RESULT', 'a series comes as CSV only')
   if (series !== undefined && series.weeks.length > 0)

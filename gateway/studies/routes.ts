@@ -17,6 +17,7 @@ import { Jobs } from './jobs.ts'
 import { STEP_BYTES_MAX, STEP_METHOD, STEPS, type Step } from './steps.ts'
 import {
   lockedRewards,
+  modelValues,
   requestedStudies,
   studyFiles,
   studyRows,
@@ -83,6 +84,7 @@ export async function serveStudies(api: PortalApi, context: GatewayContext): Pro
   })
   context.keepSwept(
     studyRows(context),
+    modelValues(context),
     studyFiles(context, 'cases'),
     studyFiles(context, 'optOuts'),
   )

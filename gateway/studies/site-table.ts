@@ -12,6 +12,7 @@ import { claimRelease, type Origin } from '../../datasets/federated/claim.ts'
 import { openLine, type JointLine } from '../../datasets/federated/joint-channel.ts'
 import { jointMessage } from '../../datasets/federated/joint-messages.ts'
 import { runJoint } from '../../datasets/federated/joint-session.ts'
+import { modelFloor } from '../../datasets/models/risk.ts'
 import { remoteState } from '../../datasets/remote-state.ts'
 import { keptFile, sealPersons, selectionFile } from '../../datasets/federated/selection.ts'
 import type { KeptFile } from '../../datasets/federated/selection.ts'
@@ -30,28 +31,35 @@ import { errorCode } from '../../primitives/error.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { buildCohort, periodNow, secretUniform } from './cohort.ts'
 import { pack, unpack } from './files.ts'
+import { usablePatients } from './model-patients.ts'
 import { awaitLedger, demandApprovedTerms, sendOnce } from './studies-contract.ts'
 import { demandRewardLocked } from './rewards.ts'
 import type { ParamsOf, Results } from './steps.ts'
-import { studyFiles, studyOf, studyRows, toBase64, type Offered } from './stores.ts'
+import { studyFiles, studyOf, studyRows, toBase64, type Offered, type Rows } from './stores.ts'
 
 /** How long one message of another site may take, and how often a stop is noticed meanwhile. */
 const JOINT_WAIT_MS = 60_000
 const JOINT_SLICE_MS = 1_000
 
-/** Throws unless the request is the approved researcher's, for the approved table. */
+/**
+ * Throws unless the request is the approved researcher's, for the approved kind of result. A model's
+ * rows are not generalised, so no step of a table may ever get them.
+ */
 export async function approvedRequest(
   context: GatewayContext,
   offered: Offered,
   request: string,
+  result: 'table' | 'model' = 'table',
 ): Promise<ReleaseRequest> {
+  const { series, model } = studyOf(offered)
   const asked = await awaitLedger(context, (reader) =>
     reader.get(releaseRequests, fromHex(request)),
   )
   const isApproved =
     toHex(asked.dataset) === offered.id &&
     toHex(asked.requester) === offered.offer.requester &&
-    studyOf(offered).series === undefined
+    series === undefined &&
+    (model === undefined) === (result === 'table')
   if (!isApproved) throw studyError('STUDY_TERMS_DIFFER', 'the request is not for this study')
   await demandApprovedTerms(context, offered, asked.version)
   return asked
@@ -63,7 +71,8 @@ export async function select(
   { request }: ParamsOf<'select'>,
 ): Promise<Results['select']> {
   const { client, member } = context.institution
-  const asked = await approvedRequest(context, offered, request)
+  const isModel = studyOf(offered).model !== undefined
+  const asked = await approvedRequest(context, offered, request, isModel ? 'model' : 'table')
   await demandRewardLocked(context, studyOf(offered), request)
   const store = await studyFiles(context, 'selection')
   const { file, original, joint, flags } =
@@ -81,7 +90,11 @@ export async function select(
   }
   const matches = await (await studyFiles(context, 'matches')).get(offered.id)
   const findings = matches && flags && siteFindings(matches, flags)
-  return { selection: file, isComputed: joint !== undefined, ...(findings && { findings }) }
+  return {
+    selection: isModel ? '' : file,
+    isComputed: joint !== undefined,
+    ...(findings && { findings }),
+  }
 }
 
 async function buildSelection(
@@ -92,7 +105,7 @@ async function buildSelection(
 ): Promise<{ file: string; original: string; joint?: string; flags?: readonly string[] }> {
   const study = studyOf(offered)
   const { columns } = study
-  const needed = floorOf(study)
+  const needed = study.model ? modelFloor(study) : floorOf(study)
   const about = { request: fromHex(request), member: context.institution.member }
   const period = periodNow(study)
   const readMs = Date.now()
@@ -105,15 +118,17 @@ async function buildSelection(
       'STUDY_COHORT_SMALL',
       smallCohortText(study, tallies, { cohort: cohort.length, needed }),
     )
+  const used = study.model ? await usablePatients(context, study, cohort) : cohort
   const matches = await studyFiles(context, 'matches')
   if (tallies !== undefined && (await matches.get(offered.id)) === undefined) {
     const counts = noisyMatches(study, tallies.matches, secretUniform)
     await matches.put(offered.id, { day: period.until, counts, flags: tallies.flags })
   }
-  const { persons, kept, original } = sealPersons(cohort)
+  const { persons, kept, original } = sealPersons(used)
   const rows = pack(keptFile, { ...about, columns: columns.map(({ name }) => name), persons: kept })
-  const patients = cohort.map(({ person }) => toHex(person.account))
-  const stored = { file: rows, untilMs: Number(until), patients, readMs }
+  const patients = used.map(({ person }) => toHex(person.account))
+  const incomplete = cohort.length - used.length
+  const stored = { file: rows, untilMs: Number(until), patients, readMs, incomplete }
   await (await studyRows(context)).put(request, stored)
   const selection = {
     file: pack(selectionFile, { ...about, persons }),
@@ -124,9 +139,12 @@ async function buildSelection(
   return selection
 }
 
-export async function keptRows(context: GatewayContext, request: string): Promise<KeptFile> {
+export const keptRows = async (context: GatewayContext, request: string): Promise<KeptFile> =>
+  unpack(keptFile, (await storedRows(context, request)).file)
+
+export async function storedRows(context: GatewayContext, request: string): Promise<Rows> {
   const stored = await (await studyRows(context)).get(request)
-  if (stored !== undefined) return unpack(keptFile, stored.file)
+  if (stored !== undefined) return stored
   throw studyError(
     'STUDY_TERMS_DIFFER',
     'the site has no rows for this request; they have expired, or some were erased',

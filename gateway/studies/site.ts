@@ -7,6 +7,7 @@ import { badRequest, forbidden, Refusal } from '../core/refusal.ts'
 import { approvedStudy, receiveOffer } from './approvals.ts'
 import { attest, compare, overlap } from './site-checks.ts'
 import { count } from './site-count.ts'
+import { fit } from './site-model.ts'
 import { answer, contribute } from './site-series.ts'
 import { claim, compute, select } from './site-table.ts'
 import { STEPS, type ParamsOf, type Step } from './steps.ts'
@@ -26,6 +27,7 @@ const HANDLERS: { readonly [S in ApprovedStep]: Handler<S> } = {
   claim,
   overlap,
   compare,
+  fit,
   contribute,
   answer,
 }
@@ -74,6 +76,6 @@ export function asRefusal(error: unknown): unknown {
   if (cause === 'DATASET_CONSENT_ENDED')
     return new Refusal(422, cause, 'a selected patient has just withdrawn; request the study again')
   if (resultOf(error) !== undefined) return new Refusal(422, cause, `the ledger refused: ${cause}`)
-  const isExplained = /^(STUDY|DATASET|ANONYMIZATION|JOINT|AGGREGATE|DEFINITION)_/.test(cause)
+  const isExplained = /^(STUDY|DATASET|ANONYMIZATION|JOINT|MASK|AGGREGATE|DEFINITION)_/.test(cause)
   return isExplained ? new Refusal(422, cause, error.message) : error
 }

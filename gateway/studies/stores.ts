@@ -1,5 +1,6 @@
 /** What the gateway keeps about studies. Everything is encrypted on disk. */
 import type { Role } from '../../primitives/calls/attributes.ts'
+import type { FittedModel } from '../../client/studies/model-types.ts'
 import type {
   OfferedStudy,
   Study,
@@ -12,6 +13,7 @@ import type { Findings, SiteMatches } from '../../datasets/studies/findings.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { NO_PATIENTS, withoutErased, type Lifetime } from '../core/lifetime.ts'
 import type { Store } from '../core/store.ts'
+import type { ModelEnd } from './steps.ts'
 
 export const FILE_BYTES_MAX = 256 * 1024 * 1024
 
@@ -26,6 +28,7 @@ export interface Requested {
   readonly end?: Pick<StudyStatus, 'state' | 'message' | 'code'>
   readonly tables: readonly StudyTable[]
   readonly weeks: StudySeries['weeks']
+  readonly models?: readonly FittedModel[]
 }
 
 /** A study that asks for this institution's patients. */
@@ -37,6 +40,15 @@ export interface Offered extends Omit<OfferedStudy, 'study'> {
 
 export interface OwnedText {
   readonly offer: Pick<Offer, 'owner' | 'text'>
+}
+
+/** A model for which sums over these accounts have left the site. */
+export interface ModelUse {
+  readonly request: string
+  readonly timeMs: number
+  readonly k: number
+  readonly variableCount: number
+  readonly accounts: readonly string[]
 }
 
 /** Bytes are in base64. */
@@ -60,6 +72,10 @@ interface Files {
   readonly placed: Readonly<Record<string, number>>
   /** By release: this institution's parts of its comparisons. */
   readonly parts: readonly { readonly position: number; readonly part: string }[]
+  /** By study, oldest first. */
+  readonly models: readonly ModelUse[]
+  /** By study and request: how a model ended, for a coordinator that asks again. */
+  readonly fits: ModelEnd
   /** By `optOutKey`: the accounts that opted out. */
   readonly optOuts: readonly string[]
   /** By study: the last week that was answered, and when each account was counted as a case. */
@@ -77,6 +93,8 @@ const LIFETIMES: { readonly [Kind in keyof Files]: Lifetime<Files[Kind]> } = {
   document: { patientsOf: 'kept' },
   placed: { patientsOf: 'kept' },
   parts: NO_PATIENTS,
+  models: { patientsOf: 'kept' },
+  fits: NO_PATIENTS,
   optOuts: {
     patientsOf: (accounts) => accounts,
     without: (accounts, ended) => accounts.filter((account) => !ended.hasPatient(account)),
@@ -88,13 +106,22 @@ const LIFETIMES: { readonly [Kind in keyof Files]: Lifetime<Files[Kind]> } = {
 }
 
 /** Rows with their accounts. They are deleted once they are used, or at `untilMs`. */
-interface Rows {
+export interface Rows {
   readonly file: string
   readonly untilMs: number
   /** The ledger commits to all rows together, so an erasure in one of these charts deletes all. */
   readonly patients?: readonly string[]
   /** When the charts were read. An earlier erasure does not concern the rows. */
   readonly readMs?: number
+  /** For a model: how many more patients are in the cohort, but lack a value. */
+  readonly incomplete?: number
+}
+
+/** A model's variables for each account, with which the columns of later models are compared. */
+interface ModelValues {
+  readonly rows: Readonly<Record<string, readonly number[]>>
+  readonly readMs: number
+  readonly untilMs: number
 }
 
 export const requestedStudies = (context: GatewayContext): Promise<Store<Requested>> =>
@@ -118,6 +145,20 @@ export const studyRows = (context: GatewayContext): Promise<Store<Rows>> =>
       const { patients = [], readMs = 0, untilMs } = rows
       const isErased = patients.some((patient) => ended.erasedAtMs(patient) > readMs)
       return isErased || ended.hasTime(untilMs) ? undefined : rows
+    },
+  })
+
+/** By request. Any erasure in a patient's chart deletes her values. */
+export const modelValues = (context: GatewayContext): Promise<Store<ModelValues>> =>
+  context.store('studies-values', {
+    bytesMax: FILE_BYTES_MAX,
+    patientsOf: ({ rows }) => Object.keys(rows),
+    expiresAt: ({ untilMs }) => untilMs,
+    without(values, ended) {
+      const { rows, readMs, untilMs } = values
+      const left = Object.entries(rows).filter(([patient]) => ended.erasedAtMs(patient) <= readMs)
+      if (left.length === 0 || ended.hasTime(untilMs)) return undefined
+      return { ...values, rows: Object.fromEntries(left) }
     },
   })
 

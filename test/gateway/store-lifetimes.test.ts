@@ -78,6 +78,7 @@ const valuesOf = (patient, word) => ({
   'studies-cases': { [patient.slice(0, 8)]: { times: { [patient]: [1] } } },
   'studies-optouts': { [patient.slice(0, 8)]: [patient] },
   'studies-rows': { [word]: { patients: [patient], readMs: LATER, untilMs: LATER } },
+  'studies-values': { [word]: { rows: { [patient]: [1] }, readMs: LATER, untilMs: LATER } },
   'subscription-patients': { [word]: { [`patient.identifier=${word}`]: patient } },
   subscriptions: {
     [word]: { id: word, criteria: `Flag?patient.identifier=${word}`, grant: { profile: PROFILE } },

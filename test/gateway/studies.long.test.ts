@@ -21,6 +21,7 @@ import { GatewayContext } from '../../gateway/core/context.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
 import { studyFiles, valuesIn } from '../../gateway/studies/stores.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
+import { MODEL_PATIENTS, modelSteps } from '../datasets/models/on-network.ts'
 import { compareWithSql } from '../datasets/studies/on-network.ts'
 import { EXAMPLES, syntheaBundles } from '../datasets/studies/sources.ts'
 import { sqlRows } from '../datasets/studies/sql-rows.ts'
@@ -69,6 +70,12 @@ async function run(study) {
   await request(study)
   await Promise.all(study.sites.map((member) => decide(study.name, member)))
   return ended(study.name)
+}
+
+async function storesOf(member) {
+  const config = loadGatewayConfig(net.gateway(member).config)
+  const passphrase = readFileSync(join(net.folderOf(member), 'passphrase'), 'utf8').trim()
+  return new GatewayContext(config, { masterKey: await gatewayKeyOf(config, passphrase) })
 }
 
 /** Asks a site for a step, as `client`. */
@@ -306,9 +313,7 @@ await t.test('an erased patient is no longer known as a case', LONG, async (t) =
     net.institution(2),
     consenting.find(({ member }) => member === 2),
   )
-  const config = loadGatewayConfig(net.gateway(2).config)
-  const passphrase = readFileSync(join(net.folderOf(2), 'passphrase'), 'utf8').trim()
-  const context = new GatewayContext(config, { masterKey: await gatewayKeyOf(config, passphrase) })
+  const context = await storesOf(2)
   const isCase = async () =>
     (await valuesIn(studyFiles(context, 'cases'))).some(
       ({ times }) => toHex(client.signer().id) in times,
@@ -323,11 +328,14 @@ await t.test('an erased patient is no longer known as a case', LONG, async (t) =
   t.notOk(await eventually(isCase, (is) => !is))
 })
 
-// It adds patients, so it comes last.
+// These add patients, so they come last.
+const helpers = { at, request, decide, statusWhen, ended, run, step, storesOf }
+await modelSteps(t, { net, scene, before: VOLUNTEERS, ...helpers })
+
 await t.test('the rows of three studies equal those of an SQL query', { timeout: 0 }, async (t) => {
   const isFull = bySize({ usual: false, full: true })
   const size = isFull ? { perSite: 107, others: syntheaBundles() } : { perSite: 3 }
-  const files = await compareWithSql(t, net, { before: VOLUNTEERS, ...size })
+  const files = await compareWithSql(t, net, { before: VOLUNTEERS + MODEL_PATIENTS, ...size })
   if (!isFull) return
   const expected = sqlRows(files, new Date().toISOString().slice(0, 10))
   for (const each of EXAMPLES) {

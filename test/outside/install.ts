@@ -4,7 +4,7 @@ import { deployTool } from './deploy-tools.ts'
 import { installHapi, installIpsProfiles } from './hapi.ts'
 import { installLinkClient } from './health-link-steps.ts'
 import { installPrometheus } from './prometheus.ts'
-import { pythonWithClients, pythonWithFhirclient } from './python.ts'
+import { pythonWithClients, pythonWithFhirclient, pythonWithStatsmodels } from './python.ts'
 import { installSmartClient } from './smart-client.ts'
 
 const folders = await Promise.all([
@@ -14,6 +14,7 @@ const folders = await Promise.all([
   installSmartClient(),
   pythonWithClients(),
   pythonWithFhirclient(),
+  pythonWithStatsmodels(),
   installPrometheus(),
   deployTool('helm'),
   ...(hasRelease() ? RUNNING_RELEASES.map((release) => installRelease(release)) : []),

@@ -14,6 +14,9 @@ export const pythonWithPyx12 = (): Promise<string> => pythonWith(['pyx12==4.0.0'
 /** The `bin` folder of a venv whose `python` can import SMART's fhirclient. */
 export const pythonWithFhirclient = (): Promise<string> => pythonWith(['fhirclient==4.4.0'])
 
+/** The `bin` folder of a venv whose `python` can import statsmodels. */
+export const pythonWithStatsmodels = (): Promise<string> => pythonWith(['statsmodels==0.14.6'])
+
 async function pythonWith(packages: readonly string[]): Promise<string> {
   // A venv works only with the interpreter that made it.
   const python = execFileSync('python3', ['-c', 'import sys; print(sys.base_prefix, sys.version)'])

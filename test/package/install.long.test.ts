@@ -125,6 +125,7 @@ t.test('installed from a tarball', async (t) => {
     'examples/study/readmission.yaml',
     'examples/study/respiratory.yaml',
     'examples/study/stroke.yaml',
+    'examples/study/sugar-model.yaml',
     'examples/trial/protocol.yaml',
     'examples/trial/results.yaml',
     'node/stele',

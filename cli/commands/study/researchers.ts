@@ -50,7 +50,8 @@ export async function request(path: string, options: Options & VocabularyOption)
       options.anonymous === true
         ? await requestStudyAnonymously(own.client, asked, await anonymousOptionsOf(own, options))
         : await requestStudy(portal.client, portal.at, asked)
-    if (started.state === 'done') say('This study is done. Add --again for a new table.')
+    if (started.state === 'done')
+      say(`This study is done. Add --again for a new ${study.model ? 'fit' : 'table'}.`)
     await report(portal, started, options)
   })
 }

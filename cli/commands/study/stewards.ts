@@ -19,17 +19,8 @@ const headline = ({
 }: OfferedStudy): string =>
   `${study.name} (${id.slice(0, 8)}) from ${researcher}, ${institution}, ${dayText(receivedMs)}: ${decision}`
 
-function riskText({
-  consenting,
-  cohort,
-  unique,
-  before,
-  after,
-  drivers,
-  warnings,
-}: StudyRisk): string {
-  const figures = table([
-    ['your patients', `${consenting} consent, ${cohort} of them are in the cohort`],
+function tableRisk({ unique, before, after, drivers }: StudyRisk): string[][] {
+  return [
     [
       'risk before',
       `highest ${percent(before.highest)}, average ${percent(before.average)}; ${unique} are unique`,
@@ -42,6 +33,26 @@ function riskText({
       'risk after',
       after ? `at most ${percent(after.highest)}` : 'no rows leave, only counts with noise',
     ],
+  ]
+}
+
+const modelRisk = ({
+  complete,
+  events,
+  parameters,
+}: NonNullable<StudyRisk['model']>): string[][] => [
+  [
+    'in the model',
+    `${complete} with every value${events === undefined ? '' : `, ${events} events`}`,
+  ],
+  ['what leaves', `no rows, only counts and sums for at most ${parameters} coefficients`],
+]
+
+function riskText(risk: StudyRisk): string {
+  const { consenting, cohort, model, warnings } = risk
+  const figures = table([
+    ['your patients', `${consenting} consent, ${cohort} of them are in the cohort`],
+    ...(model ? modelRisk(model) : tableRisk(risk)),
   ])
   return [figures, ...warnings.map((warning) => `warning: ${warning}`)].join('\n')
 }

@@ -5,10 +5,12 @@ import type {
   StudyStatus,
   StudyWait,
 } from '../../../client/studies/study-types.ts'
+import { modelWords } from '../../../datasets/models/words.ts'
 import { stepsOf } from '../../../datasets/studies/criteria.ts'
 import { columnText, stepText } from '../../../datasets/studies/words.ts'
 import { table } from '../../support/output.ts'
 import { dayText } from '../../support/usage.ts'
+import { modelText } from './model-text.ts'
 
 const membersText = ({ codes, except = [] }: StudyCodeSet): string =>
   codesText(codes) + (except.length > 0 ? `; except ${codesText(except)}` : '')
@@ -38,6 +40,7 @@ export function studyText(study: Study): string {
     ['cohort', ['consenting patients', ...conditions].join(', ')],
     ...study.columns.map((column) => [`column ${column.name}`, columnText(column, study)]),
     ...(study.codeSets ?? []).map((each) => [`code set ${each.name}`, membersText(each)]),
+    ...(study.model ? [['model', modelWords(study)]] : []),
     ['privacy', `${protection}, records up to level ${privacy.confidentiality}`],
     ...(study.reward ? [['reward', `${study.reward.coins} coins for each table`]] : []),
   ])
@@ -53,7 +56,7 @@ export const progressText = ({ message, waitingFor }: StudyStatus): string =>
   [message, ...waitingFor.map(({ name, reason }) => `  ${name}: ${WAITS[reason]}`)].join('\n')
 
 export function statusText(status: StudyStatus): string {
-  const { id, study, state, tables, series } = status
+  const { id, study, state, tables, series, models = [] } = status
   const weeks = series?.weeks.length ?? 0
   return [
     `${study.name} (${id.slice(0, 8)}): ${state}`,
@@ -62,11 +65,14 @@ export function statusText(status: StudyStatus): string {
       ({ number, timeMs, rows, classes, smallestClass }) =>
         `table ${number}, ${dayText(timeMs)}: ${rows} rows in ${classes} groups of at least ${smallestClass}`,
     ),
+    ...models.map((model) => modelText(model, study.privacy.k)),
     ...(series
       ? [
           `weeks counted: ${weeks}; margin ±${series.margin}; epsilon ${series.epsilonSpent} of ${study.series!.budget} spent`,
         ]
       : []),
-    ...(tables.length + weeks > 0 ? [`next    stele study fetch ${study.name}`] : []),
+    ...(tables.length + models.length + weeks > 0
+      ? [`next    stele study fetch ${study.name}`]
+      : []),
   ].join('\n')
 }

@@ -1,0 +1,129 @@
+// Fits models at three hospitals, on the network of test/gateway/studies.long.test.ts.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { parse } from 'csv-parse/sync'
+import { addVolunteers, volunteerClient, volunteersOf } from '../../../cli/demo/volunteers.ts'
+import * as api from '../../../client/portal/index.ts'
+import { requestedStudies } from '../../../gateway/studies/stores.ts'
+import { bundleOf, isClose, KINDS, numbersOf, PATIENTS, PER_SITE, studyOf } from './patients.ts'
+import EXPECTED from './statsmodels.json' with { type: 'json' }
+
+const LONG = { timeout: 600_000 }
+const ROOT = join(import.meta.dirname, '../../..')
+/** Each site also gets one patient without a measurement. */
+export const MODEL_PATIENTS = PER_SITE + 1
+
+/** Each site has `before` volunteers already. Returns the new ones of the first site. */
+async function addPatients({ directory }, before) {
+  const sites = Map.groupBy(volunteersOf(before + MODEL_PATIENTS), ({ member }) => member)
+  for (const [member, volunteers] of sites) {
+    const own = [...PATIENTS.filter(({ site }) => site === member), { age: 50 }]
+    for (const [at, { id }] of volunteers.slice(before).entries())
+      writeFileSync(join(directory, 'volunteers', `${id}.fhir.json`), bundleOf(id, own[at]))
+  }
+  await addVolunteers(directory, before + MODEL_PATIENTS)
+  return sites.get(1).slice(before)
+}
+
+export async function modelSteps(
+  t,
+  { net, scene, before, at, request, decide, statusWhen, ended, run, step, storesOf },
+) {
+  let added
+  const clientOf = (index) => volunteerClient(net.institution(1), added.at(index))
+  const study = (...args) => scene.stele.run('study', ...args, '--as', 'lindqvist')
+
+  await t.test('each kind of model equals the pooled fit of statsmodels', LONG, async (t) => {
+    added = await addPatients(net.network, before)
+    for (const kind of KINDS) {
+      const { state, message, models } = await run(studyOf(kind))
+      t.equal(state, 'done', message)
+      t.hasStrict(models[0], { patients: PATIENTS.length, incomplete: null })
+      t.ok(isClose(numbersOf(models[0]), EXPECTED[kind]), kind)
+    }
+    const { files } = JSON.parse(await study('fetch', 'cox', '--json'))
+    const rows = parse(readFileSync(scene.stele.at(files[0])), { columns: true, cast: true })
+    t.ok(
+      isClose(
+        rows.map(({ ratio }) => ratio),
+        EXPECTED.cox.map(([estimate]) => Math.exp(estimate)),
+      ),
+    )
+    t.hasStrict(rows[1], {
+      term: 'sex=male',
+      level_patients: PATIENTS.filter(({ male }) => male).length,
+      events: PATIENTS.filter(({ event }) => event).length,
+    })
+  })
+
+  await t.test("a model's request gives no table and no accounts", LONG, async (t) => {
+    const { id } = await ended('cox')
+    const requested = await (await requestedStudies(await storesOf(4))).get(id)
+    const ask = (name, more) =>
+      step(net.institution(4).client, 1, name, {
+        study: id,
+        request: requested.run.request,
+        ...more,
+      })
+    await t.rejects(ask('claim', { selections: [] }), /not for this study/)
+    await t.rejects(ask('compute', { attempt: id }), /not for this study/)
+    t.equal((await ask('select')).value.selection, '')
+    const again = await ask('fit', { attempt: id, turn: 0, messages: [] })
+    t.equal(again.value.kind, 'fitted', 'and no further round')
+  })
+
+  await t.test("the guide's model is fitted although a site is killed", LONG, async (t) => {
+    const file = join(ROOT, 'examples/study/sugar-model.yaml')
+    t.ok(
+      readFileSync(join(ROOT, 'docs/researchers/models.md'), 'utf8').includes(
+        readFileSync(file, 'utf8'),
+      ),
+    )
+    await study('request', file)
+    await decide('sugar-model', 1)
+    const review = await scene.stele.run('study', 'review', 'sugar-model', '--as', 'weber')
+    t.match(review, /linear regression of hba1c on age, sex.*with every value.*not differential/s)
+    await Promise.all([decide('sugar-model', 2), decide('sugar-model', 3)])
+    await statusWhen('sugar-model', ({ message }) => !/approve|selecting/.test(message))
+    await net.restartGateway(1)
+    const status = await study('status', 'sugar-model', '--wait')
+    t.match(status, /Model 1 is ready.*sex=male against female/s)
+  })
+
+  await t.test(
+    'a model that differs from an earlier one by one patient is refused',
+    LONG,
+    async (t) => {
+      const { id } = await request(studyOf('linear', { name: 'one-less', sites: [1, 2] }))
+      await decide(id, 1)
+      await api.setStudyOptOut(await clientOf(0), at(1), { study: id, optOut: true })
+      await decide(id, 2)
+      t.match(await ended(id), {
+        code: 'STUDY_MODEL_OVERLAP',
+        message: /^Nothing was released.*earlier model by fewer than 5/,
+        models: { length: 0 },
+      })
+    },
+  )
+
+  await t.test('a patient sees the models that used her data', LONG, async (t) => {
+    const usesOf = async (client) =>
+      (await api.listPatientStudies(client, at(1))).flatMap((each) =>
+        each.usedMs.map(() => each.study.name),
+      )
+    t.strictSame((await usesOf(await clientOf(0))).sort(), [
+      'cox',
+      'linear',
+      'logistic',
+      'sugar-model',
+    ])
+    t.strictSame(await usesOf(await clientOf(-1)), [])
+  })
+
+  await t.test('one site can fit a model alone', LONG, async (t) => {
+    const columns = studyOf('linear').columns.filter(({ name }) => name !== 'sex')
+    const alone = studyOf('linear', { name: 'alone', sites: [3], cohort: { ageMin: 18 }, columns })
+    const { state, message } = await run(alone)
+    t.equal(state, 'done', message)
+  })
+}
