@@ -27,12 +27,21 @@ export function unreadWarnings(study: Study, unread: readonly string[]): string[
     codeListsOf(study, criterion).some((codes) => codes.some((code) => dropped.has(code))),
   )
   const exclusions = affected.filter(({ isExclusion }) => isExclusion)
+  const isMostlyUnread = (codes: readonly string[]): boolean =>
+    2 * codes.filter((code) => dropped.has(code)).length > codes.length
+  const mostlyUnread = affected.filter(({ criterion }) =>
+    codeListsOf(study, criterion).some(isMostlyUnread),
+  )
   const places = affected.map(({ path }) => path).join(', ')
   return [
     ...exclusions.map(
       ({ path }) =>
         `The exclusion ${path} has sensitive codes, which are not read at ${level}. ` +
         'Patients whom only those codes would exclude are wrongly counted in.',
+    ),
+    ...mostlyUnread.map(
+      ({ path }) =>
+        `Most codes of ${path} are sensitive, so it may miss most of its patients at ${level}.`,
     ),
     `At ${level}, the study runs without these sensitive codes of ${places}: ${codesText(unread)}.`,
   ]

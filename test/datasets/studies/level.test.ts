@@ -48,6 +48,11 @@ t.test('every negative position is warned of', async (t) => {
   }
 })
 
+t.test('a criterion that loses most of its codes is warned of', async (t) => {
+  const study = withCohort({ has: [{ codes: [...mixed.codes, 'ICD-10-CM|F33.1'] }] })
+  t.match(unreadWarnings(study, demandLevelFits(study, labeller))[0], 'Most codes of cohort.has.0')
+})
+
 t.test('a small cohort at level R is put down to the consent', async (t) => {
   const study = withCohort({ has: [mixed] }, { privacy: { confidentiality: 'R' } })
   const tallies = { removed: new Map([['cohort.has.0', 5]]), flags: [] }
