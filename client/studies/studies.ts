@@ -17,7 +17,7 @@ import type {
 
 export type * from './count-types.ts'
 
-export const STUDY_FILE_CHARACTERS_MAX = 1_000_000
+export const STUDY_FILE_CHARACTERS_MAX = 3_500_000
 
 export interface StudyRequest {
   /** A study file, in YAML or JSON. */

@@ -158,7 +158,10 @@ export interface Study {
   readonly purpose: 'HRESCH' | 'PUBHLTH'
   /** Member numbers, ascending. */
   readonly sites: readonly number[]
-  /** The gateway sets it if a code is an ATC class, is padded, or has a rarer system spelling. */
+  /**
+   * The gateway sets it if a code is an ATC class, is padded, or has a rarer system spelling, and
+   * if diagnoses are counted. Only with it do the visits of a diagnosis count as its days.
+   */
   readonly codeRules?: 2
   readonly codeSets?: readonly StudyCodeSet[]
   readonly cohort: StudyCohort

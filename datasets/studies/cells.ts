@@ -12,7 +12,8 @@ import {
 import type { VALUE_WARNINGS } from './criteria.ts'
 import { isExact, isWithin, mayBeWithin } from './days.ts'
 import type { Fact } from './facts.ts'
-import { isPartOf, meets, originOf, outermost, periodOf, type Timeline } from './timeline.ts'
+import { outermost } from './matches.ts'
+import { isPartOf, meets, originOf, periodOf, type Timeline } from './timeline.ts'
 
 /** Its text, or why a record could not be used. Then it is empty, unless `text` is set. */
 export type Cell = string | { readonly reason: keyof typeof VALUE_WARNINGS; readonly text?: string }
@@ -32,7 +33,9 @@ export function categoryCell(
 /** The result is chosen before its value is read, so that no older value takes its place. */
 export function measurementCell(column: Measurement, timeline: Timeline, convert: Convert): Cell {
   const period = periodOf(column, timeline.index)
-  const possible = timeline.eventsOf(column).filter(({ start }) => mayBeWithin(start, period))
+  const possible = timeline.matches
+    .eventsOf(column)
+    .filter(({ start }) => mayBeWithin(start, period))
   const tied = outermost(possible, column.pick ?? 'last')
   if (tied.length === 0 || period.first > period.last) return NO_MEASUREMENT
   if (!tied.every(({ start }) => isWithin(start, period))) return { reason: 'undated' }
@@ -58,19 +61,15 @@ function valueCell(column: Measurement, { value, terms }: Fact, convert: Convert
   return Math.abs(converted - Number(text)) > column.step ? { reason: 'outside', text } : text
 }
 
-/** `known` are all the patient's facts up to `today`. */
-export function daysCell(
-  column: Days,
-  timeline: Timeline,
-  known: readonly Fact[],
-  today: number,
-): Cell {
+/** `known` are all the patient's facts up to today. */
+export function daysCell(column: Days, timeline: Timeline, known: readonly Fact[]): Cell {
+  const { today } = timeline.matches
   const index = timeline.index!
   const origin = originOf(column, index)
   const death = known.find(({ event }) => event === 'death')?.start
   const asked = periodOf({ ...column, window: { from: 1, ...column.window } }, index)
   const period = { ...asked, last: Math.min(asked.last, today, death?.last ?? Infinity) }
-  const possible = timeline
+  const possible = timeline.matches
     .eventsOf(column)
     .filter((fact) => mayBeWithin(fact.start, period) && period.first <= period.last)
     .filter((fact) => !fact.value?.isMissing && !isPartOf(index, fact))
@@ -78,13 +77,9 @@ export function daysCell(
   if (!first.every(({ start }) => isExact(start))) return { reason: 'undated' }
   if (first[0] !== undefined) return daysText(column, first[0].start.first - origin, true)
   const isFollowed = column.censor === 'end-of-follow-up' && death === undefined
-  const last = Math.min(period.last, isFollowed ? Infinity : lastContactOf(known))
+  const last = Math.min(
+    period.last,
+    isFollowed ? Infinity : timeline.matches.observation().end.first,
+  )
   return daysText(column, Math.max(0, last - origin), false)
 }
-
-/** The last day on which the chart shows an event, a discharge or the death. */
-const lastContactOf = (facts: readonly Fact[]): number =>
-  facts.reduce((last, { event, start, end }) => {
-    const discharge = event === 'visit' && end !== undefined ? end.first : -Infinity
-    return Math.max(last, start.first, discharge)
-  }, -Infinity)

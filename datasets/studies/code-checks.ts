@@ -9,7 +9,7 @@ import {
 import type { Study, StudyCodeSet } from '../../client/studies/study-types.ts'
 import { codeSystemUri } from '../../primitives/code-systems.ts'
 import { CODES_MAX, demand, isPlain } from './check-criteria.ts'
-import { listedCodes } from './criteria.ts'
+import { countsDiagnoses, listedCodes } from './criteria.ts'
 
 export function codeWarnings(study: Study): string[] {
   const excepted = (study.codeSets ?? []).flatMap(({ except = [] }) => except)
@@ -53,4 +53,6 @@ function needsCodeRules(written: string): boolean {
 
 /** Marks a new study, so that such a site refuses it for its unknown field and gives no wrong rows. */
 export const withCodeRules = (study: Study): Study =>
-  listedCodes(study).some(needsCodeRules) ? { ...study, codeRules: 2 } : study
+  listedCodes(study).some(needsCodeRules) || countsDiagnoses(study)
+    ? { ...study, codeRules: 2 }
+    : study

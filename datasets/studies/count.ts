@@ -4,7 +4,7 @@ import type { Study, StudyColumn } from '../../client/studies/study-types.ts'
 import { addNoise } from '../../privacy/dp/noise.ts'
 import type { Uniform } from '../../privacy/dp/uniform.ts'
 import { codeWarnings } from './code-checks.ts'
-import { leavesOf, needsAge, stepsOf } from './criteria.ts'
+import { leavesOf, needsAge, needsIndexEnd, stepsOf } from './criteria.ts'
 import { millionths } from './definition.ts'
 import { marginOfSum } from './series.ts'
 import { stepText } from './words.ts'
@@ -25,8 +25,7 @@ export interface SiteCount {
  */
 export function cohortOnly({ model: _model, ...study }: Study): Study {
   const columns: StudyColumn[] = [{ name: 'person', kind: needsAge(study) ? 'age' : 'sex' }]
-  // Such a window removes the patients whose index event has no end.
-  if (leavesOf(study).some(({ criterion }) => criterion.window?.anchor === 'end')) {
+  if (needsIndexEnd(study)) {
     const window = { to: 0, anchor: 'end' } as const
     columns.push({ name: 'end', kind: 'presence', event: 'death', codes: [], window })
   }

@@ -46,8 +46,8 @@ export const timingOf = ({ when, event }: StudyEvents): NonNullable<StudyEvents[
   when ?? (event === 'medicine' ? 'overlaps' : 'starts')
 
 /** A stopped medicine was taken in the past, but the patient is not on it. */
-export const countsStopped = ({ when, window, until }: StudyEvents): boolean =>
-  when === undefined ? window !== undefined || until !== undefined : when !== 'current'
+export const countsStopped = ({ when, window, until, timing }: StudyCriterion): boolean =>
+  when === undefined ? (window ?? until ?? timing) !== undefined : when !== 'current'
 
 function withMembers(criterion: StudyCriterion, position: Position): Placed[] {
   const { path, isInclusion, isExclusion } = position
@@ -120,6 +120,17 @@ export const needsAge = ({ cohort, columns }: Study): boolean =>
   (cohort.ageMin ?? 0) > 0 ||
   cohort.ageMax !== undefined ||
   columns.some(({ kind }) => kind === 'age')
+
+/** A window from the index event's end removes the patients whose index event has none. */
+export const needsIndexEnd = (study: Study): boolean =>
+  leavesOf(study).some(({ criterion, isNested }) => !isNested && criterion.window?.anchor === 'end')
+
+/** Whether an answer can depend on the number of visits at which a diagnosis was made. */
+export const countsDiagnoses = (study: Study): boolean =>
+  leavesOf(study).some(({ criterion }) => {
+    const { event = 'diagnosis', atLeast = 0, atMost = 0 } = criterion
+    return event === 'diagnosis' && (atLeast > 1 || atMost > 0)
+  })
 
 /** What can remove a patient from the cohort, in the order in which it is tested. */
 export function stepsOf(study: Study): string[] {

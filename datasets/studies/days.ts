@@ -2,6 +2,7 @@
 import { compare } from '../../clinical/json.ts'
 import { instantOf } from '../../clinical/values.ts'
 import { maybeDayNumber } from '../../primitives/calendar.ts'
+import { DAY_MS } from '../../primitives/time.ts'
 
 /** The days that a date may mean: one for `2024-03-05`, 366 for `2024`, and all if there is none. */
 export interface Span {
@@ -26,6 +27,14 @@ export function spanOf(date = ''): Span {
 
 /** Of a day that was checked. */
 export const dayNumber = (day: string): number => maybeDayNumber(day)!
+
+export const dayText = (day: number): string =>
+  new Date((day - dayNumber('1970-01-01')) * DAY_MS).toISOString().slice(0, 10)
+
+export const daysBetween = ({ since, until }: { since?: string; until?: string }): Span => ({
+  first: since === undefined ? -Infinity : dayNumber(since),
+  last: until === undefined ? Infinity : dayNumber(until),
+})
 
 export const isExact = ({ first, last }: Span): boolean => first === last
 export const isWithin = (span: Span, period: Span): boolean =>

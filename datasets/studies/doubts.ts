@@ -18,6 +18,10 @@ export const DOUBTS = {
     'records of that kind were passed over that could change the result, because they have no code of its code systems',
   contradicted:
     'a record counts although a later one refutes it, or says that the medicine is not taken',
+  incomparable:
+    'the answer is open for some patients, whose result is a limit or in a unit that cannot be converted',
+  unfinished:
+    'the answer is open for some patients, whose charts need too many comparisons; narrow the windows',
 } as const
 
 type Doubt = NonNullable<Outcome['doubts']>[number]
@@ -102,6 +106,8 @@ export function withDoubts(study: Study, engine: Engine, convert: Convert | unde
     const mayMatter = (each: Question): boolean =>
       outcome.row !== undefined || isUnder(each, outcome.removedBy) || isUnder(each, 'cohort.index')
     const doubts = questions.filter(mayMatter).flatMap(doubtsOf)
-    return doubts.length > 0 ? { ...outcome, doubts } : outcome
+    return doubts.length > 0
+      ? { ...outcome, doubts: [...(outcome.doubts ?? []), ...doubts] }
+      : outcome
   }
 }

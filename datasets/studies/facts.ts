@@ -18,7 +18,7 @@ import { dayNumber, spanOf } from './days.ts'
 import { daysOf, type EventDays } from './event-days.ts'
 import { denialDay, replacements } from './later-records.ts'
 import { recordTerms as termsOf } from './terms.ts'
-import { containedDiagnoses, deathAtDischarge, Visits } from './visits.ts'
+import { containedDiagnoses, deathAtDischarge, Visits, type Visit } from './visits.ts'
 
 const EVENTS: ReadonlyMap<unknown, StudyEvent> = new Map([
   ['AllergyIntolerance', 'allergy'],
@@ -74,8 +74,16 @@ export interface Fact extends EventDays {
   readonly looseTerms: readonly string[]
   /** The hospital stay of which a visit says that it is a part, such as the time on one ward. */
   readonly stay?: Fact | undefined
+  /** The visits to which it belongs. A visit belongs to itself. */
+  readonly visits?: readonly Visit[]
   /** Of a result, unless it only groups others. `isMissing`: it says that there is no value. */
-  readonly value?: { readonly quantity: Json; readonly rank: number; readonly isMissing: boolean }
+  readonly value?: {
+    readonly quantity: Json
+    readonly rank: number
+    readonly isMissing: boolean
+    /** The terms of its coded value. */
+    readonly answers: readonly string[]
+  }
 }
 
 /** A record that refutes a diagnosis or an allergy, or says that a medicine is not taken. */
@@ -137,7 +145,7 @@ export function factsOf(resources: readonly StoredResource[], today: string): Pa
       codesOf(entry),
       reading,
       daysOf(event, reading, { ...shared, ...own }),
-    )
+    ).map((fact): Fact => ({ ...fact, visits: visits.visitsOf(entry) }))
     if (event !== 'visit') return found
     const diagnoses = visits.diagnosesOf(entry).flatMap(factsIn)
     return found.map((fact) => ({
@@ -279,6 +287,7 @@ function resultsOf(fact: Fact, reading: RecordFacts): Fact[] {
           quantity: quantityOf(part),
           rank: rankOf(reading),
           isMissing: hasValue && isMissing,
+          answers,
         },
       }),
     }

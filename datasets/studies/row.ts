@@ -1,17 +1,23 @@
 /** Decides whether a patient is in a study's cohort, and builds the patient's row. */
-import type { Study, StudyColumn, StudyEvents } from '../../client/studies/study-types.ts'
-import { deathOf } from '../../clinical/death.ts'
+import type {
+  Study,
+  StudyColumn,
+  StudyCriterion,
+  StudyEvents,
+} from '../../client/studies/study-types.ts'
 import { loadUnits } from '../../clinical/units/load.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
-import { DAY_MS } from '../../primitives/time.ts'
 import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
-import { codesOf, leavesOf, needsAge, type VALUE_WARNINGS } from './criteria.ts'
-import { dayNumber, isExact, spanOf, type Span } from './days.ts'
+import { codesOf, leavesOf, type VALUE_WARNINGS } from './criteria.ts'
+import { dayNumber, daysBetween, dayText, spanOf, type Span } from './days.ts'
 import { withDoubts, type DOUBTS } from './doubts.ts'
+import { cohortAge, createEntry } from './entry.ts'
 import type { Fact, PatientFacts } from './facts.ts'
-import { termOf } from './terms.ts'
-import { indexOf, meets, periodOf, type Timeline } from './timeline.ts'
+import { COMPARISONS_MAX, createMatches, type Matches } from './matches.ts'
+import { codeMatcher } from './terms.ts'
+import { hasValue } from './thresholds.ts'
+import type { Timeline } from './timeline.ts'
 
 /** Days as `YYYY-MM-DD`, both included. Without an index event, ages are those on `until`. */
 export interface Period {
@@ -28,7 +34,9 @@ export interface ValueWarning {
 export interface Outcome {
   /** Set if the patient is in the cohort. */
   readonly row?: string[]
-  /** Otherwise the first of `stepsOf(study)` that the patient fails. */
+  /** The day of that patient's index event. It stays inside the custodian. */
+  readonly indexDay?: string
+  /** Without a row, the first of `stepsOf(study)` that the patient fails. */
   readonly removedBy?: string
   /** That step could not be decided, because a record lacks an exact day. */
   readonly isUndecided?: boolean
@@ -48,56 +56,67 @@ export interface Outcome {
  */
 export type Engine = (chart: PatientFacts, period: Period, carried?: readonly string[]) => Outcome
 
-/** For each search term of a criterion, the codes as they are written in the study. */
-type Terms = ReadonlyMap<string, readonly string[]>
+/** One of `leavesOf(study)`. Its matchers give the study's codes that a record's terms match. */
+interface Selector {
+  readonly path: string
+  readonly events: StudyCriterion
+  readonly matchCodes: ReturnType<typeof codeMatcher>
+  readonly matchAnswers: ReturnType<typeof codeMatcher>
+  readonly hasCodes: boolean
+  readonly isValue: boolean
+}
+
+const selectorsOf = (study: Study): Selector[] =>
+  leavesOf(study).map(({ path, criterion, role }) => ({
+    path,
+    events: criterion,
+    matchCodes: codeMatcher(study, criterion),
+    matchAnswers: codeMatcher(study, { codes: criterion.answers ?? [] }),
+    hasCodes: codesOf(study, criterion).length > 0,
+    isValue: role === 'measurement' || (criterion.value ?? criterion.answers) !== undefined,
+  }))
 
 export async function loadEngine(study: Study): Promise<Engine> {
-  const { cohort, columns } = study
-  const convert = columns.some(({ kind }) => kind === 'measurement') ? await loadUnits() : undefined
-  const selectors = leavesOf(study).map(({ path, criterion, role }) => {
-    const terms = Map.groupBy(codesOf(study, criterion), termOf)
-    return { path, events: criterion, terms, isValue: role === 'measurement' }
-  })
-  const needsEnd = selectors.some(({ events }) => events.window?.anchor === 'end')
+  const { columns } = study
+  const selectors = selectorsOf(study)
+  const selectorOf = new Map(selectors.map((each) => [each.events, each]))
+  const convert = selectors.some(({ isValue }) => isValue) ? await loadUnits() : undefined
+  const countsVisits = study.codeRules !== undefined
+  const enter = createEntry(study)
+  const hasAnswer = (criterion: StudyCriterion, { value }: Fact): boolean =>
+    selectorOf.get(criterion)!.matchAnswers(value!.answers).length > 0
+  // `withDoubts` runs the engine several times for one patient, and those runs share one budget.
+  const budget = { left: 0 }
 
-  const engine: Engine = (chart, period, carried = []) => {
+  const engine: Engine = (chart, { since, until }, carried = []) => {
     const { patient, facts } = chart
-    const today = dayNumber(period.until)
+    const today = dayNumber(until)
     const known = facts.filter(({ start }) => start.first <= today)
     const codes = new Set<string>()
     const found = new Map(selectors.map((each) => [each.events, matching(known, each, codes)]))
     const eventsOf = (events: StudyEvents): Fact[] => found.get(events)!
-    const matched = [...codes]
     const met = selectors.flatMap(({ path, events }) => (eventsOf(events)[0] ? [path] : []))
-    const findings = { matched, met }
-    const removed = (removedBy: string, isUndecided = false): Outcome => {
-      return { removedBy, isUndecided, ...findings, warnings: [] }
-    }
+    const findings = { matched: [...codes], met }
+    const matches = createMatches(
+      { patient, today, countsVisits, convert, budget, eventsOf, hasAnswer },
+      known,
+    )
+    const week = since === undefined ? undefined : daysBetween({ since, until })
 
-    const index = cohort.index && indexOf({ eventsOf }, cohort.index)
-    if (index === null) return removed('cohort.index')
-    const hasEnd = index?.end !== undefined && isExact(index.end)
-    if (cohort.index && (!index || (needsEnd && !hasEnd))) return removed('cohort.index', true)
-    const years = ageOf(patient, index ? dayText(index.start.first) : period.until)
-    const { ageMin = 0, ageMax = Infinity } = cohort
-    if (needsAge(study) && (years === undefined || years < ageMin || years > ageMax))
-      return removed('cohort.age')
-    if (cohort.sex !== undefined && cohort.sex !== patient['gender']) return removed('cohort.sex')
-    const ever: Timeline = { eventsOf, index }
-    const { since, until } = period
-    const week = since === undefined ? undefined : periodOf({ codes: [], since, until }, undefined)
+    const entry = enter(matches, week)
+    if (entry.kind === 'removed') {
+      const open = explainOpen(selectors, matches, entry.isUndecided ? [entry.step] : [])
+      const isUndecided = entry.isUndecided && open.doubts === undefined
+      return { removedBy: entry.step, isUndecided, ...findings, ...open, warnings: [] }
+    }
+    const { index } = entry
+    const ever: Timeline = { matches, index }
     const recent = { ...ever, week }
-    for (const list of ['has', 'lacks'] as const)
-      for (const [at, criterion] of cohort[list].entries()) {
-        const answer = meets(list === 'has' ? recent : ever, criterion)
-        if (answer !== (list === 'has'))
-          return removed(`cohort.${list}.${at}`, answer === undefined)
-      }
 
     const cellOf = (column: StudyColumn): Cell => {
       switch (column.kind) {
         case 'age':
-          return study.model ? String(years) : ageBand(years!)
+          return study.model ? String(cohortAge(study, ever)) : ageBand(cohortAge(study, ever)!)
         case 'sex':
           return ['female', 'male'].find((sex) => sex === patient['gender']) ?? OTHER
         case 'region':
@@ -113,13 +132,16 @@ export async function loadEngine(study: Study): Promise<Engine> {
         case 'measurement':
           return measurementCell(column, ever, convert!)
         case 'days':
-          return daysCell(column, ever, known, today)
+          return daysCell(column, ever, known)
       }
     }
     const cells = columns.map(cellOf)
+    const unsure = cells.flatMap((cell, at) => (typeof cell === 'string' ? [] : [`columns.${at}`]))
     return {
       row: cells.map((cell) => (typeof cell === 'string' ? cell : (cell.text ?? NO_MEASUREMENT))),
+      ...(index && { indexDay: dayText(index.start.first) }),
       ...findings,
+      ...explainOpen(selectors, matches, unsure),
       warnings: cells.flatMap((cell, at) =>
         typeof cell === 'string'
           ? []
@@ -127,39 +149,45 @@ export async function loadEngine(study: Study): Promise<Engine> {
       ),
     }
   }
-  return withDoubts(study, engine, convert)
+  const evaluate = withDoubts(study, engine, convert)
+  return (...patient) => {
+    budget.left = COMPARISONS_MAX
+    return evaluate(...patient)
+  }
+}
+
+/** Finds causes other than a vague date for the open answers at these steps or columns. */
+function explainOpen(
+  selectors: readonly Selector[],
+  { budget, convert, eventsOf }: Matches,
+  places: readonly string[],
+): Pick<Outcome, 'doubts'> {
+  const doubts = selectors
+    .filter(({ path }) => places.some((place) => `${path}.`.startsWith(`${place}.`)))
+    .flatMap(({ path, events }): NonNullable<Outcome['doubts']> => {
+      if (budget.left < 0) return [{ path, reason: 'unfinished' }]
+      const isOpen = (fact: Fact): boolean => hasValue(fact, events.value!, convert!) === undefined
+      return events.value && eventsOf(events).some(isOpen) ? [{ path, reason: 'incomparable' }] : []
+    })
+  return doubts.length > 0 ? { doubts } : {}
 }
 
 /** The facts of a criterion's kind and codes. Adds the codes that matched to `matched`. */
 function matching(
   facts: readonly Fact[],
-  { events, terms, isValue }: { events: StudyEvents; terms: Terms; isValue: boolean },
+  { events, matchCodes, matchAnswers, hasCodes, isValue }: Selector,
   matched: Set<string>,
 ): Fact[] {
   const field = isValue ? 'terms' : events.event === undefined ? 'looseTerms' : 'namedTerms'
   const isMatch = (fact: Fact): boolean => {
     if ((events.event ?? fact.event) !== fact.event || (isValue && !fact.value)) return false
-    const codes = fact[field].flatMap((term) => terms.get(term) ?? [])
+    const codes = matchCodes(fact[field])
+    if (codes.length > 0 && events.answers) codes.push(...matchAnswers(fact.value!.answers))
     for (const code of codes) matched.add(code)
-    return codes.length > 0 || terms.size === 0
+    return codes.length > 0 || !hasCodes
   }
   // A move to another ward is no further admission.
   return facts.filter((fact) => isMatch(fact) && !(fact.stay && isMatch(fact.stay)))
-}
-
-const dayText = (day: number): string =>
-  new Date((day - dayNumber('1970-01-01')) * DAY_MS).toISOString().slice(0, 10)
-
-/** Whole years, at death for those who have died. A missing month or day counts as the middle. */
-function ageOf(patient: JsonObject, day: string): number | undefined {
-  const written = asText(patient['birthDate'])
-  if (written === undefined || !/^\d{4}(-\d\d){0,2}$/.test(written)) return undefined
-  const born = written + '0000-07-15'.slice(written.length)
-  const died = deathOf(patient)?.slice(0, 10) || undefined
-  const end = died !== undefined && died < day ? died + '0000-07-15'.slice(died.length) : day
-  const years = Number(end.slice(0, 4)) - Number(born.slice(0, 4))
-  const age = years - (end.slice(5) < born.slice(5) ? 1 : 0)
-  return age >= 0 ? age : undefined
 }
 
 const fold = (text: unknown): string =>

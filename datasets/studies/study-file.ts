@@ -11,6 +11,7 @@ import { checkCriteria, demand, invalid, isDay, isDistinct, isPlain } from './ch
 import { isQuasiIdentifier, NO_CATEGORY, OTHER, placesOf, valueCount } from './columns.ts'
 import { criteriaOf } from './criteria.ts'
 import { checkExceptions, joinMembers } from './code-checks.ts'
+import { parseAroundCodes } from './long-lists.ts'
 import { parseVariant } from './variant.ts'
 
 /** Sites add up one count for each class and each combination of published values. */
@@ -18,6 +19,8 @@ export const COMBINATIONS_MAX = 50_000
 const VALUES_MAX = 2_000
 /** A model lists no values, so its numbers can be as fine as the records have them. */
 const MODEL_STEPS_MAX = 1e9
+const MEMBERS_MAX = 100
+const DEPTH_MAX = 6
 
 const closed = <P extends TProperties>(properties: P, options: object = {}): TObject<P> =>
   Type.Object(properties, { additionalProperties: false, ...options })
@@ -46,23 +49,64 @@ const events = {
   since: Type.Optional(day),
   until: Type.Optional(day),
 }
-const window = Type.Optional(
-  closed({ from: days, to: days, anchor: Type.Optional(Type.Enum(['start', 'end'])) }),
-)
+const side = Type.Optional(Type.Enum(['start', 'end']))
+const window = Type.Optional(closed({ from: days, to: days, anchor: side }))
+const number = Type.Optional(Type.Number({ minimum: -1e9, maximum: 1e9 }))
+const sex = Type.Optional(Type.Enum(['female', 'male']))
+const flag = Type.Optional(Type.Literal(true))
+const length = Type.Optional(Type.Integer({ minimum: 0, maximum: 50_000 }))
 
-/** The fields of a criterion whose groups nest at most `depth` deep. */
-function criterionFields(depth: number): TProperties {
-  const when = Type.Optional(Type.Enum(['starts', 'overlaps', 'current']))
-  const own = { ...events, window, when, atLeast: count, atMost: count }
-  if (depth === 0) return own
-  const members = closed(criterionFields(depth - 1))
-  const group: TSchema = Type.Optional(Type.Array(members, { minItems: 1, maxItems: 16 }))
-  return { ...own, any: group, all: group, none: group }
+// `Type.Optional` copies its argument in depth, which is exponential for nested criteria. These two
+// add the inner schemas afterwards, so that they stay shared.
+const section = (properties: TProperties): TSchema =>
+  Object.assign(Type.Optional(closed({}, { minProperties: 1 })), { properties })
+const list = (items: TSchema, maxItems: number): TSchema =>
+  Object.assign(Type.Optional(Type.Array(Type.Unknown(), { minItems: 1, maxItems })), { items })
+
+/** These narrow the events without regard to a reference event, so an index may have them too. */
+const properties = {
+  firstEver: flag,
+  value: section({
+    min: number,
+    max: number,
+    above: number,
+    below: number,
+    unit: Type.Optional(line(40)),
+    writtenIn: list(line(40), 32),
+  }),
+  answers: list(line(200), 100),
+}
+const ownFields = {
+  ...events,
+  ...properties,
+  window,
+  when: Type.Optional(Type.Enum(['starts', 'overlaps', 'current'])),
+  timing: list(closed({ of: side, from: days, to: days, anchor: side }), 4),
+  sameVisit: flag,
+  atLeast: count,
+  atMost: count,
+  count: Type.Optional(Type.Enum(['days', 'records'])),
+  age: section({ min: age, max: age, by: Type.Optional(Type.Enum(['year'])) }),
+  sex,
+  observed: section({ before: length, after: length }),
+  day: section({ since: events.since, until: events.until }),
 }
 
-const criterion = criterionFields(3)
-const criteria = Type.Array(closed(criterion), { maxItems: 16, default: [] })
-const number = Type.Optional(Type.Number({ minimum: -1e9, maximum: 1e9 }))
+/** The fields of a criterion in which groups and `where` nest at most `depth` deep. */
+function criterionFields(depth: number): TProperties {
+  if (depth === 0) return ownFields
+  const members = list(closed(criterionFields(depth - 1)), MEMBERS_MAX)
+  return { ...ownFields, any: members, all: members, none: members, where: members }
+}
+
+const criterion = criterionFields(DEPTH_MAX)
+const criteria = Type.Array(closed(criterion), { maxItems: MEMBERS_MAX, default: [] })
+const selection = { ...events, ...properties, where: criterion['where']! }
+const index = section({
+  ...selection,
+  any: list(closed(selection), MEMBERS_MAX),
+  pick: Type.Optional(Type.Enum(['first', 'last', 'first-qualifying', 'last-qualifying'])),
+})
 
 const SELECTING = [...Object.keys(events), 'window']
 
@@ -82,9 +126,7 @@ const column = closed({
   name: Type.String({ pattern: '^[A-Za-z][A-Za-z0-9_]{0,39}$' }),
   kind: Type.Enum(Object.keys(FIELDS) as StudyColumn['kind'][]),
   values: Type.Optional(Type.Array(line(80), { minItems: 1, maxItems: 200 })),
-  categories: Type.Optional(
-    Type.Array(closed({ name: line(80), ...criterion }), { minItems: 1, maxItems: 100 }),
-  ),
+  categories: list(closed({ name: line(80), ...criterion }), 100),
   unit: Type.Optional(line(40)),
   variant: Type.Optional(line(500)),
   min: number,
@@ -110,13 +152,14 @@ const schema = closed({
   purpose: Type.Enum(['HRESCH', 'PUBHLTH'], { default: 'HRESCH' }),
   sites: Type.Array(Type.Integer({ minimum: 1 }), { minItems: 1, maxItems: 64 }),
   codeRules: Type.Optional(Type.Literal(2)),
-  codeSets: Type.Optional(Type.Array(codeSet, { maxItems: 32 })),
+  codeSets: Type.Optional(Type.Array(codeSet, { maxItems: 128 })),
   cohort: closed(
     {
       ageMin: age,
       ageMax: age,
-      sex: Type.Optional(Type.Enum(['female', 'male'])),
-      index: Type.Optional(closed({ ...events, pick })),
+      ageOn: Type.Optional(day),
+      sex,
+      index,
       has: criteria,
       lacks: criteria,
     },
@@ -163,7 +206,7 @@ export type LoadCodeSet = (file: string, system: string | undefined) => Omit<Stu
 export function parseStudy(text: string, load?: LoadCodeSet): Study {
   const limit = STUDY_FILE_CHARACTERS_MAX
   demand(text.length <= limit, 'the file', `may have at most ${limit} characters`)
-  const written = readFields(text)
+  const written = parseAroundCodes(text, readFields)
   const codeSets = written.codeSets?.map((each, at) => resolved(each, `codeSets.${at}`, load))
   const study = {
     ...written,

@@ -1,15 +1,21 @@
 /** Finds the events of one patient that a criterion selects. docs/researchers/cohorts.md has the rules. */
-import type { StudyCohort, StudyCriterion, StudyEvents } from '../../client/studies/study-types.ts'
-import { countsStopped, timingOf } from './criteria.ts'
-import { dayNumber, fewestDays, isBefore, isExact, isWithin, mayBeWithin } from './days.ts'
+import type { StudyCriterion, StudyEvents, StudyTiming } from '../../client/studies/study-types.ts'
+import { both, every, liesIn, type Answer } from './answers.ts'
+import { boundsOf, countsStopped, isTrait, timingOf } from './criteria.ts'
+import { daysBetween, fewestDays, isBefore, isExact, isWithin, mayBeWithin } from './days.ts'
 import { mostDays, type Span } from './days.ts'
 import type { Fact } from './facts.ts'
+import type { Matches } from './matches.ts'
+import { hasValue } from './thresholds.ts'
+import { hasTrait } from './traits.ts'
 
-/** A patient's events as one study sees them. */
+/** A patient's events, seen from one reference event. */
 export interface Timeline {
-  /** The events of a criterion's kind and codes, at any time up to today. */
-  readonly eventsOf: (events: StudyEvents) => readonly Fact[]
+  readonly matches: Matches
+  /** The index event, or inside `where` the event that is being tested. It has an exact day. */
   readonly index?: Fact | undefined
+  /** The same questions are asked at many events, and so they spend from the budget. */
+  readonly isRepeated?: boolean
   /** In a series, the week in which a record must be dated. */
   readonly week?: Span | undefined
 }
@@ -20,12 +26,12 @@ export const originOf = ({ window }: StudyEvents, index: Fact): number =>
 
 /** The days that `since`, `until` and `window` leave. */
 export function periodOf(events: StudyEvents, index: Fact | undefined): Span {
-  const { since, until, window = {} } = events
-  const { from = -Infinity, to = Infinity } = window
+  const { first, last } = daysBetween(events)
+  const { from = -Infinity, to = Infinity } = events.window ?? {}
   const origin = index === undefined ? 0 : originOf(events, index)
   return {
-    first: Math.max(since === undefined ? -Infinity : dayNumber(since), origin + from),
-    last: Math.min(until === undefined ? Infinity : dayNumber(until), origin + to),
+    first: Math.max(first, origin + from),
+    last: Math.min(last, origin + to),
   }
 }
 
@@ -40,13 +46,6 @@ export function isPartOf(index: Fact, fact: Fact): boolean {
 export const startOf = (fact: Fact, events: StudyEvents, { index }: Timeline): Span =>
   events.event === undefined && index === undefined ? fact.recorded : fact.start
 
-/** Undefined if the answer depends on a day that a record does not give. */
-export type Answer = boolean | undefined
-
-const not = (answer: Answer): Answer => (answer === undefined ? undefined : !answer)
-const some = (answers: readonly Answer[]): Answer =>
-  answers.includes(true) || (answers.includes(undefined) ? undefined : false)
-
 function isInPeriod(fact: Fact, start: Span, period: Span, overlaps: boolean): Answer {
   if (isWithin(start, period)) return true
   if (start.first > period.last || (fact.end && fact.end.last < period.first)) return false
@@ -56,66 +55,134 @@ function isInPeriod(fact: Fact, start: Span, period: Span, overlaps: boolean): A
   return end.last < period.first ? false : undefined
 }
 
-/** The starts of the events that a criterion selects for certain, and of all that it may select. */
-function select(timeline: Timeline, events: StudyEvents): { certain: Span[]; possible: Span[] } {
-  const { index, week } = timeline
-  const period = periodOf(events, index)
-  const timing = timingOf(events)
-  const takesStopped = week !== undefined || countsStopped(events)
-  const isAfterIndex = events.window?.anchor === 'end' && (events.window.from ?? -1) >= 0
-  const isSelected = (fact: Fact): Answer => {
+/** The last day for `timing`. As in ATLAS, an event without one ends on the day after its start. */
+function lastDayOf({ event, start, end, isCurrent }: Fact, today: number): Span {
+  const nextDay = { first: start.first + 1, last: start.last + 1 }
+  if (event === 'diagnosis' || event === 'allergy') return end ?? nextDay
+  if (event !== 'medicine' && event !== 'visit') return nextDay
+  if (end) return end
+  if (isCurrent) return { first: today, last: today }
+  return event === 'visit' ? start : nextDay
+}
+
+function isTimed({ matches, index }: Timeline, timing: StudyTiming, fact: Fact): Answer {
+  const { of, anchor, from = -Infinity, to = Infinity } = timing
+  const own = of === 'end' ? lastDayOf(fact, matches.today) : fact.start
+  const origin = anchor === 'end' ? lastDayOf(index!, matches.today) : index!.start
+  const distance = { first: own.first - origin.last, last: own.last - origin.first }
+  return liesIn(distance, { first: from, last: to })
+}
+
+/** Tests what does not depend on the reference event: `firstEver`, `value`, `answers` and `where`. */
+export function hasProperties(matches: Matches, criterion: StudyCriterion, fact: Fact): Answer {
+  const { firstEver, value, answers, where } = criterion
+  if (!firstEver && !value && !answers && !where) return true
+  const known = matches.answersOf(criterion)
+  if (known.has(fact)) return known.get(fact)
+
+  let answer: Answer = !firstEver || matches.isFirst(criterion, fact)
+  if (value) answer = both(answer, hasValue(fact, value, matches.convert!))
+  if (answers) answer = both(answer, matches.hasAnswer(criterion, fact))
+  if (where && answer !== false) {
+    const nested = { matches, index: fact, isRepeated: true }
+    const holds = isExact(fact.start) ? every(where, (each) => meets(nested, each)) : undefined
+    answer = both(answer, holds)
+  }
+  known.set(fact, answer)
+  return answer
+}
+
+/** Whether an event of the criterion's kind and codes counts. */
+function selector(
+  timeline: Timeline,
+  criterion: StudyCriterion,
+  period: Span,
+): (fact: Fact) => Answer {
+  const { matches, index, week } = timeline
+  const { window, timing = [], sameVisit } = criterion
+  const when = timingOf(criterion)
+  const takesStopped = week !== undefined || countsStopped(criterion)
+  const isAfterIndex = window?.anchor === 'end' && (window.from ?? -1) >= 0
+  return (fact) => {
     if (fact.value?.isMissing || (fact.isStopped && !takesStopped)) return false
     if (week !== undefined && !isWithin(fact.recorded, week)) return false
     if (isAfterIndex && isPartOf(index!, fact)) return false
-    if (timing === 'current') return fact.isCurrent
-    return isInPeriod(fact, startOf(fact, events, timeline), period, timing === 'overlaps')
+    if (sameVisit && !fact.visits?.some((visit) => index!.visits?.includes(visit))) return false
+    const isThen = both(
+      when === 'current'
+        ? fact.isCurrent
+        : isInPeriod(fact, startOf(fact, criterion, timeline), period, when === 'overlaps'),
+      every(timing, (each) => isTimed(timeline, each, fact)),
+    )
+    return isThen !== false && both(isThen, hasProperties(matches, criterion, fact))
   }
-  const facts = period.first > period.last ? [] : timeline.eventsOf(events)
-  const possible = facts.filter((fact) => isSelected(fact) !== false)
+}
+
+/**
+ * The fewest and the most days that the events can have. Days are counted, because one event often
+ * has several records. A diagnosis keeps its onset when it is made again, so the days of its visits
+ * in the period, if one is given, count instead if they are more.
+ */
+function dayCount(certain: readonly Fact[], possible: readonly Fact[], period?: Span): Span {
+  const starts = (facts: readonly Fact[]): Span[] => facts.map(({ start }) => start)
+  const visitDays = (facts: readonly Fact[], counts: typeof isWithin): Span[] =>
+    [...new Set(facts.flatMap(({ event, visits = [] }) => (event === 'diagnosis' ? visits : [])))]
+      .map(({ start }) => start)
+      .filter((day) => Number.isFinite(day.first) && period && counts(day, period))
   return {
-    certain: possible.filter(isSelected).map(({ start }) => start),
-    possible: possible.map(({ start }) => start),
+    first: Math.max(fewestDays(starts(certain)), fewestDays(visitDays(certain, isWithin))),
+    last: Math.max(mostDays(starts(possible)), mostDays(visitDays(possible, mayBeWithin))),
   }
+}
+
+const canAfford = ({ matches, isRepeated }: Timeline): boolean =>
+  !isRepeated || --matches.budget.left >= 0
+
+function hasEvents(timeline: Timeline, criterion: StudyCriterion, bounds: Span): Answer {
+  const { matches, index, isRepeated, week } = timeline
+  if (criterion.window?.anchor === 'end' && !(index!.end && isExact(index!.end))) return undefined
+  const period = periodOf(criterion, index)
+  if (period.first > period.last) return bounds.first === 0
+  const isSelected = selector(timeline, criterion, period)
+  const facts =
+    isRepeated && timingOf(criterion) === 'starts'
+      ? matches.beginningIn(criterion, period)
+      : matches.eventsOf(criterion)
+
+  const certain: Fact[] = []
+  const possible: Fact[] = []
+  const counted = (): Span => {
+    if (criterion.firstEver)
+      return { first: Math.min(certain.length, 1), last: Math.min(possible.length, 1) }
+    if (criterion.count === 'records') return { first: certain.length, last: possible.length }
+    if (!matches.countsVisits) return dayCount(certain, possible)
+    const first = Math.max(period.first, week?.first ?? -Infinity)
+    return dayCount(certain, possible, { first, last: Math.min(period.last, matches.today) })
+  }
+  // Further events cannot change the answer once this many are certain.
+  const decisive = bounds.last === Infinity ? bounds.first : bounds.last + 1
+  let nextLook = decisive
+  for (const fact of facts) {
+    if (!canAfford(timeline)) return undefined
+    const answer = isSelected(fact)
+    if (answer !== false) possible.push(fact)
+    if (answer) certain.push(fact)
+    if (certain.length < nextLook) continue
+    if (counted().first >= decisive) return bounds.last === Infinity
+    nextLook *= 2
+  }
+  return liesIn(counted(), bounds)
 }
 
 export function meets(timeline: Timeline, criterion: StudyCriterion): Answer {
-  const { any, all, none, atMost = Infinity, atLeast = atMost === Infinity ? 1 : 0 } = criterion
-  const isMet = (each: StudyCriterion): Answer => meets(timeline, each)
-  if (any) return some(any.map(isMet))
-  if (all) return not(some(all.map(isMet).map(not)))
-  if (none) return not(some(none.map(isMet)))
-  const { certain, possible } = select(timeline, criterion)
-  // Days are counted, because one event often has several records.
-  const fewest = fewestDays(certain)
-  const most = mostDays(possible)
-  if (fewest >= atLeast && most <= atMost) return true
-  return most < atLeast || fewest > atMost ? false : undefined
-}
-
-/** Those of `facts` that no other one certainly precedes, or follows if `pick` is `last`. */
-export function outermost(facts: readonly Fact[], pick: 'first' | 'last'): Fact[] {
-  const isAhead = (a: Fact, b: Fact): boolean =>
-    pick === 'first' ? isBefore(a.start, b.start) : isBefore(b.start, a.start)
-  // One pass finds a fact that rules most others out, so that a long chart costs linear time.
-  const dated = facts.filter(({ start }) => Number.isFinite(start.first))
-  const lead = dated.reduce((best, each) => (isAhead(each, best) ? each : best), dated[0]!)
-  const near = facts.filter((each) => lead === undefined || !isAhead(lead, each))
-  return near.filter((each) => !near.some((other) => isAhead(other, each)))
-}
-
-/** Null if there is none, and undefined if a record without an exact day may be the one. */
-export function indexOf(
-  timeline: Timeline,
-  events: NonNullable<StudyCohort['index']>,
-): Fact | null | undefined {
-  const period = periodOf(events, undefined)
-  const possible = timeline
-    .eventsOf(events)
-    .filter(({ start, value }) => mayBeWithin(start, period) && !value?.isMissing)
-  if (possible.length === 0) return null
-  const tied = outermost(possible, events.pick === 'last' ? 'last' : 'first')
-  if (!tied.every(({ start }) => isExact(start))) return undefined
-  // Of several records of one stay, the longest is the stay.
-  const endOf = ({ end }: Fact): number => (end && isExact(end) ? end.first : 0)
-  return tied.toSorted((a, b) => endOf(b) - endOf(a) || (b.end?.ms ?? 0) - (a.end?.ms ?? 0))[0]
+  const { matches, index } = timeline
+  if (!canAfford(timeline)) return undefined
+  if (isTrait(criterion)) return hasTrait(criterion, index?.start.first ?? matches.today, matches)
+  const { atLeast, atMost } = boundsOf(criterion)
+  const bounds = { first: atLeast, last: atMost }
+  const members = criterion.any ?? criterion.all ?? criterion.none
+  if (members === undefined) return hasEvents(timeline, criterion, bounds)
+  const answers = members.map((each) => meets(timeline, each))
+  const possible = answers.filter((answer) => answer !== false)
+  return liesIn({ first: possible.filter(Boolean).length, last: possible.length }, bounds)
 }

@@ -1,7 +1,7 @@
 /** Relates a chart's visits to their diagnoses, and to each other. */
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
 import { Links, type Entry } from '../../clinical/links.ts'
-import { spanOf } from './days.ts'
+import { spanOf, type Span } from './days.ts'
 
 /** After this long, a stay without a discharge is more likely one that nobody closed. */
 const OPEN_STAY_DAYS_MAX = 90
@@ -39,11 +39,19 @@ export function deathAtDischarge(entries: readonly Entry[]): string {
   return visits.some((each) => firstDayOf(each) > spanOf(day).last) ? '' : day
 }
 
+/** The facts of one visit share one such object. */
+export interface Visit {
+  readonly start: Span
+}
+
 export class Visits<T extends Entry> {
   readonly #links: Links<T>
   readonly #diagnoses = new Map<T, Set<T>>()
   /** For each Condition, the first visit that has it as a diagnosis. */
   readonly #firstVisits = new Map<T, T>()
+  /** For each Condition, all visits that have it as a diagnosis. */
+  readonly #diagnosedAt = new Map<T, Set<T>>()
+  readonly #shared = new Map<T, Visit>()
   readonly #lastAdmission: number
 
   constructor(entries: readonly T[]) {
@@ -71,6 +79,7 @@ export class Visits<T extends Entry> {
   #add(visit: T | undefined, condition: T | undefined): void {
     if (visit === undefined || condition === undefined || !isCondition(condition)) return
     this.#diagnoses.set(visit, (this.#diagnoses.get(visit) ?? new Set<T>()).add(condition))
+    this.#diagnosedAt.set(condition, (this.#diagnosedAt.get(condition) ?? new Set<T>()).add(visit))
     const first = this.#firstVisits.get(condition)
     if (!first || firstDayOf(visit) < firstDayOf(first)) this.#firstVisits.set(condition, visit)
   }
@@ -82,6 +91,18 @@ export class Visits<T extends Entry> {
   /** The Encounter to which a record belongs. */
   visitOf(entry: T): Json | undefined {
     return (this.#firstVisits.get(entry) ?? this.#cited(entry, 'encounter'))?.json
+  }
+
+  /** The visits that took place and to which a record belongs. A ward stands for its whole stay. */
+  visitsOf(entry: T): Visit[] {
+    const own = isVisit(entry) ? entry : this.#cited(entry, 'encounter')
+    const all = new Set([...(this.#diagnosedAt.get(entry) ?? []), ...(own ? [own] : [])])
+    return [...all].filter(tookPlace).map((visit) => {
+      const whole = this.stayOf(visit) ?? visit
+      if (!this.#shared.has(whole))
+        this.#shared.set(whole, { start: spanOf(textAt(whole.json, 'period.start')) })
+      return this.#shared.get(whole)!
+    })
   }
 
   /** The dated inpatient stay of which a visit says that it is a part. */

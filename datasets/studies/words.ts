@@ -1,27 +1,80 @@
 /** A study's criteria and columns in English. They state the defaults, since stewards approve them. */
 import type { Study, StudyColumn, StudyCriterion } from '../../client/studies/study-types.ts'
-import type { StudyEvents, StudyWindow } from '../../client/studies/study-types.ts'
-import { countsStopped, timingOf } from './criteria.ts'
+import type { StudyEvents, StudyValue, StudyWindow } from '../../client/studies/study-types.ts'
+import { countsStopped, isTrait, timingOf } from './criteria.ts'
 
-function windowText({ from, to, anchor }: StudyWindow): string {
+/** What windows count from. Inside a `where` it is the enclosing event. */
+type Reference = 'the index event' | 'that event'
+
+function windowText({ from, to, anchor }: StudyWindow, reference: Reference): string {
   const ends = [from !== undefined && `from day ${from}`, to !== undefined && `up to day ${to}`]
-  return `${joined(ends)} of the ${anchor === 'end' ? 'end of the ' : ''}index event`
+  return `${joined(ends)} of ${anchor === 'end' ? 'the end of ' : ''}${reference}`
 }
 
 const joined = (parts: readonly (string | false | undefined)[], separator = ' '): string =>
   parts.filter(Boolean).join(separator)
 
-function eventsText({ event, codes, codeSet, since, until, window }: StudyEvents): string {
-  const listed = joined([...codes, codeSet && `in code set ${codeSet}`], ' or ')
-  const days = [since && `since ${since}`, until && `until ${until}`, window && windowText(window)]
-  return joined([event, listed, ...days])
+const daysText = ({ since, until }: Pick<StudyEvents, 'since' | 'until'>): string =>
+  joined([since && `since ${since}`, until && `until ${until}`])
+
+function boundsText(bounds: Readonly<Record<string, number | undefined>>): string {
+  const given = Object.entries(bounds).filter(([, bound]) => bound !== undefined)
+  return given.map(([words, bound]) => `${words} ${bound}`).join(' and ')
 }
 
-export function criterionText(criterion: StudyCriterion): string {
-  const { any, all, none, atLeast, atMost, event, when } = criterion
-  if (any) return `(${any.map(criterionText).join('; or ')})`
-  if (all) return `(${all.map(criterionText).join('; and ')})`
-  if (none) return `none of (${none.map(criterionText).join('; ')})`
+function valueText({ min, max, above, below, unit, writtenIn }: StudyValue): string {
+  const bounds = boundsText({ 'at least': min, above, 'at most': max, below })
+  const units = unit ?? `as written in ${writtenIn?.join(' or ') ?? 'any unit'}`
+  return joined(['with a value', bounds, units])
+}
+
+function eventsText(criterion: StudyCriterion, reference: Reference = 'the index event'): string {
+  const { event, codes, codeSet, window, firstEver, value, answers, timing = [] } = criterion
+  const times = timing.map(
+    (each) => `${each.of === 'end' ? 'ending' : 'beginning'} ${windowText(each, reference)}`,
+  )
+  return joined([
+    event,
+    joined([...codes, codeSet && `in code set ${codeSet}`], ' or '),
+    firstEver && '(only the first ever)',
+    value && valueText(value),
+    answers && `with the answer ${answers.join(' or ')}`,
+    daysText(criterion),
+    joined([window && windowText(window, reference), ...times], ' and '),
+    criterion.sameVisit && `in the same visit as ${reference}`,
+  ])
+}
+
+const whereText = ({ where }: StudyCriterion): string | undefined =>
+  where && `where [${where.map((each) => ruleText(each, 'that event')).join('; and ')}]`
+
+function traitText({ age, sex, observed, day }: StudyCriterion, reference: Reference): string {
+  if (sex) return `${sex} sex`
+  if (day) return `${reference} ${daysText(day)}`
+  if (observed) {
+    const sides = Object.entries(observed).map(([side, days]) => `${days} days ${side}`)
+    return `records reaching at least ${sides.join(' and ')} ${reference}`
+  }
+  return joined([
+    `an age of ${boundsText({ 'at least': age!.min, 'at most': age!.max })}`,
+    `at ${reference}`,
+    age!.by && '(by the year of birth)',
+  ])
+}
+
+export const criterionText = (criterion: StudyCriterion, isNested = false): string =>
+  ruleText(criterion, isNested ? 'that event' : 'the index event')
+
+function ruleText(criterion: StudyCriterion, reference: Reference): string {
+  const { any, all, none, atLeast, atMost, event, when, count } = criterion
+  const members = (any ?? all ?? none ?? []).map((each) => ruleText(each, reference))
+  const bounds = boundsText({ 'at least': atLeast, 'at most': atMost })
+  if (any) return bounds ? `${bounds} of (${members.join('; ')})` : `(${members.join('; or ')})`
+  if (all) return `(${members.join('; and ')})`
+  if (none) return `none of (${members.join('; ')})`
+  if (isTrait(criterion)) return traitText(criterion, reference)
+  const counted = (bound: string): string =>
+    count === 'records' ? `in ${bound} records` : `on ${bound} days`
   const hasPeriod = (criterion.since ?? criterion.until ?? criterion.window) !== undefined
   const timing = { starts: 'beginning then', overlaps: 'under way then', current: 'current' }
   const isTimed = when === 'current' || (hasPeriod && (when !== undefined || event === 'medicine'))
@@ -30,17 +83,25 @@ export function criterionText(criterion: StudyCriterion): string {
     event === 'medicine' &&
       when !== 'current' &&
       (countsStopped(criterion) ? 'also if stopped' : 'unless stopped'),
-    atLeast !== undefined && `on at least ${atLeast} days`,
-    atMost !== undefined && `on at most ${atMost} days`,
+    atLeast !== undefined && counted(`at least ${atLeast}`),
+    atMost !== undefined && counted(`at most ${atMost}`),
   ]
   const remark = joined(remarks, ', ')
-  return joined([eventsText(criterion), remark && `(${remark})`])
+  return joined([eventsText(criterion, reference), remark && `(${remark})`, whereText(criterion)])
 }
+
+function selectionText(selection: StudyCriterion): string {
+  const several = selection.any && `of (${selection.any.map(selectionText).join('; or ')})`
+  return joined([several ?? eventsText(selection), whereText(selection)])
+}
+
+const ageDayText = ({ ageOn, index }: Study['cohort']): string | undefined =>
+  ageOn ? `on ${ageOn}` : index && 'at the index event'
 
 export function columnText(column: StudyColumn, { cohort, model }: Study): string {
   switch (column.kind) {
     case 'age':
-      return `age${cohort.index ? ' at the index event' : ''}, in ${model ? 'years' : 'bands of five years or more'}`
+      return `${joined(['age', ageDayText(cohort)])}, in ${model ? 'years' : 'bands of five years or more'}`
     case 'sex':
       return 'sex'
     case 'region':
@@ -65,7 +126,11 @@ export function columnText(column: StudyColumn, { cohort, model }: Study): strin
 export function stepText({ cohort }: Study, step: string): string {
   const { index, ageMin, ageMax, sex, has, lacks } = cohort
   const [, list, at] = step.split('.')
-  if (list === 'index') return `index event: the ${index!.pick ?? 'first'} ${eventsText(index!)}`
+  if (list === 'index') {
+    const [side, qualifying] = (index!.pick ?? 'first').split('-')
+    const rules = qualifying && 'at which all other criteria hold'
+    return joined([`index event: the ${side}`, selectionText(index!), rules])
+  }
   if (list === 'sex') return sex!
   if (list === 'has') return `with ${criterionText(has[Number(at)]!)}`
   if (list === 'lacks') return `without ${criterionText(lacks[Number(at)]!)}`
@@ -74,5 +139,5 @@ export function stepText({ cohort }: Study, step: string): string {
     ageMax !== undefined && `aged ${ageMax} or less`,
   ]
   const ages = joined(limits, ', ')
-  return ages === '' ? 'with a birth date' : joined([ages, index && 'at the index event'])
+  return ages === '' ? 'with a birth date' : joined([ages, ageDayText(cohort)])
 }

@@ -119,7 +119,7 @@ t.test('only codes can make a study that is sent to a gateway large', async (t) 
   large.cohort.has = [{ codeSet: 'many' }]
   t.equal(parseSentStudy(JSON.stringify(large)).codeSets[0].codes.length, 2000)
   const keys = Object.fromEntries(codes.map((code) => [code, 1]))
-  for (const value of [keys, { codes: [keys] }, { codes: Array(30_000).fill('a') }])
+  for (const value of [keys, { codes: [keys] }, { codes: Array(60_001).fill('a') }])
     t.throws(() => parseSentStudy(JSON.stringify(value)), { message: /only by its codes/ })
   for (const text of ['a: 1\n'.repeat(30_000), '['.repeat(60_000) + ']'.repeat(60_000)])
     t.throws(() => parseSentStudy(text), { code: 'STUDY_INVALID' })

@@ -2,6 +2,7 @@
 import { statSync } from 'node:fs'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../../client/studies/studies.ts'
 import type { Study } from '../../../client/studies/study-types.ts'
+import { ageWarnings } from '../../../datasets/studies/age-warning.ts'
 import { codeWarnings } from '../../../datasets/studies/code-checks.ts'
 import { leavesOf } from '../../../datasets/studies/criteria.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
@@ -27,7 +28,8 @@ export async function warnOfCodes(study: Study): Promise<void> {
   const { demandLevelFits } = await import('../../../datasets/studies/level.ts')
   const { createLabeller } = await import('../../../interop/labels/labeller.ts')
   const unread = unreadWarnings(study, demandLevelFits(study, createLabeller()))
-  for (const warning of [...unread, ...codeWarnings(study)]) say(`warning: ${warning}`)
+  const ages = ageWarnings(study, new Date().toISOString().slice(0, 10))
+  for (const warning of [...unread, ...codeWarnings(study), ...ages]) say(`warning: ${warning}`)
 }
 
 export async function check(

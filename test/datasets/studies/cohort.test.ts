@@ -152,6 +152,7 @@ t.test('the outcome names the first step that removes a patient, and what matche
   )
   t.strictSame(outcome(...treated), {
     row: ['40..44', 'other'],
+    indexDay: '2010-03-01',
     matched: [DIABETES, METFORMIN],
     met: ['cohort.index', 'cohort.has.0'],
     warnings: [],

@@ -1,4 +1,5 @@
 // Builds one patient's records, and runs a study of one column on them.
+import { withCodeRules } from '../../../datasets/studies/code-checks.ts'
 import { valuesOf } from '../../../datasets/studies/columns.ts'
 import { loadEngine } from '../../../datasets/studies/row.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
@@ -48,7 +49,7 @@ export const studyOf = (column, cohort = {}) => {
   )
 }
 
-function bundleOf(resources) {
+export function bundleOf(resources) {
   const { Patient = [], other = [] } = Object.groupBy(resources, ({ resourceType }) =>
     resourceType === 'Patient' ? 'Patient' : 'other',
   )
@@ -63,7 +64,7 @@ function bundleOf(resources) {
 }
 
 export async function outcomes(column, cohort) {
-  const evaluate = await loadEngine(studyOf(column, cohort))
+  const evaluate = await loadEngine(withCodeRules(studyOf(column, cohort)))
   return (...resources) => evaluate(factsOfBundle(bundleOf(resources)), { until: TODAY })
 }
 

@@ -57,7 +57,7 @@ t.test('a mistake is refused with its field', async (t) => {
   for (const [study, change, message] of cases)
     t.throws(() => changed(study, change), { code: 'STUDY_INVALID', message }, String(message))
   t.throws(() => parseStudy('a: [1'), { code: 'STUDY_INVALID', message: /not valid YAML/ })
-  t.throws(() => parseStudy(' '.repeat(1_000_001)), { message: /at most 1000000 characters/ })
+  t.throws(() => parseStudy(' '.repeat(3_500_001)), { message: /at most 3500000 characters/ })
 })
 
 t.test('the text of a stored study, and so its id, stays as it is', async (t) => {
