@@ -5,6 +5,7 @@ import { portalOptions } from '../../support/open-portal.ts'
 
 const HELP = `
 Examples:
+  stele study import atlas.json --out blood-sugar.yaml    from a published definition
   stele study check blood-sugar.yaml                      needs no network
   stele study count blood-sugar.yaml --as lindqvist       the cohort's size, with noise
   stele study request blood-sugar.yaml --as lindqvist
@@ -40,6 +41,16 @@ export function register(program: Command): void {
       'the study is requested with a credential, and not under your account',
     )
 
+  study
+    .command('import <definition>')
+    .description('turn an ATLAS cohort definition into a study file')
+    .option(...VOCABULARY)
+    .option('--sites <members>', 'member numbers, such as 1,2,3 (default: 1)', (list) =>
+      list.split(',').map(integer(1, 1_000_000)),
+    )
+    .option('--out <file>', 'file to write, as JSON if it ends in .json (default: print YAML)')
+    .option('--json', 'print JSON')
+    .action(async (file, options) => (await import('./import.ts')).importStudy(file, options))
   study
     .command('check <file>')
     .description('check a study file and show what it asks for')
