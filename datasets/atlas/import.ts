@@ -5,6 +5,7 @@ import { createLabeller } from '../../interop/labels/labeller.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { demandLevelFits } from '../studies/level.ts'
 import { parseStudy } from '../studies/study-file.ts'
+import { unreadWarnings } from '../studies/unread.ts'
 import type { Cohort } from './cohort.ts'
 import { plainLine } from './fields.ts'
 import { refused, translate, type Expand } from './translate.ts'
@@ -17,8 +18,6 @@ export interface Imported {
   readonly notes: readonly string[]
 }
 
-const NOTE_CHARACTERS_MAX = 1_000
-
 function checked(file: object): Study {
   try {
     return parseStudy(JSON.stringify(file))
@@ -30,11 +29,11 @@ function checked(file: object): Study {
   }
 }
 
-/** The study at the lowest level at which it may run, with the reason if that is not the ordinary one. */
+/** The study at the lowest level at which it may run, with notes on what that level means. */
 function atLowestLevel(study: Study, notes: string[] = []): { study: Study; notes: string[] } {
   try {
-    demandLevelFits(study, createLabeller())
-    return { study, notes }
+    const unread = demandLevelFits(study, createLabeller())
+    return { study, notes: [...notes, ...unreadWarnings(study, unread)] }
   } catch (error) {
     if (!(error instanceof SteleError) || study.privacy.confidentiality === 'V') throw error
     const confidentiality = study.privacy.confidentiality === 'N' ? 'R' : 'V'
@@ -78,7 +77,7 @@ export async function importDefinition(
     columns: ['age', 'sex'].map((kind) => ({ name: kind, kind })),
   }
   const { study, notes: levelNotes } = atLowestLevel(checked({ ...head, codeSets }))
-  const notes = [...differences, ...levelNotes].map((note) => plainLine(note, NOTE_CHARACTERS_MAX))
+  const notes = [...differences, ...levelNotes].map((note) => plainLine(note, Infinity))
   const privacy = { confidentiality: study.privacy.confidentiality }
   return { study, yaml: yamlOf({ ...head, privacy, codeSets }, cohort, notes), notes }
 }

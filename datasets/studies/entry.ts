@@ -9,7 +9,7 @@ import { hasProperties, meets, type Timeline } from './timeline.ts'
 import { ageOf } from './traits.ts'
 
 export interface Removal {
-  readonly kind: 'removed'
+  readonly kind: 'left-out'
   readonly step: string
   readonly isUndecided: boolean
 }
@@ -17,7 +17,7 @@ export type Entry = Removal | { readonly kind: 'entered'; readonly index: Fact |
 
 const INDEX = 'cohort.index'
 const removal = (step: string, isUndecided = false): Removal => ({
-  kind: 'removed',
+  kind: 'left-out',
   step,
   isUndecided,
 })

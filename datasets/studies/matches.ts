@@ -10,6 +10,7 @@
 import type { StudyCriterion, StudyEvents } from '../../client/studies/study-types.ts'
 import type { Convert } from '../../clinical/units/quantities.ts'
 import type { JsonObject } from '../../interop/fhir/json.ts'
+import { memoize } from '../../primitives/memoize.ts'
 import type { Answer } from './answers.ts'
 import { isBefore, isExact, type Span } from './days.ts'
 import type { Fact } from './facts.ts'
@@ -40,14 +41,6 @@ export interface Matches {
   observation(): Observation
 }
 
-function memoized<K, V>(compute: (key: K) => V): (key: K) => V {
-  const known = new Map<K, V>()
-  return (key) => {
-    if (!known.has(key)) known.set(key, compute(key))
-    return known.get(key)!
-  }
-}
-
 /** How many of the sorted events begin before the day. */
 function countBefore(sorted: readonly Fact[], day: number): number {
   let low = 0
@@ -76,13 +69,13 @@ export function createMatches(
   given: Omit<Matches, 'beginningIn' | 'isFirst' | 'answersOf' | 'observation'>,
   known: readonly Fact[],
 ): Matches {
-  const byDay = memoized((events: StudyEvents) => {
+  const byDay = memoize((events: StudyEvents) => {
     const { exact = [], vague = [] } = Object.groupBy(given.eventsOf(events), ({ start }) =>
       isExact(start) ? 'exact' : 'vague',
     )
     return { exact: exact.sort((a, b) => a.start.first - b.start.first), vague }
   })
-  const earliest = memoized((events: StudyEvents) => {
+  const earliest = memoize((events: StudyEvents) => {
     const stated = given.eventsOf(events).filter(({ value }) => !value?.isMissing)
     const tied = outermost(stated, 'first')
     const isCertain = tied.length === 1 || tied.every(({ start }) => isExact(start))
@@ -101,7 +94,7 @@ export function createMatches(
       const { tied, isCertain } = earliest(events)
       return tied.has(fact) && (isCertain || undefined)
     },
-    answersOf: memoized(() => new Map<Fact, Answer>()),
+    answersOf: memoize(() => new Map<Fact, Answer>()),
     observation: () => (observation ??= observationOf(known)),
   }
 }

@@ -104,7 +104,7 @@ export async function loadEngine(study: Study): Promise<Engine> {
     const week = since === undefined ? undefined : daysBetween({ since, until })
 
     const entry = enter(matches, week)
-    if (entry.kind === 'removed') {
+    if (entry.kind === 'left-out') {
       const open = explainOpen(selectors, matches, entry.isUndecided ? [entry.step] : [])
       const isUndecided = entry.isUndecided && open.doubts === undefined
       return { removedBy: entry.step, isUndecided, ...findings, ...open, warnings: [] }

@@ -125,6 +125,17 @@ t.test('all that cannot be translated is refused at once, by name and place', as
   t.match(reason, /"Type 2 diabetes": .*--vocabulary/)
 })
 
+t.test('sensitive codes are named, and raise the level only if a set has no others', async (t) => {
+  const item = { concept: { VOCABULARY_ID: 'ICD10CM', CONCEPT_CODE: 'B20' } }
+  for (const [at, level] of ['R', 'N'].entries()) {
+    const { yaml, notes } = await imported(
+      edited({ [`ConceptSets.0.expression.items.${at}`]: item }),
+    )
+    t.equal(parseStudy(yaml).privacy.confidentiality, level)
+    t.match(notes.at(-1), /B20/)
+  }
+})
+
 const nodesOf = (value, prefix = '') =>
   Object.entries(typeof value === 'object' ? value : {}).flatMap(([key, inner]) => [
     { path: prefix + key, isObject: inner.constructor === Object },

@@ -10,7 +10,18 @@ export const mappedTo = (source, target) => [source, target, 'Maps to', '']
 const conceptTable = (concepts) =>
   table(
     `concept_id concept_name domain_id vocabulary_id ${CLASSES} concept_code ${VALIDITY}`,
-    concepts.map(({ id, domain, vocabulary, code }) => [id, '"Made up, 5', domain, vocabulary, 'Class', '', code, 19700101, 20991231, '']),
+    concepts.map(({ id, domain, vocabulary, code }) => [
+      id,
+      '"Made up, 5',
+      domain,
+      vocabulary,
+      'Class',
+      '',
+      code,
+      19700101,
+      20991231,
+      '',
+    ]),
   )
 
 /** The text of each file by its name. */

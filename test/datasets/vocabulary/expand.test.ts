@@ -28,7 +28,11 @@ const concepts = Object.entries({
   20: 'CPT4|45378',
   21: 'ICD9Proc|36.1',
   22: 'ICD9CM|361.0',
-}).map(([id, text]) => ({ id: Number(id), vocabulary: text.split('|')[0], code: text.split('|')[1] }))
+}).map(([id, text]) => ({
+  id: Number(id),
+  vocabulary: text.split('|')[0],
+  code: text.split('|')[1],
+}))
 const DESCENDANTS = { 1: [1, 2, 3], 3: [3], 10: [10, 11, 12, 13], 12: [12, 13], 20: [20, 99] }
 const FILES = athenaFiles({
   concepts,
@@ -39,7 +43,11 @@ const FILES = athenaFiles({
     [6, 2, 'Maps to value', ''],
   ],
 })
-const tree = (id, more = {}) => ({ ...concepts.find((each) => each.id === id), includeDescendants: true, ...more })
+const tree = (id, more = {}) => ({
+  ...concepts.find((each) => each.id === id),
+  includeDescendants: true,
+  ...more,
+})
 const DIABETES = [tree(1), tree(3, { isExcluded: true })]
 const bare = (codes = []) => codes.map((code) => code.split('|')[1]).join(' ')
 const summary = ({ codes, except }) => `${bare(codes)} - ${bare(except)}`.trim()
@@ -64,8 +72,14 @@ t.test('all sets share the passes, and get descendants, exclusions and source co
     [{ items: [{ id: 20, vocabulary: '', code: '' }] }, '45378 -'],
   ]
   const options = { folder: t.testdir(FILES), onProgress: (line) => lines.push(line) }
-  const found = await expandConceptSets(sets.map(([set]) => set), options)
-  t.strictSame(found.map(summary), sets.map(([, expected]) => expected))
+  const found = await expandConceptSets(
+    sets.map(([set]) => set),
+    options,
+  )
+  t.strictSame(
+    found.map(summary),
+    sets.map(([, expected]) => expected),
+  )
   t.strictSame(found[0].warnings, [])
   t.equal(lines.length, 6, 'only the two files of concepts are read twice')
 })
@@ -73,7 +87,12 @@ t.test('all sets share the passes, and get descendants, exclusions and source co
 t.test('a concept that is left out is named', async (t) => {
   const unknown = { id: 77, vocabulary: 'SNOMED', code: '84114007' }
   const { warnings } = await expand(t.testdir(FILES), [tree(12), tree(20), tree(2), unknown])
-  t.match(warnings, [/lacks .* 84114007/, /ANCESTOR has no row .* 44054006/, /CONCEPT has no row .* 99/, /RxNorm Extension OMOP1/])
+  t.match(warnings, [
+    /lacks .* 84114007/,
+    /ANCESTOR has no row .* 44054006/,
+    /CONCEPT has no row .* 99/,
+    /RxNorm Extension OMOP1/,
+  ])
   const few = t.testdir({ 'CONCEPT.csv': FILES['CONCEPT.csv'] })
   t.match(await expand(few, DIABETES), { lacking: /73211009 .* CONCEPT_ANCESTOR/ })
   t.match(await expand(undefined, DIABETES), { lacking: /--vocabulary/ })
@@ -106,7 +125,12 @@ t.test('a file that is cut within a line is named', async (t) => {
 t.test('ICD needs no files, and no code below an excluded one matches', async (t) => {
   const code = fc.stringMatching(/^E1[01][12]{0,3}$/)
   const codes = fc.array(code, { maxLength: 4 })
-  const item = (isExcluded) => (each) => ({ vocabulary: 'ICD10CM', code: each, isExcluded, includeDescendants: true })
+  const item = (isExcluded) => (each) => ({
+    vocabulary: 'ICD10CM',
+    code: each,
+    isExcluded,
+    includeDescendants: true,
+  })
   const property = fc.property(codes, codes, codes, (included, excluded, record) => {
     const items = [...included.map(item(false)), ...excluded.map(item(true))]
     const isUnder = (each, list) => list.some((prefix) => each.startsWith(prefix))
@@ -138,7 +162,11 @@ t.test("the guide's example runs as printed", async (t) => {
   const root = join(import.meta.dirname, '../../..')
   const guide = readFileSync(join(root, 'docs/researchers/vocabularies.md'), 'utf8')
   const block = (kind) => guide.split(`\`\`\`${kind}\n`)[1].split('```')[0]
-  const cwd = t.testdir({ athena: FILES, 'diabetes.csv': block('csv'), 'study.yaml': block('yaml') })
+  const cwd = t.testdir({
+    athena: FILES,
+    'diabetes.csv': block('csv'),
+    'study.yaml': block('yaml'),
+  })
   const env = { ...process.env, PATH: `${join(root, 'node')}:${process.env['PATH']}` }
   const ran = spawnSync('sh', ['-ec', block('sh')], { cwd, env, encoding: 'utf8' })
   t.match(ran, { status: 0, stderr: /reading CONCEPT_ANCESTOR.csv/ })
