@@ -1,9 +1,9 @@
 /** `stele study import`: writes a study file for an ATLAS cohort definition. */
 import { statSync } from 'node:fs'
 import { basename, dirname, parse } from 'node:path'
-import { importDefinition } from '../../../datasets/atlas/import.ts'
+import { importDefinition } from '../../../datasets/studies/atlas/import.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
-import { expandConceptSets } from '../../../datasets/vocabulary/expand.ts'
+import { expandConceptSets } from '../../../datasets/studies/vocabulary/expand.ts'
 import { readTextFile } from '../../../host/text.ts'
 import { utf8Bytes } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'

@@ -1,9 +1,9 @@
 // Imports many definitions with one reading of the vocabulary, and adds up the outcomes.
-import { importDefinition } from '../../../datasets/atlas/import.ts'
-import { translate } from '../../../datasets/atlas/translate.ts'
+import { importDefinition } from '../../../datasets/studies/atlas/import.ts'
+import { translate } from '../../../datasets/studies/atlas/translate.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
-import { readVocabulary } from '../../../datasets/vocabulary/athena.ts'
-import { expandConceptSet } from '../../../datasets/vocabulary/expand.ts'
+import { readVocabulary } from '../../../datasets/studies/vocabulary/athena.ts'
+import { expandConceptSet } from '../../../datasets/studies/vocabulary/expand.ts'
 
 /** Inclusion rules, additional criteria or nested criteria, also in a definition written as a string. */
 const RULES = /"(?:InclusionRules|AdditionalCriteria|CorrelatedCriteria)\\*":(?:\s|\\[nrt]|\[)*\{/

@@ -4,9 +4,9 @@ import { readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import fc from 'fast-check'
 import t from 'tap'
-import { importDefinition } from '../../../datasets/atlas/import.ts'
+import { importDefinition } from '../../../datasets/studies/atlas/import.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
-import { expandConceptSets } from '../../../datasets/vocabulary/expand.ts'
+import { expandConceptSets } from '../../../datasets/studies/vocabulary/expand.ts'
 import { parseSentStudy } from '../../../gateway/studies/sent-study.ts'
 import { countImports } from '../../conformance/phenotypes/count.ts'
 
@@ -127,7 +127,7 @@ t.test('all that cannot be translated is refused at once, by name and place', as
 
 t.test('sensitive codes are named, and raise the level only if a set has no others', async (t) => {
   const item = { concept: { VOCABULARY_ID: 'ICD10CM', CONCEPT_CODE: 'B20' } }
-  for (const [at, level] of ['R', 'N'].entries()) {
+  for (const [at, level] of ['V', 'N'].entries()) {
     const { yaml, notes } = await imported(
       edited({ [`ConceptSets.0.expression.items.${at}`]: item }),
     )

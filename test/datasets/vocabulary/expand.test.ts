@@ -8,7 +8,7 @@ import t from 'tap'
 import { readCodeSetFile } from '../../../client/studies/code-set.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { codeMatcher, recordTerms } from '../../../datasets/studies/terms.ts'
-import { expandConceptSet, expandConceptSets } from '../../../datasets/vocabulary/expand.ts'
+import { expandConceptSet, expandConceptSets } from '../../../datasets/studies/vocabulary/expand.ts'
 import { athenaFiles, mappedTo } from './athena-files.ts'
 
 t.setTimeout(300_000)

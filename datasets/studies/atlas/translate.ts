@@ -4,11 +4,11 @@
  * The definition is read twice. The first pass finds what cannot be translated and which concept
  * sets are used, before gigabytes of vocabulary are read. The second pass has their codes.
  */
-import { conceptItems } from '../../client/studies/concept-set.ts'
-import type { StudyCodeSet } from '../../client/studies/study-types.ts'
-import { asObject, asText, type JsonObject } from '../../interop/fhir/json.ts'
-import { SteleError } from '../../primitives/error.ts'
-import { studyError } from '../studies/errors.ts'
+import { conceptItems } from '../../../client/studies/concept-set.ts'
+import type { StudyCodeSet } from '../../../client/studies/study-types.ts'
+import { asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { SteleError } from '../../../primitives/error.ts'
+import { studyError } from '../errors.ts'
 import type { ConceptSet, Expansion } from '../vocabulary/expand.ts'
 import { cohortOf, type Cohort } from './cohort.ts'
 import type { Context } from './criteria.ts'

@@ -1,5 +1,5 @@
 /** Says what an expansion lacks, so that no concept is left out in silence. */
-import type { Concept, ConceptItem } from '../../client/studies/concept-set.ts'
+import type { Concept, ConceptItem } from '../../../client/studies/concept-set.ts'
 import type { Vocabulary } from './athena.ts'
 import { hasPrefixes, recordCodes } from './record-codes.ts'
 

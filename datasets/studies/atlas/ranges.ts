@@ -1,6 +1,6 @@
 /** Translates ATLAS's ranges of numbers, ages and dates, and its windows. */
-import { maybeDayNumber } from '../../primitives/calendar.ts'
-import { dayText } from '../studies/days.ts'
+import { maybeDayNumber } from '../../../primitives/calendar.ts'
+import { dayText } from '../days.ts'
 import type { Fields } from './fields.ts'
 
 const AGE_MAX = 130

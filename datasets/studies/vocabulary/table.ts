@@ -8,10 +8,10 @@ import { createReadStream, statSync } from 'node:fs'
 import { basename } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
 import { createGunzip } from 'node:zlib'
-import { csvRows } from '../../client/studies/code-set.ts'
-import { refuse } from '../../client/studies/concept-set.ts'
-import { markedEncoding } from '../../host/text.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
+import { csvRows } from '../../../client/studies/code-set.ts'
+import { refuse } from '../../../client/studies/concept-set.ts'
+import { markedEncoding } from '../../../host/text.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
 
 const ROW_CHARACTERS_MAX = 100_000
 const PROGRESS_ROWS = 5_000_000

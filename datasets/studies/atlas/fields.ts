@@ -5,7 +5,7 @@
  * done with an object, every other field that holds something is refused by name. A refusal is
  * collected and the reading goes on, so that the researcher learns all reasons at once.
  */
-import { asObject, type JsonObject } from '../../interop/fhir/json.ts'
+import { asObject, type JsonObject } from '../../../interop/fhir/json.ts'
 
 export interface Refusal {
   /** Such as `InclusionRules.0.expression.CriteriaList.1`. */

@@ -4,8 +4,8 @@
  * An OMOP database stores a record under the standard concepts that its source code maps to. A
  * hospital's record has the source code itself, so each code that maps to a member is listed too.
  */
-import { exceptionsTo, lineageOf, termOf } from '../../client/studies/code-spelling.ts'
-import type { Concept, ConceptItem } from '../../client/studies/concept-set.ts'
+import { exceptionsTo, lineageOf, termOf } from '../../../client/studies/code-spelling.ts'
+import type { Concept, ConceptItem } from '../../../client/studies/concept-set.ts'
 import { conceptId, readVocabulary, type Vocabulary } from './athena.ts'
 import { gapWarnings, lackingFiles } from './gaps.ts'
 import { conceptKeys, hasPrefixes, recordCodes } from './record-codes.ts'

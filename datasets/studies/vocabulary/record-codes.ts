@@ -1,7 +1,7 @@
 /** Translates OHDSI's concepts into the codes that FHIR records carry. */
-import { ACT_CODE, matchesByPrefix, studySystemUri } from '../../client/studies/code-spelling.ts'
-import { lineageOf } from '../../client/studies/code-spelling.ts'
-import type { Concept } from '../../client/studies/concept-set.ts'
+import { ACT_CODE, matchesByPrefix, studySystemUri } from '../../../client/studies/code-spelling.ts'
+import { lineageOf } from '../../../client/studies/code-spelling.ts'
+import type { Concept } from '../../../client/studies/concept-set.ts'
 
 /**
  * The table is model-labelled. FHIR has no class for `ERIP`, an emergency visit that became a stay.

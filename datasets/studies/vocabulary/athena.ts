@@ -8,7 +8,7 @@
  */
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
-import { refuse, type Concept, type ConceptItem } from '../../client/studies/concept-set.ts'
+import { refuse, type Concept, type ConceptItem } from '../../../client/studies/concept-set.ts'
 import { conceptKeys, hasPrefixes } from './record-codes.ts'
 import { scanTable, type Reporter, type Scan } from './table.ts'
 
