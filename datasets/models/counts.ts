@@ -5,6 +5,7 @@
 import type { Study } from '../../client/studies/study-types.ts'
 import { OTHER } from '../studies/columns.ts'
 import { studyError } from '../studies/errors.ts'
+import { consentHint } from '../studies/unread.ts'
 import type { Channel, Exchange } from './channel.ts'
 import { dot, entry, type Vector } from './matrix.ts'
 import {
@@ -96,7 +97,7 @@ function demandEnough(study: Study, { patients, variables }: Counts): void {
   const needed = PATIENTS_PER_PARAMETER * parameters
   if (patients < needed)
     throw tooSmall(
-      `${parameters} parameters need ${needed} patients with every value, and there are fewer`,
+      `${parameters} parameters need ${needed} patients with every value, and there are fewer${consentHint(study)}`,
     )
   const { patients: events, column } = outcomeOf(study, variables)
   if (events === undefined) return

@@ -3,7 +3,9 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FittedModel } from '../../client/studies/model-types.ts'
 import { findingsOf } from '../../datasets/studies/findings.ts'
+import { demandLevelFits } from '../../datasets/studies/level.ts'
 import { SteleError } from '../../primitives/error.ts'
+import { labellerOf } from '../core/labeller.ts'
 import type { Run } from './run.ts'
 import type { ModelEnd, ParamsOf } from './steps.ts'
 import type { Requested } from './stores.ts'
@@ -19,7 +21,8 @@ export async function makeModel(run: Run, requested: Requested): Promise<FittedM
   run.activity = 'The sites are selecting consenting patients and building their rows.'
   const selected = await run.askAll(run.study.sites, 'select', { study, request })
   const given = selected.flatMap(({ findings }) => findings ?? [])
-  const { warnings } = findingsOf(run.study, given, [])
+  const unread = demandLevelFits(run.study, labellerOf(run.context))
+  const { warnings } = findingsOf(run.study, given, [], unread)
 
   run.activity = 'The sites are fitting the model.'
   for (;;) {

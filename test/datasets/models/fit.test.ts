@@ -58,6 +58,8 @@ t.test('small counts are refused before any sum of values leaves', async (t) => 
     t.equal(recorded.size, 0)
   }
   await refuses(studyOf('logistic'), patientsOf(1, 13), /4 parameters need 40 patients/)
+  const sensitive = studyOf('logistic', { privacy: { confidentiality: 'R' } })
+  await refuses(sensitive, patientsOf(1, 13), /needs a consent to sensitive records/)
   const withEvents = (count) => MANY.map((each, at) => ({ ...each, event: at < count }))
   await refuses(studyOf('cox'), withEvents(14), /needs 15 events/)
   await refuses(studyOf('cox'), withEvents(179), /are censored/)

@@ -5,6 +5,7 @@ import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteerClient, volunteersOf } from '../../../cli/demo/volunteers.ts'
 import * as api from '../../../client/portal/index.ts'
 import { requestedStudies } from '../../../gateway/studies/stores.ts'
+import { bySize } from '../../helpers/size.ts'
 import { bundleOf, isClose, KINDS, numbersOf, PATIENTS, PER_SITE, studyOf } from './patients.ts'
 import EXPECTED from './statsmodels.json' with { type: 'json' }
 
@@ -72,23 +73,29 @@ export async function modelSteps(
     t.equal(again.value.kind, 'fitted', 'and no further round')
   })
 
-  await t.test("the guide's model is fitted although a site is killed", LONG, async (t) => {
-    const file = join(ROOT, 'examples/study/sugar-model.yaml')
-    t.ok(
-      readFileSync(join(ROOT, 'docs/researchers/models.md'), 'utf8').includes(
-        readFileSync(file, 'utf8'),
-      ),
-    )
-    await study('request', file)
-    await decide('sugar-model', 1)
-    const review = await scene.stele.run('study', 'review', 'sugar-model', '--as', 'weber')
-    t.match(review, /linear regression of hba1c on age, sex.*with every value.*not differential/s)
-    await Promise.all([decide('sugar-model', 2), decide('sugar-model', 3)])
-    await statusWhen('sugar-model', ({ message }) => !/approve|selecting/.test(message))
-    await net.restartGateway(1)
-    const status = await study('status', 'sugar-model', '--wait')
-    t.match(status, /Model 1 is ready.*sex=male against female/s)
-  })
+  await t.test(
+    "the guide's model is fitted, at full size although a site is killed",
+    LONG,
+    async (t) => {
+      const file = join(ROOT, 'examples/study/sugar-model.yaml')
+      t.ok(
+        readFileSync(join(ROOT, 'docs/researchers/models.md'), 'utf8').includes(
+          readFileSync(file, 'utf8'),
+        ),
+      )
+      await study('request', file)
+      await decide('sugar-model', 1)
+      const review = await scene.stele.run('study', 'review', 'sugar-model', '--as', 'weber')
+      t.match(review, /linear regression of hba1c on age, sex.*with every value.*not differential/s)
+      await Promise.all([decide('sugar-model', 2), decide('sugar-model', 3)])
+      if (bySize({ usual: false, full: true })) {
+        await statusWhen('sugar-model', ({ message }) => !/approve|selecting/.test(message))
+        await net.restartGateway(1)
+      }
+      const status = await study('status', 'sugar-model', '--wait')
+      t.match(status, /Model 1 is ready.*sex=male against female/s)
+    },
+  )
 
   await t.test(
     'a model that differs from an earlier one by one patient is refused',
@@ -122,8 +129,11 @@ export async function modelSteps(
 
   await t.test('one site can fit a model alone', LONG, async (t) => {
     const columns = studyOf('linear').columns.filter(({ name }) => name !== 'sex')
-    const alone = studyOf('linear', { name: 'alone', sites: [3], cohort: { ageMin: 18 }, columns })
+    const codes = ['C50.9', 'F32.9'].map((code) => `http://hl7.org/fhir/sid/icd-10-cm|${code}`)
+    const cohort = { lacks: [{ event: 'diagnosis', codes }] }
+    const alone = studyOf('linear', { name: 'alone', sites: [3], cohort, columns })
     const { state, message } = await run(alone)
+    t.match(message, /runs without these sensitive codes.*F32/)
     t.equal(state, 'done', message)
   })
 }
