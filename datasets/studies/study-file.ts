@@ -6,7 +6,7 @@ import type { Study, StudyCodeSet, StudyColumn } from '../../client/studies/stud
 import { parseYaml } from '../../host/yaml.ts'
 import { QUERY_LIMITS } from '../../primitives/calls/aggregate-query.ts'
 import { SteleError } from '../../primitives/error.ts'
-import { checkModel } from '../models/check-model.ts'
+import { checkModel } from './models/check-model.ts'
 import { checkCriteria, demand, invalid, isDay, isDistinct, isPlain } from './check-criteria.ts'
 import { isQuasiIdentifier, NO_CATEGORY, OTHER, placesOf, valueCount } from './columns.ts'
 import { criteriaOf } from './criteria.ts'

@@ -5,13 +5,13 @@
  * that differ by 1 to k − 1 patients in all also do so at a site that they share.
  */
 import type { Study } from '../../client/studies/study-types.ts'
-import { isFew } from '../../datasets/models/counts.ts'
+import { isFew } from '../../datasets/studies/models/counts.ts'
 import {
   patientDifference,
   type EarlierModel,
   type Patients,
-} from '../../datasets/models/differences.ts'
-import type { History } from '../../datasets/models/session.ts'
+} from '../../datasets/studies/models/differences.ts'
+import type { History } from '../../datasets/studies/models/session.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { DAY_MS } from '../../primitives/time.ts'

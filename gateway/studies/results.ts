@@ -2,7 +2,7 @@
 import type { StudyFile, StudyStatus } from '../../client/studies/study-types.ts'
 import { readDocument } from '../../contracts/anonymization/document.ts'
 import { releaseOfForm } from '../../contracts/anonymization/release-forms.ts'
-import { modelFiles } from '../../datasets/models/model-files.ts'
+import { modelFiles } from '../../datasets/studies/models/model-files.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { seriesCsv } from '../../datasets/studies/series.ts'
 import { tableFiles, type TableFormat } from '../../datasets/studies/table-files.ts'

@@ -1,7 +1,7 @@
 /** The steps that the researcher's institution asks of the others. Each is safe to repeat. */
 import { Type, type Static } from 'typebox'
 import type { OfferedStudy } from '../../client/studies/study-types.ts'
-import type { Fit } from '../../datasets/models/fit.ts'
+import type { Fit } from '../../datasets/studies/models/fit.ts'
 import type { SiteCount } from '../../datasets/studies/count.ts'
 import type { SiteMatches } from '../../datasets/studies/findings.ts'
 import { CLOSED, hex32 } from '../core/schemas.ts'

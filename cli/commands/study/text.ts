@@ -5,7 +5,7 @@ import type {
   StudyStatus,
   StudyWait,
 } from '../../../client/studies/study-types.ts'
-import { modelWords } from '../../../datasets/models/words.ts'
+import { modelWords } from '../../../datasets/studies/models/words.ts'
 import { stepsOf } from '../../../datasets/studies/criteria.ts'
 import { columnText, stepText } from '../../../datasets/studies/words.ts'
 import { table } from '../../support/output.ts'

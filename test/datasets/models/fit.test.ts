@@ -1,9 +1,9 @@
 // Models across sites: their numbers, and what they refuse.
 import fc from 'fast-check'
 import t from 'tap'
-import { patientDifference } from '../../../datasets/models/differences.ts'
-import { modelFiles } from '../../../datasets/models/model-files.ts'
-import { maximize, ROUNDS_MAX } from '../../../datasets/models/newton.ts'
+import { patientDifference } from '../../../datasets/studies/models/differences.ts'
+import { modelFiles } from '../../../datasets/studies/models/model-files.ts'
+import { maximize, ROUNDS_MAX } from '../../../datasets/studies/models/newton.ts'
 import { cohortOnly } from '../../../datasets/studies/count.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { bySize } from '../../helpers/size.ts'

@@ -1,6 +1,6 @@
 /** Turns a study's rows into the numbers of a model. */
-import type { Study, StudyColumn } from '../../client/studies/study-types.ts'
-import { NO_MEASUREMENT, valuesOf } from '../studies/columns.ts'
+import type { Study, StudyColumn } from '../../../client/studies/study-types.ts'
+import { NO_MEASUREMENT, valuesOf } from '../columns.ts'
 import type { Vector } from './matrix.ts'
 
 export type Row = readonly string[]

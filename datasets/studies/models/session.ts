@@ -1,6 +1,6 @@
 /** One site's part in a model, from its first message to the result. The order is the safeguard. */
-import type { Study } from '../../client/studies/study-types.ts'
-import { errorCode } from '../../primitives/error.ts'
+import type { Study } from '../../../client/studies/study-types.ts'
+import { errorCode } from '../../../primitives/error.ts'
 import { Channel, type Message, type Party } from './channel.ts'
 import { countPatients } from './counts.ts'
 import { demandDistinctColumns, type EarlierModel } from './differences.ts'

@@ -1,7 +1,7 @@
 /** The rules for a study file with a `model`. */
-import type { StudyModel } from '../../client/studies/model-types.ts'
-import type { Study, StudyColumn } from '../../client/studies/study-types.ts'
-import { demand } from '../studies/check-criteria.ts'
+import type { StudyModel } from '../../../client/studies/model-types.ts'
+import type { Study, StudyColumn } from '../../../client/studies/study-types.ts'
+import { demand } from '../check-criteria.ts'
 import { parameterCount } from './variables.ts'
 
 const PARAMETERS_MAX = 40

@@ -8,18 +8,18 @@
  *   or left out ends the session, as does a site that tells its peers different things.
  * - A message is encrypted for the other sites, so only they can add up the masked shares.
  */
-import { equalBytes, u32Bytes } from '../../primitives/bytes.ts'
-import { array, bytes, decode, encode, fixedBytes, struct, u64 } from '../../primitives/codec.ts'
-import type { Schema } from '../../primitives/codec.ts'
-import { errorCode, SteleError } from '../../primitives/error.ts'
-import { hash, sha256 } from '../../primitives/hash.ts'
-import type { Random } from '../../primitives/ports.ts'
-import type { Signer } from '../../primitives/signature.ts'
-import { fromFixedPoint, toFixedPoint } from '../../privacy/dp/fixed-point.ts'
-import { maskCells, sumShares, type MaskParties } from '../../privacy/dp/masks.ts'
-import { sharedSecret, veilBytes } from '../../privacy/masks.ts'
-import { createSealKeyPair } from '../../privacy/seal.ts'
-import { openMessage, sealMessage, type JointPlace } from '../federated/joint-messages.ts'
+import { equalBytes, u32Bytes } from '../../../primitives/bytes.ts'
+import { array, bytes, decode, encode, fixedBytes, struct, u64 } from '../../../primitives/codec.ts'
+import type { Schema } from '../../../primitives/codec.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
+import { hash, sha256 } from '../../../primitives/hash.ts'
+import type { Random } from '../../../primitives/ports.ts'
+import type { Signer } from '../../../primitives/signature.ts'
+import { fromFixedPoint, toFixedPoint } from '../../../privacy/dp/fixed-point.ts'
+import { maskCells, sumShares, type MaskParties } from '../../../privacy/dp/masks.ts'
+import { sharedSecret, veilBytes } from '../../../privacy/masks.ts'
+import { createSealKeyPair } from '../../../privacy/seal.ts'
+import { openMessage, sealMessage, type JointPlace } from '../../federated/joint-messages.ts'
 
 /** A body, and its hash as a signed message of a joint session. */
 export interface Message {

@@ -1,7 +1,7 @@
 /** Tells a steward what a model would use and reveal. It releases no rows, so none can be matched. */
-import type { Study, StudyRisk } from '../../client/studies/study-types.ts'
-import { NO_MEASUREMENT } from '../studies/columns.ts'
-import { floorOf } from '../studies/findings.ts'
+import type { Study, StudyRisk } from '../../../client/studies/study-types.ts'
+import { NO_MEASUREMENT } from '../columns.ts'
+import { floorOf } from '../findings.ts'
 import { total } from './matrix.ts'
 import { isComplete, outcomeOf, parameterCount, variablesOf, type Row } from './variables.ts'
 

@@ -1,5 +1,5 @@
 /** A study's model in English. */
-import type { Study } from '../../client/studies/study-types.ts'
+import type { Study } from '../../../client/studies/study-types.ts'
 
 export function modelWords({ model, columns }: Study): string {
   const { kind, outcome } = model!

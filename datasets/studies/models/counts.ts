@@ -2,10 +2,10 @@
  * Counts the patients of all sites, and refuses a model that would rest on too few of them. This
  * comes before any sum of values. The refusals reach the researcher, so they give no count.
  */
-import type { Study } from '../../client/studies/study-types.ts'
-import { OTHER } from '../studies/columns.ts'
-import { studyError } from '../studies/errors.ts'
-import { consentHint } from '../studies/unread.ts'
+import type { Study } from '../../../client/studies/study-types.ts'
+import { OTHER } from '../columns.ts'
+import { studyError } from '../errors.ts'
+import { consentHint } from '../unread.ts'
 import type { Channel, Exchange } from './channel.ts'
 import { dot, entry, type Vector } from './matrix.ts'
 import {

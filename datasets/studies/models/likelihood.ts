@@ -1,5 +1,5 @@
 /** One site's log-likelihood, score vector and information matrix, for each kind of model. */
-import type { StudyModel } from '../../client/studies/model-types.ts'
+import type { StudyModel } from '../../../client/studies/model-types.ts'
 import { addOuter, addScaled, dot, triangleSize, zeros, type Vector } from './matrix.ts'
 
 export interface Observation {

@@ -1,7 +1,7 @@
 /** Fits a model whose counts have passed, and states its coefficients in the columns' own units. */
-import type { FittedModel, ModelTerm } from '../../client/studies/model-types.ts'
-import type { Study } from '../../client/studies/study-types.ts'
-import { studyError } from '../studies/errors.ts'
+import type { FittedModel, ModelTerm } from '../../../client/studies/model-types.ts'
+import type { Study } from '../../../client/studies/study-types.ts'
+import { studyError } from '../errors.ts'
 import type { Channel, Exchange } from './channel.ts'
 import type { Counts } from './counts.ts'
 import { addOuter, dot, inverseForm, total, triangleSize, unitVector, zeros } from './matrix.ts'

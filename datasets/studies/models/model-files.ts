@@ -1,10 +1,10 @@
 /** Writes a fitted model as a table of numbers, with a manifest. */
-import type { FittedModel } from '../../client/studies/model-types.ts'
-import type { StudyFile, StudyStatus } from '../../client/studies/study-types.ts'
-import { utf8Bytes } from '../../primitives/bytes.ts'
-import { formatCsvRecord } from '../../primitives/csv-writer.ts'
-import { sha256Hex } from '../../primitives/hash.ts'
-import { studyError } from '../studies/errors.ts'
+import type { FittedModel } from '../../../client/studies/model-types.ts'
+import type { StudyFile, StudyStatus } from '../../../client/studies/study-types.ts'
+import { utf8Bytes } from '../../../primitives/bytes.ts'
+import { formatCsvRecord } from '../../../primitives/csv-writer.ts'
+import { sha256Hex } from '../../../primitives/hash.ts'
+import { studyError } from '../errors.ts'
 
 const HEADER = [
   'term',

@@ -2,8 +2,8 @@
  * Newton's method over the sums of all sites. Every site runs it, starting from zero, and derives
  * the next coefficients from the totals. No message carries coefficients.
  */
-import type { StudyModel } from '../../client/studies/model-types.ts'
-import { studyError } from '../studies/errors.ts'
+import type { StudyModel } from '../../../client/studies/model-types.ts'
+import { studyError } from '../errors.ts'
 import type { Channel, Exchange } from './channel.ts'
 import { sumsAt, type Observation, type Sums } from './likelihood.ts'
 import { cholesky, dot, inverseForm, solve, unitVector, zeros } from './matrix.ts'

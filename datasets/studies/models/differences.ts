@@ -1,8 +1,8 @@
 /** Compares a model with earlier ones, because the difference of two could describe a few patients. */
-import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
-import { array, fixedBytes } from '../../primitives/codec.ts'
-import { sha256Hex } from '../../primitives/hash.ts'
-import { studyError } from '../studies/errors.ts'
+import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
+import { array, fixedBytes } from '../../../primitives/codec.ts'
+import { sha256Hex } from '../../../primitives/hash.ts'
+import { studyError } from '../errors.ts'
 import type { Channel, Exchange } from './channel.ts'
 import { isFew } from './counts.ts'
 import type { Vector } from './matrix.ts'
