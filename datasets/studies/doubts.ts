@@ -48,6 +48,7 @@ function questionOf(study: Study, leaf: Placed, convert: Convert | undefined): Q
   const { path, criterion, role } = leaf
   const terms = codesOf(study, criterion).map(termOf)
   const systems = new Set(terms.map(systemOf))
+  const seeksDiagnosis = [...systems].some((system) => system.includes('/icd-'))
   const categories = new Set(terms.flatMap(icd10Category))
   const event = role === 'measurement' ? 'result' : criterion.event
 
@@ -63,6 +64,9 @@ function questionOf(study: Study, leaf: Placed, convert: Convert | undefined): Q
     if (role === 'measurement') return fitsUnit(fact)
     // A visit that states only its class has no type or diagnosis that could be misread.
     if (own.length > 0 && own.every((term) => systemOf(term) === SYSTEM.actCode)) return false
+    // Nor can the type of a visit stand for a diagnosis.
+    if (event === 'visit' && seeksDiagnosis && fact.namedTerms.length === fact.terms.length)
+      return false
     const ownCategories = categories.size > 0 ? own.flatMap(icd10Category) : []
     return ownCategories.length === 0 || ownCategories.some((each) => categories.has(each))
   }

@@ -45,6 +45,9 @@ t.test('a record that cannot change the row is no doubt', async (t) => {
   t.equal(national(diagnosis('2020', 'http://hl7.org/fhir/sid/icd-10|J45.9')), '')
   t.match(national(diagnosis('2020', 'http://hl7.org/fhir/sid/icd-10|E11.9')), 'passed over')
   t.equal((await warnings({ ...column, event: 'visit' }))(stay('2020-01-01')), '')
+  const admitted = await warnings({ ...column, event: 'visit', codes: ['ICD-10-CM|E11.9'] })
+  t.equal(admitted({ ...stay('2020-01-01'), type: [concept('urn:visits|4')] }), '')
+  t.match(admitted({ ...stay('2020-01-01'), reasonCode: [concept(DIABETES)] }), 'passed over')
 
   const measured = await warnings(VALUE)
   const local = (day, unit) => result(day, 8, unit, { code: concept('urn:lab|7') })
