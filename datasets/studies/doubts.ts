@@ -24,6 +24,9 @@ export const DOUBTS = {
     'the answer is open for some patients, whose charts need too many comparisons; narrow the windows',
 } as const
 
+/** Each run reads the chart once for every criterion. Beyond this many, a doubt stands untested. */
+const RERUNS_MAX = 32
+
 type Doubt = NonNullable<Outcome['doubts']>[number]
 
 interface Question {
@@ -88,7 +91,9 @@ export function withDoubts(study: Study, engine: Engine, convert: Convert | unde
     const outcome = engine(chart, ...rest)
     const denied = facts.filter((fact) => fact.isCurrent && denials.some((it) => denies(it, fact)))
 
+    let reruns = 0
     function changesResult(otherFacts: readonly Fact[]): boolean {
+      if (++reruns > RERUNS_MAX) return true
       const { row, removedBy, isUndecided } = engine({ ...chart, facts: otherFacts }, ...rest)
       if (row || outcome.row) return JSON.stringify(row) !== JSON.stringify(outcome.row)
       // The patient stays out, but perhaps only because of a further doubt.

@@ -122,9 +122,9 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
   })
   const unmatched = leavesOf(study)
     .filter(({ path }) => !present.has(metFlag(path)))
-    .map(({ path, criterion }) => {
+    .map(({ path, criterion, isNested }) => {
       const place = placeOf(path)
-      return `Few or no consenting patients had a record for ${place} (${criterionText(criterion)})${consentHint(study)}. Check its codes and its kind of event: a missing record does not mean "no".`
+      return `Few or no consenting patients had a record for ${place} (${criterionText(criterion, isNested)})${consentHint(study)}. Check its codes and its kind of event: a missing record does not mean "no".`
     })
   const undecided = stepsOf(study)
     .filter((step) => present.has(undecidedFlag(step)))

@@ -4,6 +4,8 @@ import t from 'tap'
 import { ageWarnings } from '../../../datasets/studies/age-warning.ts'
 import { leavesOf, stepsOf } from '../../../datasets/studies/criteria.ts'
 import { dayNumber, dayText } from '../../../datasets/studies/days.ts'
+import { withDoubts } from '../../../datasets/studies/doubts.ts'
+import { dataWarnings } from '../../../datasets/studies/findings.ts'
 import { loadEngine } from '../../../datasets/studies/row.ts'
 import { stepText } from '../../../datasets/studies/words.ts'
 import { cells, concept, DIABETES, diagnosis, HBA1C, ONSET, outcomes } from './one-patient.ts'
@@ -143,6 +145,19 @@ t.test('a rule that cannot be answered is refused by its place', async (t) => {
     [deep(7), /where is not a known field/],
   ])
     t.throws(() => studyOf(SEX, { has: [rule] }), { code: 'STUDY_INVALID', message })
+})
+
+t.test("a report counts a nested criterion's window from the enclosing event", async (t) => {
+  const study = studyOf(SEX, { has: [{ ...DIAGNOSED, where: [{ ...TESTED, window: { to: 0 } }] }] })
+  t.match(dataWarnings(study, []).join(), /up to day 0 of that event/)
+})
+
+t.test('the runs that test doubts do not grow with the number of criteria', async (t) => {
+  const study = studyOf(SEX, { lacks: Array.from({ length: 100 }, () => DIAGNOSED) })
+  const engine = t.captureFn(() => ({ row: [] }))
+  const chart = factsOfBundle(bundleOf([diagnosis('2020', 'urn:local|1')]))
+  withDoubts(study, engine, undefined)(chart, { until: TODAY })
+  t.equal(engine.calls.length, 33)
 })
 
 const START = dayNumber('2000-01-01')
