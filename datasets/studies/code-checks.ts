@@ -16,6 +16,10 @@ export function codeWarnings(study: Study): string[] {
   return codeFaults([...listedCodes(study), ...excepted])
 }
 
+/** A study that was stored without `codeRules` keeps its id when its file is requested again. */
+export const isSameRequest = (stored: string, requested: string): boolean =>
+  JSON.stringify(withCodeRules(JSON.parse(stored) as Study)) === requested
+
 type Members = Omit<StudyCodeSet, 'name'>
 
 /** Adds a file's members to those that the study file lists, which win where the two disagree. */

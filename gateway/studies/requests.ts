@@ -5,7 +5,7 @@ import type { Study, StudyStatus } from '../../client/studies/study-types.ts'
 import { releaseRequests } from '../../contracts/anonymization/tables.ts'
 import { requests } from '../../contracts/credentials/tables.ts'
 import { studyId } from '../../datasets/studies/definition.ts'
-import { withCodeRules } from '../../datasets/studies/code-checks.ts'
+import { isSameRequest, withCodeRules } from '../../datasets/studies/code-checks.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -106,7 +106,7 @@ async function findOrCreate(
   const namesakes = (await allStudies(context)).filter((each) => studyOf(each).name === study.name)
   if (namesakes.some(({ offer }) => offer.requester !== requester))
     throw studyError('STUDY_NAME_TAKEN', 'a colleague has a study of this name')
-  if (namesakes[0]?.offer.text === text) return namesakes[0]
+  if (namesakes[0] && isSameRequest(namesakes[0].offer.text, text)) return namesakes[0]
   if (namesakes.some(isRunning))
     throw studyError(
       'STUDY_NAME_TAKEN',

@@ -3,7 +3,11 @@ import { readFileSync } from 'node:fs'
 import t from 'tap'
 import { codeFaults } from '../../../client/studies/code-checks.ts'
 import { readCodeSet } from '../../../client/studies/code-set.ts'
-import { codeWarnings, withCodeRules } from '../../../datasets/studies/code-checks.ts'
+import {
+  codeWarnings,
+  isSameRequest,
+  withCodeRules,
+} from '../../../datasets/studies/code-checks.ts'
 import { loadEngine } from '../../../datasets/studies/row.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { codeSystemUri } from '../../../primitives/code-systems.ts'
@@ -57,6 +61,7 @@ t.test('only a study that an earlier release would misread is marked', async (t)
     const text = JSON.stringify(withCodeRules(studyOf(name)))
     t.match(text, '"codeRules":2', name)
     t.equal(JSON.stringify(parseStudy(text)), text, name)
+    t.ok(isSameRequest(JSON.stringify(studyOf(name)), text), `the stored ${name} keeps its id`)
   }
   t.strictSame(EXAMPLES.map(withCodeRules), EXAMPLES)
 })
