@@ -3,6 +3,8 @@ import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { gunzipSync } from 'node:zlib'
+import { CORPUS_ABSENT } from '../helpers/corpus.ts'
+import { compareWithSql, LIBRARY } from './phenotypes/compare.ts'
 import { countImports } from './phenotypes/count.ts'
 
 const USAGE = `npm run conformance:phenotypes -- [PATH...] [--vocabulary DIR] [--json]
@@ -46,6 +48,13 @@ function printCounts({ vocabulary, all, withRules, needFiles, reasons }) {
   for (const [reason, count] of reasons) console.log(`${String(count).padStart(5)}  ${reason}`)
 }
 
+function printComparison(results) {
+  for (const { id, patients, cohort, differences } of results) {
+    const verdict = differences.join('; ') || 'equal to SQL, and each rule excludes someone'
+    console.log(`definition ${id}, with ${cohort} of ${patients} made-up patients: ${verdict}`)
+  }
+}
+
 async function main(args) {
   let input
   try {
@@ -61,9 +70,14 @@ async function main(args) {
     return 0
   }
   const counts = await countImports(input.definitions, input.vocabulary)
-  if (input.json) console.log(JSON.stringify(counts))
-  else printCounts(counts)
-  return 0
+  const sql = LIBRARY === undefined ? [] : await compareWithSql()
+  if (input.json) console.log(JSON.stringify({ ...counts, sql }))
+  else {
+    printCounts(counts)
+    printComparison(sql)
+  }
+  if (LIBRARY === undefined) console.error(`The comparison with SQL is skipped; ${CORPUS_ABSENT}.`)
+  return sql.some(({ differences }) => differences.length > 0) ? 1 : 0
 }
 
 process.exitCode = await main(process.argv.slice(2))
