@@ -8,6 +8,8 @@ export interface Concept {
   /** OHDSI's name for the code system, or any other spelling of it. */
   readonly vocabulary: string
   readonly code: string
+  /** It decides the OMOP table of the concept's records. */
+  readonly domain?: string
 }
 
 export interface ConceptItem extends Concept {
@@ -52,6 +54,7 @@ export function conceptItems(expression: unknown): ConceptItem[] {
       id,
       vocabulary,
       code,
+      domain: field('DOMAIN_ID', 'domainId'),
       isExcluded: readMark(item['isExcluded'], place),
       includeDescendants: readMark(item['includeDescendants'], place),
       includeMapped: readMark(item['includeMapped'], place),

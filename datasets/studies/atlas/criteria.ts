@@ -1,15 +1,18 @@
 /** Translates ATLAS's events, counted criteria and groups into the criteria of a study file. */
 import type { StudyEvent } from '../../../client/studies/study-types.ts'
 import { codeSystemUri } from '../../../primitives/code-systems.ts'
+import type { ConceptSet } from '../vocabulary/expand.ts'
 import type { Fields } from './fields.ts'
 import { ageRange, dateRange, numberRange, windowsOf } from './ranges.ts'
 
 /** A criterion as a study file writes it. Undefined fields are left out of the file. */
 export type Rule = Readonly<Record<string, unknown>> & { readonly where?: Rule[] }
 
+export type SetUse = Omit<ConceptSet, 'items'>
+
 export interface Context {
   /** The study's code set for a concept set. Refuses a set that is missing or has no usable code. */
-  codeSet(at: Fields, id: number, isSource: boolean): { name: string; codes: string[] } | undefined
+  codeSet(at: Fields, id: number, use: SetUse): { name: string; codes: string[] } | undefined
   /** The codes of a field that lists concepts, or undefined if the field is not set. */
   listedCodes(at: Fields, key: string): string[] | undefined
   note(sentence: string): void
@@ -81,7 +84,10 @@ function codeSetOf(
   if (prefix === 'Death') return fields.refuse('a cause of death cannot be translated')
   if (source !== undefined && standard !== undefined)
     return fields.refuse(`${sourceKey} beside CodesetId cannot be translated`)
-  return context.codeSet(fields, id, source !== undefined)
+  // An Observation is looked for in every kind of record, so only its codes can keep the procedures
+  // and diagnoses of a mixed set from counting.
+  const domain = prefix === 'Observation' ? prefix : undefined
+  return context.codeSet(fields, id, { isSource: source !== undefined, domain })
 }
 
 function domainEvents(fields: Fields, domain: string, context: Context): Rule[] {

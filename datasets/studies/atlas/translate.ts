@@ -11,7 +11,7 @@ import { SteleError } from '../../../primitives/error.ts'
 import { studyError } from '../errors.ts'
 import type { ConceptSet, Expansion } from '../vocabulary/expand.ts'
 import { cohortOf, type Cohort } from './cohort.ts'
-import type { Context } from './criteria.ts'
+import type { Context, SetUse } from './criteria.ts'
 import { Fields, plainLine, type Refusal } from './fields.ts'
 
 /** Gives one expansion for each set, in the same order. */
@@ -77,6 +77,7 @@ class Pass implements Context {
   readonly codeSets: StudyCodeSet[] = []
   readonly #expansions: readonly Expansion[]
   readonly #declared = new Map<number | undefined, { title: string; expression: unknown }>()
+  readonly #listed = new Map<string, ReturnType<Context['codeSet']>>()
   readonly #used = new Map<string, ReturnType<Context['codeSet']>>()
 
   constructor(expansions: readonly Expansion[]) {
@@ -98,15 +99,21 @@ class Pass implements Context {
     this.notes.add(sentence)
   }
 
-  codeSet(at: Fields, id: number, isSource: boolean): ReturnType<Context['codeSet']> {
-    const key = `${id} ${isSource}`
+  codeSet(at: Fields, id: number, use: SetUse): ReturnType<Context['codeSet']> {
+    const key = `${id} ${use.isSource} ${use.domain}`
     if (this.#used.has(key)) return this.#used.get(key)
     const declared = this.#declared.get(id)
     if (declared === undefined) return at.refuse(`the concept set ${id} is missing`)
-    const members = this.#expand(at, declared.title, declared.expression, isSource)
-    const set = { name: setName(declared.title, this.codeSets), ...members }
+    const members = this.#expand(at, declared.title, declared.expression, use)
+    // Two uses of one concept set often have the same codes, which the study then lists once.
+    const listing = JSON.stringify([id, members])
+    const set = this.#listed.get(listing) ?? {
+      name: setName(declared.title, this.codeSets),
+      ...members,
+    }
     this.#used.set(key, set)
-    this.codeSets.push(set)
+    if (!this.#listed.has(listing)) this.codeSets.push(set)
+    this.#listed.set(listing, set)
     return set
   }
 
@@ -114,7 +121,9 @@ class Pass implements Context {
     const items = at.list(key, (fields) => ({
       concept: Object.fromEntries(fields.unread.map((name) => [name, fields.take(name)])),
     }))
-    return items.length === 0 ? undefined : this.#expand(at, key, { items }, true).codes
+    return items.length === 0
+      ? undefined
+      : this.#expand(at, key, { items }, { isSource: true }).codes
   }
 
   #declare(set: Fields): void {
@@ -134,11 +143,11 @@ class Pass implements Context {
     at: Fields,
     title: string,
     expression: unknown,
-    isSource: boolean,
+    use: SetUse,
   ): Pick<Expansion, 'codes' | 'except'> {
     const expansion = this.#expansions[this.wanted.length]
     try {
-      this.wanted.push({ items: conceptItems(expression), isSource })
+      this.wanted.push({ items: conceptItems(expression), ...use })
     } catch (error) {
       if (!(error instanceof SteleError)) throw error
       at.refuse(`"${title}": ${error.message}`)

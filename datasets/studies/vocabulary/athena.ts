@@ -66,11 +66,13 @@ class AthenaFolder {
   }
 
   /** Athena delivers CPT's concepts in a file of their own, which lacks only their names. */
-  async #scanConcepts(take: (id: number, vocabulary: string, code: string) => void): Promise<void> {
+  async #scanConcepts(
+    take: (id: number, vocabulary: string, code: string, domain: string) => void,
+  ): Promise<void> {
     for (const table of ['CONCEPT', 'CONCEPT_CPT4'])
       await this.#scan(table, {
-        columns: ['concept_id', 'vocabulary_id', 'concept_code'],
-        onRow: (cells) => take(Number(cells[0]), cells[1]!, cells[2]!),
+        columns: ['concept_id', 'vocabulary_id', 'concept_code', 'domain_id'],
+        onRow: (cells) => take(Number(cells[0]), cells[1]!, cells[2]!, cells[3]!),
       })
   }
 
@@ -120,11 +122,16 @@ class AthenaFolder {
 
   async concepts(wanted: ReadonlySet<number>): Promise<Map<number, Concept>> {
     const found = new Map<number, Concept>()
-    await this.#scanConcepts((id, vocabulary, code) => {
+    await this.#scanConcepts((id, vocabulary, code, domain) => {
       if (!wanted.has(id)) return
       if (vocabulary === '' || code === '' || /^\d[.,]\d+E\+\d+$/i.test(code))
         refuse(`the code of concept ${id} is missing or rounded; use the files as Athena sent them`)
-      found.set(id, { id, vocabulary: copied(vocabulary), code: copied(code) })
+      found.set(id, {
+        id,
+        vocabulary: copied(vocabulary),
+        code: copied(code),
+        domain: copied(domain),
+      })
     })
     return found
   }
@@ -134,12 +141,17 @@ class AthenaFolder {
     const found = new Map<string, number[]>()
     if (parents.length === 0) return found
     const keys = new Set(parents.map((parent) => conceptKeys(parent)[0]))
-    await this.#scanConcepts((id, vocabulary, code) => {
+    await this.#scanConcepts((id, vocabulary, code, domain) => {
       if (!/^(?:ICD|ATC|NDC)/.test(vocabulary)) return
       for (const key of conceptKeys({ vocabulary, code }).slice(1)) {
         if (!keys.has(key)) continue
         this.#keep(found, copied(key), id)
-        concepts.set(id, { id, vocabulary: copied(vocabulary), code: copied(code) })
+        concepts.set(id, {
+          id,
+          vocabulary: copied(vocabulary),
+          code: copied(code),
+          domain: copied(domain),
+        })
       }
     })
     return found

@@ -17,6 +17,8 @@ export interface ConceptSet {
   readonly items: readonly ConceptItem[]
   /** The set is compared with source codes, so only `includeMapped` adds any. */
   readonly isSource?: boolean
+  /** If the set has concepts of this domain, those of other domains are left out. */
+  readonly domain?: string | undefined
 }
 
 export interface Expansion {
@@ -62,7 +64,7 @@ function family(item: ConceptItem, files: Vocabulary): Concept[] {
 
 /** The concepts whose records belong to the set, and those that it excludes. */
 function resolve(
-  { items, isSource }: ConceptSet,
+  { items, isSource, domain }: ConceptSet,
   files: Vocabulary,
 ): { members: Concept[]; excluded: Concept[] } {
   const including = items.filter((item) => !item.isExcluded)
@@ -84,7 +86,15 @@ function resolve(
   const named = new Set(including.map(keyOf))
   const mappedAway = new Set(sourcesOf(excluded, files).map(keyOf))
   const own = kept.filter((each) => named.has(keyOf(each)) || !mappedAway.has(keyOf(each)))
-  return { members: [...own, ...sourcesOf(own, files).filter(isKept)], excluded }
+  const withSources = (some: Concept[]): Concept[] => [
+    ...some,
+    ...sourcesOf(some, files).filter(isKept),
+  ]
+  const narrowed = domain
+    ? withSources(own.filter((each) => (each.domain || domain) === domain))
+    : []
+  const isUsable = narrowed.some((each) => recordCodes(each).length > 0)
+  return { members: isUsable ? narrowed : withSources(own), excluded }
 }
 
 function withoutImplied(codes: readonly string[], except: readonly string[]): string[] {

@@ -17,10 +17,10 @@ import { bundleOf, makePatient } from './made-up-patients.ts'
 import { makeVocabulary } from './made-up-vocabulary.ts'
 
 export const LIBRARY = corpusPath('phenotypes/cohorts.ndjson.gz')
-/** Definitions with nested rules, each of another shape. */
-export const NESTED = [
-  47, 56, 207, 251, 261, 267, 325, 334, 731, 735, 782, 828, 857, 921, 928, 938, 1021, 1022, 1053,
-  1095,
+/** Definitions with nested rules, and 964, whose concept set spans two domains. */
+export const COMPARED = [
+  47, 56, 207, 251, 261, 267, 325, 334, 731, 735, 782, 828, 857, 921, 928, 938, 964, 1021, 1022,
+  1053, 1095,
 ].map(String)
 const BATCH_PATIENTS = 80
 const PATIENTS_MAX = 400
@@ -128,7 +128,7 @@ export async function compareDefinition({ id, definition }) {
   return { id, patients: patients.length, cohort, differences }
 }
 
-export async function compareWithSql(ids = NESTED) {
+export async function compareWithSql(ids = COMPARED) {
   const lines = gunzipSync(readFileSync(LIBRARY)).toString().trim().split('\n')
   const chosen = lines.map((line) => JSON.parse(line)).filter(({ id }) => ids.includes(id))
   const results = []
