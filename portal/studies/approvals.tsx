@@ -74,7 +74,7 @@ function Review(props: {
       back={() => props.onChange(undefined)}
     >
       <Terms study={study} />
-      <Card title={words.risk} lead={words.riskLead}>
+      <Card title={words.risk} lead={study.model ? words.modelLead : words.riskLead}>
         <Loaded load={risk} label={words.reading}>
           {(value) => <Risk risk={value} />}
         </Loaded>
@@ -99,7 +99,22 @@ function Review(props: {
 }
 
 function Risk({ risk }: { readonly risk: StudyRisk }): JSX.Element {
-  const { consenting, cohort, unique, before, after, drivers, warnings } = risk
+  const { consenting, cohort, unique, before, after, drivers, warnings, model } = risk
+  if (model)
+    return (
+      <>
+        <Facts
+          items={[
+            [words.consenting, consenting],
+            [words.cohort, cohort],
+            [words.complete, model.complete],
+            ...(model.events === undefined ? [] : [[words.events, model.events] as const]),
+            [words.parameters, model.parameters],
+          ]}
+        />
+        <Warnings warnings={warnings} />
+      </>
+    )
   return (
     <>
       <Facts

@@ -1,5 +1,5 @@
 /** Puts every field of a study into words, defaults included, because stewards approve from them. */
-import type { Study, StudyColumn, StudyCriterion, StudyEvents } from 'stele/portal'
+import type { Study, StudyColumn, StudyCriterion, StudyValue, StudyWindow } from 'stele/portal'
 import { text as words } from '../text/study-terms.ts'
 import { wordFor } from './presets.ts'
 
@@ -23,49 +23,125 @@ const plainCode = (code: string): string =>
 /** A code of a code set, with the catalogue's word for it. */
 export const memberText = (code: string): string => listed([plainCode(code), wordFor(code)], ': ')
 
-function eventsText({ event, codes, codeSet, since, until, window = {} }: StudyEvents): string {
-  const names = new Set(codes.map((code) => wordFor(code) ?? plainCode(code)))
-  const what = listed([...names, codeSet && words.inSet(codeSet)], words.or)
-  const anchor = words.anchors[window.anchor ?? 'start']
-  const dayText = (day: number): string => {
+/** The event from which days count. Inside a `where`, it is the enclosing event. */
+type Reference = keyof typeof words.anchors
+
+const periodText = ({ since, until }: Pick<StudyCriterion, 'since' | 'until'>): string =>
+  listed([since && words.since(since), until && words.until(until)])
+
+function windowText({ from, to, anchor: side }: StudyWindow, reference: Reference): string {
+  const anchor = words.anchors[reference][side ?? 'start']
+  const dayText = (day: number | undefined): string => {
+    if (day === undefined) return ''
     if (day === 0) return words.sameDay(anchor)
     return day < 0 ? words.before(-day, anchor) : words.after(day, anchor)
   }
+  return periodText({ since: dayText(from), until: dayText(to) })
+}
+
+function boundsText(bounds: {
+  readonly [Bound in keyof typeof words.bounds]?: number | undefined
+}): string {
+  const parts = (['min', 'above', 'max', 'below'] as const).map(
+    (bound) => bounds[bound] !== undefined && `${words.bounds[bound]} ${bounds[bound]}`,
+  )
+  return listed(parts, words.and)
+}
+
+function valueText(value: StudyValue): string {
+  const unit = value.unit ?? words.writtenIn(value.writtenIn?.join(words.or) ?? words.anyUnit)
+  return words.value(listed([boundsText(value), unit], ' '))
+}
+
+function eventsText(criterion: StudyCriterion, reference: Reference = 'index'): string {
+  const { event, codes, codeSet, window, value, answers, timing = [] } = criterion
+  const names = new Set(codes.map((code) => wordFor(code) ?? plainCode(code)))
+  const what = listed([...names, codeSet && words.inSet(codeSet)], words.or)
   return listed([
     listed([event ? words.events[event] : words.anyEvent, what && `(${what})`], ' '),
-    since && words.since(since),
-    until && words.until(until),
-    window.from !== undefined && words.since(dayText(window.from)),
-    window.to !== undefined && words.until(dayText(window.to)),
+    criterion.firstEver && words.firstEver,
+    value && valueText(value),
+    answers && words.answer(answers.map(plainCode).join(words.or)),
+    criterion.sameVisit && words.sameVisit(words.anchors[reference].start),
+    ...timing.map((each) => `${words.sides[each.of ?? 'start']} (${windowText(each, reference)})`),
+    periodText(criterion),
+    window && windowText(window, reference),
   ])
 }
 
-function criterionLine(criterion: StudyCriterion): Line {
+/** A fact about the patient. It is undefined for a criterion that counts events. */
+function traitText(
+  { age, sex, observed, day }: StudyCriterion,
+  reference: Reference,
+): string | undefined {
+  const anchor = words.anchors[reference].start
+  if (sex) return words.hasSex[sex]
+  if (day) return words.dated(anchor, periodText(day))
+  if (age) return listed([words.aged(boundsText(age), anchor), age.by && words.byYear])
+  if (observed === undefined) return undefined
+  const sides = (['before', 'after'] as const).map(
+    (side) => observed[side] !== undefined && words[side](observed[side], anchor),
+  )
+  return words.observed(listed(sides, words.and))
+}
+
+const whereLines = ({ where }: StudyCriterion): Line[] =>
+  where
+    ? [{ text: words.where, members: where.map((each) => criterionLine(each, 'enclosing')) }]
+    : []
+
+function criterionLine(criterion: StudyCriterion, reference: Reference = 'index'): Line {
+  const { event, since, until, window, when, timing, atLeast, atMost, count } = criterion
+  const bounds = boundsText({ min: atLeast, max: atMost })
   for (const group of ['any', 'all', 'none'] as const) {
-    const members = criterion[group]?.map(criterionLine)
-    if (members) return { text: words.groups[group], members }
+    const members = criterion[group]?.map((each) => criterionLine(each, reference))
+    if (members) return { text: bounds ? words.someOf(bounds) : words.groups[group], members }
   }
-  const { event, since, until, window, when, atLeast, atMost } = criterion
+  const trait = traitText(criterion, reference)
+  if (trait !== undefined) return { text: trait }
   const isMedicine = event === 'medicine'
   const isTimed = when === 'current' || (since ?? until ?? window) !== undefined
-  const countsStopped = (when ?? window ?? until) !== undefined
+  const countsStopped = (when ?? window ?? until ?? timing) !== undefined
   const text = listed([
-    eventsText(criterion),
+    eventsText(criterion, reference),
     isTimed && event !== 'death' && words.timings[when ?? (isMedicine ? 'overlaps' : 'starts')],
     isMedicine && when !== 'current' && (countsStopped ? words.alsoStopped : words.unlessStopped),
-    atLeast !== undefined && words.atLeast(atLeast),
-    atMost !== undefined && words.atMost(atMost),
+    count !== 'records' && atLeast !== undefined && words.atLeast(atLeast),
+    count !== 'records' && atMost !== undefined && words.atMost(atMost),
+    count === 'records' && bounds && words.records(bounds),
   ])
-  return { text }
+  return { text, members: whereLines(criterion) }
 }
 
-const ageText = ({ cohort }: Study, age: string): string =>
-  age && cohort.index ? words.atIndex(age) : age
+function ageText({ cohort }: Study, age: string): string {
+  if (age && cohort.ageOn) return words.onDay(age, cohort.ageOn)
+  return age && cohort.index ? words.atIndex(age) : age
+}
+
+const selectionLine = (selection: StudyCriterion): Line => ({
+  text: selection.any ? words.groups.any : eventsText(selection),
+  members: selection.any?.map(selectionLine) ?? whereLines(selection),
+})
 
 export function indexLines({ cohort: { index } }: Study): Line[] {
   if (index === undefined) return []
-  const text = words.picked(words.picks[index.pick ?? 'first'], eventsText(index))
-  return [{ text: `${text.charAt(0).toUpperCase()}${text.slice(1)}. ${words.indexRole}` }]
+  const { pick = 'first' } = index
+  const picked = (what: string): string => {
+    const text = words.picked(words.picks[pick.startsWith('last') ? 'last' : 'first'], what)
+    return `${text.charAt(0).toUpperCase()}${text.slice(1)}`
+  }
+  return [
+    within(picked, selectionLine(index)),
+    // The rules of a group stand beside it, so that they do not read as one more alternative.
+    ...(index.any ? whereLines(index) : []),
+    { text: listed([pick.endsWith('qualifying') && words.qualifying, words.indexRole], ' ') },
+  ]
+}
+
+export function modelLines({ model, columns }: Study): Line[] {
+  if (model === undefined) return []
+  const covariates = columns.map(({ name }) => name).filter((name) => name !== model.outcome)
+  return [{ text: words.fits(words.models[model.kind], model.outcome, covariates.join(', ')) }]
 }
 
 export function cohortLines(study: Study): Line[] {
@@ -84,7 +160,7 @@ export function cohortLines(study: Study): Line[] {
 function columnLine(column: StudyColumn, study: Study): Line {
   switch (column.kind) {
     case 'age':
-      return { text: ageText(study, words.age) }
+      return { text: ageText(study, study.model ? words.years : words.age) }
     case 'sex':
       return { text: words.sex }
     case 'region':
@@ -121,9 +197,10 @@ export function columnLines(study: Study): Line[] {
   )
 }
 
-export function privacyText({ privacy, series, sites }: Study): string {
+export function privacyText({ privacy, series, sites, model }: Study): string {
   const { k, l, confidentiality, siteFloor, overlaps } = privacy
   const level = words.levels[confidentiality]
+  if (model) return listed([words.sums(k), level, words.modelOverlaps(overlaps)])
   if (series)
     return listed([
       words.weekly(series.start, series.epsilon, series.budget),

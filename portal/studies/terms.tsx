@@ -4,10 +4,13 @@ import { useState } from 'preact/hooks'
 import type { Study, StudyCodeSet } from 'stele/portal'
 import { usePlaces } from '../sharing/sharer.ts'
 import { text as words } from '../text/study-terms.ts'
+import { Button } from '../ui/button.tsx'
 import { Card, Facts } from '../ui/page.tsx'
 import { cohortLines, columnLines, indexLines, memberText, privacyText } from './sentences.ts'
-import type { Line } from './sentences.ts'
+import { modelLines, type Line } from './sentences.ts'
 import './studies.css'
+
+const CODES_AT_ONCE = 500
 
 /** Its content is made only while it is open, because it can be thousands of lines. */
 export function Disclosure(props: {
@@ -29,18 +32,40 @@ function Lines({ lines }: { readonly lines: readonly Line[] }): JSX.Element {
       {lines.map(({ text, members }, at) => (
         <li key={at}>
           {text}
-          {members && <Lines lines={members} />}
+          {members?.[0] && <Lines lines={members} />}
         </li>
       ))}
     </ul>
   )
 }
 
-export function Members({ name, codes }: StudyCodeSet): JSX.Element {
+/** A set can have tens of thousands of codes, so the list grows on request. */
+function Codes({ codes }: Pick<StudyCodeSet, 'codes'>): JSX.Element {
+  const [shown, setShown] = useState(CODES_AT_ONCE)
   return (
-    <Disclosure summary={words.members(name, codes.length)}>
-      {() => <Lines lines={codes.map((code) => ({ text: memberText(code) }))} />}
-    </Disclosure>
+    <>
+      <Lines lines={codes.slice(0, shown).map((code) => ({ text: memberText(code) }))} />
+      {shown < codes.length && (
+        <Button onClick={() => setShown(shown + CODES_AT_ONCE)}>
+          {words.moreCodes(codes.length - shown)}
+        </Button>
+      )}
+    </>
+  )
+}
+
+export function Members({ name, codes, except = [] }: StudyCodeSet): JSX.Element {
+  return (
+    <>
+      <Disclosure summary={words.members(name, codes.length)}>
+        {() => <Codes codes={codes} />}
+      </Disclosure>
+      {except.length > 0 && (
+        <Disclosure summary={words.excepted(name, except.length)}>
+          {() => <Codes codes={except} />}
+        </Disclosure>
+      )}
+    </>
   )
 }
 
@@ -50,6 +75,7 @@ export function Selection({ study }: { readonly study: Study }): JSX.Element {
     [words.index, indexLines(study)],
     [words.cohort, cohortLines(study)],
     [words.columns, columnLines(study)],
+    [words.model, modelLines(study)],
   ] as const
   const sets = study.codeSets?.map((each) => <Members key={each.name} {...each} />) ?? []
   return (

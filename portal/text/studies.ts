@@ -200,6 +200,10 @@ export const text = {
     reading: 'Reading the charts of consenting patients…',
     consenting: 'Patients who consent',
     cohort: 'Of them in the cohort',
+    modelLead: 'For your patients only. No row leaves, but the sums have no noise.',
+    complete: 'Of them with every value',
+    events: 'Of them with the outcome',
+    parameters: 'Parameters of the model',
     unique: 'Unique by age, sex and region',
     before: 'Risk before',
     beforeValue: (highest: string, average: string): string =>
@@ -210,7 +214,7 @@ export const text = {
     without: (column: string): string => `Average risk without ${column}`,
     decide: 'Your decision',
     decideLead:
-      'An approval also covers later tables or weeks of this study, until you withdraw it.',
+      'An approval also covers later tables, fits or weeks of this study, until you withdraw it.',
     approve: 'Approve',
     decline: 'Decline',
     withdraw: 'Withdraw the approval',

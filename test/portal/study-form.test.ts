@@ -109,6 +109,43 @@ t.test('any file name gives a valid and new name for its code set', async (t) =>
   t.equal(parseStudy(studyTextOf({ ...DRAFT, codeSets: sets, has })).codeSets.length, 4)
 })
 
+const NESTED = parseStudy(`
+name: cohort-12
+title: Nested
+description: It has the rules that the form cannot edit.
+purpose: PUBHLTH
+waitDays: 3
+sites: [1, 2]
+privacy: { k: 7, confidentiality: R }
+codeSets:
+  - name: diabetes
+    codes: ['http://hl7.org/fhir/sid/icd-10-cm|E11']
+    except: ['http://hl7.org/fhir/sid/icd-10-cm|E11.9']
+columns: [{ name: years, kind: age }]
+cohort:
+  ageMin: 18
+  ageOn: 2019-12-31
+  index:
+    pick: first-qualifying
+    any: [{ codeSet: diabetes, firstEver: true, where: [{ sex: female }] }, { event: visit }]
+    where: [{ observed: { before: 365, after: 0 } }]
+  has:
+    - atLeast: 1
+      atMost: 1
+      any:
+        - age: { min: 0, max: 70, by: year }
+        - day: { since: 2010-01-01, until: 2020-01-01 }
+    - { event: result, codes: ['${HBA1C}'], value: { min: 0, below: 9, unit: '%' } }
+  lacks:
+    - event: visit
+      count: records
+      atLeast: 2
+      timing: [{ of: end, from: 0, to: 9, anchor: end }]
+      where:
+        - { event: result, codes: ['${HBA1C}'], sameVisit: true, answers: ['${DIABETES}'],
+            value: { above: 1, max: 9, writtenIn: ['%'] } }
+`)
+
 const wordsOf = (study) =>
   JSON.stringify([indexLines(study), cohortLines(study), columnLines(study), privacyText(study)])
 
@@ -124,7 +161,16 @@ t.test('the words change with every field of the cohort, columns and privacy', a
     { name: 'gene', kind: 'variant', variant: 'GRCh38:17:43071077:T:C' },
     { name: 'type', kind: 'category', categories: [{ name: 'two', codes: [DIABETES], ...dated }] },
   )
+  const { index, ageOn, has, lacks } = structuredClone(NESTED.cohort)
+  index.any.push({ event: 'visit', codes: [], ...dated })
+  Object.assign(study.cohort, { index, ageOn })
+  study.cohort.has.push(...has, ...lacks)
   const OTHER = {
+    firstEver: false,
+    sameVisit: false,
+    by: false,
+    of: 'start',
+    count: 'days',
     event: 'procedure',
     pick: 'first',
     anchor: 'start',
@@ -151,7 +197,9 @@ t.test('the words change with every field of the cohort, columns and privacy', a
   }
   for (const part of ['cohort', 'columns', 'privacy']) vary(study[part], part)
   t.strictSame(unseen, [])
-  t.ok(tried > 50)
+  t.ok(tried > 80)
+  t.match(before, 'in the visit of that event')
+  t.match(indexLines(STUDY)[0].text, /^The last time .+ since 2020-01-01/)
 })
 
 t.test('the words state the defaults', async (t) => {
