@@ -19,7 +19,7 @@ export interface StudyWindow {
   readonly anchor?: 'start' | 'end'
 }
 
-/** Selects a patient's events. docs/researchers/cohorts.md has the rules. */
+/** Selects a patient's events. docs/reference/research/criteria.md has the rules. */
 export interface StudyEvents {
   /** Without it, the codes are looked for in every kind. */
   readonly event?: StudyEvent

@@ -5,7 +5,7 @@ import type { OnProgress } from './make-release.ts'
 import { SHARE_DIGITS } from './summary.ts'
 import type { Utility } from './summary.ts'
 
-/** Enough queries for a steady median, each of at least one row in twenty: what few rows match, no table of classes can count, and such queries would decide the median (docs/researchers/anonymization.md). Classifiers are for columns with few values: a target with hundreds is no class. */
+/** Enough queries for a steady median, each of at least one row in twenty: what few rows match, no table of classes can count, and such queries would decide the median (docs/reference/research/anonymization.md). Classifiers are for columns with few values: a target with hundreds is no class. */
 export const UTILITY_DEFAULTS = { queries: 200, dimensions: 2, leastPart: 20, targetsMax: 3, targetValuesMax: 20 } as const
 
 /** Query error and classifier accuracy of a release against the original. Queries and folds follow from the release hash, so that the same release is measured alike. */

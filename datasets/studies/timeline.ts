@@ -1,4 +1,4 @@
-/** Finds the events of one patient that a criterion selects. docs/researchers/cohorts.md has the rules. */
+/** Finds the events of one patient that a criterion selects. docs/reference/research/criteria.md has the rules. */
 import type { StudyCriterion, StudyEvents, StudyTiming } from '../../client/studies/study-types.ts'
 import { both, every, liesIn, type Answer } from './answers.ts'
 import { boundsOf, countsStopped, isTrait, timingOf } from './criteria.ts'

@@ -1,6 +1,6 @@
 /** From the guidance of the Office for Civil Rights on 45 CFR §164.514(b)(2)(i)(B). */
 const SPARSE_2000 = ['036', '059', '063', '102', '203', '556', '692', '790', '821', '823', '830', '831', '878', '879', '884', '890', '893']
-/** Census populations of ZIP Code Tabulation Areas, summed by their first three digits. Both years give this list; docs/researchers/deidentification.md names the tables. */
+/** Census populations of ZIP Code Tabulation Areas, summed by their first three digits. Both years give this list; docs/reference/research/deidentification.md names the tables. */
 const SPARSE_2010_AND_2020 = ['036', '059', '102', '202', '203', '204', '205', '369', '556', '692', '753', '772', '821', '823', '878', '879', '884', '893']
 
 /** Three-digit ZIP areas of at most 20,000 people in the census of 2000, 2010 or 2020, which become 000. A mapping may name another list. */

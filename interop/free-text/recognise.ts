@@ -4,7 +4,7 @@
  *
  * A label is a noun phrase of known words. A value is free text if it has the grammar of a note, if it
  * seems to name a person or a place, or if too little of it is understood to rule that out.
- * docs/researchers/deidentification.md#free-text gives the measured errors.
+ * docs/reference/research/deidentification.md gives the measured errors.
  */
 import {
   COLLOQUIAL,

@@ -1,5 +1,5 @@
 /**
- * Expands concept sets into listed code sets. docs/researchers/vocabularies.md has the rules.
+ * Expands concept sets into listed code sets. docs/reference/research/code-sets.md has the rules.
  *
  * An OMOP database stores a record under the standard concepts that its source code maps to. A
  * hospital's record has the source code itself, so each code that maps to a member is listed too.
