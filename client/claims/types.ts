@@ -14,7 +14,7 @@ export interface BillLine {
   readonly date: string
   readonly code: string
   readonly charge: number
-  /** `denial` is one of the words in docs/add-ons/claims.md, and absent if the line is accepted. */
+  /** `denial` is one of the words in docs/reference/add-ons/claims.md, and absent if the line is accepted. */
   readonly decision?: {
     readonly paid: number
     readonly patientShare: number

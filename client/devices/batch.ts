@@ -1,4 +1,4 @@
-/** A device's signed batch of points, and the proof of one point (docs/add-ons/devices.md). */
+/** A device's signed batch of points, and the proof of one point (docs/reference/add-ons/devices.md). */
 import { concatBytes, fromHex, toHex, u32Bytes } from '../../primitives/bytes.ts'
 import { u64Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { domainBytes, hash } from '../../primitives/hash.ts'

@@ -1,6 +1,6 @@
 /**
  * The CBV 2.0 event hash. Where the standard's text and its authors' reference implementation
- * differ, this follows the implementation, except as docs/add-ons/drugs.md#drug-tracing-formats lists.
+ * differ, this follows the implementation, except as docs/reference/add-ons/drugs.md lists.
  */
 import { compareBytes, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { sha256 } from '../../primitives/hash.ts'
