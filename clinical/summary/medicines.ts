@@ -1,4 +1,4 @@
-/** The list of current medicines. docs/clinicians/medicines.md has the rules. */
+/** The list of current medicines. docs/reference/clinical/medicines.md has the rules. */
 import { groupBy } from '../../primitives/group-by.ts'
 import { dosagesOf, lastDayOf, startOf } from '../course.ts'
 import { dosageKey } from '../dosage.ts'

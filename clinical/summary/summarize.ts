@@ -1,4 +1,4 @@
-/** One reconciled summary of a patient's records. docs/clinicians/summary.md has the rules. */
+/** One reconciled summary of a patient's records. docs/reference/clinical/summary.md has the rules. */
 import { diedBeforeBirth } from '../death.ts'
 import { emergencyKindOf } from '../emergency-kind.ts'
 import type { ReadOptions } from '../flags.ts'
