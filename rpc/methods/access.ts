@@ -67,7 +67,7 @@ const accessAudit = defineMethod({
 const accessExplain = defineMethod({
   name: 'access_explain',
   summary: 'Tells which consent and which policy decided a request.',
-  description: 'The subject, its current representatives and the auditors of its institution may call this, but only the subject may ask about a request of its own. Anyone else gets the same `RPC_NOT_FOUND` as for an unknown request. So does a decision of protocol 1 whose block the node has pruned. The answer has no proof.',
+  description: 'The subject, its current representatives and the auditors of its institution may call this, but only the subject may ask about a request of its own. Anyone else gets the same `RPC_NOT_FOUND` as for an unknown request. The answer has no proof.',
   params: { request: transactionId, auth, consistency },
   result: explained,
   errors: ['RPC_NOT_FOUND', 'RPC_UNAUTHENTICATED', ...FRESHNESS_ERRORS],

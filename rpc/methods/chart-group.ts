@@ -98,7 +98,7 @@ const round = defineMethod({
   name: 'chart_round',
   summary: 'Stores the key shares and blobs of a round, for one receipt from each holder.',
   description:
-    "For the node's own institution, under protocol 4. The receipts go into `charts.registerRound`. If items are refused, call it again without them. Calling this again is harmless.",
+    "For the node's own institution. The receipts go into `charts.registerRound`. If items are refused, call it again without them. Calling this again is harmless.",
   params: { ...offeredRound.properties, auth },
   result: stagedRound,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'UPGRADE_VOTE_MISSING'],
@@ -128,7 +128,7 @@ const keep = defineMethod({
   name: 'chart_keep',
   summary: 'Has the holders of a dealing keep the sealed shares of a voter that gave no receipt.',
   description:
-    "For the node's own institution, under protocol 4. Call it before the dealing is registered. The keepers hand each box over when its voter returns. Calling this again is harmless.",
+    "For the node's own institution. Call it before the dealing is registered. The keepers hand each box over when its voter returns. Calling this again is harmless.",
   params: {
     offers: Type.Array(base64('an encoded box with its pack and keepers, up to 112 KiB'), {
       ...ONE_ROUND,

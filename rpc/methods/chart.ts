@@ -296,7 +296,7 @@ const erasures = defineMethod({
   name: 'chart_erasures',
   summary: 'Returns the length of the list of erasures, and its last entry.',
   description:
-    'Custodians read this after each change, and then ask for state proofs of what is new. Before protocol 2 the list is empty.',
+    'Custodians read this after each change, and then ask for state proofs of what is new.',
   params: { auth, consistency },
   result: erasureCount,
   errors: ['RPC_UNAUTHENTICATED', ...FRESHNESS_ERRORS],

@@ -25,7 +25,7 @@ export const compactable = methodDefiner<{ readonly custody: CompactionPort }>()
   name: 'custody_compactable',
   summary: 'Hands out the small packs of one chart that are due for compaction.',
   description:
-    "For the custodian of the node's own institution. Packs that are not moved are offered again after ten minutes. Before protocol 3, `due` is always null.",
+    "For the custodian of the node's own institution. Packs that are not moved are offered again after ten minutes.",
   params: { auth },
   result,
   errors: ['RPC_UNAUTHENTICATED', 'RPC_FORBIDDEN', 'UPGRADE_VOTE_MISSING'],

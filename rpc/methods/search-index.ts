@@ -41,7 +41,7 @@ const batch = { minItems: 1, maxItems: 1_000 }
 const state = defineMethod({
   name: 'index_state',
   summary: "Returns the caller's search index, and who holds shares of its keys.",
-  description: `${FOR_WHOM} \`row\` is null before the first dealing. \`details\` needs protocol 3.`,
+  description: `${FOR_WHOM} \`row\` is null before the first dealing.`,
   params: {
     auth,
     survey: Type.Optional(Type.Boolean({ description: 'ask every voter; default: false' })),
@@ -107,7 +107,7 @@ const keep = defineMethod({
   name: 'index_keep',
   summary:
     'Has the holders of the search keys keep the sealed shares of the voters that gave no receipt.',
-  description: `${FOR_WHOM} It needs protocol 4. Such a voter fetches its shares when a search needs them.`,
+  description: `${FOR_WHOM} Such a voter fetches its shares when a search needs them.`,
   params: dealParams,
   result: keptBox,
   errors,
