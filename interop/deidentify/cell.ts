@@ -35,7 +35,7 @@ export interface CellContext {
  * One value under the rules of its column; undefined when it may not leave or cannot be read, which the report counts. `isBirth`: the value is the
  * person's birth date, so an age is reckoned to `asOf` or death; of another date the person's age on that day is meant. A number is an age already.
  */
-export function cellOf(value: unknown, column: ColumnMapping, at: number, person: Person, isBirth: boolean, context: CellContext): string | undefined {
+export function cellOf(value: unknown, column: ColumnMapping, at: number, person: Person, isBirth: boolean, context: CellContext, code?: string): string | undefined {
   const { generalised } = context.report
   const unreadable = (): undefined => void context.report.columns[at]!.unreadable++
   if (typeof value === 'object' || value === undefined) return unreadable()
@@ -61,7 +61,7 @@ export function cellOf(value: unknown, column: ColumnMapping, at: number, person
       return datedCell(day, take, person, isBirth, context) ?? unreadable()
     }
     case 'number': return /^-?\d+(?:\.\d+)?(?:[eE][+-]?\d{1,2})?$/.test(text) ? rounded(text, column.decimals) : unreadable()
-    default: return screened(text, column, at, person, context)
+    default: return screened(text, column, at, person, context, code)
   }
 }
 
@@ -107,12 +107,12 @@ function earlier(a: Day | undefined, b: Day): Day {
   return a !== undefined && dayNumber(a) < dayNumber(b) ? a : b
 }
 
-function screened(text: string, { path }: ColumnMapping, at: number, { needles }: Person, { report, freeText }: CellContext): string | undefined {
+function screened(text: string, { path }: ColumnMapping, at: number, { key, needles }: Person, { report, freeText }: CellContext, code?: string): string | undefined {
   // What stands beside a code is a word of a vocabulary, and a vocabulary's White is not Mr. White.
   const coded = isBesideCode(path)
   const kind = screenValue(text, coded ? new Set() : needles, coded || isCodeMember(path.at(-1)?.name ?? ''))
-  if (kind === undefined) return freeText[at]!.admit(text)
-  freeText[at]!.observe(text)
+  if (kind === undefined) return freeText[at]!.admit(text, { person: key, code })
+  freeText[at]!.observe(text, { person: key, code })
   return stopped(kind, at, report)
 }
 

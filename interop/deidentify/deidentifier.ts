@@ -9,6 +9,7 @@ import type { Labeller } from '../labels/labeller.ts'
 import type { Confidentiality } from '../labels/verdict.ts'
 import { cellOf } from './cell.ts'
 import type { CellContext, Person } from './cell.ts'
+import { codeBeside } from './code-beside.ts'
 import { createExportLevel } from './export-level.ts'
 import type { ExportLevel } from './export-level.ts'
 import { FreeTextColumn } from './free-text-column.ts'
@@ -237,7 +238,7 @@ function columnCell(column: ColumnMapping, at: number, items: readonly Item[], p
       counts.comparators++
       return ''
     }
-    const cell = cellOf(isBounded ? `${comparator}${String(value)}` : value, column, at, born, isBirth, context)
+    const cell = cellOf(isBounded ? `${comparator}${String(value)}` : value, column, at, born, isBirth, context, codeBeside(item.resource, column, value))
     if (cell === undefined || cell === '') return cell ?? []
     context.level.note(item.confidentiality)
     if (unit !== undefined) counts.units = context.units[at]!.add(unit).size

@@ -26,6 +26,11 @@ const MONTH = 'jan|feb|march|apr|june?|july?|aug|sept?|oct|nov|dec'
 const DAY_MONTH = `(?:${MONTH}|may|january|february|april|august|(?:septem|octo|novem|decem)ber)`
 const STREET = 'street|road|avenue|lane|boulevard|terrace|crescent'
 
+const ADDRESSES: readonly RegExp[] = [
+  new RegExp(`\\b\\d+[a-z]?,? (?:\\p{L}+ ){1,3}(?:${STREET})\\b`, 'iu'),
+  /\b\d+[a-z]?,? (?:\p{L}{3,} ){1,2}(?:st|rd|ave|blvd|ln|close|drive|court|way|place)\b/iu,
+]
+
 const NOTE_PATTERNS: readonly RegExp[] = [
   // A second sentence, or a whole one. A short word before a full stop may be an abbreviation.
   /(?:\p{L}{7}|(?<!\p{L})\p{Ll}{4,})[.!?] \p{Lu}\p{L}* \p{L}/u,
@@ -39,22 +44,25 @@ const NOTE_PATTERNS: readonly RegExp[] = [
   /\b(?:his (?!bundle)\p{L}|i(?: am| have|['’]m)\b|will (?:be|call|come|see|return)\b)/iu,
   /\b(?:seen|sent|found|discussed|reviewed|signed) (?:by|with|at)\b/i,
   // A street address.
-  new RegExp(`\\b\\d+[a-z]?,? (?:\\p{L}+ ){1,3}(?:${STREET})\\b`, 'iu'),
-  /\b\d+[a-z]?,? (?:\p{L}{3,} ){1,2}(?:st|rd|ave|blvd|ln|close|drive|court|way|place)\b/iu,
+  ...ADDRESSES,
   new RegExp(`\\b(?:on|at|in|off) (?!an? |the |public |local )\\p{L}+ (?:${STREET})\\b`, 'iu'),
   /(?:stra(?:ss|ß)e|str\.|weg|gasse|platz|straat|gatan) \d|\b(?:calle|avenida|rua|rue de|po box) /i,
+  // A town with its postcode, in the United States, Britain or Canada.
+  /\p{L}{3},? [A-Z]{2},? \d{5}(?:-\d{4})?(?![\d.]| ?(?:UN|IU|M[GL]))/u,
+  /\b[A-Z]{1,2}\d[A-Z\d]? \d(?!MG|ML|HR)[A-Z]{2}$|\b[A-Z]\d[A-Z] \d[A-Z]\d\b/,
   // The number of a chart, a room or a telephone, a day, or an age over 89.
   /\b(?:mrn|chart|record|acct|account|policy|id|number|no|nr|tel|ext|zip|ref)[ .:#]+[a-z]*-?\d{3}/i,
   /\b(?:room|bed|apt|flat) #?\d|\b(?:on|since|dob) \d{1,2}\/\d|[a-z] \d{3}-\d{4}$/i,
   new RegExp(`\\b\\d\\d?(?:st|nd|rd|th)? (?:of )?${DAY_MONTH}\\b`, 'i'),
   new RegExp(`\\b${DAY_MONTH} \\d\\d?(?:st|nd|rd|th)?\\b`, 'i'),
   /\b(?:9\d|1[01]\d)[ -]?(?:y\/?o|years?[ -]old)|\baged? (?:9[1-9]|1[01]\d)\b/i,
+  /^(?:(?:9\d|10\d) ?(?:y|yrs?)?[ /]?(?:[mf]|male|female)|[mf]\/(?:9\d|10\d)),? \p{L}/iu,
   // Scripts without blanks: a long run, or the particles, titles and verbs of a sentence.
   /[\p{sc=Han}\p{sc=Hiragana}，、,]{13}|[\p{sc=Thai}\p{sc=Lao}\p{sc=Khmer}\p{sc=Myanmar}]{22}/u,
   /[她我了在由陪送昨今]|先生|女士|医生|醫生|女儿|儿子|邻居|丈夫|妻子|来院|家住|さん|[をはでへ]|が(?!ん)|した|ます/u,
 ]
 
-interface Word {
+export interface Word {
   readonly key: string
   readonly isLower: boolean
   /** An initial capital, then lower case. */
@@ -63,7 +71,7 @@ interface Word {
   readonly isUnknown: boolean
 }
 
-function readWords(text: string): Word[] {
+export function readWords(text: string): Word[] {
   const hasLower = /\p{Ll}/u.test(text)
   return wordsIn(text.replaceAll(/['’]s\b|\b[od]['’]/gi, '')).map((word) => {
     const key = wordKey(word)
@@ -97,6 +105,7 @@ function isNameAt(words: readonly Word[], at: number): boolean {
     const isAddressed = before.isTitled && word.isTitled && before.key.length <= 3
     if (isAddressed || word.isUnknown || WORD_NAMES.has(word.key)) return true
   }
+  if (NAMES.has(word.key) && NAMES.has(after?.key ?? '')) return true
   const head = words
     .slice(at + 1, at + 4)
     .find((each) => EPONYM_HEADS.has(each.key) || !mayBeName(each))
@@ -136,11 +145,31 @@ function isNote(text: string): boolean {
   return unknown >= 3 && unknown * 2 >= words.length
 }
 
+/** A name or a street with other marks than blanks between its words, as in `Smith;John`. */
+function hasJoinedName(values: readonly string[]): boolean {
+  const text = values
+    .filter((value) => !value.includes(' '))
+    .join(' ')
+    .replaceAll(/[-_]+/g, ' ')
+  if (!text.includes(' ')) return false
+  if (ADDRESSES.some((pattern) => pattern.test(text))) return true
+  const words = readWords(text)
+  return words.slice(1).some((word, at) => {
+    const pair = [words[at]!, word]
+    if (!pair.every(({ key, isUnknown }) => isUnknown || WORD_NAMES.has(key))) return false
+    return (
+      pair.some(({ key }) => NAMES.has(key)) ||
+      pair.every(({ isTitled, isUnknown }) => isTitled && isUnknown)
+    )
+  })
+}
+
 /** A cell may list several values, separated by `|` or `;`. It is free text if any of them is. */
 export function isFreeText(cell: string): boolean {
-  if (CODE.test(cell) || !/\p{L}/u.test(cell)) return false
+  if (!/\p{L}/u.test(cell)) return false
   const plain = cell.normalize('NFKC').replaceAll(/\p{Cf}/gu, '')
-  return plain.split(/[|;]/).some((value) => isNote(value.replaceAll(/\s+/g, ' ').trim()))
+  const values = plain.split(/[|;]/).map((value) => value.replaceAll(/\s+/g, ' ').trim())
+  return values.some(isNote) || hasJoinedName(values)
 }
 
 /** Whether no word of the value can be a name. This is stricter than not being free text. */

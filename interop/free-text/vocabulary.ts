@@ -56,6 +56,8 @@ const MORE_WORDS = `
   arrhythmia dysphagia dyspepsia emphysema urticaria tinnitus neoplasm malignant benign morbid
   trunk spina bifida myasthenia gravis alopecia areata media externa nervosa vera pedis tinea
   morbus iodide opiate analgesic difficile aeruginosa regime crohn parkinson alzheimer hodgkin
+  antepartum postpartum eclampsia ovum ovary uterus placenta ectopic blighted atopic allergic septic
+  clavicle scapula sternum sacrum mandible molar impacted rectal rectum nasal ligament meniscus
   inhaler rinse elixir wafer lozenge ringer saline stimulant antagonist binder phos meds shield
   smoker drinker widowed divorced retired peanut shellfish pollen dander mite venom latex mold
   african alaska alaskan american asian caribbean caucasian hawaiian hispanic indian islander latino
@@ -68,6 +70,16 @@ const MORE_WORDS = `
   las por tipo aguda agudo dolor enfermedad especificada avec sans aigu aiguë maladie douleur
 `
 
+/** Everyday words that the names of diagnoses and categories are often made of. */
+const LABEL_WORDS = wordSet(`
+  acute allergy arm artery back bladder body bone brain breast cancer chest colon current daily damage
+  disease disorder drug ear eye facility failure fever finger foot forearm former hand head headache
+  heart history injury joint kidney leg liver low lower lung major married miscarriage neck never
+  day recurrent mild moderate left right
+  normal nursing other overdose pain pregnancy primary prostate renal severe shoulder skin smoked
+  spine stage stress throat tobacco tooth tract tumor type ulcer unspecified upper valve vein viral wound
+`)
+
 function* placesAndLanguages(): Generator<string> {
   const letters = [...'abcdefghijklmnopqrstuvwxyz']
   for (const type of ['region', 'language'] as const) {
@@ -77,9 +89,21 @@ function* placesAndLanguages(): Generator<string> {
   }
 }
 
+let terms: ReadonlySet<string> | undefined
+const termWords = (): ReadonlySet<string> =>
+  (terms ??= wordSet(
+    [MORE_WORDS, DRUG_TABLE, TEST_TABLE, SALTS, PLAIN_WORDS, ...placesAndLanguages()].join(' '),
+  ))
+
+/** Whether the word belongs to medicine or to a demographic category, and not only to everyday speech. */
+export const isTermWord = (key: string): boolean =>
+  MEDICAL_FORM.test(key) ||
+  LABEL_WORDS.has(key) ||
+  termWords().has(key) ||
+  termWords().has(key.replace(/s$/, ''))
+
 function readVocabulary(): ReadonlySet<string> {
-  const lists = [MORE_WORDS, DRUG_TABLE, TEST_TABLE, SALTS, PLAIN_WORDS, ...placesAndLanguages()]
-  const words = new Set(wordSet(lists.join(' ')))
+  const words = new Set(termWords())
   for (const file of ['valuesets.json', 'v3-codesystems.json']) {
     const json = readFileSync(join(getDataDir(), 'fhir/r4', file), 'latin1')
     for (const [line] of json.matchAll(/"(?:display|definition)" ?: ?"[^"]*"/g))

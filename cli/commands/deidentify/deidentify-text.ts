@@ -23,7 +23,7 @@ export function formatDeidentifyReport(report: DeidentifyReport, mapping: Mappin
     '', table([['REMOVED', 'VALUES', 'STOPPED'], ...kinds]), '',
     `left in coarser form: ${coarse.ages} ages (${coarse.agesPooled} as 90+), ${coarse.years} years (${coarse.yearsPooled} pooled), ${coarse.zip3} ZIP areas (${coarse.zip3Restricted} as 000)${dates === 'shift' ? `, ${coarse.datesShifted} dates moved` : ''}`,
     ...columns,
-    ...freeTextLines(report, mapping), methodLine(mapping),
+    ...freeTextLines(report, mapping), methodLine(mapping, report),
   ].join('\n')
 }
 

@@ -3,7 +3,7 @@ import { basename } from 'node:path'
 import { InvalidArgumentError, Option } from 'commander'
 import type { Command } from 'commander'
 import type { Mapping } from '../../../interop/deidentify/mapping.ts'
-import { methodOf } from '../../../interop/deidentify/method.ts'
+import { methodOf, unreviewedColumns } from '../../../interop/deidentify/method.ts'
 import { hasPersonColumn, PERSON_COLUMN } from '../../../interop/deidentify/person-column.ts'
 import { dayOf } from '../../../interop/deidentify/safe-harbor.ts'
 import type { Day } from '../../../interop/deidentify/safe-harbor.ts'
@@ -81,7 +81,7 @@ async function run(sources: readonly string[], options: Options): Promise<void> 
       labeller, ceiling: options.confidentialityMax, onWarning: (warning) => warnings.push(warning),
       ...(projectKey && { projectKey }), reading: options, onReading: (file, reading) => tables.push({ file: basename(file), ...reading }),
     }, out)
-    const report = { ...removed, method: methodOf(mapping), ...(tables.length > 0 && { tables }) }
+    const report = { ...removed, method: methodOf(mapping, removed), unreviewed: unreviewedColumns(removed), ...(tables.length > 0 && { tables }) }
     progress.clear()
     await out.finish()
     await writeWhole(options.report, `${JSON.stringify(report, null, 2)}\n`)

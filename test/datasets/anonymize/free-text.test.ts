@@ -30,6 +30,7 @@ const TEMPLATES = listOf(`
 const NOTES = listOf(`
   Cough for a week; Fell at home; Dr Hollowell; Dr.Brown aware; ask Orla; 14 Tamarind Close; Mark Brown
   Daughter will collect at five; Rash started after new soap; Feels better; f/u w/ Okonkwo
+  92F fall; 101 M, chest pain
   chart number 4471902; Stroke on 3 March; 94 yo with chest pain; Transferred from Wexcombe
   Quillfeather,Orla; Упала дома, привезла соседка Ольга; Иван Петров; 邻居王小明送来
   山田さんと来院; 이웃 김민수가 데려옴; أحضرها جارها أحمد; पड़ोसी राम लेकर आए; Την έφερε η Μαρία
@@ -47,7 +48,12 @@ async function run(t, files, columns, rows = 'Row') {
   const input = { sources: [t.testdir(files)], mapping, asOf: { year: 2026, month: 6, day: 1 } }
   const report = await deidentifyFiles(input, { write: async (text) => void (csv += text) })
   const cells = csv.replaceAll('"', '').split('\r\n').slice(1, -1)
-  return { cells, report, method: methodOf(mapping), text: formatDeidentifyReport(report, mapping) }
+  return {
+    cells,
+    report,
+    method: methodOf(mapping, report),
+    text: formatDeidentifyReport(report, mapping),
+  }
 }
 const csvOf = (cells) =>
   ['x', ...cells].map((cell, at) => formatCsvRecord([at ? 'f' : 'sex', cell])).join('')
@@ -112,7 +118,7 @@ t.test('a table that keeps free text never claims Safe Harbor', async (t) => {
     freeText: 'keep',
   })
   t.strictSame([cells, method], [[NOTE, ''], 'needs-expert-determination'])
-  t.match(text, /c0: 1 values are free text and were kept/)
+  t.match(text, /c0: 1 value was kept as free text/)
   t.notMatch(text, /Safe Harbor/)
 })
 
@@ -144,4 +150,72 @@ t.test('a note is removed from any FHIR element, and no older value takes its pl
   t.strictSame((await run(t, files, columns, 'Patient')).cells, [
     paths.map(() => 'Body weight,').join(),
   ])
+})
+
+const TERSE = listOf(`
+  Unable to weight bear after football; Known to social services; Cut finger slicing bread
+  Police in attendance; Interpreter needed for next visit; Not seen, left before triage
+`)
+
+t.test('a name or a street is found with any mark between its words', async (t) => {
+  const joined = [
+    'Smith John',
+    'john smith',
+    'JOHN SMITH',
+    '14 tamarind close',
+    'Asthma Orla Quillfeather',
+  ].flatMap((text) => [';', '; ', '|', '_', '-'].map((mark) => text.replaceAll(' ', mark)))
+  t.strictSame(
+    [...joined, 'John Smith test positive', 'Springfield IL 62704', 'Bath BA1 2QT'].filter(
+      (text) => !isFreeText(text),
+    ),
+    [],
+  )
+  t.notOk(['White;Black', 'Asthma; Gout', 'Self-emp-not-inc', 'J45|E11'].some(isFreeText))
+})
+
+t.test('a column of terse notes or of surnames is removed as a whole', async (t) => {
+  const surnames = listOf('Quillfeather; Okonkwo; HOLLOWELL; Smith; Adeyemi; Baker')
+  for (const values of [TERSE, surnames, Array(12).fill(surnames).flat()]) {
+    t.notOk(values.some(isFreeText))
+    t.strictSame((await runColumn(t, values)).cells.filter(Boolean), [])
+  }
+})
+
+t.test('a doubtful value that stays rules out the claim of Safe Harbor', async (t) => {
+  const usual = listOf('Chest pain; Asthma; Some college').flatMap((each) => Array(9).fill(each))
+  t.equal((await runColumn(t, usual)).method, 'safe-harbor')
+  for (const value of [...TERSE, 'Quillfeather', 'orla_quillfeather', 'Chest pain 95M']) {
+    const { cells, method, text } = await runColumn(t, [...usual, value])
+    t.strictSame([cells, method], [[...usual, value], 'needs-review'], value)
+    t.match(text, /method: none yet.*c0/)
+    t.notMatch(text, /Safe Harbor/)
+  }
+})
+
+t.test('only a code of its own makes a phrase a label', async (t) => {
+  const flat = (name, codeOf) => {
+    const rows = [[name, 'x'], ...TERSE.map((text, at) => [codeOf(at), text])]
+    return run(t, { 'a.csv': rows.map((row) => formatCsvRecord(row)).join('') }, [{ path: 'x' }])
+  }
+  const fhir = (path, conceptOf) => {
+    const lines = TERSE.map((text, at) =>
+      JSON.stringify({
+        resourceType: 'Patient',
+        id: `p${at}`,
+        maritalStatus: conceptOf(text, `Z${at}`),
+      }),
+    )
+    return run(t, { 'a.ndjson': lines.join('\n') }, [{ path: `maritalStatus.${path}` }], 'Patient')
+  }
+  const kept = { cells: TERSE, method: 'safe-harbor' }
+  const removed = { cells: TERSE.map(() => '') }
+  t.hasStrict(await flat('x_code', (at) => `Z${at}`), kept)
+  t.hasStrict(await flat('x_code', () => 'OTH'), removed)
+  t.hasStrict(await flat('diagnosis_code', (at) => `Z${at}`), removed)
+  t.hasStrict(
+    await fhir('coding.display', (display, code) => ({ coding: [{ code, display }] })),
+    kept,
+  )
+  t.hasStrict(await fhir('coding.display', (display) => ({ coding: [{ display }] })), removed)
 })

@@ -1,0 +1,37 @@
+/** Finds the code that a text is the label of, in a FHIR resource or in a row of a flat table. */
+import { asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
+import type { ColumnMapping } from './mapping.ts'
+import { isCodeMember } from './member-names.ts'
+import { valuesAlong } from './path.ts'
+
+const LABEL_ENDING = /(?:long|short)?(?:description|desc|display|title|label|name|term|text)$/
+const plain = (name: string): string => name.toLowerCase().replaceAll(/[^a-z\d]/g, '')
+
+/** The names must pair, as `dx_code` and `dx_name` do. A diagnosis code vouches for no complaint. */
+function codeInRow(row: JsonObject, name: string): string | undefined {
+  const stem = plain(name).replace(LABEL_ENDING, '')
+  const isPartner = (other: string): boolean =>
+    other !== name &&
+    plain(other).startsWith(stem) &&
+    (isCodeMember(other) || /icd\d*$|loinc$|itemid$/.test(plain(other))) &&
+    !/zip|post|barcode/.test(plain(other))
+  const partner = Object.keys(row).find(isPartner)
+  return partner && asText(row[partner])
+}
+
+/** A concept's `text` is often typed, so it counts only where it repeats the display of a coding. */
+export function codeBeside(
+  root: JsonObject,
+  { from, path, take }: ColumnMapping,
+  value: unknown,
+): string | undefined {
+  if (take !== 'text' || typeof value !== 'string') return undefined
+  const name = path.at(-1)?.name ?? ''
+  if (isCodeMember(name)) return /\s/.test(value) ? undefined : value
+  if (from === 'Row') return codeInRow(root, name)
+  const coding = valuesAlong(root, path.slice(0, -1))
+    .flatMap((parent) => (name === 'text' ? valuesAt(parent, 'coding') : [parent]))
+    .map(asObject)
+    .find((each) => each?.['display'] === value || each?.['unit'] === value)
+  return asText(coding?.['code'])
+}
