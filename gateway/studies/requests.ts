@@ -13,12 +13,15 @@ import { institutionsOf } from '../core/addresses.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { labellerOf } from '../core/labeller.ts'
 import type { Signer } from '../core/signatures.ts'
+import { CheckBudget } from './check-budget.ts'
 import { Coordinator } from './coordinator.ts'
 import { awaitLedger, defineVersion } from './studies-contract.ts'
 import { parseSentStudy } from './sent-study.ts'
 import { requestedStudies, studyOf, valuesIn, type Requested } from './stores.ts'
 
 const LOCK = 'study requests'
+/** The labeller is slow on thousands of codes, so a longer study meets it only in `prepare`. */
+const EARLY_LEVEL_CHARACTERS_MAX = 50_000
 
 /** A table is not started until the researcher's request is on the ledger. */
 const isStarted = ({ run }: Requested): boolean => run !== undefined
@@ -63,8 +66,13 @@ export function prepare(
 }
 
 export function checkedStudy(context: GatewayContext, text: string, isAnonymous: boolean): Study {
-  const study = withCodeRules(parseSentStudy(text))
+  const study = validStudy(context, text, isAnonymous)
   demandLevelFits(study, labellerOf(context))
+  return study
+}
+
+function validStudy(context: GatewayContext, text: string, isAnonymous: boolean): Study {
+  const study = withCodeRules(parseSentStudy(text))
   demandReachable(context, study)
   // A series outlasts a credential, and a reward spends the institution's coins.
   if (isAnonymous && (study.series !== undefined || 'reward' in study))
@@ -74,7 +82,8 @@ export function checkedStudy(context: GatewayContext, text: string, isAnonymous:
 
 /** What the proof for an anonymous study must name. */
 export function checkAnonymous(context: GatewayContext, text: string): object {
-  const study = checkedStudy(context, text, true)
+  const check = text.length > EARLY_LEVEL_CHARACTERS_MAX ? validStudy : checkedStudy
+  const study = context.service(CheckBudget).run(() => check(context, text, true))
   return { text: JSON.stringify(study), name: study.name, purpose: study.purpose }
 }
 

@@ -9,6 +9,8 @@ import { loadEngine } from '../../datasets/studies/row.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
+import { CheckBudget } from '../../gateway/studies/check-budget.ts'
+import { checkAnonymous } from '../../gateway/studies/requests.ts'
 import { parseSentStudy } from '../../gateway/studies/sent-study.ts'
 import { mayRequest, releaseCount } from '../../gateway/studies/site-count.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -142,3 +144,20 @@ for (const protocol of [1, 3]) {
     t.notOk(may('00'.repeat(32)))
   })
 }
+
+t.test('checks without a credential share one budget of time', async (t) => {
+  const context = contextIn(testDirectory(t), ON)
+  let nowMs = performance.now()
+  const run = (check) => context.service(CheckBudget).run(check, () => nowMs)
+  const slowFailure = () => {
+    nowMs += 600_000
+    throw new Error('invalid')
+  }
+  t.throws(() => run(slowFailure), /invalid/)
+  t.throws(() => checkAnonymous(context, '{}'), { code: 'GATEWAY_RATE_LIMITED', status: 429 })
+  nowMs += 6_000_000
+  t.ok(
+    run(() => true),
+    'the budget refills',
+  )
+})
