@@ -81,7 +81,7 @@ const KNOWN: readonly System[] = [
   {
     name: 'ActCode',
     form: new RegExp(`^(?:${VISIT_CLASSES.join('|')})$`),
-    example: `one of the visit classes ${VISIT_CLASSES.join(', ')}`,
+    example: `one of these: ${VISIT_CLASSES.join(', ')}`,
     events: ['visit'],
   },
 ]

@@ -15,7 +15,7 @@ import { termOf } from './terms.ts'
 
 export const DOUBTS = {
   uncoded:
-    'records of that kind were passed over that could change the result, because they have no code of its code systems',
+    'some records were passed over that could change the result, because they have no code of its code systems',
   contradicted:
     'a record counts although a later one refutes it, or says that the medicine is not taken',
   incomparable:
@@ -80,7 +80,7 @@ function asMatch(fact: Fact, { terms: [term] }: Question): Fact {
   return { ...fact, terms: [...fact.terms, term!], namedTerms: [...fact.namedTerms, term!] }
 }
 
-const isUnder = ({ path }: Question, step: string | undefined): boolean =>
+const isUnder = ({ path }: Pick<Question, 'path'>, step: string | undefined): boolean =>
   `${path}.`.startsWith(`${step}.`)
 
 /** Adds the doubts to an engine's outcomes. `convert` is needed if the study has a measurement. */
@@ -92,9 +92,12 @@ export function withDoubts(study: Study, engine: Engine, convert: Convert | unde
     const denied = facts.filter((fact) => fact.isCurrent && denials.some((it) => denies(it, fact)))
 
     let reruns = 0
-    function changesResult(otherFacts: readonly Fact[]): boolean {
+    function changesResult(path: string, otherFacts: readonly Fact[]): boolean {
       if (++reruns > RERUNS_MAX) return true
       const { row, removedBy, isUndecided } = engine({ ...chart, facts: otherFacts }, ...rest)
+      // Another column may seek the same code, and it reports its own doubt.
+      const column = study.columns.findIndex((_, at) => isUnder({ path }, `columns.${at}`))
+      if (column >= 0 && row) return row[column] !== outcome.row?.[column]
       if (row || outcome.row) return JSON.stringify(row) !== JSON.stringify(outcome.row)
       // The patient stays out, but perhaps only because of a further doubt.
       if (removedBy === outcome.removedBy) return isUndecided !== outcome.isUndecided
@@ -104,11 +107,17 @@ export function withDoubts(study: Study, engine: Engine, convert: Convert | unde
     function doubtsOf(question: Question): Doubt[] {
       const { path, terms, mayHide } = question
       const counted = new Set(denied.filter((fact) => fact.terms.some((term) => terms.has(term))))
-      if (counted.size > 0 && changesResult(facts.filter((fact) => !counted.has(fact))))
+      if (
+        counted.size > 0 &&
+        changesResult(
+          path,
+          facts.filter((fact) => !counted.has(fact)),
+        )
+      )
         return [{ path, reason: 'contradicted' }]
       if (!facts.some(mayHide)) return []
       const widened = facts.map((fact) => (mayHide(fact) ? asMatch(fact, question) : fact))
-      return changesResult(widened) ? [{ path, reason: 'uncoded' }] : []
+      return changesResult(path, widened) ? [{ path, reason: 'uncoded' }] : []
     }
 
     // Only the step that removed a patient, or another index event, can bring the patient back.

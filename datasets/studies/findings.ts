@@ -124,7 +124,7 @@ export function dataWarnings(study: Study, flags: readonly string[]): string[] {
     .filter(({ path }) => !present.has(metFlag(path)))
     .map(({ path, criterion, isNested }) => {
       const place = placeOf(path)
-      return `Few or no consenting patients had a record for ${place} (${criterionText(criterion, isNested)})${consentHint(study)}. Check its codes and its kind of event: a missing record does not mean "no".`
+      return `Counted per site, few or no consenting patients had a record for ${place} (${criterionText(criterion, isNested)})${consentHint(study)}. Check its codes and its kind of event: a missing record does not mean "no".`
     })
   const undecided = stepsOf(study)
     .filter((step) => present.has(undecidedFlag(step)))

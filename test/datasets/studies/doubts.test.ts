@@ -9,7 +9,7 @@ import { loadEngine } from '../../../datasets/studies/row.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { flagsOfOutcome, tally } from '../../../datasets/studies/tallies.ts'
 import { cells, concept, DIABETES, diagnosis, METFORMIN, order, outcomes } from './one-patient.ts'
-import { record, result, stay, STROKE, studyOf, VALUE } from './one-patient.ts'
+import { bundleOf, record, result, stay, STROKE, studyOf, VALUE } from './one-patient.ts'
 import { factsOfBundle, TODAY } from './sources.ts'
 
 async function warnings(column) {
@@ -21,7 +21,7 @@ const ofDiabetes = await warnings({ kind: 'presence', event: 'diagnosis', codes:
 const ofMetformin = await warnings({ kind: 'presence', event: 'medicine', codes: [METFORMIN] })
 
 t.test('records that no code of a criterion could match are reported', async (t) => {
-  const passedOver = /^For the column cell, records of that kind were passed over/
+  const passedOver = /^For the column cell, some records were passed over/
   t.match(ofDiabetes(diagnosis('2020', 'http://hl7.org/fhir/sid/icd-10|E11.9')), passedOver)
   t.match(ofDiabetes(diagnosis('2020', DIABETES, { code: { text: 'Diabetes' } })), passedOver)
   t.equal(ofDiabetes(diagnosis('2020', STROKE), order('2020')), '')
@@ -147,4 +147,13 @@ t.test("a reading from a patient's application fills no cell", async (t) => {
     t.equal(cellOf(measured, later(application, FROM_PATIENT)), '6.5')
     t.equal(cellOf(measured, later(application)), '9.5', "that of a clinician's application does")
   }
+})
+
+t.test('a doubt about one column is not reported for another with the same code', async (t) => {
+  const study = studyOf({ kind: 'presence', event: 'diagnosis', codes: [DIABETES] })
+  const columns = [...study.columns, { ...study.columns[1], name: 'recent', since: '2022-01-01' }]
+  const chart = [diagnosis('2020'), diagnosis('2023', DIABETES, { code: { text: 'Illness' } })]
+  const evaluate = await loadEngine({ ...study, columns })
+  const { doubts } = evaluate(factsOfBundle(bundleOf(chart)), { until: TODAY })
+  t.strictSame(doubts, [{ path: 'columns.2', reason: 'uncoded' }])
 })

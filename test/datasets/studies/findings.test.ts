@@ -113,7 +113,7 @@ t.test('the report names what matched nobody and what could not be used', async 
   t.equal(findings.warnings.length, 3)
   t.match(findings.warnings, [
     /Every row says "no" in the column stroke/,
-    /Few or no consenting patients had a record for the column stroke.*230690007/,
+    /Counted per site, few or no consenting patients had a record for the column stroke.*230690007/,
     /The column hba1c is empty where the result is a limit/,
   ])
   const { text } = studySections(STUDY, findings)
