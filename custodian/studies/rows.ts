@@ -9,8 +9,12 @@ import { groupsOf } from '../../datasets/federated/merged-people.ts'
 import { findWillingAccounts } from '../../datasets/federated/selection.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { factsOf, isRead } from '../../datasets/studies/facts.ts'
-import type { PatientFacts, StoredResource } from '../../datasets/studies/facts.ts'
+import type { StoredResource } from '../../datasets/studies/facts.ts'
 import { loadEngine, type Engine, type Outcome } from '../../datasets/studies/row.ts'
+import {
+  sensitiveCodingFilter,
+  type CodingFilter,
+} from '../../datasets/studies/sensitive-codings.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { flagsOfOutcome } from '../../datasets/studies/tallies.ts'
 import { parseVariant } from '../../datasets/studies/variant.ts'
@@ -58,17 +62,25 @@ async function variantsOf(
   return answers && variants.filter((_, at) => answers[at])
 }
 
-/** A study is asked for again with every hundred accounts, and its code sets take long to read. */
-let last: { readonly text: string; readonly study: Study; readonly evaluate: Engine } | undefined
+interface Prepared {
+  readonly text: string
+  readonly study: Study
+  readonly evaluate: Engine
+  readonly filter: CodingFilter
+}
 
-async function prepared(text: string): Promise<NonNullable<typeof last>> {
+/** A study is asked for again with every hundred accounts, and its code sets take long to read. */
+let last: Prepared | undefined
+
+async function prepared(text: string): Promise<Prepared> {
   if (last?.text === text) return last
   const study = parseStudy(text)
-  return (last = { text, study, evaluate: await loadEngine(study) })
+  const filter = sensitiveCodingFilter(study)
+  return (last = { text, study, filter, evaluate: await loadEngine(study) })
 }
 
 export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsAnswer> {
-  const { study, evaluate } = await prepared(asked.study)
+  const { study, evaluate, filter } = await prepared(asked.study)
   const state = remoteState(parts.client, 'final')
   const use = await useOf(parts, state, study, asked.request)
   const people = asked.accounts.map((account) => ({ account, row: [] }))
@@ -83,10 +95,10 @@ export async function studyRows(parts: Parts, asked: RowsRequest): Promise<RowsA
   await forEachBounded([...willing.entries()], CHARTS_AT_ONCE, async ([at, { person }]) => {
     const carried = await variantsOf(parts, person.account, groups[at]!, study)
     if (carried === undefined) return
-    const facts = await readChart(parts, person.account, study, asked.until)
-    if (facts === undefined) unreadable++
+    const records = await readChart(parts, person.account, study)
+    if (records === undefined) unreadable++
     // An account without records, such as an erased one, is no patient to report on.
-    if (facts) found[at] = evaluate(facts, period, carried)
+    if (records) found[at] = evaluate(factsOf(records.map(filter), asked.until), period, carried)
   })
   const answer: RowsAnswer = { consenting: willing.length, unreadable, cohort: [], outcomes: [] }
   for (const [at, outcome] of found.entries()) {
@@ -122,15 +134,14 @@ async function useOf(
 }
 
 /**
- * The facts of the current records up to the study's level. Null if there is no such record, and
+ * The current records up to the study's level. Null if there is no such record, and
  * undefined if one cannot be read.
  */
 async function readChart(
   parts: Parts,
   account: Uint8Array,
   { privacy }: Study,
-  today: string,
-): Promise<PatientFacts | null | undefined> {
+): Promise<StoredResource[] | null | undefined> {
   const { chart } = await followChartLog(parts.client, account)
   const current = currentEntries(chart).filter(
     (entry) => !['device', 'genomic'].includes(decodeFlags(flagsOf(entry)).class),
@@ -154,5 +165,5 @@ async function readChart(
   if (resources.length === 0) return null
   const closed = current.filter((entry) => !isOpen(entry))
   const copies = await readStayCopies({ ...parts, signal }, account, closed, resources)
-  return copies && factsOf([...resources, ...copies], today)
+  return copies && [...resources, ...copies]
 }

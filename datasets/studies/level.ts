@@ -1,5 +1,5 @@
 /** Finds the codes of a study that ask about records above its confidentiality level. */
-import { studySystemUri } from '../../client/studies/code-spelling.ts'
+import { exceptionsTo, studySystemUri } from '../../client/studies/code-spelling.ts'
 import type { Study } from '../../client/studies/study-types.ts'
 import type { Json } from '../../clinical/json.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
@@ -28,7 +28,11 @@ function prescriptionOf(code: string): Json {
 }
 
 /** The level of a record that has this code. */
-function levelOf(written: string, resourceType: string, labeller: Labeller): Confidentiality {
+export function levelOf(
+  written: string,
+  resourceType: string,
+  labeller: Labeller,
+): Confidentiality {
   const bar = written.indexOf('|')
   const system = written.slice(0, bar)
   const code = written.slice(bar + 1)
@@ -78,7 +82,13 @@ export function demandLevelFits(study: Study, labeller: Labeller): string[] {
 export function textWithout(study: Study, unread: readonly string[]): string {
   const dropped = new Set(unread)
   const isKept = (code: string): boolean => !dropped.has(code)
-  const codeSets = study.codeSets?.filter(({ codes }) => codes.some(isKept)) ?? []
+  const codeSets = (study.codeSets ?? [])
+    .filter(({ codes }) => codes.some(isKept))
+    .map((set) => {
+      // A code that stays would otherwise match the dropped codes below it.
+      const except = exceptionsTo(set.codes.filter(isKept), [...(set.except ?? []), ...unread])
+      return { ...set, except: except.length > 0 ? except : undefined }
+    })
   const rest = { ...study, codeSets: codeSets.length > 0 ? codeSets : undefined }
   return JSON.stringify(rest, (key, value: unknown) => {
     if (key === 'codes' || key === 'answers') return (value as string[] | undefined)?.filter(isKept)

@@ -21,6 +21,8 @@ const SALT_BYTES = 16
 const KEY_BYTES = 32
 /** The length is rounded up to this, because a reader of descriptors sees it. */
 const STEP_BYTES = 512
+/** The label memo is added after the copy, and a restored custodian depends on it. */
+const MEMO_ROOM_BYTES = 16 * 1024
 
 type Version = Pick<ChartEntry, 'key' | 'version'>
 type Entry = Pick<EntryInput, 'record' | 'version' | 'tags' | 'descriptor'>
@@ -71,7 +73,7 @@ export function stayCopySealer(tags: TagDictionary, random: Pick<Random, 'bytes'
     const sealed = Buffer.concat([salt, encryptOnce(keyOf(tags, place, salt), padded)])
     const member = Buffer.from(`,"stayMemo":"${sealed.toString('base64url')}"}`)
     const descriptor = concatBytes(entry.descriptor.subarray(0, -1), member)
-    if (descriptor.length > PACK_BYTES.descriptorMax) return entry
+    if (descriptor.length + MEMO_ROOM_BYTES > PACK_BYTES.descriptorMax) return entry
     const tag = stayCopyTag(tags, place)
     sealedTags.add(toHex(tag))
     return { ...entry, descriptor, tags: [...entry.tags, tag] }

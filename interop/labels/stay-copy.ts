@@ -6,6 +6,7 @@
  * judges the stay's own content, and `custodian/studies/closed-stays.ts` judges its references.
  */
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
+import { utf8Bytes } from '../../primitives/bytes.ts'
 import { PATIENT_LABEL, type Citations } from '../fhir/citations.ts'
 import { linksOf } from '../fhir/links.ts'
 import { isClosed, packLevel } from '../fhir/spread.ts'
@@ -25,6 +26,9 @@ export interface StayCopy {
   /** The original took its level from an earlier version, so that version must have had a copy. */
   readonly isCarried?: boolean
 }
+
+/** Sealed, such a copy fills half of a descriptor. The label memo needs room there too. */
+const COPY_BYTES_MAX = 24 * 1024
 
 /** `true` keeps a primitive value. */
 interface Shape {
@@ -131,7 +135,19 @@ const standsAlone = (condition: Json): boolean =>
   !('identifier' in condition) &&
   linksOf(condition).every(({ root }) => /^(?:subject|encounter)$/.test(root))
 
-/** Undefined if no secondary diagnosis can close the stay, or if other content of it is sensitive. */
+/** The id of a contained diagnosis that was removed may tell what it was. */
+function withoutLooseReferences(lists: Json): Json {
+  const kept = new Set(textsAt(lists, 'contained.id').map((id) => `#${id}`))
+  return listsOf(lists, (item) => {
+    const reference = textAt(item, 'condition.reference', 'reference')
+    return !reference.startsWith('#') || kept.has(reference)
+  })
+}
+
+/**
+ * Undefined if no secondary diagnosis can close the stay, if other content of it is sensitive, or if
+ * the copy would be too large.
+ */
 export function stayCopyOf(
   stay: Json,
   labeller: Labeller,
@@ -155,20 +171,21 @@ export function stayCopyOf(
     if (list === 'contained' && !standsAlone(objectOf(item))) return false
     return !isClosed(levelOf({ [list]: [item] }))
   })
-  const json = objectOf(pick({ ...stay, ...open }, ENCOUNTER))
+  const json = objectOf(pick({ ...stay, ...withoutLooseReferences(open) }, ENCOUNTER))
   if (isClosed(levelOf(json))) return undefined
 
   const { cites, labelledAs } = citationsOf({ ...rest, partOf: undefined })
   const needs = [...citedDiagnoses(rest), ...valuesAt(stay, 'partOf')]
     .filter((each) => /^[^#]/.test(textAt(each, 'reference', 'identifier.value')))
     .map((each) => pick(each, REFERENCE))
-  return {
+  const copy = {
     json,
     needs,
     guards: [...cites.keys(), ...labelledAs, PATIENT_LABEL],
     causes: [...citationsOf(stay).cites.keys()].filter((name) => !cites.has(name)),
     level: levelOf(listsOf(stay, (item) => secondary.has(item))),
   }
+  return utf8Bytes(JSON.stringify(copy)).length <= COPY_BYTES_MAX ? copy : undefined
 }
 
 /**

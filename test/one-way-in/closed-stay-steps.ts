@@ -2,7 +2,10 @@
 import { randomUUID } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { withdrawRecords } from '../../client/actions/withdraw-records.ts'
-import { eraseRecords, readChart } from '../../client/index.ts'
+import { compileDirective } from '../../client/directives/choices.ts'
+import { storedConsents } from '../../client/directives/stored.ts'
+import { agreeToMerge, eraseRecords, mergeAccounts, readChart } from '../../client/index.ts'
+import { grantConsent, revokeConsent, setDirective } from '../../client/index.ts'
 import { researchConsentAt, setResearchConsent } from '../../client/portal/index.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { IMPORTER } from '../../institution/charts/record-lookup.ts'
@@ -32,7 +35,7 @@ function planOf(content, options) {
     yield Buffer.from(text)
   }
   return planImport([{ name: 'file', open }], {
-    labeller: createLabeller(options),
+    labeller: options?.labeller ?? createLabeller(options),
     spool: memorySpool(),
   })
 }
@@ -146,6 +149,62 @@ export async function closedStaySteps(t, net, routes, seed) {
         [],
         'the extension never stands alone',
       )
+    },
+  )
+
+  await t.test('the extension ends with the ordinary consent', LONG, async (t) => {
+    const { subject, client, sharer, patient, put } = await volunteer(hospital)
+    await put([patient])
+    await setResearchConsent(sharer, 'HRESCH', false)
+    const terms = { purposes: ['HRESCH'], actions: ['export'], classes: ['research'], days: 30 }
+    await grantConsent(
+      client,
+      { grantee: { member: 1 }, ...terms },
+      createTagDictionary(new Uint8Array(32)),
+    )
+    await setResearchConsent(sharer, 'HRESCH', true, { sensitive: true })
+    const stored = await storedConsents(client, { patient: subject, account: client.signer() })
+    const ends = stored
+      .filter(({ status }) => status === 'active')
+      .map((each) => each.terms.rules[0].until)
+    t.strictSame(ends, [ends[0], ends[0]])
+  })
+
+  await t.test('a prefix finds no sensitive code that an older list left open', LONG, async (t) => {
+    const { patient, put, found } = await volunteer(hospital)
+    const screening = PNEUMONIA.replace('J18.9', 'Z11')
+    const records = ['.4', '.1'].flatMap(
+      (end, at) => stayOf(patient, at, { code: screening + end }).all,
+    )
+    const present = createLabeller()
+    await put([patient, ...records], {
+      labeller: { ...present, judge: (type) => present.judge(type, {}) },
+    })
+    t.strictSame(await found(2, [`${screening}.4`]), [true, false], 'the record is open')
+    t.strictSame(await found(2, [screening]), [false, true])
+  })
+
+  await t.test(
+    'a patient who hides her stays hides their copies, also after a merge',
+    LONG,
+    async (t) => {
+      const [own, other] = await Promise.all([volunteer(hospital), volunteer(hospital)])
+      await own.put([own.patient, ...stayOf(own.patient, 0).all])
+      async function hideStays({ subject, client }) {
+        const tags = createTagDictionary(await hospital.door.tagKey(subject))
+        const refusal = { effect: 'deny', types: ['Encounter'] }
+        return (await setDirective(client, compileDirective(refusal, tags, client.nowMs()))).consent
+      }
+      const refusal = await hideStays(own)
+      t.equal(await own.found(1), undefined)
+      await revokeConsent(own.client, refusal)
+      await agreeToMerge(own.client, { other: other.subject })
+      await agreeToMerge(other.client, { other: own.subject })
+      await mergeAccounts(hospital.client, { from: own.subject, into: other.subject })
+      t.strictSame(await own.found(1), [true], 'the copy outlasts the merge')
+      t.strictSame(await own.found(1, [DEPRESSION]), [false])
+      await hideStays(other)
+      t.equal(await own.found(1), undefined, 'a refusal at her other account holds too')
     },
   )
 

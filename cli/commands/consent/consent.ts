@@ -35,7 +35,7 @@ import { registerAnonymous } from './anonymous.ts'
 import { registerLiftLimits } from './lift-limits.ts'
 import { registerImport } from './import.ts'
 import { printDirectives, type ListOptions } from './list.ts'
-import { explainRevocation, revokeFor } from './revoke.ts'
+import { explainRevocation, revokeFor, warnOfExtensions } from './revoke.ts'
 
 interface GrantOptions extends SaveOptions, HolderOptions, RuleOptions {
   readonly account?: Uint8Array
@@ -103,6 +103,7 @@ hold against your other consents for the same grantee, purposes and actions.`)
       // The ledger takes a revocation of any id, so that a delayed grant finds it closed; a person who mistyped must not think that something has ended.
       const kind = await provenKind(client, id)
       if (kind === 'directive') await explainRevocation(client, ownAccountsOf(wallet), { target, revoked: [id] })
+      else if (kind !== undefined) await warnOfExtensions(client, ownAccountsOf(wallet).filter(({ relation }) => relation === person.relation), [id])
       await warnOfCounterparts(person, id)
       await client.transport.close()
       if (kind === undefined) throw new SteleError({ code: 'CONSENT_NOT_FOUND', message: 'no node can prove that this account has a consent with this id', details: { consent: toHex(id), height } })

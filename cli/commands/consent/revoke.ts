@@ -6,8 +6,9 @@ import type {
 import { revokeConsent } from '../../../client/actions/consent.ts'
 import { attempt } from '../../../client/charts/own-accounts.ts'
 import type { Client } from '../../../client/create-client.ts'
-import { hasEffect, storedDirectives } from '../../../client/directives/stored.ts'
+import { hasEffect, storedConsents, storedDirectives } from '../../../client/directives/stored.ts'
 import { linkedTo, matchTarget, sharedPermits } from '../../../client/directives/targets.ts'
+import { extensionsLeft } from '../../../client/portal/sharing/research.ts'
 import { equalBytes, toHex } from '../../../primitives/bytes.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import { findConsent, listAt } from '../../support/consent-accounts.ts'
@@ -53,6 +54,24 @@ export async function revokeFor(
   return accounts.flatMap(({ consents }) => consents)
 }
 
+/** The consent to research on sensitive records stands by itself, and covers the other records too. */
+export async function warnOfExtensions(
+  client: Client,
+  accounts: readonly ConsentAccount[],
+  revoked: readonly Uint8Array[],
+): Promise<void> {
+  for (const at of accounts) {
+    const stored = await attempt(() => storedConsents(client, at), { attempts: 1 })
+    if (stored instanceof SteleError)
+      return say(`note: the other consents could not be checked (${stored.code})`)
+    for (const { id } of extensionsLeft(stored, revoked, {
+      member: at.member,
+      nowMs: client.nowMs(),
+    }))
+      say(`warning: consent ${toHex(id)} still lets studies use all records; revoke it too`)
+  }
+}
+
 /** After a revocation: what it has opened, and what it has left in force. */
 export async function explainRevocation(
   client: Client,
@@ -77,7 +96,7 @@ export async function explainRevocation(
   const lifted = ended.filter(({ keepsLimits }) => !keepsLimits)
   if (lifted.some(({ terms }) => hasEffect(terms, 'deny') || terms.exclusive))
     say("note: what it refused is now decided by the other consents and the network's default")
-  if (!('grantee' in target)) return
+  if (!('grantee' in target)) return warnOfExtensions(client, accounts, revoked)
   for (const { id } of sharedPermits(stored, target.grantee, client.nowMs()))
     say(
       `warning: directive ${toHex(id)} still names this grantee; amend or revoke it, or use \`stele consent deny\``,

@@ -1,12 +1,14 @@
 /** A patient's consent to studies: each hospital may put their row into tables and counts. */
 import { grantConsent, revokeConsent } from '../../actions/consent.ts'
 import { isCurrent, storedConsents, type StoredConsent } from '../../directives/stored.ts'
+import { equalBytes } from '../../../primitives/bytes.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
 import type { Study } from '../../studies/study-types.ts'
 import { accountsOf, atEach, hasChart } from './accounts.ts'
 import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
 
 export const RESEARCH_CONSENT_DAYS = 5 * 365
+const DAY_MS = 86_400_000
 
 /** The action `export` opens no record to a person, at any level. */
 const isForStudies = ({ terms: { rules } }: StoredConsent): boolean =>
@@ -36,6 +38,31 @@ export interface ResearchScope {
 
 const reachesSensitive = ({ terms: { rules } }: StoredConsent): boolean =>
   rules.some(({ labels }) => labels?.levels.some((level) => level === 'R' || level === 'V'))
+
+/** Those of one account's extensions that are in force although an ordinary consent was revoked. */
+export function extensionsLeft(
+  stored: readonly StoredConsent[],
+  revoked: readonly Uint8Array[],
+  { member, nowMs }: { readonly member: number; readonly nowMs: number },
+): StoredConsent[] {
+  const own = stored.filter((each) => isOwnResearchConsent(each, member))
+  const ended = own
+    .filter(({ id }) => revoked.some((each) => equalBytes(each, id)))
+    .flatMap(({ terms }) => terms.rules[0]!.purposes)
+  return own.filter(
+    (each) =>
+      isCurrent(each, nowMs) &&
+      reachesSensitive(each) &&
+      each.terms.rules[0]!.purposes.some((purpose) => ended.includes(purpose)),
+  )
+}
+
+/** An extension ends with the consents that it extends, or it would keep all research going. */
+function lastDayOf(ordinary: readonly StoredConsent[], nowMs: number): string {
+  const ends = ordinary.map(({ terms }) => Number(terms.rules[0]!.until))
+  const endMs = Math.min(Math.max(...ends), nowMs + RESEARCH_CONSENT_DAYS * DAY_MS)
+  return new Date(endMs - DAY_MS).toISOString().slice(0, 10)
+}
 
 async function currentAt(
   { client }: Sharer,
@@ -90,7 +117,9 @@ export function setResearchConsent(
         actions: ['export'],
         classes: ['research'],
         confidentialityMax: sensitive ? 'V' : 'N',
-        days: RESEARCH_CONSENT_DAYS,
+        ...(sensitive
+          ? { until: lastDayOf(current, client.nowMs()) }
+          : { days: RESEARCH_CONSENT_DAYS }),
       } as const
       // These terms have no tag, so any dictionary will do.
       const tags = at.tags ?? createTagDictionary(new Uint8Array(32))

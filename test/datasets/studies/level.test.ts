@@ -5,14 +5,16 @@ import { listedCodes } from '../../../datasets/studies/criteria.ts'
 import { findingsOf, smallCohortText } from '../../../datasets/studies/findings.ts'
 import { demandLevelFits, textWithout } from '../../../datasets/studies/level.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { codeMatcher, recordTerms } from '../../../datasets/studies/terms.ts'
 import { unreadFlag } from '../../../datasets/studies/tallies.ts'
 import { unreadWarnings } from '../../../datasets/studies/unread.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { stayCopyOf } from '../../../interop/labels/stay-copy.ts'
-import { concept, DIABETES, stay, studyOf } from './one-patient.ts'
+import { coding, concept, DIABETES, stay, studyOf } from './one-patient.ts'
 
 const labeller = createLabeller()
 const DEPRESSION = 'http://hl7.org/fhir/sid/icd-10-cm|F32.9'
+const uncited = () => ({ cites: new Map(), labelledAs: [] })
 const mixed = { event: 'diagnosis', codes: [DIABETES, DEPRESSION] }
 const withCohort = (cohort, more) =>
   parseStudy(JSON.stringify({ ...studyOf({ kind: 'sex' }), cohort, ...more }))
@@ -78,10 +80,42 @@ t.test('the copy of a stay holds no sensitive code and no text in any shape', as
     'partOf',
   )
   const fields = fc.dictionary(field, fc.oneof(item, fc.array(item, { maxLength: 3 })))
-  const uncited = () => ({ cites: new Map(), labelledAs: [] })
   const copies = fc
     .sample(fields, { seed: 64, numRuns: 1000 })
     .flatMap((each) => stayCopyOf({ ...stay('2020-01-01'), ...each }, labeller, uncited) ?? [])
   t.ok(copies.length > 100)
   t.notMatch(JSON.stringify(copies), /MARK|F32/)
+})
+
+t.test('a prefix does not bring back a code that the study runs without', async (t) => {
+  const codes = ['ICD-10-CM|Z11', 'ICD-10-CM|Z11.4']
+  const study = withCohort({ has: [{ codeSet: 'set' }] }, { codeSets: [{ name: 'set', codes }] })
+  const rest = parseStudy(textWithout(study, demandLevelFits(study, labeller)))
+  const matches = (code) => codeMatcher(rest, rest.cohort.has[0])(recordTerms([coding(code)]))
+  t.strictSame([codes[1], 'ICD-10-CM|Z11.1'].map(matches), [[], [codes[0]]])
+})
+
+t.test('the copy of a stay does not name a diagnosis that it leaves out', async (t) => {
+  const contained = Object.entries({ kept: DIABETES, depression: DEPRESSION }).map(
+    ([id, code]) => ({ resourceType: 'Condition', id, code: concept(code) }),
+  )
+  const reasonReference = contained.map(({ id }) => ({ reference: `#${id}` }))
+  const diagnosis = reasonReference.map((condition) => ({ condition }))
+  const { json } = stayCopyOf(
+    { ...stay('2020-01-01'), contained, diagnosis, reasonReference },
+    labeller,
+    uncited,
+  )
+  t.strictSame([json.diagnosis, json.reasonReference], [[diagnosis[0]], [reasonReference[0]]])
+})
+
+t.test('a stay gets no copy that would crowd its descriptor', async (t) => {
+  const copyWith = (length) => {
+    const diagnosis = Array.from({ length }, (_, at) => ({
+      condition: { reference: `Condition/${String(at).padStart(36, '0')}` },
+    }))
+    return stayCopyOf({ ...stay('2020-01-01'), diagnosis }, labeller, uncited)
+  }
+  t.ok(copyWith(100))
+  t.equal(copyWith(500), undefined)
 })
