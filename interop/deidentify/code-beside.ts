@@ -1,5 +1,5 @@
 /** Finds the code that a text is the label of, in a FHIR resource or in a row of a flat table. */
-import { asObject, asText, valuesAt, type JsonObject } from '../fhir/json.ts'
+import { asObject, asText, type JsonObject } from '../fhir/json.ts'
 import type { ColumnMapping } from './mapping.ts'
 import { isCodeMember } from './member-names.ts'
 import { valuesAlong } from './path.ts'
@@ -19,7 +19,7 @@ function codeInRow(row: JsonObject, name: string): string | undefined {
   return partner && asText(row[partner])
 }
 
-/** A concept's `text` is often typed, so it counts only where it repeats the display of a coding. */
+/** In a column of codes, a value without blanks is its own code. */
 export function codeBeside(
   root: JsonObject,
   { from, path, take }: ColumnMapping,
@@ -30,7 +30,6 @@ export function codeBeside(
   if (isCodeMember(name)) return /\s/.test(value) ? undefined : value
   if (from === 'Row') return codeInRow(root, name)
   const coding = valuesAlong(root, path.slice(0, -1))
-    .flatMap((parent) => (name === 'text' ? valuesAt(parent, 'coding') : [parent]))
     .map(asObject)
     .find((each) => each?.['display'] === value || each?.['unit'] === value)
   return asText(coding?.['code'])
