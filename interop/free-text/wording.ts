@@ -15,8 +15,10 @@ export type Wording = 'token' | 'term' | 'phrase' | 'remark' | 'name'
 
 const LINKS = wordSet('and with without due the not non for')
 /** SNOMED CT ends the full name of a concept with its kind. */
-const SEMANTIC_TAG =
-  / \((?:disorder|finding|situation|procedure|person|event|substance|organism|product|regime\/therapy|morphologic abnormality)\)$/
+const SEMANTIC_TAG = new RegExp(
+  ' \\((?:disorder|finding|situation|procedure|person|event|substance|organism|product|' +
+    'regime/therapy|morphologic abnormality)\\)$',
+)
 
 /** Up to four capitals are more often an abbreviation. */
 const isName = ({ key, isUnknown, isLower, isTitled }: Word): boolean =>
