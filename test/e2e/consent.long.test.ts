@@ -309,9 +309,9 @@ t.test('a FHIR Consent is imported once, for its own patient, and comes back who
   t.equal((await lee.attempt('chart', '--subject', cy.id, ...study)).code, 1)
   t.match((await cy.consent('revoke', id)).stdout, 'revoked')
 
-  const study = 'grant --member 1 --purpose HRESCH --action export --class research --days 9'
-  const ordinary = await cy.consent(...study.split(' '))
-  const wider = await cy.consent(...study.split(' '), '--confidentiality-max', 'V')
+  const granting = 'grant --member 1 --purpose HRESCH --action export --class research --days 9'
+  const ordinary = await cy.consent(...granting.split(' '))
+  const wider = await cy.consent(...granting.split(' '), '--confidentiality-max', 'V')
   t.match((await cy.consent('revoke', ordinary.id)).stderr, `${wider.id} still lets studies`)
 })
 
