@@ -80,10 +80,10 @@ function validStudy(context: GatewayContext, text: string, isAnonymous: boolean)
   return study
 }
 
-/** What the proof for an anonymous study must name. */
-export function checkAnonymous(context: GatewayContext, text: string): object {
+/** The study with its defaults, which the portal shows and an anonymous study's proof names. */
+export function checkFile(context: GatewayContext, text: string, isAnonymous: boolean): object {
   const check = text.length > EARLY_LEVEL_CHARACTERS_MAX ? validStudy : checkedStudy
-  const study = context.service(CheckBudget).run(() => check(context, text, true))
+  const study = context.service(CheckBudget).run(() => check(context, text, isAnonymous))
   return { text: JSON.stringify(study), name: study.name, purpose: study.purpose }
 }
 

@@ -99,16 +99,20 @@ function serveResearchers(api: PortalApi, context: GatewayContext): void {
     { text, again: Type.Optional(Type.Boolean()), salt: Type.Optional(hex32) },
     CLOSED,
   )
-  const check = async (params: { readonly text: string }): Promise<object> => {
+  const check = async (params: {
+    readonly text: string
+    readonly named?: boolean
+  }): Promise<object> => {
     const methods = await load()
     try {
-      return methods.checkAnonymous(context, params.text)
+      return methods.checkFile(context, params.text, params.named !== true)
     } catch (error) {
       throw methods.asRefusal(error)
     }
   }
   const file = Type.Object({ text }, CLOSED)
-  api.open('study_check', file, check, { perMinute: 60, bodyBytesMax })
+  const checked = Type.Object({ text, named: Type.Optional(Type.Boolean()) }, CLOSED)
+  api.open('study_check', checked, check, { perMinute: 60, bodyBytesMax })
   namedMethod('study_count', file, (m, params, signer) => {
     const job = createHash('sha256').update(signer.account).update(params.text).digest('hex')
     return context

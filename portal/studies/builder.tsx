@@ -30,9 +30,14 @@ export interface Editing {
   readonly set: (change: Partial<StudyDraft>) => void
 }
 
-const offeredBy = ({ codeSets, index }: StudyDraft): Offered => ({
-  codeSets: codeSets.map(({ name }) => name),
-  hasIndex: index !== undefined,
+const allCodeSets = ({ codeSets, imported }: StudyDraft): StudyCodeSet[] => [
+  ...codeSets,
+  ...(imported?.codeSets ?? []),
+]
+
+const offeredBy = (draft: StudyDraft): Offered => ({
+  codeSets: allCodeSets(draft).map(({ name }) => name),
+  hasIndex: (draft.index ?? draft.imported?.cohort.index) !== undefined,
 })
 
 export function CohortBuilder({ draft, set }: Editing): JSX.Element {
@@ -40,17 +45,23 @@ export function CohortBuilder({ draft, set }: Editing): JSX.Element {
   return (
     <>
       <CodeSets draft={draft} set={set} />
-      <Group label={words.index}>
-        <Check
-          label={words.hasIndex}
-          hint={words.indexHint}
-          checked={offered.hasIndex}
-          onChange={(isOn) => set({ index: isOn ? emptyCriterion() : undefined })}
-        />
-        {draft.index && (
-          <IndexFields value={draft.index} onChange={(index) => set({ index })} offered={offered} />
-        )}
-      </Group>
+      {!draft.imported?.cohort.index && (
+        <Group label={words.index}>
+          <Check
+            label={words.hasIndex}
+            hint={words.indexHint}
+            checked={offered.hasIndex}
+            onChange={(isOn) => set({ index: isOn ? emptyCriterion() : undefined })}
+          />
+          {draft.index && (
+            <IndexFields
+              value={draft.index}
+              onChange={(index) => set({ index })}
+              offered={offered}
+            />
+          )}
+        </Group>
+      )}
       {(['has', 'lacks'] as const).map((list) => (
         <Group key={list} label={words[list].title}>
           <Items
@@ -68,7 +79,8 @@ export function CohortBuilder({ draft, set }: Editing): JSX.Element {
   )
 }
 
-function CodeSets({ draft: { codeSets }, set }: Editing): JSX.Element {
+function CodeSets({ draft, set }: Editing): JSX.Element {
+  const { codeSets } = draft
   const [system, setSystem] = useState('')
   // A new file field after each attempt lets the researcher choose the same file again.
   const [attempts, setAttempts] = useState(0)
@@ -80,7 +92,7 @@ function CodeSets({ draft: { codeSets }, set }: Editing): JSX.Element {
       .text()
       .then((content) => readCodeSet(content, system.trim() || undefined))
       .catch(explained)
-    set({ codeSets: [...codeSets, { name: codeSetName(file.name, codeSets), codes }] })
+    set({ codeSets: [...codeSets, { name: codeSetName(file.name, allCodeSets(draft)), codes }] })
   }
   return (
     <Group label={words.sets} hint={words.setsHint}>

@@ -95,7 +95,7 @@ export function criterionOf(draft: CriterionDraft): object {
   }
 }
 
-export function columnOf(draft: ColumnDraft): { name: string } {
+export function columnOf(draft: ColumnDraft): { name: string; kind: string } {
   const { kind, pick, censor } = draft
   const named = { name: draft.name.trim(), kind }
   if (kind === 'presence') return { ...named, ...criterionOf(draft) }

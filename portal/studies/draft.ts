@@ -1,5 +1,5 @@
 /** Turns the answers of the form into a study file. */
-import type { StudyCodeSet } from 'stele/portal'
+import type { Study, StudyCodeSet, StudyModel } from 'stele/portal'
 import { text } from '../text/studies.ts'
 import { text as terms } from '../text/study-terms.ts'
 import { columnOf, criterionOf, indexOf } from './criterion-draft.ts'
@@ -7,18 +7,21 @@ import type { ColumnDraft, CriterionDraft } from './criterion-draft.ts'
 import { CONDITIONS, MEASUREMENT_NAMES, MEASUREMENTS, type Condition } from './presets.ts'
 
 export interface StudyDraft {
-  readonly kind: 'table' | 'series' | 'file'
-  readonly file: File | undefined
+  readonly kind: 'table' | 'series' | 'model'
+  /** The loaded file. The form adds to its rules, and passes on each field that it cannot edit. */
+  readonly imported: Study | undefined
+  /** The name of the column that a model explains. */
+  readonly outcome: string
   readonly title: string
   readonly description: string
   readonly sites: readonly number[]
   /** A patient needs any one of them. */
   readonly conditions: readonly Condition[]
   readonly ageMin: string
-  /** `age`, `sex`, and names of measurements. */
+  /** `age`, `sex`, and names of measurements and of imported columns. */
   readonly columns: readonly string[]
   readonly regions: string
-  /** These five are for a table only. */
+  /** These five are not for a series. */
   readonly codeSets: readonly StudyCodeSet[]
   readonly index: CriterionDraft | undefined
   readonly has: readonly CriterionDraft[]
@@ -32,7 +35,8 @@ export interface StudyDraft {
 
 export const emptyDraft = (): StudyDraft => ({
   kind: 'table',
-  file: undefined,
+  imported: undefined,
+  outcome: '',
   title: '',
   description: '',
   sites: [],
@@ -51,6 +55,22 @@ export const emptyDraft = (): StudyDraft => ({
   epsilon: '1',
 })
 
+export function draftOf(imported: Study): StudyDraft {
+  const { title, description, sites, cohort, columns, privacy, series, model } = imported
+  return {
+    ...emptyDraft(),
+    ...(series && { kind: 'series' }),
+    ...(model && { kind: 'model', outcome: model.outcome }),
+    imported,
+    title,
+    description,
+    sites,
+    ageMin: String(cohort.ageMin ?? ''),
+    columns: columns.map(({ name }) => name),
+    k: String(privacy.k),
+  }
+}
+
 /** The name for the command line. A title without Latin letters gets a number. */
 function nameOf(title: string): string {
   const words = title
@@ -61,15 +81,14 @@ function nameOf(title: string): string {
   return words?.join('-').slice(0, 48) ?? `study-${number}`
 }
 
-function columnsOf({
-  kind,
-  columns,
-  regions,
-  conditions,
-  moreColumns,
-}: StudyDraft): { name: string }[] {
+function columnsOf(draft: StudyDraft): { name: string; kind: string }[] {
+  const { kind, regions, conditions, moreColumns, imported } = draft
+  const kept = imported?.columns.filter(({ name }) => draft.columns.includes(name)) ?? []
+  // An imported column takes the place of the form's own column of that name.
+  const columns = draft.columns.filter((name) => !kept.some((each) => each.name === name))
   const values = regions.split(',').flatMap((each) => each.trim() || [])
   const known = [
+    ...kept,
     ...['age', 'sex']
       .filter((name) => columns.includes(name))
       .map((name) => ({ name, kind: name })),
@@ -91,44 +110,54 @@ function columnsOf({
   ]
 }
 
-/** What the researcher must still do. The gateway checks everything else. */
-export function problemOf(draft: StudyDraft, charactersMax: number): string | undefined {
-  const { kind, file, sites, conditions, columns, regions } = draft
-  if (kind === 'file') {
-    if (file === undefined) return text.form.fileMissing
-    return file.size > charactersMax ? text.form.fileTooLarge : undefined
-  }
-  if (sites.length === 0) return text.form.sitesMissing
-  if (kind === 'series') return conditions.length === 0 ? text.form.casesMissing : undefined
-  const describesPerson =
-    columns.includes('age') || columns.includes('sex') || /[^\s,]/.test(regions)
-  if (!describesPerson) return text.form.columnsMissing
-  return studyTextOf(draft).length > charactersMax ? text.form.fileTooLarge : undefined
+const MODEL_KINDS: Readonly<Record<string, StudyModel['kind']>> = {
+  age: 'linear',
+  measurement: 'linear',
+  presence: 'logistic',
+  variant: 'logistic',
+  days: 'cox',
 }
 
-/** The study file of a table or a series. */
+/** The models that the columns allow. The outcome's kind decides the kind of regression. */
+export const outcomesOf = (draft: StudyDraft): StudyModel[] =>
+  columnsOf(draft).flatMap((column) => {
+    const kind = MODEL_KINDS[column.kind]
+    return kind && column.name ? [{ kind, outcome: column.name }] : []
+  })
+
+/** The study file. Fields that are undefined drop out of the JSON. */
 export function studyTextOf(draft: StudyDraft): string {
-  const { kind, title, description, sites, conditions, ageMin, k, start } = draft
-  const { codeSets, index, has, lacks } = kind === 'table' ? draft : emptyDraft()
+  const { kind, title, description, sites, conditions, ageMin, k, start, imported } = draft
+  const { codeSets, index, has, lacks } = kind === 'series' ? emptyDraft() : draft
   const codes = conditions.flatMap((name) => CONDITIONS[name])
   const epsilon = Number(draft.epsilon.replace(',', '.'))
   const budget = Number((epsilon * Number(draft.weeks)).toFixed(6))
   return JSON.stringify({
-    name: nameOf(title),
+    ...imported,
+    name: imported?.title === title ? imported.name : nameOf(title),
     title,
     description,
     sites,
-    ...(codeSets.length > 0 && { codeSets }),
+    ...(codeSets.length > 0 && { codeSets: [...codeSets, ...(imported?.codeSets ?? [])] }),
     cohort: {
-      ...(ageMin !== '' && { ageMin: Number(ageMin) }),
+      ...imported?.cohort,
+      ageMin: ageMin === '' ? undefined : Number(ageMin),
       ...(index && { index: indexOf(index) }),
-      // The ticked conditions come last, so that the other criteria keep the form's numbers.
-      has: [...has.map(criterionOf), ...(codes.length > 0 ? [{ codes }] : [])],
-      ...(lacks.length > 0 && { lacks: lacks.map(criterionOf) }),
+      // The typed criteria come first, so that they keep the form's numbers.
+      has: [
+        ...has.map(criterionOf),
+        ...(codes.length > 0 ? [{ codes }] : []),
+        ...(imported?.cohort.has ?? []),
+      ],
+      ...(lacks.length > 0 && {
+        lacks: [...lacks.map(criterionOf), ...(imported?.cohort.lacks ?? [])],
+      }),
     },
     columns: columnsOf(draft),
-    privacy: { k: Number(k) },
-    ...(kind === 'series' && { purpose: 'PUBHLTH', series: { start, epsilon, budget } }),
+    privacy: { ...imported?.privacy, k: Number(k) },
+    model: outcomesOf(draft).find(({ outcome }) => kind === 'model' && outcome === draft.outcome),
+    ...(kind === 'series' &&
+      !imported && { purpose: 'PUBHLTH', series: { start, epsilon, budget } }),
   })
 }
 
@@ -137,7 +166,7 @@ const PLACE =
 
 /** Replaces places in the study file, such as `cohort.has.0.any.1`, by the form's `Criterion 1.2`. */
 export function withFormNames(message: string, draft: StudyDraft): string {
-  if (draft.kind !== 'table') return message
+  if (draft.kind === 'series') return message
   const words = text.builder
   const rename = (
     place: string,

@@ -1,7 +1,9 @@
 /** The signed-in member of staff, and their institution's gateway. */
 import type { Client } from 'stele'
-import { errorCode, type PortalInstitution } from 'stele/portal'
+import { callPortal, errorCode, STUDY_FILE_CHARACTERS_MAX } from 'stele/portal'
+import type { PortalInstitution, Study } from 'stele/portal'
 import { useNetwork, useSession } from '../app/session.ts'
+import { text } from '../text/studies.ts'
 import { UserError } from '../ui/states.tsx'
 
 export function useGateway(): { readonly client: Client; readonly at: PortalInstitution } {
@@ -9,9 +11,20 @@ export function useGateway(): { readonly client: Client; readonly at: PortalInst
   return { client, at: useNetwork().institution(member) }
 }
 
+/** The study as the gateway reads it, with its defaults. Nothing is stored or sent to a site. */
+export async function checkStudy(at: PortalInstitution, file: string): Promise<Study> {
+  if (file.length > STUDY_FILE_CHARACTERS_MAX) throw new UserError(text.form.fileTooLarge)
+  const checked = await callPortal<{ text: string }>(at, 'study_check', { text: file, named: true })
+  return JSON.parse(checked.text) as Study
+}
+
+export const isRefusal = (error: unknown): error is Error =>
+  errorCode(error)?.startsWith('STUDY_') === true
+
+export const asSentence = (message: string): string =>
+  `${message.charAt(0).toUpperCase()}${message.slice(1)}.`
+
 /** The gateway words these errors for researchers and stewards. */
 export function explained(error: unknown, reword: (message: string) => string = String): never {
-  if (errorCode(error)?.startsWith('STUDY_') !== true) throw error
-  const message = reword((error as Error).message)
-  throw new UserError(`${message.charAt(0).toUpperCase()}${message.slice(1)}.`)
+  throw isRefusal(error) ? new UserError(asSentence(reword(error.message))) : error
 }

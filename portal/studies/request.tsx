@@ -1,128 +1,29 @@
 /** The form for a new study, in steps. */
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
-import { countCohort, requestStudy, STUDY_FILE_CHARACTERS_MAX } from 'stele/portal'
-import { useNetwork } from '../app/session.ts'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import { countCohort, requestStudy, type Study } from 'stele/portal'
 import { text } from '../text/studies.ts'
-import { text as terms } from '../text/study-terms.ts'
 import { Button } from '../ui/button.tsx'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
-import { Check, Choice, Field, FileField, Form, Group, type Option } from '../ui/form.tsx'
-import { Card, Page } from '../ui/page.tsx'
-import { UserError } from '../ui/states.tsx'
-import { CohortBuilder, ColumnBuilder, type Editing } from './builder.tsx'
+import { Form } from '../ui/form.tsx'
+import { Card, Note, Page } from '../ui/page.tsx'
 import { Count } from './count.tsx'
-import { emptyDraft, problemOf, studyTextOf, withFormNames, type StudyDraft } from './draft.ts'
-import { explained, useGateway } from './gateway.ts'
-import { CONDITION_NAMES, MEASUREMENT_NAMES } from './presets.ts'
+import { emptyDraft, studyTextOf, withFormNames, type StudyDraft } from './draft.ts'
+import { asSentence, checkStudy, explained, isRefusal, useGateway } from './gateway.ts'
+import { Fields } from './step-fields.tsx'
+import { isBefore, missingAnswer, stepOfRefusal, STEPS, type Mistake, type Step } from './steps.ts'
+import { Terms } from './terms.tsx'
 
 const words = text.form
-type Step = keyof typeof words.steps
-const STEPS = Object.keys(words.steps) as Step[]
-const KINDS = (['table', 'series', 'file'] as const).map((value) => ({
-  value,
-  label: words.kinds[value],
-}))
-const CONDITIONS = CONDITION_NAMES.map((value) => ({ value, label: terms.conditions[value] }))
-const PERSON = [
-  { value: 'age', label: terms.age },
-  { value: 'sex', label: terms.sex },
-]
-const MEASURED = MEASUREMENT_NAMES.map((value) => ({ value, label: terms.measurements[value] }))
 
-function Checks<T>(props: {
-  readonly label: string
-  readonly options: readonly Option<T>[]
-  readonly values: readonly T[]
-  readonly onChange: (values: T[]) => void
-}): JSX.Element {
-  const { label, options, values, onChange } = props
+/** It stands above the fields and takes the focus, because a step can be longer than the screen. */
+function MistakeNote({ mistake }: { readonly mistake: Mistake }): JSX.Element {
+  const note = useRef<HTMLDivElement>(null)
+  useEffect(() => note.current?.focus(), [mistake])
   return (
-    <Group label={label}>
-      <div class="study-fields">
-        {options.map(({ value, label: name }) => (
-          <Check
-            key={name}
-            label={name}
-            checked={values.includes(value)}
-            onChange={(isOn) =>
-              onChange(isOn ? [...values, value] : values.filter((each) => each !== value))
-            }
-          />
-        ))}
-      </div>
-    </Group>
-  )
-}
-
-function Fields({ draft, set, step }: Editing & { readonly step: Step }): JSX.Element {
-  const sites = useNetwork()
-    .settings.institutions.filter(({ portal }) => portal !== undefined)
-    .map(({ member, name }) => ({ value: member, label: name }))
-  const isSeries = draft.kind === 'series'
-  const bound = (
-    name: 'title' | 'description' | 'ageMin' | 'regions' | 'k' | 'start' | 'weeks' | 'epsilon',
-  ) => ({
-    value: draft[name],
-    onInput: (value: string) => set({ [name]: value }),
-  })
-  if (step === 'about')
-    return (
-      <>
-        <Field label={words.name} required maxLength={120} {...bound('title')} />
-        <Field
-          label={words.description}
-          hint={words.descriptionHint}
-          type="multiline"
-          required
-          maxLength={2000}
-          {...bound('description')}
-        />
-        <Checks
-          label={words.sites}
-          options={sites}
-          values={draft.sites}
-          onChange={(values) => set({ sites: values })}
-        />
-      </>
-    )
-  if (step === 'patients')
-    return (
-      <>
-        <Checks
-          label={isSeries ? words.cases : words.cohort}
-          options={CONDITIONS}
-          values={draft.conditions}
-          onChange={(conditions) => set({ conditions })}
-        />
-        <Field label={words.ageMin} type="number" {...bound('ageMin')} />
-        {!isSeries && <CohortBuilder draft={draft} set={set} />}
-      </>
-    )
-  if (step === 'columns')
-    return (
-      <>
-        <Checks
-          label={isSeries ? words.lines : words.columns}
-          options={isSeries ? PERSON : [...PERSON, ...MEASURED]}
-          values={draft.columns}
-          onChange={(columns) => set({ columns })}
-        />
-        <Field label={words.regions} hint={words.regionsHint} {...bound('regions')} />
-        {!isSeries && <ColumnBuilder draft={draft} set={set} />}
-      </>
-    )
-  return (
-    <>
-      <Field label={words.k} type="number" required {...bound('k')} />
-      {isSeries && (
-        <>
-          <Field label={words.start} type="date" required {...bound('start')} />
-          <Field label={words.weeks} type="number" required {...bound('weeks')} />
-          <Field label={words.epsilon} hint={words.epsilonHint} required {...bound('epsilon')} />
-        </>
-      )}
-    </>
+    <div ref={note} tabIndex={-1} role="alert" class="study-warning">
+      <Note tone="danger">{mistake.message}</Note>
+    </div>
   )
 }
 
@@ -136,66 +37,90 @@ export function Request(props: {
     setDraft((before) => ({ ...before, ...change }))
   const change = useChange()
   const [step, setStep] = useState<Step>('about')
-  const steps = draft.kind === 'file' ? [] : STEPS
-  const previous = steps[steps.indexOf(step) - 1]
-  const next = steps[steps.indexOf(step) + 1]
-  async function ask<T>(call: (...to: Parameters<typeof countCohort>) => Promise<T>): Promise<T> {
-    const problem = problemOf(draft, STUDY_FILE_CHARACTERS_MAX)
-    if (problem !== undefined) throw new UserError(problem)
-    const file = draft.kind === 'file' ? await draft.file!.text() : studyTextOf(draft)
-    return call(client, at, { text: file }).catch((error: unknown) =>
-      explained(error, (message) => withFormNames(message, draft)),
-    )
+  const [mistake, setMistake] = useState<Mistake>()
+  // The last step sends the file that it shows, even if the draft changed during the check.
+  const [checked, setChecked] = useState<{ file: string; study: Study }>()
+  const checking = useChange('read')
+  const previous = STEPS[STEPS.indexOf(step) - 1]
+  const next = STEPS[STEPS.indexOf(step) + 1]
+
+  async function check(): Promise<Mistake | undefined> {
+    const file = studyTextOf(draft)
+    try {
+      setChecked({ file, study: await checkStudy(at, file) })
+      return undefined
+    } catch (error) {
+      if (!isRefusal(error)) throw error
+      return {
+        step: stepOfRefusal(error.message),
+        message: asSentence(withFormNames(error.message, draft)),
+      }
+    }
   }
+  /** Going back always works. Going forward stops at a step on the way that has a mistake. */
+  async function mistakeBefore(target: Step): Promise<Mistake | undefined> {
+    if (!isBefore(step, target)) return undefined
+    const missing = missingAnswer(draft)
+    if (missing && isBefore(missing.step, target)) return missing
+    const refused = await check()
+    return refused && isBefore(refused.step, target) ? refused : undefined
+  }
+  const go = (target: Step): Promise<boolean> =>
+    checking.run(async () => {
+      const found = await mistakeBefore(target)
+      if (!change.isPending) change.reset()
+      setMistake(found)
+      setStep(found?.step ?? target)
+    })
+  const explain = (error: unknown): never =>
+    explained(error, (message) => withFormNames(message, draft))
   const send = (): Promise<boolean> =>
-    change.run(async () => props.onSent((await ask(requestStudy)).id))
+    change.run(async () => {
+      const { id } = await requestStudy(client, at, { text: checked!.file }).catch(explain)
+      props.onSent(id)
+    })
   return (
     <Page
       title={step === 'about' ? words.title : `${words.title}: ${words.steps[step]}`}
-      back={previous ? () => setStep(previous) : props.onBack}
+      back={previous ? () => go(previous) : props.onBack}
     >
       <div class="actions" role="group" aria-label={words.stepList}>
-        {steps.map((each, at) => (
+        {STEPS.map((each, at) => (
           <button
             key={each}
             type="button"
             class={each === step ? 'button primary' : 'button'}
             aria-current={each === step && 'step'}
-            onClick={() => setStep(each)}
+            onClick={() => go(each)}
           >
             {at + 1}. {words.steps[each]}
           </button>
         ))}
       </div>
+      {mistake && <MistakeNote mistake={mistake} />}
+      {step === 'review' && <Terms study={checked!.study} />}{' '}
       <Card>
-        <Form onSubmit={next ? () => setStep(next) : send}>
-          {step === 'about' && (
-            <Choice
-              label={words.kind}
-              options={KINDS}
-              value={draft.kind}
-              onChange={(kind) =>
-                set({ kind, columns: kind === 'table' ? emptyDraft().columns : [] })
-              }
-            />
-          )}
-          {draft.kind === 'file' ? (
-            <FileField
-              label={words.file}
-              hint={words.fileHint}
-              onChange={([file]) => set({ file })}
-            />
-          ) : (
-            <Fields step={step} draft={draft} set={set} />
-          )}
+        <Form onSubmit={next ? () => go(next) : send}>
+          {step !== 'review' && <Fields key={step} step={step} draft={draft} set={set} />}
           {/* It stays mounted, because each count costs one of the institution's few. */}
           <div hidden={draft.kind === 'series' || (next !== undefined && step !== 'patients')}>
-            <Count draft={draft} count={() => ask(countCohort)} />
+            <Count
+              draft={draft}
+              count={() => countCohort(client, at, { text: studyTextOf(draft) }).catch(explain)}
+            />
           </div>
           <ChangeStatus change={change} />
-          <Button kind="primary" submit busy={change.isPending}>
-            {next ? words.next : words.send}
-          </Button>
+          <ChangeStatus change={checking} pending={words.checking} />
+          <div class="actions">
+            {previous && (
+              <Button label={words.backTo(words.steps[previous])} onClick={() => go(previous)}>
+                {words.back}
+              </Button>
+            )}
+            <Button kind="primary" submit busy={change.isPending || checking.isPending}>
+              {next ? words.next : words.send}
+            </Button>
+          </div>
         </Form>
       </Card>
     </Page>

@@ -13,6 +13,7 @@ import { Loaded, useLoad } from '../ui/load.tsx'
 import { Card, Note, Page, type Tone } from '../ui/page.tsx'
 import { Analysis } from './analysis.tsx'
 import { explained, useGateway } from './gateway.ts'
+import { Model } from './model.tsx'
 import { Series } from './series.tsx'
 import { Terms } from './terms.tsx'
 
@@ -95,7 +96,7 @@ function Progress({
         )}
         {state !== 'running' && code !== 'STUDY_BUDGET_SPENT' && (
           <Button busy={change.isPending} onClick={again}>
-            {state === 'done' ? words.again : words.retry}
+            {state === 'done' ? (study.model ? text.model : words).again : words.retry}
           </Button>
         )}
       </div>
@@ -104,7 +105,7 @@ function Progress({
 }
 
 function Results({ status }: { readonly status: StudyStatus }): JSX.Element | null {
-  const { id, study, tables, series } = status
+  const { id, study, tables, series, models = [] } = status
   const { client, at } = useGateway()
   const change = useChange()
   const button = (kind: FileKind, of: string, table?: number): JSX.Element => {
@@ -132,6 +133,23 @@ function Results({ status }: { readonly status: StudyStatus }): JSX.Element | nu
         <ChangeStatus change={change} pending={words.downloading} />
         <Series study={study} series={series} />
       </Card>
+    )
+  }
+  if (models.length > 0) {
+    const cards = models.toReversed().map((model) => {
+      const title = text.model.title(model.number, formatDate(model.timeMs))
+      const files = (['csv', 'manifest'] as const).map((kind) => button(kind, title, model.number))
+      return (
+        <Card key={model.number} title={title} actions={files}>
+          <Model model={model} k={study.privacy.k} />
+        </Card>
+      )
+    })
+    return (
+      <>
+        <ChangeStatus change={change} pending={words.downloading} />
+        {cards}
+      </>
     )
   }
   if (tables.length === 0) return null

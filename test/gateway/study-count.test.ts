@@ -10,7 +10,7 @@ import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { CheckBudget } from '../../gateway/studies/check-budget.ts'
-import { checkAnonymous } from '../../gateway/studies/requests.ts'
+import { checkFile } from '../../gateway/studies/requests.ts'
 import { parseSentStudy } from '../../gateway/studies/sent-study.ts'
 import { mayRequest, releaseCount } from '../../gateway/studies/site-count.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -154,7 +154,7 @@ t.test('checks without a credential share one budget of time', async (t) => {
     throw new Error('invalid')
   }
   t.throws(() => run(slowFailure), /invalid/)
-  t.throws(() => checkAnonymous(context, '{}'), { code: 'GATEWAY_RATE_LIMITED', status: 429 })
+  t.throws(() => checkFile(context, '{}', true), { code: 'GATEWAY_RATE_LIMITED', status: 429 })
   nowMs += 6_000_000
   t.ok(
     run(() => true),

@@ -3,11 +3,14 @@ import t from 'tap'
 import { readStudyTable } from '../../client/portal/index.ts'
 import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { emptyColumn, emptyCriterion } from '../../portal/studies/criterion-draft.ts'
-import { codeSetName, emptyDraft, problemOf } from '../../portal/studies/draft.ts'
+import { codeSetName, draftOf, emptyDraft } from '../../portal/studies/draft.ts'
 import { studyTextOf, withFormNames } from '../../portal/studies/draft.ts'
 import { atRiskOn, axisDays, kaplanMeier } from '../../portal/studies/kaplan-meier.ts'
 import { cohortLines, columnLines, indexLines } from '../../portal/studies/sentences.ts'
 import { privacyText } from '../../portal/studies/sentences.ts'
+import { forestAxis } from '../../portal/studies/forest.ts'
+import { missingAnswer } from '../../portal/studies/steps.ts'
+import { readStudyText } from '../../portal/studies/study-text.ts'
 import { formatCsvRecord } from '../../primitives/csv-writer.ts'
 
 const DIABETES = 'http://snomed.info/sct|44054006'
@@ -72,9 +75,8 @@ columns:
   - { name: died, kind: days, event: death, window: { to: 360 }, step: 30, censor: last-contact }
 `)
   t.strictSame(STUDY, written)
-  t.equal(problemOf(DRAFT, 1e6), undefined)
-  t.match(problemOf(DRAFT, 100), 'too large')
-  t.match(problemOf({ ...DRAFT, columns: [] }, 1e6), 'Choose age, sex or region')
+  t.equal(missingAnswer(DRAFT), undefined)
+  t.match(missingAnswer({ ...DRAFT, columns: [] }).message, 'Choose age, sex or region')
 
   const series = { ...DRAFT, kind: 'series', conditions: ['influenza'], columns: [] }
   t.match(parseStudy(studyTextOf(series)), {
@@ -145,6 +147,35 @@ cohort:
         - { event: result, codes: ['${HBA1C}'], sameVisit: true, answers: ['${DIABETES}'],
             value: { above: 1, max: 9, writtenIn: ['%'] } }
 `)
+
+t.test('a loaded study comes out as it went in, and the form only adds to its rules', async (t) => {
+  const read = (draft) => parseStudy(studyTextOf(draft))
+  const series = read({ ...DRAFT, kind: 'series', conditions: ['cough'], weeks: '3' })
+  const cox = read({ ...DRAFT, kind: 'model', outcome: 'died' })
+  t.strictSame(cox.model, { kind: 'cox', outcome: 'died' })
+  for (const study of [NESTED, series, cox, { ...STUDY, reward: { coins: 5 } }]) {
+    t.strictSame(read(draftOf(study)), study)
+    t.equal(missingAnswer(draftOf(study)), undefined)
+  }
+  const { has, lacks, codeSets } = DRAFT
+  const added = read({ ...draftOf(NESTED), has, lacks, codeSets })
+  t.strictSame(added.codeSets, [...STUDY.codeSets, ...NESTED.codeSets])
+  for (const list of ['has', 'lacks'])
+    t.strictSame(added.cohort[list], [...STUDY.cohort[list], ...NESTED.cohort[list]])
+})
+
+t.test('a study file is read in UTF-16, and a wrong file gets its cause', async (t) => {
+  t.equal(readStudyText(Buffer.from('\uFEFFtitle: Año', 'utf16le')).content, 'title: Año')
+  t.match(readStudyText(Buffer.from('title: Año', 'latin1')).problem, 'UTF-8')
+  const wrapped = JSON.stringify({ expression: JSON.stringify({ PrimaryCriteria: {} }) })
+  t.match(readStudyText(Buffer.from(wrapped)).problem, 'stele study import')
+})
+
+t.test('a forest plot puts ratios on a logarithmic axis', async (t) => {
+  const { ticks, place } = forestAxis([{ low: Math.log(0.5), high: Math.log(4) }], true)
+  t.strictSame(ticks, [0.25, 1, 4])
+  t.strictSame([0.5, 1, 2, 4].map(Math.log).map(place).map(Math.round), [25, 50, 75, 100])
+})
 
 const wordsOf = (study) =>
   JSON.stringify([indexLines(study), cohortLines(study), columnLines(study), privacyText(study)])

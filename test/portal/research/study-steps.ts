@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteersOf } from '../../../cli/demo/volunteers.ts'
 import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
+import { fitModel, requestModel } from './model-steps.ts'
 
 const VOLUNTEERS = 4
 const SITES = ['City Hospital', 'Lakeside Clinic', 'St Brigid Hospital']
@@ -58,6 +59,9 @@ async function buildSurvival(t, page) {
 
   await checkScreen(t, page, 'study-patients')
   await button(page, 'Next').click()
+  await page.locator('[role=alert]:focus', { hasText: 'Exclusion 1.1: window.to' }).waitFor()
+  await death.getByLabel('To day').fill('0')
+  await button(page, 'Next').click()
   await tick(page, 'HbA1c')
   await button(page, 'Add a column').click()
   const column = group(page, 'Column 1')
@@ -67,7 +71,8 @@ async function buildSurvival(t, page) {
   await column.getByLabel('To day').fill('84')
   await column.getByLabel('Step in days').fill('7')
 
-  await button(page, '2. Patients').click()
+  await button(page, 'Back to Patients').click()
+  await death.getByLabel('To day').fill('soon')
   await button(page, 'Count the cohort').click()
   await see(page, 'Exclusion 1.1: window.to must be')
   await death.getByLabel('To day').fill('0')
@@ -96,6 +101,7 @@ export async function studySteps(t, net, openDevice) {
   await see(researcher, 'Systolic blood pressure')
   await checkScreen(t, researcher, 'catalogue')
   await goTo(researcher, '/studies')
+  await requestModel(t, researcher)
   const begin = async (title) => {
     await researcher.getByLabel('Title').fill(title)
     await researcher.getByLabel('Description for patients').fill('We want to learn who needs help.')
@@ -107,10 +113,11 @@ export async function studySteps(t, net, openDevice) {
   await buildSurvival(t, researcher)
   await button(researcher, '4. Privacy').click()
   await researcher.getByLabel('Smallest group').fill('1')
-  await button(researcher, 'Send to the institutions').click()
+  await button(researcher, 'Next').click()
   await see(researcher, /Privacy.k must be >= 2/)
   await checkScreen(t, researcher, 'study-request')
   await researcher.getByLabel('Smallest group').fill('5')
+  await button(researcher, 'Next').click()
   await button(researcher, 'Send to the institutions').click()
   await see(researcher, 'Has not decided')
   await button(researcher, 'Back').click()
@@ -124,9 +131,11 @@ export async function studySteps(t, net, openDevice) {
   await researcher.getByLabel('First day').fill('2026-01-05')
   await researcher.getByLabel('Number of weeks').fill('2')
   await researcher.getByLabel('Privacy cost').fill('50')
+  await button(researcher, 'Next').click()
   await button(researcher, 'Send to the institutions').click()
   await see(researcher, 'Has not decided')
 
+  const stewards = []
   for (const [at, name] of ['Jo Weber', 'Ren Moreau', 'Sam Novak'].entries()) {
     const steward = await open(at + 1, name, '/study-approvals')
     for (const title of [TITLE, SERIES]) {
@@ -143,7 +152,7 @@ export async function studySteps(t, net, openDevice) {
       await see(steward, 'Your decision is saved')
       await button(steward, 'Back').click()
     }
-    await steward.context().close()
+    stewards.push(steward)
   }
 
   await see(researcher, 'is spent after 2 weekly counts')
@@ -193,5 +202,6 @@ export async function studySteps(t, net, openDevice) {
     [...classes.values()].every(({ length }) => length >= 5),
     'and is 5-anonymous',
   )
-  await Promise.all([ben, researcher].map((page) => page.context().close()))
+  await fitModel(t, net, researcher, stewards)
+  await Promise.all([ben, researcher, ...stewards].map((page) => page.context().close()))
 }
