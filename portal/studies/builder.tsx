@@ -82,11 +82,8 @@ export function CohortBuilder({ draft, set }: Editing): JSX.Element {
 function CodeSets({ draft, set }: Editing): JSX.Element {
   const { codeSets } = draft
   const [system, setSystem] = useState('')
-  // A new file field after each attempt lets the researcher choose the same file again.
-  const [attempts, setAttempts] = useState(0)
   const change = useChange('read')
   const add = async (file: File): Promise<void> => {
-    setAttempts(attempts + 1)
     if (file.size > CODE_SET_BYTES_MAX) throw new UserError(words.setTooLarge)
     const codes = await file
       .text()
@@ -104,7 +101,7 @@ function CodeSets({ draft, set }: Editing): JSX.Element {
       ))}
       <Field label={words.system} hint={words.systemHint} value={system} onInput={setSystem} />
       <FileField
-        key={attempts}
+        clears
         label={words.setFile}
         hint={words.setFileHint}
         onChange={([file]) => file && change.run(() => add(file))}

@@ -1,6 +1,5 @@
 /** Fills the form from a study file, such as one that `stele study import` wrote. */
 import type { JSX } from 'preact'
-import { useState } from 'preact/hooks'
 import { text } from '../text/studies.ts'
 import { ChangeStatus, useChange } from '../ui/change.tsx'
 import { FileField } from '../ui/form.tsx'
@@ -16,11 +15,8 @@ const FILE_BYTES_MAX = 20_000_000
 
 export function Import({ draft, set }: Editing): JSX.Element {
   const { at } = useGateway()
-  // A new file field after each attempt lets the researcher choose the same file again.
-  const [attempts, setAttempts] = useState(0)
   const change = useChange('read')
   const load = async (file: File): Promise<void> => {
-    setAttempts(attempts + 1)
     if (file.size > FILE_BYTES_MAX) throw new UserError(words.fileTooLarge)
     const read = readStudyText(new Uint8Array(await file.arrayBuffer()))
     if ('problem' in read) throw new UserError(read.problem)
@@ -29,7 +25,7 @@ export function Import({ draft, set }: Editing): JSX.Element {
   return (
     <>
       <FileField
-        key={attempts}
+        clears
         label={words.file}
         hint={words.fileHint}
         onChange={([file]) => file && change.run(() => load(file))}

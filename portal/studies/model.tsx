@@ -17,14 +17,8 @@ const intervalText = (value: ModelEstimate | undefined): string =>
 const termText = ({ name, reference }: ModelTerm): string =>
   reference === undefined ? name : words.against(name, reference)
 
-export function Model({
-  model,
-  k,
-}: {
-  readonly model: FittedModel
-  readonly k: number
-}): JSX.Element {
-  const { kind, outcome, patients, events, incomplete, terms, warnings = [] } = model
+export function Model({ model }: { readonly model: FittedModel }): JSX.Element {
+  const { kind, outcome, patients, events, terms, warnings = [] } = model
   const isRatio = kind !== 'linear'
   return (
     <>
@@ -33,7 +27,6 @@ export function Model({
           [words.outcome, outcome],
           [words.patients, patients],
           ...(events === undefined ? [] : [[words.events, events] as const]),
-          [words.incomplete, incomplete ?? text.count.fewer(k)],
         ]}
       />
       <Warnings warnings={warnings} />

@@ -141,7 +141,7 @@ function Results({ status }: { readonly status: StudyStatus }): JSX.Element | nu
       const files = (['csv', 'manifest'] as const).map((kind) => button(kind, title, model.number))
       return (
         <Card key={model.number} title={title} actions={files}>
-          <Model model={model} k={study.privacy.k} />
+          <Model model={model} />
         </Card>
       )
     })

@@ -173,7 +173,6 @@ export const text = {
     outcome: 'Outcome',
     patients: 'Patients',
     events: 'Events',
-    incomplete: 'Left out for missing values',
     table: 'Coefficients',
     columns: ['Term', 'Patients', 'Coefficient (95 % interval)', 'Standard error'],
     effects: { linear: 'Coefficient', logistic: 'Odds ratio', cox: 'Hazard ratio' },

@@ -141,7 +141,12 @@ export function Group(props: Labelled & { readonly children: ComponentChildren }
 }
 
 export function FileField(
-  props: Labelled & { readonly onChange: (files: File[]) => void; readonly multiple?: boolean },
+  props: Labelled & {
+    readonly onChange: (files: File[]) => void
+    readonly multiple?: boolean
+    /** Empties the field after each choice, so that the same file can be chosen again. */
+    readonly clears?: boolean
+  },
 ): JSX.Element {
   const id = useId()
   return (
@@ -155,7 +160,10 @@ export function FileField(
         type="file"
         multiple={props.multiple}
         aria-describedby={`${id}-hint`}
-        onChange={(event) => props.onChange([...(event.currentTarget.files ?? [])])}
+        onChange={({ currentTarget: input }) => {
+          props.onChange([...(input.files ?? [])])
+          if (props.clears) input.value = ''
+        }}
       />
     </div>
   )
