@@ -82,6 +82,7 @@ export function Request(props: {
   return (
     <Page
       title={step === 'about' ? words.title : `${words.title}: ${words.steps[step]}`}
+      lead={step === 'review' && checked!.study.title}
       back={previous ? () => go(previous) : props.onBack}
     >
       <div class="actions" role="group" aria-label={words.stepList}>

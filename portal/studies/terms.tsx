@@ -97,15 +97,17 @@ export function Terms({ study }: { readonly study: Study }): JSX.Element {
   const places = usePlaces()
   return (
     <Card title={words.title}>
-      <Facts
-        items={[
-          [words.description, study.description],
-          [words.purpose, words.purposes[study.purpose]],
-          [words.sites, places(study.sites)],
-          [words.wait, words.days(study.waitDays)],
-          ...(study.reward ? [[words.reward, words.coins(study.reward.coins)] as const] : []),
-        ]}
-      />
+      <div class="study-terms">
+        <Facts
+          items={[
+            [words.description, study.description],
+            [words.purpose, words.purposes[study.purpose]],
+            [words.sites, places(study.sites)],
+            [words.wait, words.days(study.waitDays)],
+            ...(study.reward ? [[words.reward, words.coins(study.reward.coins)] as const] : []),
+          ]}
+        />
+      </div>{' '}
       <Selection study={study} />
     </Card>
   )
