@@ -1,5 +1,6 @@
 // Runs the commands of docs/quick-start.md and docs/staff/enrolment.md on the network of `npm start`, and
-// compares what they print with the output that the pages show. Then it stops the network.
+// compares what they print with the output that the pages show. Then it follows the guides of
+// guides/followed.ts, and stops the network.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -11,10 +12,14 @@ import { TO_TRY } from '../../cli/demo/up-output.ts'
 import { changeContexts, readContexts } from '../../cli/support/context-file.ts'
 import { ROOT } from '../../docs/generate/sources.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { bySize } from '../helpers/size.ts'
 import { processesOf, startUp } from '../helpers/up.ts'
+import { startReader } from './guides/follow.ts'
+import { FURTHER, USUAL } from './guides/followed.ts'
 
 const SLOW = { timeout: 280_000 }
-t.setTimeout(290_000)
+const WHOLE = { timeout: bySize({ usual: 1_200_000, full: 3_600_000 }) }
+t.setTimeout(WHOLE.timeout)
 
 function blocks(page: string, language: string) {
   const fenced = new RegExp(`^\`\`\`${language}\n(.*?)^\`\`\`$`, 'gms')
@@ -56,7 +61,8 @@ writeFileSync(earlier.genesis, '')
 await changeContexts(() => ({ current: null, contexts: [earlier] }), contexts)
 // Without the flags of tests, every process starts as it does for a user.
 const env = { TMPDIR: folder, STELE_CONTEXTS: contexts, STELE_NODE_FLAGS: '' }
-const up = startUp(t, [], env, { through: 'npm' })
+const options = bySize({ usual: [], full: ['--features', '--volunteers', '12'] })
+const up = startUp(t, options, env, { through: 'npm' })
 const printed = await up.printed(/^ready/m)
 const exports = printed.match(/^ {2}export .*$/gm)!
 
@@ -104,6 +110,13 @@ t.test('a new patient and a new clinician are enrolled as the page shows', SLOW,
   const { code, output } = await run(blocks('docs/staff/enrolment.md', 'sh'))
   t.equal(code, 0, 'every command succeeds', { output })
   showsOutput(t, 'docs/staff/enrolment.md', output)
+})
+
+t.test('the commands of the guides run as printed', WHOLE, async (t) => {
+  const reader = await startReader(join(folder, 'reader'), printed)
+  t.teardown(reader.close)
+  for (const guide of bySize({ usual: USUAL, full: [...USUAL, ...FURTHER] }))
+    await t.test(guide.page, SLOW, (t) => reader.follow(t, guide))
 })
 
 t.test('SIGTERM leaves no process, folder or context behind', SLOW, async (t) => {
