@@ -44,8 +44,8 @@ export interface FittedModel extends StudyModel {
   readonly patients: number
   /** Those of them who had the outcome. A linear model has none. */
   readonly events?: number
-  /** Patients of the cohort who were left out for a missing value. Null if fewer than k. */
-  readonly incomplete: number | null
+  /** Whether at least k patients of the cohort were left out for a missing value. */
+  readonly hasIncomplete: boolean
   readonly rounds: number
   readonly terms: readonly ModelTerm[]
   /** What could mislead, such as a code that hardly any patient has. */

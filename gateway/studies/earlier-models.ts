@@ -5,40 +5,51 @@
  * that differ by 1 to k − 1 patients in all also do so at a site that they share.
  */
 import type { Study } from '../../client/studies/study-types.ts'
-import { isFew } from '../../datasets/studies/models/counts.ts'
+import { isFew } from '../../datasets/studies/models/variables.ts'
 import {
   patientDifference,
   type EarlierModel,
   type Patients,
 } from '../../datasets/studies/models/differences.ts'
-import type { History } from '../../datasets/studies/models/session.ts'
+import { notCompared, type History } from '../../datasets/studies/models/session.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
-import { SteleError } from '../../primitives/error.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { modelValues, studyFiles, studyOf, type ModelUse, type Offered } from './stores.ts'
 
 const VALUES_KEPT_MS = 365 * DAY_MS
 
-type Compared = Omit<ModelUse, 'accounts'> & { readonly isSame: boolean }
+/** `k` is the larger k of the two models. */
+type Compared = Omit<ModelUse, 'accounts'> & {
+  readonly isSame: boolean
+  /** Empty if the two models share no patient. */
+  readonly accounts: readonly string[]
+}
 
-/** Throws `STUDY_MODEL_OVERLAP`. Each result has the larger k of the two models. */
+/** The earlier model may be another researcher's, so the message does not give its k. */
+const tooClose = (patients: string, { privacy }: Study): Error =>
+  studyError(
+    'STUDY_MODEL_OVERLAP',
+    `the ${patients} differ from those of an earlier model by fewer than ${privacy.k}, or than that model's k`,
+  )
+
+const sharesPatients = (patients: Patients, accounts: readonly string[]): boolean =>
+  patientDifference(patients, accounts) < patients.length + accounts.length
+
+/** Throws `STUDY_MODEL_OVERLAP`. */
 export async function compareWithModels(
   context: GatewayContext,
-  { privacy }: Study,
+  study: Study,
   patients: Patients,
 ): Promise<Compared[]> {
   const compared: Compared[] = []
   for await (const [, uses] of (await studyFiles(context, 'models')).entries()) {
-    for (const { accounts, ...use } of uses) {
-      const k = Math.max(use.k, privacy.k)
-      const difference = patientDifference(patients, accounts)
-      if (isFew(difference, k))
-        throw studyError(
-          'STUDY_MODEL_OVERLAP',
-          `the patients with every value differ from those of an earlier model by fewer than ${k}`,
-        )
-      compared.push({ ...use, k, isSame: difference === 0 })
+    for (const use of uses) {
+      const k = Math.max(use.k, study.privacy.k)
+      const difference = patientDifference(patients, use.accounts)
+      if (isFew(difference, k)) throw tooClose('patients with every value', study)
+      const accounts = sharesPatients(patients, use.accounts) ? use.accounts : []
+      compared.push({ ...use, k, accounts, isSame: difference === 0 })
     }
   }
   return compared
@@ -65,46 +76,118 @@ interface Present {
   /** The account of each row, in the order of `patients`. */
   readonly accounts: readonly string[]
   readonly patients: Patients
+  /** For a Cox model: whether each row is in a risk set. */
+  readonly atRisk: readonly boolean[] | undefined
   /** When the charts were read. */
   readonly readMs: number
+}
+
+/** Loads the values with which the present columns are compared. Throws `STUDY_MODEL_OVERLAP`. */
+async function earlierModel(
+  context: GatewayContext,
+  study: Study,
+  { patients, atRisk }: Present,
+  { accounts, isSame, ...use }: Compared,
+): Promise<EarlierModel> {
+  const unrelated = { ...use, rows: undefined }
+  if (!isSame && (atRisk === undefined || accounts.length === 0)) return unrelated
+  const values = await (await modelValues(context)).get(use.request)
+  if (values === undefined) return isSame ? { ...unrelated, variableCount: 0 } : unrelated
+  const rows = patients.map((group) => group.map((account) => values.rows[account]).find(Boolean))
+  if (atRisk === undefined || values.idle === undefined)
+    return isSame ? { ...use, rows } : unrelated
+
+  const wasAtRisk = new Set(accounts).difference(new Set(values.idle))
+  // Another outcome of the same patients often has a few more at risk, so only its columns are compared.
+  if (!isSame) {
+    const difference = patientDifference(
+      patients.filter((_, at) => atRisk[at]),
+      [...wasAtRisk],
+    )
+    if (isFew(difference, use.k)) throw tooClose('patients at risk', study)
+    if (difference > 0 || wasAtRisk.size === 0) return unrelated
+  }
+  const idle = patients.map(
+    (group, at) => !atRisk[at] && !group.some((account) => wasAtRisk.has(account)),
+  )
+  return { ...use, rows, idle }
+}
+
+/** A repeat needs no new approval, so it must not pass merely because the earlier values have expired. */
+async function demandComparableRepeat(
+  context: GatewayContext,
+  offered: Offered,
+  { patients }: Present,
+): Promise<void> {
+  const uses = (await (await studyFiles(context, 'models')).get(offered.id)) ?? []
+  const last = uses.findLast(
+    (use) => use.variableCount > 0 && patientDifference(patients, use.accounts) === 0,
+  )
+  if (last === undefined || (await (await modelValues(context)).get(last.request)) !== undefined)
+    return
+  throw studyError(
+    'STUDY_MODEL_OVERLAP',
+    'the last fit of these patients is too old to compare with; request the study under a new name',
+  )
+}
+
+/** The models that wait for their other sites before they are recorded. A restart ends their attempts. */
+class Reservations {
+  readonly held = new Set<Present>()
 }
 
 /** Throws `STUDY_MODEL_OVERLAP`. */
 export async function openHistory(
   context: GatewayContext,
   offered: Offered,
-  { request, accounts, patients, readMs }: Present,
+  present: Present,
 ): Promise<History> {
+  const { request, accounts, patients, atRisk, readMs } = present
   const study = studyOf(offered)
   const models = await studyFiles(context, 'models')
   const values = await modelValues(context)
-  const others = async (): Promise<Compared[]> =>
-    (await compareWithModels(context, study, patients)).filter((use) => use.request !== request)
-  const rowsOf = async (use: Compared): Promise<EarlierModel['rows']> => {
-    const { rows = {} } = (await values.get(use.request)) ?? {}
-    return patients.map((group) => group.map((account) => rows[account]).find(Boolean))
-  }
+  const { held } = context.service(Reservations)
+  await demandComparableRepeat(context, offered, present)
   const earlier: EarlierModel[] = []
-  for (const use of await others())
-    earlier.push({ ...use, rows: use.isSame ? await rowsOf(use) : undefined })
+  for (const use of await compareWithModels(context, study, patients))
+    if (use.request !== request) earlier.push(await earlierModel(context, study, present, use))
+  const known = new Set([request, ...earlier.map((model) => model.request)])
 
   // All studies share the lock, so the second of two concurrent models always sees the first.
-  const record: History['record'] = (variables) =>
-    context.locks.run('study models', async () => {
-      const known = new Set(earlier.map((model) => model.request))
-      if ((await others()).some((use) => use.isSame && !known.has(use.request))) {
-        const message = 'another model of these patients must be compared first'
-        throw new SteleError({ code: 'DATASET_NOT_COMPARED', message, retryable: true })
-      }
-      const uses = (await models.get(offered.id)) ?? []
-      if (uses.some((use) => use.request === request)) return
-      const timeMs = Date.now()
-      const rows = Object.fromEntries(
-        accounts.map((account, at) => [account, variables.map((each) => each.values[at]!)]),
-      )
-      await values.put(request, { rows, readMs, untilMs: timeMs + VALUES_KEPT_MS })
-      const use = { request, timeMs, k: study.privacy.k, variableCount: variables.length, accounts }
-      await models.put(offered.id, [...uses, use])
-    })
-  return { earlier, record, forgetValues: () => values.delete(request) }
+  const locked = <T>(work: () => Promise<T>): Promise<T> => context.locks.run('study models', work)
+  const reserve = async (): Promise<boolean> => {
+    const rivals = [...held].map((other) => other.accounts)
+    for await (const [, uses] of models.entries())
+      rivals.push(...uses.filter((use) => !known.has(use.request)).map((use) => use.accounts))
+    if (rivals.some((rival) => sharesPatients(patients, rival))) return false
+    held.add(present)
+    return true
+  }
+  const record: History['record'] = async (variables) => {
+    if (!held.has(present)) throw notCompared()
+    const uses = (await models.get(offered.id)) ?? []
+    if (uses.some((use) => use.request === request)) return
+    const rows = Object.fromEntries(
+      accounts.map((account, at) => [account, variables.map((each) => each.values[at]!)]),
+    )
+    const idle = atRisk && accounts.filter((_, at) => !atRisk[at])
+    await values.put(request, { rows, idle, readMs, untilMs: Date.now() + VALUES_KEPT_MS })
+    const use = { request, k: study.privacy.k, variableCount: variables.length, accounts }
+    await models.put(offered.id, [...uses, use])
+  }
+  const forgetValues = async (): Promise<void> => {
+    const uses = (await models.get(offered.id)) ?? []
+    await models.put(
+      offered.id,
+      uses.map((use) => (use.request === request ? { ...use, variableCount: 0 } : use)),
+    )
+    await values.delete(request)
+  }
+  return {
+    earlier,
+    reserve: () => locked(reserve),
+    release: () => void held.delete(present),
+    record: (variables) => locked(() => record(variables)),
+    forgetValues: () => locked(forgetValues),
+  }
 }

@@ -54,3 +54,21 @@ export async function stillWilling(
     })
   return patients
 }
+
+/**
+ * Adds the model to each patient's list of uses. Counts leave the site even if the model is then
+ * refused, so this comes first. All attempts at a request have the same `readMs`, and count once.
+ */
+export async function noteUse(
+  context: GatewayContext,
+  offered: Offered,
+  accounts: readonly string[],
+  readMs: number,
+): Promise<void> {
+  const cases = await studyFiles(context, 'cases')
+  await cases.exclusive(offered.id, async () => {
+    const times = { ...(await cases.get(offered.id))?.times }
+    for (const account of accounts) times[account] = [...new Set(times[account]).add(readMs)]
+    await cases.put(offered.id, { week: 0, times })
+  })
+}

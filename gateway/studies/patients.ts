@@ -14,12 +14,9 @@ async function usesOf(
   offered: Offered,
   account: string,
 ): Promise<number[]> {
-  if (studyOf(offered).series !== undefined)
+  const { series, model } = studyOf(offered)
+  if (series !== undefined || model !== undefined)
     return [...((await (await studyFiles(context, 'cases')).get(offered.id))?.times[account] ?? [])]
-  if (studyOf(offered).model !== undefined) {
-    const uses = (await (await studyFiles(context, 'models')).get(offered.id)) ?? []
-    return uses.filter(({ accounts }) => accounts.includes(account)).map(({ timeMs }) => timeMs)
-  }
   const times: number[] = []
   for (const release of offered.releases) {
     const places = await (await studyFiles(context, 'placed')).get(release)

@@ -1,5 +1,5 @@
 /** Takes a model from the approvals to its result. After a restart it runs again from the top. */
-import { randomBytes } from 'node:crypto'
+import { randomBytes, randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FittedModel } from '../../client/studies/model-types.ts'
 import { findingsOf } from '../../datasets/studies/findings.ts'
@@ -11,6 +11,8 @@ import type { ModelEnd, ParamsOf } from './steps.ts'
 import type { Requested } from './stores.ts'
 
 const ATTEMPT_PAUSE_MS = 1_000
+const INCOMPLETE =
+  'Patients who lack a value were left out. To estimate how many, count the cohort.'
 
 export async function makeModel(run: Run, requested: Requested): Promise<FittedModel> {
   const { id: study, offer, models = [] } = requested
@@ -28,9 +30,14 @@ export async function makeModel(run: Run, requested: Requested): Promise<FittedM
   for (;;) {
     const end = await relay(run, study, request)
     if (end?.kind === 'refused') throw new SteleError({ code: end.code, message: end.message })
-    if (end !== undefined)
-      return { ...end.fit, number: models.length + 1, timeMs: Date.now(), warnings }
-    await sleep(ATTEMPT_PAUSE_MS, undefined, { signal: run.signal })
+    if (end !== undefined) {
+      const all = end.fit.hasIncomplete ? [...warnings, INCOMPLETE] : warnings
+      return { ...end.fit, number: models.length + 1, timeMs: Date.now(), warnings: all }
+    }
+    // Two models that held each other off must not meet again in every attempt.
+    await sleep(randomInt(ATTEMPT_PAUSE_MS, 3 * ATTEMPT_PAUSE_MS), undefined, {
+      signal: run.signal,
+    })
   }
 }
 

@@ -11,6 +11,7 @@ import { keptFile } from '../../datasets/federated/selection.ts'
 import { closeSelections } from '../../datasets/federated/steps.ts'
 import type { Party } from '../../datasets/studies/models/channel.ts'
 import { modelSession, type Session } from '../../datasets/studies/models/session.ts'
+import { rowsAtRisk } from '../../datasets/studies/models/variables.ts'
 import { systemRandom } from '../../host/system.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
@@ -19,7 +20,7 @@ import { keyIdToPublicKey } from '../../primitives/signature.ts'
 import type { GatewayContext } from '../core/context.ts'
 import { openHistory } from './earlier-models.ts'
 import { unpack } from './files.ts'
-import { stillWilling } from './model-patients.ts'
+import { noteUse, stillWilling } from './model-patients.ts'
 import { approvedRequest, storedRows } from './site-table.ts'
 import type { ModelEnd, ParamsOf, Results } from './steps.ts'
 import { fromBase64, studyFiles, studyOf, studyRows, toBase64, type Offered } from './stores.ts'
@@ -33,6 +34,8 @@ interface Attempt {
   readonly id: string
   readonly request: string
   readonly session: Session
+  /** Ends the reservation of a session that is abandoned. */
+  readonly release: () => void
   /** One for each turn so far. A repeated step gets the same answer. */
   readonly answers: Results['fit'][]
 }
@@ -40,7 +43,12 @@ interface Attempt {
 /** By study. The caller holds the study's lock. */
 class Attempts extends LRUCache<string, Attempt> {
   constructor() {
-    super({ max: SESSIONS_MAX, ttl: SESSION_MS, ttlAutopurge: true })
+    super({
+      max: SESSIONS_MAX,
+      ttl: SESSION_MS,
+      ttlAutopurge: true,
+      dispose: ({ release }) => release(),
+    })
   }
 }
 
@@ -77,7 +85,7 @@ async function takeTurn(
   let attempt = attempts.get(offered.id)
   if (attempt?.id !== id || attempt.request !== request) {
     if (turn > 0) return { kind: 'lost' }
-    attempt = { id, request, session: await begin(context, offered, request), answers: [] }
+    attempt = { id, request, ...(await begin(context, offered, request)), answers: [] }
     attempts.set(offered.id, attempt)
   }
   const { session, answers } = attempt
@@ -87,13 +95,19 @@ async function takeTurn(
   const next = await session.next(
     messages.map(({ body, signed }) => ({ body: fromBase64(body), signed: fromBase64(signed) })),
   )
+  // An attempt that expired during this turn may have reserved its patients afterwards.
+  if (!attempts.has(offered.id)) attempt.release()
   if (next.done === true) return { kind: 'fitted', fit: next.value }
   const message = { body: toBase64(next.value.body), signed: toBase64(next.value.signed) }
   answers.push({ kind: 'message', message })
   return { kind: 'message', message }
 }
 
-async function begin(context: GatewayContext, offered: Offered, request: string): Promise<Session> {
+async function begin(
+  context: GatewayContext,
+  offered: Offered,
+  request: string,
+): Promise<Pick<Attempt, 'session' | 'release'>> {
   const study = studyOf(offered)
   await approvedRequest(context, offered, request, 'model')
   const { file, readMs = 0, incomplete = 0 } = await storedRows(context, request)
@@ -101,18 +115,21 @@ async function begin(context: GatewayContext, offered: Offered, request: string)
   // Rows are stored before the ledger accepts their selection, and it may have refused.
   await awaitLedger(context, (reader) => reader.get(selections, kept.request, kept.member))
   if (study.sites.length > 1) await closeSelections(context.institution.client, kept.request)
+  const rows = kept.persons.map(({ row }) => row)
+  const used = kept.persons.map(({ account }) => toHex(account))
   const history = await openHistory(context, offered, {
     request,
-    accounts: kept.persons.map(({ account }) => toHex(account)),
+    accounts: used,
     patients: await stillWilling(context, offered, kept),
+    atRisk: rowsAtRisk(study, rows),
     readMs,
   })
-  const rows = kept.persons.map(({ row }) => row)
-  return modelSession(await partyOf(context, study.sites, request), study, {
-    rows,
-    incomplete,
-    history,
-  })
+  await noteUse(context, offered, used, readMs)
+  const party = await partyOf(context, study.sites, request)
+  return {
+    session: modelSession(party, study, { rows, incomplete, history }),
+    release: () => history.release(),
+  }
 }
 
 async function partyOf(

@@ -45,8 +45,8 @@ export interface OwnedText {
 /** A model for which sums over these accounts have left the site. */
 export interface ModelUse {
   readonly request: string
-  readonly timeMs: number
   readonly k: number
+  /** Zero if the model was refused before any score left. */
   readonly variableCount: number
   readonly accounts: readonly string[]
 }
@@ -78,7 +78,7 @@ interface Files {
   readonly fits: ModelEnd
   /** By `optOutKey`: the accounts that opted out. */
   readonly optOuts: readonly string[]
-  /** By study: the last week that was answered, and when each account was counted as a case. */
+  /** By study: a series' last answered week, and when each account was counted in it or in a model. */
   readonly cases: {
     readonly week: number
     readonly times: Readonly<Record<string, readonly number[]>>
@@ -120,6 +120,8 @@ export interface Rows {
 /** A model's variables for each account, with which the columns of later models are compared. */
 interface ModelValues {
   readonly rows: Readonly<Record<string, readonly number[]>>
+  /** For a Cox model: the accounts that are in no risk set. This is a clinical fact, like the rows. */
+  readonly idle?: readonly string[] | undefined
   readonly readMs: number
   readonly untilMs: number
 }
@@ -158,7 +160,8 @@ export const modelValues = (context: GatewayContext): Promise<Store<ModelValues>
       const { rows, readMs, untilMs } = values
       const left = Object.entries(rows).filter(([patient]) => ended.erasedAtMs(patient) <= readMs)
       if (left.length === 0 || ended.hasTime(untilMs)) return undefined
-      return { ...values, rows: Object.fromEntries(left) }
+      const idle = values.idle?.filter((patient) => ended.erasedAtMs(patient) <= readMs)
+      return { ...values, rows: Object.fromEntries(left), ...(idle && { idle }) }
     },
   })
 

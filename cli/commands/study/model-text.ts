@@ -10,11 +10,11 @@ const withInterval = ({ estimate, low, high }: ModelEstimate): string =>
   `${digits(estimate)} (${digits(low)} to ${digits(high)})`
 
 export function modelText(model: FittedModel, k: number): string {
-  const { number, timeMs, kind, patients, events, incomplete, terms } = model
+  const { number, timeMs, kind, patients, events, hasIncomplete, terms } = model
   const counts = [
     `${patients} patients`,
     ...(events === undefined ? [] : [`${events} events`]),
-    `${incomplete ?? `fewer than ${k}`} left out for missing values`,
+    `${hasIncomplete ? 'at least' : 'fewer than'} ${k} left out for missing values`,
   ]
   const rows = terms.map((term) => [
     term.reference === undefined ? term.name : `${term.name} against ${term.reference}`,

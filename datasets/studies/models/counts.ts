@@ -1,16 +1,18 @@
 /**
  * Counts the patients of all sites, and refuses a model that would rest on too few of them. This
- * comes before any sum of values. The refusals reach the researcher, so they give no count.
+ * comes before the sums of the fit. The refusals reach the researcher, so they give no count.
  */
 import type { Study } from '../../../client/studies/study-types.ts'
 import { OTHER } from '../columns.ts'
 import { studyError } from '../errors.ts'
 import { consentHint } from '../unread.ts'
 import type { Channel, Exchange } from './channel.ts'
-import { dot, entry, type Vector } from './matrix.ts'
+import { dot, entry } from './matrix.ts'
+import { demandDistinctNumbers, levelsOfNumbers } from './numbers.ts'
 import {
   covariatesOf,
   EVENT,
+  isFew,
   isLevel,
   outcomeOf,
   parameterCount,
@@ -28,20 +30,13 @@ export interface Counted extends Variable {
 
 export interface Counts {
   readonly patients: number
-  readonly incomplete: number
+  /** No history compares the patients who lack a value, so their number must not be released. */
+  readonly hasIncomplete: boolean
   /** Without the covariates' levels that no patient has. */
   readonly variables: readonly Counted[]
 }
 
-export const isFew = (count: number, k: number): boolean => count > 0 && count < k
-
 const tooSmall = (message: string): Error => studyError('STUDY_MODEL_SMALL', message)
-
-/** How many values differ from the most common one. The sum over sites is a lower bound for all. */
-function varyingCount(values: Vector): number {
-  const groups = [...Map.groupBy(values, (value) => value).values()]
-  return values.length - groups.reduce((most, { length }) => Math.max(most, length), 0)
-}
 
 /** Throws `STUDY_MODEL_SMALL`, at every site alike. */
 export function* countPatients(
@@ -55,11 +50,10 @@ export function* countPatients(
     study.columns[at]!.kind === 'sex' && cell === OTHER
   const ownOthers = rows.filter((row) => row.some(isOtherSex)).length
   const numbers = variablesOf(study, rows).filter((each) => !isLevel(each))
-  const [patients = 0, incomplete = 0, others = 0, ...varying] = yield* channel.sum([
+  const [patients = 0, incomplete = 0, others = 0] = yield* channel.sum([
     rows.length,
-    ownIncomplete,
+    Math.min(k, ownIncomplete),
     Math.min(k, ownOthers),
-    ...numbers.map(({ values }) => Math.min(k, varyingCount(values))),
   ])
   // No criterion can remove a few patients of other or unknown sex, so they join the reference.
   const folded =
@@ -67,24 +61,23 @@ export function* countPatients(
       ? rows
       : rows.map((row) => row.map((cell, at) => (isOtherSex(cell, at) ? 'female' : cell)))
   const all = variablesOf(study, folded)
-  const levels = all.filter(isLevel)
+  const flags = yield* levelsOfNumbers(channel, study, numbers, patients)
+  const levels = [...all.filter(isLevel), ...flags]
   const crossed = yield* channel.sum(
     levels.flatMap((a, at) => levels.slice(0, at + 1).map((b) => dot(a.values, b.values))),
   )
   const names = levels.map(({ name }) => name)
   const both: Both = (a, b) => entry(crossed, names.indexOf(a.name), names.indexOf(b.name))
+  const counted = (each: Variable): Counted =>
+    isLevel(each) ? { ...each, patients: both(each, each) } : each
   const variables = all
-    .map((each): Counted => (isLevel(each) ? { ...each, patients: both(each, each) } : each))
+    .map(counted)
     .filter((each) => each.patients !== 0 || each.column === study.model!.outcome)
 
-  const counts = { patients, incomplete, variables }
+  const counts = { patients, hasIncomplete: incomplete >= k, variables }
   demandEnough(study, counts)
-  const constant = numbers.find((_, at) => varying[at]! < k)
-  if (constant !== undefined)
-    throw tooSmall(
-      `${constant.name} varies for fewer than k = ${k} patients; check its bounds and step`,
-    )
-  demandLargeLevels(study, counts, both)
+  yield* demandDistinctNumbers(channel, study, numbers)
+  demandLargeLevels(study, { ...counts, variables: [...variables, ...flags.map(counted)] }, both)
   return counts
 }
 
@@ -95,18 +88,17 @@ function demandEnough(study: Study, { patients, variables }: Counts): void {
   const { k } = study.privacy
   const parameters = parameterCount(study, variables)
   const needed = PATIENTS_PER_PARAMETER * parameters
+  const fewer = `and there are fewer${consentHint(study)}`
   if (patients < needed)
-    throw tooSmall(
-      `${parameters} parameters need ${needed} patients with every value, and there are fewer${consentHint(study)}`,
-    )
+    throw tooSmall(`${parameters} parameters need ${needed} patients with every value, ${fewer}`)
   const { patients: events, column } = outcomeOf(study, variables)
   if (events === undefined) return
   const eventsMin = Math.max(k, EVENTS_PER_COVARIATE * covariatesOf(study, variables).length)
   if (events < eventsMin)
-    throw tooSmall(`the model needs ${eventsMin} events of ${column}, and there are fewer`)
+    throw tooSmall(`the model needs ${eventsMin} events of ${column}, ${fewer}`)
   const spared = patients - events
   if (study.model!.kind === 'logistic' && spared < eventsMin)
-    throw tooSmall(`the model needs ${eventsMin} patients without ${column}, and there are fewer`)
+    throw tooSmall(`the model needs ${eventsMin} patients without ${column}, ${fewer}`)
   if (isFew(spared, k)) throw tooSmall(`fewer than k = ${k} patients are censored`)
 }
 
@@ -126,7 +118,7 @@ function demandLargeLevels({ model, privacy: { k } }: Study, counts: Counts, bot
     throw tooSmall(`${few} have ${small.name}; merge it with another category`)
 
   // A ratio and its standard error give away the table of a category against the outcome.
-  const exposed = outcomes.filter(({ level }) => model!.kind === 'logistic' || level === EVENT)
+  const exposed = outcomes.filter(({ level }) => model!.kind !== 'cox' || level === EVENT)
   for (const level of levels) {
     const rare = exposed.find((outcome) => both(level, outcome) < k)
     if (rare !== undefined)

@@ -1,10 +1,8 @@
 /** Compares a model with earlier ones, because the difference of two could describe a few patients. */
-import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
-import { array, fixedBytes } from '../../../primitives/codec.ts'
-import { sha256Hex } from '../../../primitives/hash.ts'
+import { fromHex, toHex } from '../../../primitives/bytes.ts'
+import { array, fixedBytes, struct, u32 } from '../../../primitives/codec.ts'
 import { studyError } from '../errors.ts'
 import type { Channel, Exchange } from './channel.ts'
-import { isFew } from './counts.ts'
 import type { Vector } from './matrix.ts'
 import type { Variable } from './variables.ts'
 
@@ -29,30 +27,54 @@ export interface EarlierModel {
    * patients, except those whose values were erased.
    */
   readonly rows: readonly (Vector | undefined)[] | undefined
+  /** For two Cox models: whether each present patient is in a risk set of neither. */
+  readonly idle?: readonly boolean[] | undefined
 }
 
-/** A present variable beside an earlier one. `differing` counts this site's patients up to `k`. */
+/** A present variable beside a variable of an earlier model, both by position. */
 interface Pair {
-  readonly id: string
-  readonly column: string
-  readonly k: number
-  readonly differing: number
+  readonly request: Uint8Array
+  readonly present: number
+  readonly earlier: number
 }
 
-const pairIds = array(fixedBytes(32), { max: 1_000_000 })
+const pairList = array(struct({ request: fixedBytes(32), present: u32, earlier: u32 }), {
+  max: 1_000_000,
+})
 
-function pairsOf(
-  variables: readonly Variable[],
-  { request, k, rows, variableCount }: EarlierModel,
-): Pair[] {
-  return variables.flatMap(({ name, column, values }) =>
-    Array.from({ length: variableCount }, (_, earlier): Pair => {
-      let differing = rows === undefined ? k : 0
-      for (let at = 0; at < values.length && differing < k; at++)
-        if ((rows?.[at]?.[earlier] ?? values[at]) !== values[at]) differing++
-      return { id: sha256Hex(utf8Bytes(`${request} ${earlier} ${name}`)), column, k, differing }
-    }),
-  )
+/**
+ * Counts, up to k, the patients whose change would hide that of another. An erased value may or may
+ * not have changed, and an idle patient moves no coefficient. Both make the columns unequal, but
+ * neither counts.
+ */
+function compareColumn(
+  values: Vector,
+  { k, rows, idle }: EarlierModel,
+  earlier: number,
+): { differing: number; isEqual: boolean } {
+  if (rows === undefined) return { differing: k, isEqual: false }
+  let differing = 0
+  let isEqual = true
+  for (let at = 0; at < values.length && differing < k; at++) {
+    const before = rows[at]?.[earlier]
+    if (before === values[at]) continue
+    isEqual = false
+    if (before !== undefined && idle?.[at] !== true) differing++
+  }
+  return { differing, isEqual }
+}
+
+function closePairs(variables: readonly Variable[], model: EarlierModel): Pair[] {
+  if (model.rows === undefined) return []
+  const request = fromHex(model.request)
+  const pairs: Pair[] = []
+  for (const [present, { values }] of variables.entries()) {
+    for (let earlier = 0; earlier < model.variableCount; earlier++) {
+      const { differing, isEqual } = compareColumn(values, model, earlier)
+      if (!isEqual && differing < model.k) pairs.push({ request, present, earlier })
+    }
+  }
+  return pairs
 }
 
 /**
@@ -63,24 +85,35 @@ function pairsOf(
 export function* demandDistinctColumns(
   channel: Channel,
   variables: readonly Variable[],
-  earlier: readonly EarlierModel[],
+  models: readonly EarlierModel[],
 ): Exchange<void> {
-  const pairs = earlier.flatMap((model) => pairsOf(variables, model))
-  const close = pairs.filter(({ differing, k }) => isFew(differing, k))
   const told = yield* channel.tell(
-    pairIds,
-    close.map(({ id }) => fromHex(id)),
+    pairList,
+    models.flatMap((model) => closePairs(variables, model)),
   )
-  const byId = new Map(pairs.map((pair) => [pair.id, pair]))
-  const asked = [...new Set(told.flat().map(toHex))].map((id) => byId.get(id))
+  const byRequest = new Map(models.map((model) => [model.request, model]))
+  const distinct = new Map(
+    told.flat().map((pair) => [`${toHex(pair.request)} ${pair.present} ${pair.earlier}`, pair]),
+  )
+  const asked = [...distinct.values()].map(({ request, present, earlier }) => {
+    const model = byRequest.get(toHex(request))
+    const variable = variables[present]
+    if (model === undefined || variable === undefined || earlier >= model.variableCount)
+      return undefined
+    return {
+      column: variable.column,
+      k: model.k,
+      ...compareColumn(variable.values, model, earlier),
+    }
+  })
   if (asked.length === 0) return
   const totals = yield* channel.sum(asked.map((pair) => pair?.differing ?? 0))
   const found = asked.find((pair, at) => pair !== undefined && totals[at]! < pair.k)
   if (found !== undefined)
     throw studyError(
       'STUDY_MODEL_OVERLAP',
-      `${found.column} differs from a column of an earlier model for fewer than ${found.k} patients`,
+      `${found.column} may differ from a column of an earlier model for fewer than k patients`,
     )
-  // A site that lacks the earlier model cannot judge. It must not record a model that others refuse.
+  // A site that lacks the earlier model cannot judge. It must not reserve a model that others refuse.
   yield* channel.sum([])
 }

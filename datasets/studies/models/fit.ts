@@ -1,20 +1,17 @@
 /** Fits a model whose counts have passed, and states its coefficients in the columns' own units. */
 import type { FittedModel, ModelTerm } from '../../../client/studies/model-types.ts'
 import type { Study } from '../../../client/studies/study-types.ts'
-import { studyError } from '../errors.ts'
 import type { Channel, Exchange } from './channel.ts'
 import type { Counts } from './counts.ts'
-import { addOuter, dot, inverseForm, total, triangleSize, unitVector, zeros } from './matrix.ts'
-import type { Vector } from './matrix.ts'
-import { independentFactor, maximize } from './newton.ts'
+import { demandSpreadInfluence } from './influence.ts'
+import { dot, total, unitVector, type Vector } from './matrix.ts'
+import { maximize } from './newton.ts'
 import { covariatesOf, outcomeOf, type Variable } from './variables.ts'
 
 export type Fit = Omit<FittedModel, 'number' | 'timeMs'>
 
 const INTERCEPT = '(intercept)'
 const NORMAL_QUANTILE = 1.959963984540054
-/** At a leverage of 1, the model reproduces that patient's outcome exactly. */
-const LEVERAGE_MAX = 0.9
 
 /** Student's 97.5 % quantile as a series in 1 / `degrees`. It has six digits from 18 degrees on. */
 function studentQuantile(degrees: number): number {
@@ -29,32 +26,12 @@ function studentQuantile(degrees: number): number {
   return total(series.map((term, power) => term / degrees ** power))
 }
 
-/** Refuses covariates of which any combination singles out one patient. `rows` are centred. */
-function* demandLowLeverage(
-  channel: Channel,
-  covariates: readonly Variable[],
-  rows: readonly Vector[],
-  patients: number,
-): Exchange<void> {
-  const products = zeros(triangleSize(covariates.length))
-  for (const row of rows) addOuter(products, row, 1)
-  const factor = independentFactor(yield* channel.sum(products), covariates)
-  const hasOutlier = rows.some((row) => 1 / patients + inverseForm(factor, row) > LEVERAGE_MAX)
-  // All sites refuse together, so that the refusal does not show the patient's hospital.
-  const [sites] = yield* channel.sum([Number(hasOutlier)])
-  if (sites === 0 && !hasOutlier) return
-  throw studyError(
-    'STUDY_MODEL_SMALL',
-    'one patient would decide a coefficient; narrow the bounds, or remove one of two similar columns',
-  )
-}
-
 /**
  * Each variable is centred on its mean over all sites, which keeps the matrices well conditioned.
  * It is also divided by its public range, so that the sums fit their fixed-point numbers.
  */
 export function* fitModel(channel: Channel, study: Study, counts: Counts): Exchange<Fit> {
-  const { patients, incomplete, variables } = counts
+  const { patients, hasIncomplete, variables } = counts
   const { kind } = study.model!
   const covariates = covariatesOf(study, variables)
   const outcome = outcomeOf(study, variables)
@@ -64,7 +41,7 @@ export function* fitModel(channel: Channel, study: Study, counts: Counts): Excha
   const rows = outcome.values.map((_, patient) =>
     covariates.map(({ values, range }, at) => (values[patient]! - means[at]!) / range),
   )
-  yield* demandLowLeverage(channel, covariates, rows, patients)
+  yield* demandSpreadInfluence(channel, covariates, rows, { patients, k: study.privacy.k })
 
   const hasIntercept = kind !== 'cox'
   const parameters = hasIntercept ? [{ name: INTERCEPT }, ...covariates] : covariates
@@ -105,7 +82,7 @@ export function* fitModel(channel: Channel, study: Study, counts: Counts): Excha
     ...study.model!,
     patients,
     ...(outcome.patients !== undefined && { events: outcome.patients }),
-    incomplete: incomplete < study.privacy.k ? null : incomplete,
+    hasIncomplete,
     rounds,
     terms: hasIntercept ? [termOf(INTERCEPT, atZero, centre), ...terms] : terms,
   }

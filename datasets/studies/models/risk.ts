@@ -2,10 +2,12 @@
 import type { Study, StudyRisk } from '../../../client/studies/study-types.ts'
 import { NO_MEASUREMENT } from '../columns.ts'
 import { floorOf } from '../findings.ts'
+import { consentHint } from '../unread.ts'
 import { total } from './matrix.ts'
 import { isComplete, outcomeOf, parameterCount, variablesOf, type Row } from './variables.ts'
 
 const K_LOW = 5
+const K_HIGH = 20
 
 /** A site needs k patients, or a model with it and one without it would differ by fewer. */
 export const modelFloor = (study: Study): number => Math.max(study.privacy.k, floorOf(study))
@@ -20,7 +22,7 @@ export function incompleteText(study: Study, rows: readonly Row[]): string {
     sparse.length > 0 && rows.length >= needed
       ? `; check the codes and unit of ${sparse.join(', ')}`
       : ''
-  return `fewer than ${needed} patients of the cohort have a value in every column${hint}`
+  return `fewer than ${needed} patients of the cohort have a value in every column${hint}${consentHint(study)}`
 }
 
 export function modelRisk(study: Study, consenting: number, rows: readonly Row[]): StudyRisk {
@@ -33,6 +35,8 @@ export function modelRisk(study: Study, consenting: number, rows: readonly Row[]
     study.sites.length === 2 &&
       'With two sites, the other site learns your sums and counts, also small ones.',
     k < K_LOW && `A coefficient may describe as few as ${k} patients.`,
+    k > K_HIGH &&
+      `It permanently blocks all later models whose patients here differ from its own by 1 to ${k - 1}.`,
     overlaps > 0 &&
       `Its patients may differ by fewer than ${k} from those of up to ${overlaps} earlier tables.`,
     confidentiality !== 'N' && 'It reads sensitive records of patients whose consent covers them.',

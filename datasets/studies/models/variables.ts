@@ -20,6 +20,7 @@ const AGE_RANGE = 130
 /** The level of an outcome that counts as the event. */
 export const EVENT = 'yes'
 
+export const isFew = (count: number, k: number): boolean => count > 0 && count < k
 export const isComplete = (row: Row): boolean => !row.includes(NO_MEASUREMENT)
 export const isLevel = ({ level }: Variable): boolean => level !== undefined
 
@@ -75,6 +76,21 @@ export const covariatesOf = <V extends Variable>({ model }: Study, variables: re
 /** The outcome's number for a linear model, and its event for the others. */
 export const outcomeOf = <V extends Variable>({ model }: Study, variables: readonly V[]): V =>
   variables.findLast(({ column }) => column === model!.outcome)!
+
+/**
+ * For a Cox model, whether each of a site's rows is in a risk set. A patient who is censored before
+ * the site's first event is in none, and has no effect on the coefficients.
+ */
+export function rowsAtRisk(study: Study, rows: readonly Row[]): boolean[] | undefined {
+  if (study.model!.kind !== 'cox') return undefined
+  const variables = variablesOf(study, rows)
+  const events = outcomeOf(study, variables)
+  const days = variables.find(({ column }) => column === events.column)!.values
+  const first = days
+    .filter((_, at) => events.values[at] === 1)
+    .reduce((a, b) => Math.min(a, b), Infinity)
+  return days.map((day) => day >= first)
+}
 
 /** With the intercept. By default, it assumes that every level has patients. */
 export const parameterCount = (

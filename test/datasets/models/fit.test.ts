@@ -4,6 +4,7 @@ import t from 'tap'
 import { patientDifference } from '../../../datasets/studies/models/differences.ts'
 import { modelFiles } from '../../../datasets/studies/models/model-files.ts'
 import { maximize, ROUNDS_MAX } from '../../../datasets/studies/models/newton.ts'
+import { incompleteText, modelRisk } from '../../../datasets/studies/models/risk.ts'
 import { cohortOnly } from '../../../datasets/studies/count.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { bySize } from '../../helpers/size.ts'
@@ -19,6 +20,8 @@ import {
 } from './patients.ts'
 import { fitAtSites } from './sites.ts'
 import EXPECTED from './statsmodels.json' with { type: 'json' }
+
+t.setTimeout(300_000)
 
 const MANY = patientsOf(2, 60)
 const yes = (holds) => (holds ? 'yes' : 'no')
@@ -61,6 +64,8 @@ t.test('small counts are refused before any sum of values leaves', async (t) => 
   const sensitive = studyOf('logistic', { privacy: { confidentiality: 'R' } })
   await refuses(sensitive, patientsOf(1, 13), /needs a consent to sensitive records/)
   const withEvents = (count) => MANY.map((each, at) => ({ ...each, event: at < count }))
+  await refuses(sensitive, withEvents(14), /15 events.*needs a consent to sensitive records/)
+  t.match(incompleteText(sensitive, []), /needs a consent to sensitive records/)
   await refuses(studyOf('cox'), withEvents(14), /needs 15 events/)
   await refuses(studyOf('cox'), withEvents(179), /are censored/)
   await refuses(studyOf('logistic'), withEvents(170), /15 patients without/)
@@ -74,6 +79,49 @@ t.test('small counts are refused before any sum of values leaves', async (t) => 
     [[flag('a')], ({ male }, at) => [yes(at < 2 ? !male : male)], /sex=female and a=no differ/],
   ])
     await refuses(studyOf('logistic', { more }), withCells(cellsOf), message)
+})
+
+t.test('a number with two values is checked as a flag, wherever its bounds are', async (t) => {
+  const man = MANY.findIndex(({ male, event }) => male && event)
+  const outcomes = (isHigh) =>
+    MANY.map((each, at) => ({ ...each, hba1c: at === 0 ? 6.3 : isHigh(each, at) ? 6.5 : 6.4 }))
+  const oneMan = outcomes(({ male }, at) => at === man || (!male && at % 2))
+  await t.rejects(fitAtSites(studyOf('linear'), oneMan), /both sex=male and hba1c=high/)
+  const oneEvent = outcomes(({ event }, at) => at === man || (!event && at % 2))
+  for (const kind of ['logistic', 'cox'])
+    await t.rejects(fitAtSites(studyOf(kind), oneEvent), /both hba1c=high and infarction=yes/)
+  await t.resolves(
+    fitAtSites(
+      studyOf('linear'),
+      outcomes((_, at) => at % 2),
+    ),
+  )
+})
+
+t.test('no combination of columns may describe fewer than k patients', async (t) => {
+  const study = studyOf('linear', { more: ['a', 'b', 'c'].map(flag) })
+  const unionWith = (...extra) =>
+    withCells((_, at) => [at % 4 < 2 || extra.includes(at), at % 4 === 0, at % 4 === 1].map(yes))
+  for (const extra of [
+    [2, 62],
+    [2, 3, 62, 122],
+  ])
+    await t.rejects(
+      fitAtSites(study, unionWith(...extra)),
+      /patients would decide the coefficient of a=yes/,
+    )
+  await t.resolves(fitAtSites(study, unionWith(2, 3, 62, 63, 122)))
+  const copied = withCells(({ hba1c }, at) => [hba1c + Number(at % 90 === 0)])
+  await t.rejects(
+    fitAtSites(studyOf('logistic', { more: [measurement('a')] }), copied),
+    /hba1c and a differ for fewer/,
+  )
+})
+
+t.test('a steward is told that a large k blocks later models', async (t) => {
+  const warningsAt = (k) => modelRisk(studyOf('linear', { privacy: { k } }), 0, []).warnings.join()
+  t.match(warningsAt(1000), /blocks all later models.*1 to 999/)
+  t.notMatch(warningsAt(11), /blocks/)
 })
 
 t.test('a model without a sound estimate ends with its cause', async (t) => {
@@ -108,17 +156,22 @@ t.test('totals that never converge get a fixed number of rounds', async (t) => {
   t.equal(rounds, ROUNDS_MAX)
 })
 
-t.test('a result shows no small count of incomplete rows or of an unknown sex', async (t) => {
-  const woman = PATIENTS.findIndex(({ male }) => !male)
-  const patients = PATIENTS.with(woman, { ...PATIENTS[woman], sex: 'other' })
-  const fit = await fitAtSites(studyOf('linear'), patients, { incomplete: 1 })
-  t.equal(fit.incomplete, null)
-  t.ok(isClose(numbersOf(fit), EXPECTED.linear))
-  const others = MANY.map((each, at) => (at % 36 === 0 ? { ...each, sex: 'other' } : each))
-  const { incomplete, terms } = await fitAtSites(studyOf('linear'), others, { incomplete: 2 })
-  t.equal(incomplete, 6)
-  t.has(terms.at(-1), { name: 'sex=other', reference: 'female', patients: 5 })
-})
+t.test(
+  'a result shows no count of incomplete rows, and no small one of an unknown sex',
+  async (t) => {
+    const woman = PATIENTS.findIndex(({ male }) => !male)
+    const patients = PATIENTS.with(woman, { ...PATIENTS[woman], sex: 'other' })
+    const fit = await fitAtSites(studyOf('linear'), patients, { incomplete: 1 })
+    t.equal(fit.hasIncomplete, false)
+    t.ok(isClose(numbersOf(fit), EXPECTED.linear))
+    const others = MANY.map((each, at) => (at % 36 === 0 ? { ...each, sex: 'other' } : each))
+    const fitWith = (incomplete) => fitAtSites(studyOf('linear'), others, { incomplete })
+    const { terms, ...rest } = await fitWith(2)
+    t.equal(rest.hasIncomplete, true)
+    t.strictSame(await fitWith(3), { terms, ...rest })
+    t.has(terms.at(-1), { name: 'sex=other', reference: 'female', patients: 5 })
+  },
+)
 
 t.test(
   "a column must equal an earlier model's, or differ for k patients of all sites",

@@ -1,10 +1,15 @@
 // A site compares a model with those that it has recorded, also when two run at once.
 import { join } from 'node:path'
 import t from 'tap'
+import { modelSession } from '../../../datasets/studies/models/session.ts'
+import { rowsAtRisk } from '../../../datasets/studies/models/variables.ts'
 import { Store } from '../../../gateway/core/store.ts'
 import { compareWithTables, openHistory } from '../../../gateway/studies/earlier-models.ts'
+import { modelValues } from '../../../gateway/studies/stores.ts'
 import { KeyedLock } from '../../../storage/keyed-lock.ts'
 import { testDirectory } from '../../helpers/directory.ts'
+import { patientsOf, rowOf, studyOf } from './patients.ts'
+import { partiesOf, relay } from './sites.ts'
 
 const accountsOf = (count) => Array.from({ length: count }, (_, at) => `account ${at}`)
 const groupsOf = (count) => accountsOf(count).map((account) => [account])
@@ -13,9 +18,14 @@ const OVERLAP = { code: 'STUDY_MODEL_OVERLAP' }
 function site(t) {
   const folder = testDirectory(t)
   const stores = {}
-  const store = (name) =>
-    (stores[name] ??= Store.open({ directory: join(folder, name) }, new Uint8Array(32)))
-  const context = { store, locks: new KeyedLock() }
+  const lifetimes = {}
+  const store = (name, lifetime) => {
+    lifetimes[name] = lifetime
+    return (stores[name] ??= Store.open({ directory: join(folder, name) }, new Uint8Array(32)))
+  }
+  const services = {}
+  const service = (Service) => (services[Service.name] ??= new Service())
+  const context = { store, service, locks: new KeyedLock() }
   const open = (id, count, k = 5) => {
     const offered = { id, offer: { text: JSON.stringify({ privacy: { k } }) } }
     const present = {
@@ -26,19 +36,115 @@ function site(t) {
     }
     return openHistory(context, offered, present)
   }
-  return { context, open }
+  /** Applies an erasure in these charts to the first model's values, and returns what is left. */
+  const erase = async (accounts) => {
+    const values = await modelValues(context)
+    const ended = {
+      erasedAtMs: (account) => (accounts.includes(account) ? 2 : 0),
+      hasTime: () => false,
+    }
+    const left = lifetimes['studies-values'].without(await values.get(requestId(1)), ended)
+    await values.put(requestId(1), left)
+    return left
+  }
+  return { context, open, erase }
 }
+
+const requestId = (number) => String(number).padStart(64, '0')
+const COHORT = patientsOf(2, 20)
+
+async function sessionAt({ context }, party, number, study, patients) {
+  const rows = patients.map((patient) => rowOf(study.model.kind, patient))
+  const history = await openHistory(
+    context,
+    { id: study.name, offer: { text: JSON.stringify(study) } },
+    {
+      request: requestId(number),
+      accounts: accountsOf(rows.length),
+      patients: groupsOf(rows.length),
+      atRisk: rowsAtRisk(study, rows),
+      readMs: 1,
+    },
+  )
+  return modelSession(party, study, { rows, incomplete: 0, history })
+}
+
+async function fit(sites, ...model) {
+  const parties = partiesOf(sites.map((_, at) => at + 1))
+  return relay(await Promise.all(sites.map((each, at) => sessionAt(each, parties[at], ...model))))
+}
+
+t.test('a model that one site holds off is recorded at no site', async (t) => {
+  const sites = [site(t), site(t)]
+  const rival = await sites[1].open('rival', COHORT.length - 1)
+  await rival.reserve()
+  await t.rejects(fit(sites, 1, studyOf('linear'), COHORT), {
+    code: 'DATASET_NOT_COMPARED',
+    retryable: true,
+  })
+  rival.release()
+  await t.resolves(fit(sites, 2, studyOf('linear'), COHORT.slice(0, -1)))
+})
+
+t.test('a repeat does not show what a patient has erased', async (t) => {
+  const one = site(t)
+  const study = studyOf('linear')
+  await fit([one], 1, study, COHORT)
+  const changed = COHORT.with(0, { ...COHORT[0], hba1c: 9 })
+  await one.erase(accountsOf(1))
+  await t.rejects(fit([one], 2, study, changed), OVERLAP)
+  await t.rejects(fit([one], 2, study, COHORT), OVERLAP, 'nor does the refusal')
+  await one.erase(accountsOf(6))
+  await t.rejects(fit([one], 2, study, changed), OVERLAP, 'other erasures do not hide hers')
+  await (await modelValues(one.context)).delete(requestId(1))
+  await t.rejects(fit([one], 2, study, changed), /too old to compare/)
+  await t.resolves(fit([one], 2, { ...study, name: 'approved-anew' }, changed))
+})
+
+t.test('a study can be repeated once its outlier is corrected', async (t) => {
+  const sites = [site(t)]
+  const study = studyOf('logistic')
+  await t.rejects(fit(sites, 1, study, COHORT.with(0, { ...COHORT[0], hba1c: 75 })), /one patient/)
+  await t.resolves(fit(sites, 2, study, COHORT))
+})
+
+t.test('patients who are in no risk set hide no difference between Cox models', async (t) => {
+  const one = site(t)
+  const idle = (count, age = 50) =>
+    COHORT.slice(0, count).map((each) => ({ ...each, age, days: 1, event: 0 }))
+  const cox = (number, ...groups) => fit([one], number, studyOf('cox'), groups.flat())
+  await cox(1, COHORT, idle(4))
+  await t.rejects(cox(2, COHORT, idle(8), COHORT[0]), /patients at risk differ/)
+  const changed = COHORT.with(0, { ...COHORT[0], age: 29 })
+  await t.rejects(cox(2, changed, idle(4, 51)), /age may differ/)
+  await t.rejects(cox(2, changed, idle(9)), /age may differ/)
+  await t.resolves(cox(2, COHORT, idle(4)), 'a repeat')
+  await t.resolves(fit([one], 3, studyOf('logistic'), [...COHORT, ...idle(4)]), 'another kind')
+  await t.resolves(cox(4, COHORT, idle(4), COHORT.slice(0, 5)), 'k more at risk')
+  t.notMatch(JSON.stringify(await one.erase(['account 60'])), /account 60/)
+})
+
+t.test('no pairs of columns are built for a model of other patients', async (t) => {
+  const one = site(t)
+  const use = { request: requestId(1), k: 5, variableCount: 2 ** 32, accounts: accountsOf(20) }
+  await (await one.context.store('studies-models')).put('wide', [use])
+  await t.resolves(fit([one], 2, studyOf('linear'), COHORT))
+})
 
 t.test('of two close models at once, only the first is recorded', async (t) => {
   const { open } = site(t)
   const [first, close, same] = await Promise.all([open('a', 20), open('b', 21), open('c', 20)])
   const values = accountsOf(20).map((_, at) => at)
-  await Promise.all([
-    first.record([{ values }]),
-    t.rejects(close.record([]), OVERLAP),
-    t.rejects(same.record([]), { code: 'DATASET_NOT_COMPARED', retryable: true }),
-  ])
-  await (await open('a', 20)).record([{ values }])
+  const reserved = await Promise.all([first, close, same].map((each) => each.reserve()))
+  t.strictSame(reserved, [true, false, false])
+  await first.record([{ values }])
+  first.release()
+  t.notOk(await same.reserve(), 'it has not been compared with the first')
+  await t.rejects(same.record([]), { code: 'DATASET_NOT_COMPARED', retryable: true })
+  await t.rejects(open('b', 21), OVERLAP)
+  const retry = await open('a', 20)
+  await retry.reserve()
+  await retry.record([{ values }])
   const { earlier } = await open('c', 20)
   t.strictSame(
     earlier.map(({ rows }) => rows.flat()),
@@ -46,6 +152,7 @@ t.test('of two close models at once, only the first is recorded', async (t) => {
     'a retry is recorded once',
   )
   await t.rejects(open('d', 16, 2), OVERLAP, 'a lower k does not undo the earlier one')
+  await t.rejects(open('d', 16, 2), { message: /^[^5]*$/ }, 'whose k is not told')
   await t.resolves(open('e', 25))
 })
 

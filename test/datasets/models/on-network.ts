@@ -3,8 +3,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteerClient, volunteersOf } from '../../../cli/demo/volunteers.ts'
+import { listConsents, revokeConsent } from '../../../client/actions/consent.ts'
 import * as api from '../../../client/portal/index.ts'
 import { requestedStudies } from '../../../gateway/studies/stores.ts'
+import { fromHex } from '../../../primitives/bytes.ts'
+import { eventually } from '../../helpers/dev.ts'
 import { bySize } from '../../helpers/size.ts'
 import { bundleOf, isClose, KINDS, numbersOf, PATIENTS, PER_SITE, studyOf } from './patients.ts'
 import EXPECTED from './statsmodels.json' with { type: 'json' }
@@ -36,10 +39,12 @@ export async function modelSteps(
 
   await t.test('each kind of model equals the pooled fit of statsmodels', LONG, async (t) => {
     added = await addPatients(net.network, before)
-    for (const kind of KINDS) {
-      const { state, message, models } = await run(studyOf(kind))
+    // They have the same patients and run at once, so they must take turns at each site.
+    const results = await Promise.all(KINDS.map((kind) => run(studyOf(kind))))
+    for (const [index, kind] of KINDS.entries()) {
+      const { state, message, models } = results[index]
       t.equal(state, 'done', message)
-      t.hasStrict(models[0], { patients: PATIENTS.length, incomplete: null })
+      t.hasStrict(models[0], { patients: PATIENTS.length, hasIncomplete: false })
       t.ok(isClose(numbersOf(models[0]), EXPECTED[kind]), kind)
     }
     const { files } = JSON.parse(await study('fetch', 'cox', '--json'))
@@ -114,6 +119,8 @@ export async function modelSteps(
   )
 
   await t.test('a patient sees the models that used her data', LONG, async (t) => {
+    const refused = await run(studyOf('linear', { name: 'too-small', sites: [1] }))
+    t.equal(refused.code, 'STUDY_MODEL_SMALL')
     const usesOf = async (client) =>
       (await api.listPatientStudies(client, at(1))).flatMap((each) =>
         each.usedMs.map(() => each.study.name),
@@ -123,8 +130,32 @@ export async function modelSteps(
       'linear',
       'logistic',
       'sugar-model',
+      'too-small',
     ])
     t.strictSame(await usesOf(await clientOf(-1)), [])
+  })
+
+  await t.test('a patient who leaves after her row was built stops the model', LONG, async (t) => {
+    const client = await clientOf(0)
+    const ways = {
+      'opted-out': (id) => api.setStudyOptOut(client, at(1), { study: id, optOut: true }),
+      withdrawn: async () => revokeConsent(client, fromHex((await listConsents(client))[0].id)),
+    }
+    for (const [name, leave] of Object.entries(ways)) {
+      const { id } = await request(studyOf('linear', { name, sites: [1, 2] }))
+      await decide(id, 1)
+      // The first site selects while the second steward still holds up the study.
+      const requested = await requestedStudies(await storesOf(4))
+      const params = { study: id, request: (await requested.get(id)).run.request }
+      await eventually(
+        () => step(net.institution(4).client, 1, 'select', params),
+        ({ value }) => value !== undefined,
+        LONG.timeout,
+      )
+      await leave(id)
+      await decide(id, 2)
+      t.match(await ended(id), { code: 'DATASET_CONSENT_ENDED', models: { length: 0 } }, name)
+    }
   })
 
   await t.test('one site can fit a model alone', LONG, async (t) => {

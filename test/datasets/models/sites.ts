@@ -33,7 +33,7 @@ export async function fitAtSites(study, patients, { recorded = new Map(), incomp
     const earlier = recorded.get(party.member) ?? []
     const record = async (variables) => {
       const model = {
-        request: String(earlier.length),
+        request: String(earlier.length).padStart(64, '0'),
         k: study.privacy.k,
         variableCount: variables.length,
         rows: rows.map((_, at) => variables.map(({ values }) => values[at])),
@@ -41,7 +41,7 @@ export async function fitAtSites(study, patients, { recorded = new Map(), incomp
       recorded.set(party.member, [...earlier, model])
     }
     const forgetValues = async () => recorded.set(party.member, earlier)
-    const history = { earlier, record, forgetValues }
+    const history = { earlier, reserve: async () => true, release() {}, record, forgetValues }
     return modelSession(party, study, { rows, incomplete, history })
   })
   return (await relay(sessions))[0]
