@@ -2,8 +2,8 @@
 import { randomBytes, randomInt } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { FittedModel } from '../../client/studies/model-types.ts'
-import { findingsOf } from '../../datasets/studies/findings.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
+import { modelWarnings } from '../../datasets/studies/models/warnings.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { labellerOf } from '../core/labeller.ts'
 import type { Run } from './run.ts'
@@ -11,8 +11,6 @@ import type { ModelEnd, ParamsOf } from './steps.ts'
 import type { Requested } from './stores.ts'
 
 const ATTEMPT_PAUSE_MS = 1_000
-const INCOMPLETE =
-  'Patients who lack a value were left out. To estimate how many, count the cohort.'
 
 export async function makeModel(run: Run, requested: Requested): Promise<FittedModel> {
   const { id: study, offer, models = [] } = requested
@@ -24,15 +22,14 @@ export async function makeModel(run: Run, requested: Requested): Promise<FittedM
   const selected = await run.askAll(run.study.sites, 'select', { study, request })
   const given = selected.flatMap(({ findings }) => findings ?? [])
   const unread = demandLevelFits(run.study, labellerOf(run.context))
-  const { warnings } = findingsOf(run.study, given, [], unread)
 
   run.activity = 'The sites are fitting the model.'
   for (;;) {
     const end = await relay(run, study, request)
     if (end?.kind === 'refused') throw new SteleError({ code: end.code, message: end.message })
     if (end !== undefined) {
-      const all = end.fit.hasIncomplete ? [...warnings, INCOMPLETE] : warnings
-      return { ...end.fit, number: models.length + 1, timeMs: Date.now(), warnings: all }
+      const warnings = modelWarnings(run.study, given, unread, end.fit.hasIncomplete)
+      return { ...end.fit, number: models.length + 1, timeMs: Date.now(), warnings }
     }
     // Two models that held each other off must not meet again in every attempt.
     await sleep(randomInt(ATTEMPT_PAUSE_MS, 3 * ATTEMPT_PAUSE_MS), undefined, {

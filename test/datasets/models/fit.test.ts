@@ -5,6 +5,7 @@ import { patientDifference } from '../../../datasets/studies/models/differences.
 import { modelFiles } from '../../../datasets/studies/models/model-files.ts'
 import { maximize, ROUNDS_MAX } from '../../../datasets/studies/models/newton.ts'
 import { incompleteText, modelRisk } from '../../../datasets/studies/models/risk.ts'
+import { modelWarnings } from '../../../datasets/studies/models/warnings.ts'
 import { cohortOnly } from '../../../datasets/studies/count.ts'
 import { parseStudy } from '../../../datasets/studies/study-file.ts'
 import { bySize } from '../../helpers/size.ts'
@@ -116,6 +117,14 @@ t.test('no combination of columns may describe fewer than k patients', async (t)
     fitAtSites(studyOf('logistic', { more: [measurement('a')] }), copied),
     /hba1c and a differ for fewer/,
   )
+})
+
+t.test('a fitted model does not warn of a column that is rare only at each site', async (t) => {
+  for (const kind of KINDS) {
+    const text = modelWarnings(studyOf(kind), [{ counts: [], flags: [] }], [], true).join()
+    t.notMatch(text, /record for the column/)
+    t.match(text, /record for cohort.*lack a value were left out/)
+  }
 })
 
 t.test('a steward is told that a large k blocks later models', async (t) => {
