@@ -97,7 +97,8 @@ async function earlierModel(
   if (atRisk === undefined || values.idle === undefined)
     return isSame ? { ...use, rows } : unrelated
 
-  const wasAtRisk = new Set(accounts).difference(new Set(values.idle))
+  const wasIdle = new Set(values.idle)
+  const wasAtRisk = new Set(accounts.filter((account) => !wasIdle.has(account)))
   // Another outcome of the same patients often has a few more at risk, so only its columns are compared.
   if (!isSame) {
     const difference = patientDifference(
