@@ -5,14 +5,19 @@ import { isCodeMember } from './member-names.ts'
 import { valuesAlong } from './path.ts'
 
 const LABEL_ENDING = /(?:long|short)?(?:description|desc|display|title|label|name|term|text)$/
+/** The partners of a column that is called only `description` or the like. */
+const BARE_CODE = /^(?:code|(?:icd\d*|loinc)(?:code)?|itemid)$/
+/** People have codes too, and such a code makes no label of a name. */
+const PERSON = /^name$|patient|person|member|doctor|physician|provider|nurse|staff|contact/
 const plain = (name: string): string => name.toLowerCase().replaceAll(/[^a-z\d]/g, '')
 
 /** The names must pair, as `dx_code` and `dx_name` do. A diagnosis code vouches for no complaint. */
 function codeInRow(row: JsonObject, name: string): string | undefined {
+  if (PERSON.test(plain(name))) return undefined
   const stem = plain(name).replace(LABEL_ENDING, '')
   const isPartner = (other: string): boolean =>
     other !== name &&
-    plain(other).startsWith(stem) &&
+    (stem === '' ? BARE_CODE.test(plain(other)) : plain(other).startsWith(stem)) &&
     (isCodeMember(other) || /icd\d*$|loinc$|itemid$/.test(plain(other))) &&
     !/zip|post|barcode/.test(plain(other))
   const partner = Object.keys(row).find(isPartner)

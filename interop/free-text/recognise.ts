@@ -48,7 +48,7 @@ const NOTE_PATTERNS: readonly RegExp[] = [
   new RegExp(`\\b(?:on|at|in|off) (?!an? |the |public |local )\\p{L}+ (?:${STREET})\\b`, 'iu'),
   /(?:stra(?:ss|ß)e|str\.|weg|gasse|platz|straat|gatan) \d|\b(?:calle|avenida|rua|rue de|po box) /i,
   // A town with its postcode, in the United States, Britain or Canada.
-  /\p{L}{3},? [A-Z]{2},? \d{5}(?:-\d{4})?(?![\d.]| ?(?:UN|IU|M[GL]))/u,
+  /\p{L}{3},? [A-Z]{2},? \d{5}(?:-\d{4})?(?![\d.]| ?(?:[Uu][Nn]|IU|iu|[Mm][GLgl]))/u,
   /\b[A-Z]{1,2}\d[A-Z\d]? \d(?!MG|ML|HR)[A-Z]{2}$|\b[A-Z]\d[A-Z] \d[A-Z]\d\b/,
   // The number of a chart, a room or a telephone, a day, or an age over 89.
   /\b(?:mrn|chart|record|acct|account|policy|id|number|no|nr|tel|ext|zip|ref)[ .:#]+[a-z]*-?\d{3}/i,

@@ -24,7 +24,8 @@ const ROOTS = oneOf(`
   trache trans ureter urethr vascul ventric vertebr virus zyst itis osis
 `)
 const ENDINGS = oneOf(`
-  onic enic ogic opic emic oral inal iasis emia emie uria algia pathic tonia cillin pathy pathie patia plasia plegia penia pnea rrhea oma tomy
+  onic enic ogic opic emic oral inal iasis emia emie uria algia pathic tonia cillin
+  pathy pathie patia plasia plegia penia pnea rrhea oma tomy
   tomie tomia plasty scopy graphy gram lysis trophy cele ism tion sion cion zione ness ment ity ency
   ance ous ive ical ual ial eal ular ary atory oid itic otic atic ated ized ised able ible ium ius
   aris alis ensis monas ase ate mide ride xide zide tide nide lene zole olol anol erol cin xin atin arin pril sartan

@@ -20,6 +20,7 @@ const LABELS = listOf(`
   Black or African American; Native Hawaiian or Other Pacific Islander; Never Married; Lives alone
   New Hampshire; West Virginia; Sri Lanka; entered-in-error; Married-civ-spouse; mg/dL; Former smoker
   Left against medical advice; Skilled Nursing Facility; Nurse Practitioner; White blood cell count
+  Heparin IV 25000 units
   Essentielle Hypertonie; Insuficiencia cardíaca crónica; Diabète de type 2; 2型糖尿病; Астма
 `)
 const TEMPLATES = listOf(`
@@ -33,7 +34,8 @@ const NOTES = listOf(`
   92F fall; 101 M, chest pain
   chart number 4471902; Stroke on 3 March; 94 yo with chest pain; Transferred from Wexcombe
   Quillfeather,Orla; Упала дома, привезла соседка Ольга; Иван Петров; 邻居王小明送来
-  山田さんと来院; 이웃 김민수가 데려옴; أحضرها جارها أحمد; पड़ोसी राम लेकर आए; Την έφερε η Μαρία
+  山田さんと来院; 이웃 김민수가 데려옴; أحضرها جارها أحمد
+  पड़ोसी राम लेकर आए; Την έφερε η Μαρία
 `)
 const CASES = [String, (text) => text.toUpperCase(), (text) => text.toLowerCase()]
 const NOTE = 'Sent by Dr Hollowell'
@@ -218,4 +220,13 @@ t.test('only a code of its own makes a phrase a label', async (t) => {
     kept,
   )
   t.hasStrict(await fhir('coding.display', (display) => ({ coding: [{ display }] })), removed)
+})
+
+t.test('neither an unrelated code nor the code of a person vouches for a name', async (t) => {
+  const surnames = listOf('Quillfeather; Okonkwo; Brandvold; Hollowell')
+  for (const header of ['dx_code,label', 'staff_code,staff_label']) {
+    const file = [header, ...surnames.map((name, at) => `Z${at},${name}`)].join('\n')
+    const { cells } = await run(t, { 'a.csv': file }, [{ path: header.split(',')[1] }])
+    t.strictSame(cells, ['', '', '', ''], header)
+  }
 })
