@@ -149,3 +149,21 @@ export const setStudyOptOut = (
   at: PortalAddress,
   choice: { readonly study: string; readonly optOut: boolean },
 ): Promise<PatientStudy> => callPortalSigned(client, at, 'study_optOut', choice)
+
+/**
+ * Sends the same choice to each further site of the study at which the patient has an account.
+ * Those sites do not list the study, because their stewards have not approved it yet.
+ */
+export async function setEarlyStudyOptOut(
+  unlisted: readonly { readonly client: Client; readonly at: PortalAddress }[],
+  { id, study }: Pick<PatientStudy, 'id' | 'study'>,
+  optOut: boolean,
+): Promise<void> {
+  const sites = unlisted.filter(({ at }) => study.sites.includes(at.member))
+  const choice = { study: id, optOut, early: true }
+  // One site's failure must not keep the choice from the others.
+  const results = await Promise.allSettled(
+    sites.map(({ client, at }) => callPortalSigned(client, at, 'study_optOut', choice)),
+  )
+  for (const result of results) if (result.status === 'rejected') throw result.reason
+}

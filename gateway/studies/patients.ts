@@ -54,13 +54,28 @@ export async function studiesOfPatient(
   return studies
 }
 
+interface Choice {
+  readonly study: string
+  readonly optOut: boolean
+  /**
+   * The patient saw the study at another hospital. This site selects as soon as its own steward
+   * approves, so it takes her choice before that, and answers without the study's text.
+   */
+  readonly early?: boolean
+}
+
 export async function setOptOut(
   context: GatewayContext,
   account: string,
-  { study, optOut }: { readonly study: string; readonly optOut: boolean },
-): Promise<PatientStudy> {
+  { study, optOut, early }: Choice,
+): Promise<PatientStudy | Pick<PatientStudy, 'optedOut'>> {
   const offered = await (await offeredStudies(context)).get(study)
-  if (offered === undefined || offered.decision === 'waiting')
+  if (offered === undefined && early)
+    throw studyError(
+      'STUDY_UNKNOWN',
+      'one of your hospitals lacks this study so far; try again later',
+    )
+  if (offered === undefined || (offered.decision === 'waiting' && !early))
     throw studyError('STUDY_UNKNOWN', 'no approved study has this id')
   const store = await studyFiles(context, 'optOuts')
   const key = optOutKey(offered)
@@ -68,5 +83,5 @@ export async function setOptOut(
     const others = ((await store.get(key)) ?? []).filter((each) => each !== account)
     await store.put(key, optOut ? [...others, account] : others)
   })
-  return viewFor(context, offered, account)
+  return early ? { optedOut: optOut } : viewFor(context, offered, account)
 }

@@ -173,7 +173,10 @@ function servePatients(api: PortalApi, context: GatewayContext): void {
   method('study_mine', nothing, async (m, _params, { account }) => ({
     items: await m.studiesOfPatient(context, toHex(account)),
   }))
-  const choice = Type.Object({ study: hex32, optOut: Type.Boolean() }, CLOSED)
+  const choice = Type.Object(
+    { study: hex32, optOut: Type.Boolean(), early: Type.Optional(Type.Boolean()) },
+    CLOSED,
+  )
   method('study_optOut', choice, (m, params, { account }) =>
     m.setOptOut(context, toHex(account), params),
   )

@@ -3,6 +3,7 @@ import type { JSX } from 'preact'
 import {
   listPatientStudies,
   researchConsentAt,
+  setEarlyStudyOptOut,
   setResearchConsent,
   setStudyOptOut,
 } from 'stele/portal'
@@ -131,6 +132,7 @@ function StudyRow({
   readonly onChanged: () => void
 }): JSX.Element {
   const network = useNetwork()
+  const accounts = useSession().patientAccounts
   const change = useChange()
   const { id, study, researcher, institution } = copies[0]!
   const times = [...new Set(copies.flatMap(({ usedMs }) => usedMs))].toSorted((a, b) => a - b)
@@ -139,6 +141,10 @@ function StudyRow({
   const toggle = async (): Promise<void> => {
     for (const { at } of copies)
       await setStudyOptOut(at.client, network.institution(at.member), { study: id, optOut: !isOut })
+    const unlisted = accounts
+      .filter(({ member }) => copies.every(({ at }) => at.member !== member))
+      .map(({ client, member }) => ({ client, at: network.institution(member) }))
+    await setEarlyStudyOptOut(unlisted, { id, study }, !isOut)
   }
   const badge = isOut ? (
     <Badge tone="warning">{text.outBadge}</Badge>

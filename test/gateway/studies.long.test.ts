@@ -234,11 +234,15 @@ await t.test(
     const series = { start: '2026-01-05', epsilon: 100, budget: 350 }
     const study = { ...example('respiratory'), series }
     const { id } = await request(study)
-    await decide(study.name, 2)
+    await decide(study.name, 1)
     const absent = consenting.find(({ member, illOn }) => member === 2 && illOn === '2026-01-13')
     const client = await volunteerClient(net.institution(2), absent)
-    await api.setStudyOptOut(client, at(2), { study: id, optOut: true })
-    await Promise.all([decide(study.name, 1), decide(study.name, 3)])
+    const hasStudy = (items) => items.some((each) => each.id === id)
+    await eventually(() => api.listOfferedStudies(stewards[1].client, at(2)), hasStudy)
+    // She opts out before her own hospital approves.
+    await api.setEarlyStudyOptOut([{ client, at: at(2) }], { id, study }, true)
+    t.notOk(hasStudy(await api.listPatientStudies(client, at(2))), 'it shows no unapproved text')
+    await Promise.all([decide(study.name, 2), decide(study.name, 3)])
     const status = await ended(study.name)
     t.match(status, { state: 'stopped', message: /budget of 350 is spent after 3 weekly counts/ })
 

@@ -1,5 +1,9 @@
 /** A patient's studies, at every institution of the wallet. */
-import { listPatientStudies, setStudyOptOut } from '../../../client/studies/studies.ts'
+import {
+  listPatientStudies,
+  setEarlyStudyOptOut,
+  setStudyOptOut,
+} from '../../../client/studies/studies.ts'
 import type { PatientStudy } from '../../../client/studies/study-types.ts'
 import { studyError } from '../../../datasets/studies/errors.ts'
 import {
@@ -54,6 +58,12 @@ export const optOut = (
         const choice = { study: id, optOut: options.undo !== true }
         changed.push({ ...(await setStudyOptOut(client, at, choice)), member })
       }
+    }
+    for (const copies of Map.groupBy(meant, ({ id }) => id).values()) {
+      const unlisted = ownAccounts(portal).filter(({ at }) =>
+        copies.every(({ member }) => member !== at.member),
+      )
+      await setEarlyStudyOptOut(unlisted, copies[0]!, options.undo !== true)
     }
     showPatientStudies(changed, options.json)
   })
