@@ -45,7 +45,7 @@ export const SECTIONS: readonly Section[] = [
   },
   {
     heading: 'Capacity',
-    flags: '--only capacity --patients 5000 --runs 3',
+    flags: '--only capacity --patients 3000 --runs 3',
     columns: ['Measured', 'With a tenth of the patients'],
     shown: [
       /first load|disk in all|memory after the load/,
