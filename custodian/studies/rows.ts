@@ -10,7 +10,8 @@ import { findWillingAccounts } from '../../datasets/federated/selection.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { factsOf, isRead } from '../../datasets/studies/facts.ts'
 import type { StoredResource } from '../../datasets/studies/facts.ts'
-import { loadEngine, type Engine, type Outcome } from '../../datasets/studies/row.ts'
+import type { Engine, Outcome } from '../../datasets/studies/outcome.ts'
+import { loadEngine } from '../../datasets/studies/row.ts'
 import {
   sensitiveCodingFilter,
   type CodingFilter,

@@ -10,19 +10,8 @@ import { SYSTEM } from '../../interop/fhir/codings.ts'
 import { codesOf, leavesOf, type Placed } from './criteria.ts'
 import { isBefore } from './days.ts'
 import type { Denial, Fact } from './facts.ts'
-import type { Engine, Outcome } from './row.ts'
+import type { Engine, Outcome } from './outcome.ts'
 import { termOf } from './terms.ts'
-
-export const DOUBTS = {
-  uncoded:
-    'some records were passed over that could change the result, because they have no code of its code systems',
-  contradicted:
-    'a record counts although a later one refutes it, or says that the medicine is not taken',
-  incomparable:
-    'the answer is open for some patients, whose result is a limit or in a unit that cannot be converted',
-  unfinished:
-    'the answer is open for some patients, whose charts need too many comparisons; narrow the windows',
-} as const
 
 /** Each run reads the chart once for every criterion. Beyond this many, a doubt stands untested. */
 const RERUNS_MAX = 32

@@ -4,7 +4,7 @@ import type { Uniform } from '../../privacy/dp/uniform.ts'
 import { codeWarnings } from './code-checks.ts'
 import { withNoise } from './count.ts'
 import { leavesOf, listedCodes, stepsOf, VALUE_WARNINGS } from './criteria.ts'
-import { DOUBTS } from './doubts.ts'
+import { DOUBTS } from './outcome.ts'
 import { marginOf } from './series.ts'
 import {
   doubtFlag,

@@ -9,52 +9,16 @@ import { loadUnits } from '../../clinical/units/load.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { categoryCell, daysCell, measurementCell, type Cell } from './cells.ts'
 import { ageBand, NO_CATEGORY, NO_MEASUREMENT, OTHER } from './columns.ts'
-import { codesOf, leavesOf, type VALUE_WARNINGS } from './criteria.ts'
+import { codesOf, leavesOf } from './criteria.ts'
 import { dayNumber, daysBetween, dayText, spanOf, type Span } from './days.ts'
-import { withDoubts, type DOUBTS } from './doubts.ts'
+import { withDoubts } from './doubts.ts'
 import { cohortAge, createEntry } from './entry.ts'
-import type { Fact, PatientFacts } from './facts.ts'
+import type { Fact } from './facts.ts'
 import { COMPARISONS_MAX, createMatches, type Matches } from './matches.ts'
+import type { Engine, Outcome } from './outcome.ts'
 import { codeMatcher } from './terms.ts'
 import { hasValue } from './thresholds.ts'
 import type { Timeline } from './timeline.ts'
-
-/** Days as `YYYY-MM-DD`, both included. Without an index event, ages are those on `until`. */
-export interface Period {
-  readonly since?: string | undefined
-  readonly until: string
-}
-
-export interface ValueWarning {
-  readonly column: string
-  readonly reason: keyof typeof VALUE_WARNINGS
-  readonly isEmpty: boolean
-}
-
-export interface Outcome {
-  /** Set if the patient is in the cohort. */
-  readonly row?: string[]
-  /** The day of that patient's index event. It stays inside the custodian. */
-  readonly indexDay?: string
-  /** Without a row, the first of `stepsOf(study)` that the patient fails. */
-  readonly removedBy?: string
-  /** That step could not be decided, because a record lacks an exact day. */
-  readonly isUndecided?: boolean
-  /** The study's codes that an event of the right kind has, whatever its date. */
-  readonly matched: string[]
-  /** The paths of those of `leavesOf(study)` that match an event, whatever its date. */
-  readonly met: string[]
-  /** Why the answer to one of those criteria may be wrong. Absent if there is no reason. */
-  readonly doubts?: readonly { readonly path: string; readonly reason: keyof typeof DOUBTS }[]
-  /** The cells of the row for which a record could not be used. */
-  readonly warnings: ValueWarning[]
-}
-
-/**
- * With `period.since`, only `cohort.lacks` and columns of kind `presence` look further back.
- * `carried` are those of the study's variants that the patient has.
- */
-export type Engine = (chart: PatientFacts, period: Period, carried?: readonly string[]) => Outcome
 
 /** One of `leavesOf(study)`. Its matchers give the study's codes that a record's terms match. */
 interface Selector {

@@ -1,5 +1,5 @@
 /** Adds up what the engine found for a site's patients. These counts are exact, and stay at the site. */
-import type { Outcome } from './row.ts'
+import type { Outcome } from './outcome.ts'
 
 /** One account's outcome, without its row. */
 export interface PatientOutcome {

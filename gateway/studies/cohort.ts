@@ -9,7 +9,7 @@ import { groupsOf, oncePerPatient } from '../../datasets/federated/merged-people
 import { remoteState } from '../../datasets/remote-state.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits, textWithout } from '../../datasets/studies/level.ts'
-import type { Period } from '../../datasets/studies/row.ts'
+import type { Period } from '../../datasets/studies/outcome.ts'
 import { dayOf } from '../../datasets/studies/series.ts'
 import { tally, unreadFlag, type Tallies } from '../../datasets/studies/tallies.ts'
 import { systemRandom } from '../../host/system.ts'

@@ -11,7 +11,7 @@ import { cohortOnly, withNoise, type SiteCount } from '../../datasets/studies/co
 import { stepsOf } from '../../datasets/studies/criteria.ts'
 import { studyError } from '../../datasets/studies/errors.ts'
 import { demandLevelFits } from '../../datasets/studies/level.ts'
-import type { Period } from '../../datasets/studies/row.ts'
+import type { Period } from '../../datasets/studies/outcome.ts'
 import { fromHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { NO_END } from '../../primitives/calls/directives.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
