@@ -8,6 +8,7 @@ import { ROOT } from '../../docs/generate/sources.ts'
 import { FURTHER, USUAL } from './guides/followed.ts'
 import { NOT_RUN, RUN_ELSEWHERE } from './guides/not-followed.ts'
 import { blocksOf, callsOf, commandsOf, pagesWithCommands } from './guides/pages.ts'
+import { TOURS } from './guides/tours.ts'
 
 const SLOW = { timeout: 280_000 }
 t.setTimeout(290_000)
@@ -15,7 +16,7 @@ t.setTimeout(290_000)
 const read = (path: string) => readFileSync(new URL(path, ROOT), 'utf8')
 const { scripts } = JSON.parse(read('package.json'))
 const pages = pagesWithCommands()
-const followed = [...USUAL, ...FURTHER]
+const followed = [...USUAL, ...FURTHER, ...TOURS.flatMap(({ guides }) => guides)]
 const paths = new Map(COMMANDS.map(({ name, path }) => [name, path]))
 /** What may stand before a program's name. */
 const PREFIX = /^(?:\w+=\S* |(?:npx|sudo(?: -u \S+)?|do|then|\{|docker compose exec \S+) )*/
@@ -89,9 +90,9 @@ t.test('each guide with commands is run by a test, or listed with a reason', asy
 })
 
 t.test('the placeholders and exceptions of a followed guide are still on its page', async (t) => {
-  for (const { page, fill, skip, exits, around } of followed) {
+  for (const { page, fill, replace, skip, exits, around } of followed) {
     const text = blocksOf(page).join('\n')
-    const parts = Object.keys({ ...fill, ...skip, ...exits, ...around })
+    const parts = Object.keys({ ...fill, ...replace, ...skip, ...exits, ...around })
     const missing = parts.filter((part) => !text.includes(part))
     t.strictSame(missing, [], page)
   }

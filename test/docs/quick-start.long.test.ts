@@ -1,6 +1,6 @@
 // Runs the commands of docs/quick-start.md and docs/staff/enrolment.md on the network of `npm start`, and
 // compares what they print with the output that the pages show. Then it follows the guides of
-// guides/followed.ts, and stops the network.
+// guides/followed.ts, and stops the network. At full size, the tours of guides/tours.ts come last.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -16,6 +16,7 @@ import { bySize } from '../helpers/size.ts'
 import { processesOf, startUp } from '../helpers/up.ts'
 import { startReader } from './guides/follow.ts'
 import { FURTHER, USUAL } from './guides/followed.ts'
+import { TOURS } from './guides/tours.ts'
 
 const SLOW = { timeout: 280_000 }
 const WHOLE = { timeout: bySize({ usual: 1_200_000, full: 3_600_000 }) }
@@ -129,3 +130,11 @@ t.test('SIGTERM leaves no process, folder or context behind', SLOW, async (t) =>
   )
   t.strictSame(readContexts(contexts), { current: null, contexts: [earlier] })
 })
+
+for (const { name, start, guides } of bySize({ usual: [], full: TOURS })) {
+  t.test(name, WHOLE, async (t) => {
+    const reader = await start(t, shortFolder(t))
+    t.teardown(reader.close)
+    for (const guide of guides) await t.test(guide.page, WHOLE, (t) => reader.follow(t, guide))
+  })
+}

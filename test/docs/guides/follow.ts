@@ -16,6 +16,8 @@ export interface Guide {
   before?: string
   /** Each placeholder's shell text, or a pattern that finds it in the page's output so far. */
   fill?: Record<string, string | RegExp>
+  /** Replaces longer text, such as a system folder or another host. It applies before `fill`. */
+  replace?: Record<string, string>
   /** Why a command is not run. */
   skip?: Record<string, string>
   /** Exit codes other than 0. */
@@ -67,19 +69,24 @@ export async function startReader(home: string, printed: string) {
   symlinkSync(data, join(home, 'demo'))
   for (const name of ['examples', 'docs', 'test'])
     symlinkSync(new URL(name, ROOT), join(home, name))
-  // By default, curl exits with 0 on an HTTP error.
-  writeFileSync(join(home, '.curlrc'), 'fail-with-body\nsilent\nshow-error\nnoproxy = "*"\n')
-  const shell = openShell(home, {
-    CURL_HOME: home,
+  const reader = openReader(home, ports, {
     FHIR: fhir,
     TOKEN: read('city-hospital/gateway-token'),
     ANA: accounts.ana[0].account,
     BEN: accounts.ben[0].account,
   })
-  await shell.type(printed.match(/^ {2}export .*$/gm)!.join('\n'))
+  await reader.type(printed.match(/^ {2}export .*$/gm)!.join('\n'))
+  return reader
+}
+
+/** Each guide starts in `home`, which is also `$TOP`. `ports` maps printed ports to free ones. */
+export function openReader(home: string, ports: object, variables: object) {
+  // By default, curl exits with 0 on an HTTP error.
+  writeFileSync(join(home, '.curlrc'), 'fail-with-body\nsilent\nshow-error\nnoproxy = "*"\n')
+  const shell = openShell(home, { ...variables, CURL_HOME: home, TOP: home })
 
   async function follow(t: Test, guide: Guide) {
-    const { page, before, after, fill = {} } = guide
+    const { page, before, after, fill = {}, replace = {} } = guide
     const own = (script?: string) => (script === undefined ? [] : commandsOf(script))
     const steps = blocksOf(page)
       .flatMap(commandsOf)
@@ -88,7 +95,11 @@ export async function startReader(home: string, printed: string) {
     let seen = ''
     await shell.type(`cd '${home}'`)
     for (const step of [...own(before), ...steps, ...own(after)]) {
-      const command = step.replaceAll(/(?<!\$)\b\w+\b/g, (word) => {
+      const local = Object.entries(replace).reduce(
+        (text, [printed, used]) => text.replaceAll(printed, used),
+        step,
+      )
+      const command = local.replaceAll(/(?<!\$)\b\w+\b/g, (word) => {
         const value = fill[word] ?? ports[word] ?? word
         return value instanceof RegExp ? (value.exec(seen)?.[0] ?? word) : value
       })
@@ -101,5 +112,5 @@ export async function startReader(home: string, printed: string) {
     for (const pattern of guide.shows)
       t.ok(pattern.test(seen), `prints ${pattern}`, { output: seen.slice(-2_000) })
   }
-  return { follow, close: shell.close }
+  return { follow, ...shell }
 }

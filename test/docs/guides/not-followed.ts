@@ -1,4 +1,5 @@
-// The guides with commands that followed.ts leaves out. commands.test.ts still checks their options.
+// The guides with commands that followed.ts and tours.ts leave out. commands.test.ts still checks
+// their options.
 
 /** The test file that reads the page and runs its commands. */
 export const RUN_ELSEWHERE = {
@@ -16,25 +17,9 @@ export const RUN_ELSEWHERE = {
 
 /** Why no test runs the page's commands. */
 export const NOT_RUN = {
-  'add-ons/README.md': 'votes for a feature that `stele up --features` has switched on',
-  'add-ons/devices.md': "needs a device's readings, and follows alerts until Ctrl-C",
-  'add-ons/genomics.md': "needs a cohort's VCF file and its patients",
-  'add-ons/trials.md': 'the patient must agree in the portal',
-  'integrators/sdk.md': 'needs the installed package and a network of its own',
-  'integrators/signing-in.md': 'needs Keycloak',
-  'operators/backup.md': 'needs a site from `stele setup`, mounted media and systemd',
-  'operators/deployment.md': 'needs Docker and Kubernetes',
-  'operators/high-availability.md': 'needs a gateway with PostgreSQL',
-  'operators/lost-records.md': 'needs a network that has lost records',
-  'operators/manual-installation.md': 'creates system users and writes to /etc',
-  'operators/membership.md': 'adds, removes and replaces members on other hosts',
-  'operators/monitoring.md': 'needs a site from `stele setup`, and Prometheus',
-  'operators/standby-custodian.md': 'needs a second host',
-  'operators/storage.md': 'needs S3 and stopped nodes',
-  'operators/tls.md': 'needs a node with a host name and certificates',
-  'operators/upgrading.md': 'needs a network of an older release',
-  'researchers/datasets.md': "needs three institutions' own tables and an earlier release",
-  'staff/family.md': 'waits for delays of up to seven days',
-  'staff/first-load.md': "needs a hospital's export and a scratch disk at /srv",
-  'staff/people.md': 'needs a clinician with two accounts at one hospital',
+  'integrators/signing-in.md': "every command is Keycloak's kcadm.sh, and needs its server",
+  'operators/deployment.md': 'needs a Docker daemon and a Kubernetes cluster',
+  'operators/high-availability.md': "its one command moves a gateway's data to a PostgreSQL server",
+  'operators/manual-installation.md': 'creates system users and units, and writes to /etc and /var',
+  'operators/upgrading.md': 'needs a network and records that an older release made',
 }
