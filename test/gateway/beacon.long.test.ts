@@ -14,6 +14,7 @@ import * as stele from '../../client/index.ts'
 import { getGenomeUse, setGenomeLimits } from '../../client/genomics/genomics.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { Custodian } from '../../custodian/custodian.ts'
+import { parseStudy } from '../../datasets/studies/study-file.ts'
 import { Sweeper } from '../../gateway/core/sweeper.ts'
 import { masterKeyOf } from '../../custodian/stores/master-key.ts'
 import { BeaconBudget } from '../../gateway/genomics/budget.ts'
@@ -433,7 +434,7 @@ t.test('merged accounts count once, and a "no" at one holds for both', WAIT, asy
   ]
   const about = { name: 'twice', title: 'Twice', description: 'Twice', sites: [1] }
   const text = JSON.stringify({ ...about, columns, privacy: { confidentiality: 'R' } })
-  const offered = { offer: { text, owner: 'researcher' } }
+  const offered = { offer: { text: JSON.stringify(parseStudy(text)), owner: 'researcher' } }
   const { context } = scene.gateway
   async function counted() {
     const site = { referenceName: '3', start: 499, alternateBases: 'C' }
