@@ -79,9 +79,9 @@ function running(file) {
  * A network that no other file shares. A `directory` is kept, and can be started again.
  * Without `hosts`, each service has a process of its own.
  *
- * The nodes do two thirds of the work of a write, so a file that stops no node should ask for two
- * `members`. It then has City Hospital and Lakeside Clinic with their people: Ana, Ben, Adler,
- * Weber, Rao and Moreau.
+ * The nodes do two thirds of the work of a write, so a file should ask for as few `members` as it
+ * needs. The first is City Hospital, with Ana, Ben, Adler and Weber. The second is Lakeside Clinic,
+ * with Rao and Moreau. The third is St Brigid, with Castellano, Novak and Ana's second chart.
  */
 export async function startOwnNetwork(t, { directory, members = 4, hosts } = {}) {
   const network = RUNNING === undefined ? new SampleNetwork(directory) : running(RUNNING)
