@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import t from 'tap'
 import { findProgram } from '../cli/find-program.js'
 import { librariesBundle } from './helpers/bundles/bundle.ts'
-import { HEAP_FLAGS, MALLOC_SETTINGS } from './helpers/runner/heap.ts'
+import { MALLOC_SETTINGS, TEST_FILE_FLAGS } from './helpers/runner/heap.ts'
 import { filesOf, fitsMemory, fitsSpareLane, jobsOf } from './helpers/runner/jobs.ts'
-import { ROOT, strayFiles } from './helpers/runner/jobs.ts'
+import { fitsLowPriority, ROOT, strayFiles } from './helpers/runner/jobs.ts'
 import { reservePorts } from './helpers/runner/ports.ts'
 import { newScratchFolder } from './helpers/runner/scratch.ts'
 import { hangLimitMsOf, readTimes, removedFiles } from './helpers/runner/times.ts'
@@ -21,6 +21,8 @@ const ONLY = new RegExp(process.env['STELE_TEST_ONLY'] ?? '')
 const TIMES = timesFileOf(TIER)
 const LANES = Number(process.env['TAP_JOBS'] ?? 2)
 const SLOWEST_SHOWN = 10
+/** The networks decide how long a run takes, and a busy neighbour delays each of their messages. */
+const LOW_PRIORITY = ['nice', '-n', '10']
 /** Holds what the processes of this run prepare once for all of them. */
 const RUN_FOLDER = mkdtempSync(join(tmpdir(), 'stele-run-'))
 /** The scratch folders of the processes that run now. */
@@ -31,8 +33,9 @@ process.once('exit', () => [RUN_FOLDER, ...scratches].forEach(remove))
 async function run(files: readonly string[], index: number, ports: string): Promise<void> {
   const name = files.length === 1 ? files[0]! : `${files[0]} and ${files.length - 1} more`
   const node = [
+    ...(fitsLowPriority(files) ? LOW_PRIORITY : []),
     process.execPath,
-    ...HEAP_FLAGS,
+    ...TEST_FILE_FLAGS,
     `--import=${join(ROOT, 'test/helpers/without-domains.ts')}`,
   ]
   const limits = files.map(hangLimitMsOf)

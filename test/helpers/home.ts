@@ -3,7 +3,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { HEAP_FLAGS } from './runner/heap.ts'
+import { HEAP_FLAGS, TEST_FILE_FLAGS } from './runner/heap.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'stele-home-'))
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
@@ -37,6 +37,6 @@ export const NODE_FLAGS = [
   ...V8_FLAGS,
 ]
 /** For a demo or a simulator that a test runs from its sources. It then loads as fast as a test file. */
-export const SCRIPT_FLAGS = [preload('./bundles/use-libraries.ts'), ...HEAP_FLAGS]
+export const SCRIPT_FLAGS = [preload('./bundles/use-libraries.ts'), ...TEST_FILE_FLAGS]
 
 process.env['STELE_NODE_FLAGS'] ??= NODE_FLAGS.join(' ')

@@ -118,13 +118,23 @@ const GROUPS = [
   ),
 ]
 
+/** The slower files that only compute. No timer decides their result, so they can wait for a processor. */
+const WITHOUT_TIMERS = [
+  /^test\/(?:attacks|cedar|clinical|conformance|contracts|fuzz|primitives|privacy|sim|wearables)\//,
+  /^test\/(?:datasets\/(?!federated)|interop\/(?!pdf-|\w+-corpus)|state\/ledger\/)/,
+  /^test\/(?:authority\/.*|compat\/surface|hospital\/rules|type-level)\.medium\./,
+]
+
 /** The slower files that start no node. They have a lane of their own, which uses the pauses of the networks. */
 const WITHOUT_NETWORK = [
-  /^test\/(?:attacks|cedar|conformance|contracts|datasets|fuzz|history|host|interop)\//,
-  /^test\/(?:keystore|primitives|privacy|rpc|sim|state|wearables)\//,
-  /^test\/(?:authority|client|compat|custodian|gateway|institution|storage|vault)\/(?!announcer).*\.medium\./,
-  /^test\/(?:cli\/record-check-|client\/large-directory|custodian\/resting|gateway\/database).*\.long\./,
-  /^test\/(?:deploy\/helm|outside\/pyx12|package\/program|s3\/store|type-level)\./,
+  ...WITHOUT_TIMERS,
+  /^test\/(?:datasets|history|host|institution|interop|keystore|rpc|state)\//,
+  /^test\/(?:client|closing|compat|custodian|gateway|storage|vault)\/(?!announcer).*\.medium\./,
+  /^test\/(?:client\/large-directory|custodian\/resting|gateway\/database).*\.long\./,
+  /^test\/cli\/(?:claim-check|debug-signal|help|record-check|record-summary)[.-]/,
+  /^test\/node\/(?:alerts|charts|records|sync|trail|transactions)\/.*\.medium\./,
+  /^test\/deploy\/(?:helm|java-trust|nginx|systemd)\./,
+  /^test\/(?:outside\/pyx12|package\/(?:entries|program)|s3\/store)\./,
   /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,
 ]
 
@@ -155,18 +165,26 @@ export function filesOf(name) {
 }
 
 /** The short tier never pauses for long, so a further lane would gain nothing there. */
-export const fitsSpareLane = (job) =>
-  job.every((file) => tierOf(file) !== 'short' && WITHOUT_NETWORK.some((path) => path.test(file)))
+const isAmong = (paths, job) =>
+  job.every((file) => tierOf(file) !== 'short' && paths.some((path) => path.test(file)))
+
+export const fitsSpareLane = (job) => isAmong(WITHOUT_NETWORK, job)
+export const fitsLowPriority = (job) => isAmong(WITHOUT_TIMERS, job)
 
 /** The short tier stays on the disk, and has the unit tests of every store. */
 export const fitsMemory = (job) =>
   job.every((file) => tierOf(file) !== 'short' && !ON_DISK.test(file))
 
-/** Files of one pool may share a process. Medium files that start nodes have a pool for each folder. */
+/** Medium files that start nodes have a pool for each folder. */
+function mediumPoolOf(file) {
+  if (fitsLowPriority([file])) return 'without timers'
+  return fitsSpareLane([file]) && fitsMemory([file]) ? 'without network' : file.split('/')[1]
+}
+
+/** Files of one pool may share a process. */
 function poolOf(file) {
   if (ALONE.test(file)) return file
-  const part = fitsSpareLane([file]) && fitsMemory([file]) ? 'without network' : file.split('/')[1]
-  return { short: 'short', medium: `medium ${part}` }[tierOf(file)] ?? file
+  return { short: 'short', medium: `medium ${mediumPoolOf(file)}` }[tierOf(file)] ?? file
 }
 
 /** Divides a pool into even runs of neighbours, which load much the same modules. */
