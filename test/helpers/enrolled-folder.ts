@@ -49,7 +49,7 @@ async function enrol(original, options) {
   const network = new SampleNetwork(unfinished)
   const hosts = new ServiceHosts()
   try {
-    await network.start({ ...options, launch: hosts.start })
+    await network.start({ ...options, launch: hosts.start, configure: hosts.prepare })
   } finally {
     await network.stop().finally(() => hosts.end())
   }

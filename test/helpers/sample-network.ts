@@ -99,7 +99,7 @@ export async function startOwnNetwork(t, { directory, members = 4, hosts } = {})
   const isNew = !existsSync(join(network.directory, 'genesis.json'))
   if (isNew) await copyEnrolledFolder(network.directory, options)
   const launch = hosts?.start
-  await network.start({ ...options, launch })
+  await network.start({ ...options, launch, configure: hosts?.prepare })
   const folderOf = (member) => network.nodes[member - 1].folder
   const urls = network.nodes.map(({ rpc }) => rpc)
   institutions = await Promise.all(

@@ -66,13 +66,15 @@ export class ServiceHosts {
     this.#apart = new Set(apart)
   }
 
+  /** Starts the processes of the later services, so that they load while the nodes elect a leader. */
+  prepare = async (folders) => {
+    for (const folder of folders)
+      for (const kind of ['custodian', 'gateway']) this.#place(kind, folder)
+  }
+
   /** Takes the place of `startChild`. The child can also `stopService` and leave its process running. */
   start = async (kind, args, folder) => {
-    const member = INSTITUTIONS.findIndex(({ slug }) => slug === basename(folder)) + 1
-    const name = `${kind} ${member}`
-    const isApart = this.#apart.has(name)
-    const sharedLog = `../${INSTITUTIONS[0].slug}/all-${kind === 'node' ? 'nodes' : 'others'}.log`
-    const host = this.#hostOf(join(folder, isApart ? `${kind}.log` : sharedLog))
+    const { name, isApart, host } = this.#place(kind, folder)
     const config = args[args.indexOf('--config') + 1]
     const ready = await host.ask({ action: 'start', config, args })
     let stopping
@@ -98,6 +100,15 @@ export class ServiceHosts {
         if (isApart) await host.end()
       },
     }
+  }
+
+  #place(kind, folder) {
+    const member = INSTITUTIONS.findIndex(({ slug }) => slug === basename(folder)) + 1
+    const name = `${kind} ${member}`
+    const isApart = this.#apart.has(name)
+    const sharedLog = `../${INSTITUTIONS[0].slug}/all-${kind === 'node' ? 'nodes' : 'others'}.log`
+    const host = this.#hostOf(join(folder, isApart ? `${kind}.log` : sharedLog))
+    return { name, isApart, host }
   }
 
   #hostOf(log) {
