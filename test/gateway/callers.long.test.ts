@@ -37,13 +37,12 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const MEMBER = 2
+const MEMBER = 1
 const ISSUER = 'https://login.hospital.example'
 
-const net = await startSampleNetwork(t, { members: 2 })
+const net = await startSampleNetwork(t, { members: 1 })
 const institution = net.institution(MEMBER)
 const { client: operator } = institution
-// People ask the node that enrolled them. Another node may not know their accounts yet.
 const { chain, transport } = operator
 const folder = net.folderOf(MEMBER)
 const at = { member: MEMBER, portal: net.gateway(MEMBER).portal }
@@ -60,7 +59,7 @@ const { privateKey, publicKey } = await generateKeyPair('ES384')
 writeFileSync(join(folder, 'keys.json'), JSON.stringify({ keys: [await exportJWK(publicKey)] }))
 const [development] = config.clients
 const { tokenFile: _, ...registered } = development
-const lab = { ...registered, id: 'lab', name: 'Laboratory of Two', keys: 'keys.json' }
+const lab = { ...registered, id: 'lab', name: 'Laboratory of One', keys: 'keys.json' }
 const openId = {
   issuer: ISSUER,
   audience: 'stele',
@@ -148,9 +147,10 @@ t.test('a suspended system gets 403 everywhere, and works again once resumed', L
   const account = await accountNamed(lab.name)
   const stored = await fhir('POST', 'Observation', observation)
   t.equal(stored.status, 201, stored.text)
-  const job = (await fhir('GET', '$export', undefined, { prefer: 'respond-async' })).headers.get(
-    'content-location',
-  )
+  const started = await fhir('GET', `Patient/$export?patient=${patientId}`, undefined, {
+    prefer: 'respond-async',
+  })
+  const job = started.headers.get('content-location')
   const { json: manifest } = await eventually(
     () => fhir('GET', job),
     ({ status }) => status !== 202,
@@ -212,7 +212,7 @@ t.test('a system that was taken out of the read-back group stays out', LONG, asy
   t.ok(await seesTrail())
   await removeFromGroup(operator, { account, group: READ_BACK_GROUP })
   t.notOk(await seesTrail())
-  const renamed = { ...lab, name: 'Pathology of Two', role: 'nurse' }
+  const renamed = { ...lab, name: 'Pathology of One', role: 'nurse' }
   await net.restartGateway(MEMBER, { clients: [development, renamed] })
   t.notOk(await seesTrail())
   t.same(await accountNamed(renamed.name), account, "the operator's configuration renames it")
@@ -223,7 +223,8 @@ t.test('a system that was taken out of the read-back group stays out', LONG, asy
 
 t.test("the gateway never undoes an administrator's act", LONG, async (t) => {
   const names = ['Lapsed Aune', 'Withdrawn Berg', 'Changed Dahl', 'Left Eide', 'Suspended Foss']
-  for (const name of names) t.equal(await signIn(name, name, 'physician'), 200)
+  const signInAll = () => Promise.all(names.map((name) => signIn(name, name, 'physician')))
+  t.same(await signInAll(), [200, 200, 200, 200, 200])
   const [lapsed, withdrawn, changed, left, suspended] = await Promise.all(names.map(accountNamed))
   t.equal(await signIn(names[3], names[3], 'nurse'), 200)
   t.equal(await signIn(names[3], names[3], 'physician', { iat: 1 }), 200)
@@ -266,7 +267,7 @@ t.test("the gateway never undoes an administrator's act", LONG, async (t) => {
     certify(withdrawn, 'role', 'physician'),
     resume(suspended),
   ])
-  for (const name of names) t.equal(await signIn(name, name, 'physician'), 200, `${name} restored`)
+  t.same(await signInAll(), [200, 200, 200, 200, 200], 'all are restored')
 })
 
 t.test(
@@ -322,16 +323,16 @@ t.test('only an administrator renames a person, and entries keep their name', LO
 })
 
 t.test('a person keeps her account when the id claim changes', LONG, async (t) => {
-  t.equal(await signIn('kim@hospital.example', 'Kim Holm', 'physician'), 200)
-  await suspend(await accountNamed('Kim Holm'))
+  t.equal(await signIn('liv@hospital.example', 'Liv Holm', 'physician'), 200)
+  await suspend(await accountNamed('Liv Holm'))
   await net.restartGateway(MEMBER, { openId: { ...openId, idClaim: 'uid' } })
-  t.equal(await signIn('kim@hospital.example', 'Kim Holm', 'physician'), 401, 'without the claim')
-  t.equal(await signIn('kim@hospital.example', 'Kim Holm', 'physician', { uid: '00u1' }), 403)
-  t.equal(await signIn('kim.lie@hospital.example', 'Kim Lie', 'physician', { uid: '00u1' }), 403)
-  t.equal(await signIn('kim@hospital.example', 'Kim Moe', 'physician', { uid: '00u2' }), 200)
+  t.equal(await signIn('liv@hospital.example', 'Liv Holm', 'physician'), 401, 'without the claim')
+  t.equal(await signIn('liv@hospital.example', 'Liv Holm', 'physician', { uid: '00u1' }), 403)
+  t.equal(await signIn('liv.lie@hospital.example', 'Liv Lie', 'physician', { uid: '00u1' }), 403)
+  t.equal(await signIn('liv@hospital.example', 'Liv Moe', 'physician', { uid: '00u2' }), 200)
   await net.restartGateway(MEMBER, { openId })
-  t.equal(await signIn('kim.lie@hospital.example', 'Kim Lie', 'physician', { uid: '00u1' }), 403)
-  t.same((await entriesNamed('Kim')).map(({ name }) => name).sort(), ['Kim Holm', 'Kim Moe'])
+  t.equal(await signIn('liv.lie@hospital.example', 'Liv Lie', 'physician', { uid: '00u1' }), 403)
+  t.same((await entriesNamed('Liv')).map(({ name }) => name).sort(), ['Liv Holm', 'Liv Moe'])
 })
 
 t.test("an invitation names its author, and ends with the author's role", LONG, async (t) => {

@@ -20,7 +20,7 @@ const LONG = { timeout: 600_000 }
 const FORBIDDEN = { code: 'GATEWAY_FORBIDDEN' }
 const GOVERNANCE = ['--governance', 'governance.json']
 
-const net = await startSampleNetwork(t, { members: 2 })
+const net = await startSampleNetwork(t, { members: 1 })
 const folder = net.folderOf(1)
 const config = join(folder, 'custodian.yaml')
 const { client: operator } = net.institution(1)

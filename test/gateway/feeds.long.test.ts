@@ -1,9 +1,8 @@
-// Bulk export, subscriptions and MLLP against a network. Member 1 stores, and member 2 reads by consent.
+// Bulk export and subscriptions against a network. Member 1 stores, and member 2 reads by consent.
 import { randomBytes, randomUUID } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { keysFromSeeds } from '../../client/account.ts'
 import { grantConsent, revokeConsent } from '../../client/actions/consent.ts'
 import { erasePatient, eraseRecords } from '../../client/actions/erase.ts'
@@ -11,22 +10,18 @@ import { listAudit } from '../../client/actions/list-audit.ts'
 import { createClient } from '../../client/create-client.ts'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
-import { setYamlValue } from '../../host/yaml-writer.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
-import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
-import { WITH_TRAINING } from '../helpers/hl7v2.ts'
-import { exchange, framed } from '../helpers/mllp.ts'
 import { startReceiver } from '../helpers/receiver.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { storedText } from '../helpers/sweeps.ts'
+import { ASYNC, exporterOf } from './exported.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const ASYNC = { prefer: 'respond-async' }
 const RESTRICTED = {
   security: [{ system: 'http://terminology.hl7.org/CodeSystem/v3-Confidentiality', code: 'R' }],
 }
@@ -35,6 +30,7 @@ const HEIGHT = '8302-2'
 
 const { chain, transport, fhir, folderOf, gateway, institution, restartGateway } =
   await startSampleNetwork(t, { members: 2 })
+const exported = exporterOf(fhir)
 const [development] = loadGatewayConfig(gateway(2).config).clients
 const otherToken = randomUUID()
 const OTHER = { authorization: `Bearer ${otherToken}` }
@@ -83,22 +79,6 @@ async function observe(patient, mark, { code = WEIGHT, meta } = {}) {
   return json.id
 }
 
-async function exported(member, path, headers = {}, body = undefined) {
-  const started = await fhir(member, body ? 'POST' : 'GET', path, body, { ...ASYNC, ...headers })
-  if (started.status !== 202) throw new Error(started.text)
-  const url = started.headers.get('content-location')
-  const ask = () => fhir(member, 'GET', url, undefined, headers)
-  const { json: manifest } = await eventually(ask, ({ status }) => status !== 202)
-  const download = async (list = 'output') => {
-    const files = manifest[list].map((file) => fhir(member, 'GET', file.url, undefined, headers))
-    const lines = (await Promise.all(files)).flatMap(({ text }) => text.split('\n').slice(0, -1))
-    return lines.map((line) => JSON.parse(line))
-  }
-  const marks = async () =>
-    (await download()).flatMap(({ valueString }) => valueString ?? []).sort()
-  return { url, manifest, download, marks }
-}
-
 function isOnDisk(member, text) {
   const folder = join(folderOf(member), 'gateway')
   return readdirSync(folder, { recursive: true, withFileTypes: true })
@@ -107,8 +87,7 @@ function isOnDisk(member, text) {
 }
 
 t.test('an export holds what the caller may read when it downloads', LONG, async (t) => {
-  const willing = await newPatient()
-  const unwilling = await newPatient()
+  const [willing, unwilling] = await Promise.all([newPatient(), newPatient()])
   const [erased] = await Promise.all([
     observe(willing, 'mark erased', { code: HEIGHT }),
     observe(willing, 'mark open'),
@@ -173,8 +152,7 @@ t.test('an export holds what the caller may read when it downloads', LONG, async
 })
 
 t.test('exports and subscriptions keep nothing of what is erased', LONG, async (t) => {
-  const ana = await newPatient()
-  const bo = await newPatient()
+  const [ana, bo] = await Promise.all([newPatient(), newPatient()])
   const number = randomUUID()
   const identity = toIdentity({ identifiers: [{ system: 'urn:mrn', value: number }] })
   await institution(1).door.claimIdentity(fromHex(ana.id), identity, 'add')
@@ -221,8 +199,7 @@ t.test('exports and subscriptions keep nothing of what is erased', LONG, async (
 
 t.test('a subscriber hears of each permitted match, in order, and of no other', LONG, async (t) => {
   const receiver = await startReceiver(t)
-  const willing = await newPatient()
-  const unwilling = await newPatient()
+  const [willing, unwilling] = await Promise.all([newPatient(), newPatient()])
   await observe(willing, 'before')
   const consent = await willing.consent()
   const subscribe = (criteria, path, channel = {}, headers = {}) => {
@@ -307,54 +284,4 @@ t.test('a subscriber hears of each permitted match, in order, and of no other', 
   for (const each of [all, blind, nobody]) await fhir(2, 'DELETE', pathOf(each))
   t.equal((await fhir(2, 'GET', pathOf(all))).status, 404)
   await revokeConsent(third.client, last)
-})
-
-const MESSAGES = corpusPath('hl7v2/messages')
-const WITH_CORPUS = { ...LONG, skip: MESSAGES === undefined && CORPUS_ABSENT }
-/** It gives the social security number of the first message's patient to a man born in 1961. */
-const HELD = ['ADT01-28.hl7']
-/** It asks for no acknowledgement, and is about two patients. */
-const SILENT = 'ADT-A40-02.hl7'
-
-t.test('the corpus arrives over MLLP, and a resend stores nothing', WITH_CORPUS, async (t) => {
-  await setYamlValue(join(folderOf(1), 'custodian.yaml'), ['senders'], WITH_TRAINING)
-  t.teardown(() => setYamlValue(join(folderOf(1), 'custodian.yaml'), ['senders'], []))
-  const [port] = await freePorts(1)
-  await restartGateway(1, { mllp: { port, client: 'development' } })
-  const names = readdirSync(MESSAGES).sort()
-  const bytesOf = (name) => readFileSync(join(MESSAGES, name))
-  const stream = Buffer.concat(names.map((name) => framed(bytesOf(name))))
-  const answered = names.filter((name) => name !== SILENT)
-  const send = async () => {
-    const acks = await exchange(port, stream)
-    t.same(
-      acks.map(({ controlId }) => controlId),
-      answered.map((name) => String(bytesOf(name)).split('|')[9]),
-    )
-    t.same(
-      answered.filter((_, at) => !['AA', 'CA'].includes(acks[at].code)),
-      [],
-    )
-    t.same(
-      answered.filter((_, at) => /MESSAGE_HELD/.test(acks[at].text)),
-      HELD,
-    )
-  }
-  await send()
-  const stored = await exported(1, '$export?_type=DocumentReference')
-  const originals = (await stored.download()).flatMap(({ content }) =>
-    content.map(({ attachment }) => String(Buffer.from(attachment.data ?? '', 'base64')).trim()),
-  )
-  t.same(
-    answered.filter((name) => !originals.includes(String(bytesOf(name)).trim())),
-    HELD,
-  )
-  const { json: found } = await fhir(1, 'GET', 'Patient?identifier=D26376273')
-  t.match(found.entry, [{ resource: { birthDate: '2007-07-06' } }])
-  const { json: given } = await fhir(1, 'GET', `Immunization?patient=${found.entry[0].resource.id}`)
-  t.match(given.entry, [{ resource: { vaccineCode: { coding: [{ code: '140' }] } } }])
-
-  await send()
-  const since = await exported(1, `$export?_since=${stored.manifest.transactionTime}`)
-  t.same(since.manifest.output, [])
 })

@@ -21,7 +21,6 @@ import { testDirectory } from '../helpers/directory.ts'
 import { registerReader } from '../helpers/reading-system.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
-import { withheldLists } from './withheld-lists.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 1_800_000 }
@@ -329,5 +328,3 @@ await t.test('a search by code finds both the catalogue and the charts', LONG, a
   }
   await net.fhir(2, 'DELETE', `Medication/${json.id}`, undefined, token)
 })
-
-await t.test('lists and writes reveal nothing that is withheld', LONG, (t) => withheldLists(t, net))

@@ -112,11 +112,8 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     }
     const { account: subject } = await enrol(net.institution(), 'patient', card)
     wallet.setAccount(0, subject)
-    const client = createClient({
-      chain: net.chain,
-      transport: net.transport,
-      account: wallet.account(0),
-    })
+    const { chain, transport } = net
+    const client = createClient({ chain, transport, account: wallet.account(0) })
     const tags = wallet.tags(0)
     const grant = (member, more) =>
       grantConsent(client, { grantee: { member }, purposes: ['TREAT'], days: 2, ...more }, tags)
@@ -458,7 +455,8 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     await patientChecks(t)
   })
 
-  await t.test('$everything within dates of care', SLOW, async (t) =>
+  t.jobs = 3
+  t.test('$everything within dates of care', SLOW, async (t) =>
     careRangeSteps(t, net, { patient: await newPatient(), bundleOf, narrow: tokens.narrow }),
   )
 
@@ -467,7 +465,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     ['a generated', false, () => fileOf(generatePatientBundle(26, 0))],
     ['a Synthea', !synthea && CORPUS_ABSENT, () => join(synthea, readdirSync(synthea).sort()[0])],
   ]) {
-    await t.test(`$everything returns ${name} bundle whole`, { ...SLOW, skip }, async (t) => {
+    t.test(`$everything returns ${name} bundle whole`, { ...SLOW, skip }, async (t) => {
       const patient = await newPatient()
       await patient.put(file())
       await patient.grant(2, { confidentialityMax: 'V' })
@@ -507,6 +505,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     })
   }
 
+  t.jobs = 1
   await t.test(
     'aliases are served at their gateway, until the patient is erased',
     SLOW,

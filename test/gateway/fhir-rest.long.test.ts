@@ -325,6 +325,24 @@ await t.test('a document can be read back', LONG, async (t) => {
   t.same(await found(`Binary?patient=${hers}`), [url], 'an upload that it cites is in the chart')
 })
 
+await t.test("writes and conflicts reveal no other hospital's account", LONG, async (t) => {
+  const her = { ...person(), birthDate: '1980-02-03' }
+  const reference = await create(her)
+  const writeTo = (name) =>
+    net.fhir(2, 'POST', 'Observation', result({ subject: { reference: name } }))
+  const elsewhere = await writeTo(reference)
+  const nobody = await writeTo(`Patient/${'a'.repeat(64)}`)
+  t.same([elsewhere.status, elsewhere.text], [422, nobody.text])
+
+  t.equal(await statusAt(2, 'POST', 'Patient', { ...her, birthDate: '1955-05-05' }), 201)
+  const { json, text } = await net.fhir(1, 'GET', `${reference}/$conflicts`)
+  t.same(
+    json.issue.map(({ code }) => code),
+    ['informational'],
+  )
+  t.notMatch(text, /\b1955\b/, 'nothing of an account that the caller may not read')
+})
+
 await t.test('validation, and errors before any route', LONG, async (t) => {
   const wrapped = (resource, valueCode) => ({
     resourceType: 'Parameters',

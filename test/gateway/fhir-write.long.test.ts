@@ -29,7 +29,7 @@ import { chartsOfCommand, tangledExport } from '../helpers/tangled-export.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const net = await startSampleNetwork(t, { members: 2 })
+const net = await startSampleNetwork(t, { members: 1 })
 const { client, door } = net.institution(1)
 const directory = toHex(client.signer().id)
 const labeller = createLabeller()
@@ -145,7 +145,9 @@ await t.test('Synthea bundles', { ...LONG, skip: !synthea && CORPUS_ABSENT }, as
   }
 })
 
-await t.test('create and update', LONG, async (t) => {
+// The next six cases run together.
+t.jobs = 6
+t.test('create and update', LONG, async (t) => {
   const { made, account, me } = await newPatient()
   const same = await send('POST', 'Patient', { ...made, id: undefined })
   t.match(same, { status: 200, json: { id: account, meta: made.meta } }, 'the same patient again')
@@ -196,7 +198,7 @@ await t.test('create and update', LONG, async (t) => {
   t.equal((await send('PUT', `Observation/${many[0].id}`, many[0])).status, 410)
 })
 
-await t.test('a bundle that is sent again does not undo a later update', LONG, async (t) => {
+t.test('a bundle that is sent again does not undo a later update', LONG, async (t) => {
   const url = urn()
   const sent = bundle([post(patient(), url), post(observation(url, { valueInteger: 60 }))])
   const [account, id] = idsOf(await send('POST', '', sent))
@@ -211,7 +213,7 @@ await t.test('a bundle that is sent again does not undo a later update', LONG, a
   }
 })
 
-await t.test('ids that the client chooses, and conditions', LONG, async (t) => {
+t.test('ids that the client chooses, and conditions', LONG, async (t) => {
   const id = `p-${randomBytes(6).toString('hex')}`
   const visit = mrn()
   const person = patient({ id })
@@ -264,7 +266,7 @@ await t.test('ids that the client chooses, and conditions', LONG, async (t) => {
   t.equal(json.entry[1].resource.id, id)
 })
 
-await t.test('labels follow references, however the target was stored', LONG, async (t) => {
+t.test('labels follow references, however the target was stored', LONG, async (t) => {
   const { made, account, me } = await newPatient()
   const records = await recordPut(t, account, [
     { ...made, id: 'p', meta: undefined },
@@ -295,7 +297,7 @@ await t.test('labels follow references, however the target was stored', LONG, as
   t.same(exported, { [records.pulse]: records.pulse }, 'record put knows a record id')
 })
 
-await t.test('a transaction is stored whole or not at all', LONG, async (t) => {
+t.test('a transaction is stored whole or not at all', LONG, async (t) => {
   const { account, me } = await newPatient()
   const newcomer = patient()
   const url = urn()
@@ -345,7 +347,7 @@ await t.test('a transaction is stored whole or not at all', LONG, async (t) => {
   t.same(statuses(await send('POST', '', bundle(batch, 'batch'))), [201, 422, 422, 404])
 })
 
-await t.test('what a patient forbids to collect refuses the transaction', LONG, async (t) => {
+t.test('what a patient forbids to collect refuses the transaction', LONG, async (t) => {
   const ben = await net.person('ben')
   const tags = createTagDictionary(await door.tagKey(ben.id))
   const code = { system: 'https://hospital.example/lab', code: randomUUID() }
@@ -362,11 +364,9 @@ await t.test('what a patient forbids to collect refuses the transaction', LONG, 
   t.same(await accountsWith(newcomer.identifier), [])
 })
 
+t.jobs = 1
 await t.test('bad input', LONG, async (t) => {
   const ben = `Patient/${toHex((await net.person('ben')).id)}`
-  const elsewhere = await net.fhir(2, 'POST', 'Observation', observation(ben))
-  const nobody = await net.fhir(2, 'POST', 'Observation', observation(`Patient/${'a'.repeat(64)}`))
-  t.same([elsewhere.status, elsewhere.text], [422, nobody.text])
   const cases = [
     [401, /token/, 'POST', 'Patient', patient(), { authorization: 'Bearer no' }],
     [415, /XML/, 'POST', 'Patient', '<Patient/>', { 'content-type': 'application/fhir+xml' }],
@@ -467,15 +467,12 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
   t.same((await versionsIn(toHex(account))).map(levelOf).sort(), ['N', 'V', 'V'])
   t.equal((await send('GET', `Procedure/${b}`)).json.subject.reference, `Patient/${b}`)
 
-  const person = JSON.parse(lines[5])
-  await net.fhir(2, 'POST', 'Patient', { ...person, birthDate: '1955-05-05' })
   const alone = await send('GET', `Patient/${a}/$conflicts`)
   t.same(
     alone.json.issue.map(({ code }) => code),
     ['informational', 'conflict'],
     diagnosis(alone),
   )
-  t.notMatch(alone.text, /\b1955\b/, 'nothing of an account that the caller may not read')
   const second = await create(patient({ birthDate: '1981-02-03' }))
   t.match(
     diagnosis(await send('GET', `Patient/${a}/$conflicts?patient=${second.id}`)),

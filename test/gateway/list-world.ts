@@ -1,4 +1,4 @@
-// A hospital's charts for withheld-lists.ts, with a log of every version that was written to them.
+// A hospital's charts for withheld-lists.long.test.ts, with a log of every version written to them.
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import * as stele from '../../client/index.ts'

@@ -66,8 +66,10 @@ async function newPatient(number, family) {
   return { id, subject, reference, client, number, result, grant, consent: await grant() }
 }
 
-const kept = await newPatient('K4471', 'Marchetti')
-const old = await newPatient('T9032', 'Trauma')
+const [kept, old] = await Promise.all([
+  newPatient('K4471', 'Marchetti'),
+  newPatient('T9032', 'Trauma'),
+])
 const visit = await send(1, 'POST', 'Encounter', {
   resourceType: 'Encounter',
   status: 'finished',

@@ -27,8 +27,9 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
+t.jobs = 8
 const LONG = { timeout: 600_000 }
-const { fhir, folderOf, institution, restartGateway } = await startSampleNetwork(t, { members: 2 })
+const { fhir, folderOf, institution, restartGateway } = await startSampleNetwork(t, { members: 1 })
 const [port] = await freePorts(1)
 await restartGateway(1, { mllp: { port, client: 'development' } })
 const hospital = institution(1)

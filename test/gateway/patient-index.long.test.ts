@@ -13,8 +13,9 @@ import { patientMessage, patientOf } from '../helpers/patient-messages.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
+t.jobs = 8
 const LONG = { timeout: 600_000 }
-const { fhir, gateway, institution } = await startSampleNetwork(t, { members: 2 })
+const { fhir, gateway, institution } = await startSampleNetwork(t, { members: 1 })
 const { client, door } = institution()
 const IDA = 'Marlow^Ida||19800102'
 
@@ -44,7 +45,7 @@ const search = async (query) =>
   ((await fhir(1, 'GET', query)).json.entry ?? []).map(({ resource }) => resource)
 const sizeOf = async ({ account }) => (await mergedAccounts(client, account)).accounts.length
 
-await t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
+t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
   const people = [IDA, IDA, 'Unknown^Female||19750101', 'Marlow^Eve||19800102']
   const [ida, double, unnamed, twin] = await Promise.all(people.map(admit))
   t.match(await send('A40', 2, ida.pid, twin.mrg), { doubt: { reason: 'merge-mismatch' } })
@@ -75,20 +76,16 @@ await t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
   t.match(await send('A40', 7, ida.pid, double.mrg), { doubt: { reason: 'merge-undone' } })
 })
 
-await t.test(
-  'two claimed accounts wait for their wallets, and the feed goes on',
-  LONG,
-  async (t) => {
-    const [one, two] = await Promise.all([IDA, IDA].map(admit))
-    await Promise.all([one, two].map(claim))
-    t.match(await send('A40', 2, one.pid, two.mrg), { warnings: [/both wallets/] })
-    t.equal(await sizeOf(one), 1)
-    t.same((await send('R01', 3, two.pid)).account, two.account)
-    t.match(await send('A37', 4, one.pid, `PID|2||${two.pid}`), { merges: [{ action: 'unmerge' }] })
-  },
-)
+t.test('two claimed accounts wait for their wallets, and the feed goes on', LONG, async (t) => {
+  const [one, two] = await Promise.all([IDA, IDA].map(admit))
+  await Promise.all([one, two].map(claim))
+  t.match(await send('A40', 2, one.pid, two.mrg), { warnings: [/both wallets/] })
+  t.equal(await sizeOf(one), 1)
+  t.same((await send('R01', 3, two.pid)).account, two.account)
+  t.match(await send('A37', 4, one.pid, `PID|2||${two.pid}`), { merges: [{ action: 'unmerge' }] })
+})
 
-await t.test('the claimed account takes new records, whichever survives', LONG, async (t) => {
+t.test('the claimed account takes new records, whichever survives', LONG, async (t) => {
   for (const survives of [false, true]) {
     const [kept, retired] = await Promise.all(['Brook^Ida||19800102', IDA].map(admit))
     const [hers, other] = survives ? [kept, retired] : [retired, kept]
@@ -128,7 +125,7 @@ await t.test('the claimed account takes new records, whichever survives', LONG, 
   }
 })
 
-await t.test('an invitation leads on only to an account with her birth date', LONG, async (t) => {
+t.test('an invitation leads on only to an account with her birth date', LONG, async (t) => {
   const [ida, namesake, double] = await Promise.all([IDA, 'Marlow^Ida||19620708', IDA].map(admit))
   const invite = () =>
     createInvitation(
@@ -143,7 +140,7 @@ await t.test('an invitation leads on only to an account with her birth date', LO
   t.same([await sizeOf(ida), (await invite()).account], [3, toHex(double.account)])
 })
 
-await t.test('an A08 that changes nothing still outdates an older one', LONG, async (t) => {
+t.test('an A08 that changes nothing still outdates an older one', LONG, async (t) => {
   const ida = await admit(IDA)
   const dead = (flag) => `${'|'.repeat(23)}${flag}`
   for (const minute of [2, 30]) await ingest('A08', minute, ida.pid + dead('N'))
@@ -157,7 +154,7 @@ await t.test('an A08 that changes nothing still outdates an older one', LONG, as
   t.same([names[0], birthDates, deceased], ['Ida Marlow', ['1980-01-02'], false])
 })
 
-await t.test('FHIR twins stay apart, and only an update by id corrects', LONG, async (t) => {
+t.test('FHIR twins stay apart, and only an update by id corrects', LONG, async (t) => {
   const coding = [{ system: 'http://terminology.hl7.org/CodeSystem/v2-0203', code: 'SN' }]
   const policy = { type: { coding }, system: 'https://plan.example', value: randomUUID() }
   const [ida, eve] = ['ida', 'eve'].map((given) => ({

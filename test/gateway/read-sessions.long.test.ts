@@ -126,7 +126,9 @@ async function newPatient() {
   }
 }
 
-await t.test('a read session follows every change, for one caller and purpose', LONG, async (t) => {
+// The first three cases run together. The others change their caller or their gateway.
+t.jobs = 3
+t.test('a read session follows every change, for one caller and purpose', LONG, async (t) => {
   const ida = await newPatient()
   const first = await ida.add(1)
   const second = await ida.add(2)
@@ -176,6 +178,50 @@ await t.test('a read session follows every change, for one caller and purpose', 
   )
 })
 
+t.test('across patients, only those on the page are disclosed', LONG, async (t) => {
+  const patients = await Promise.all([newPatient(), newPatient(), newPatient()])
+  const code = { coding: [{ system: CODES, code: 'rare' }] }
+  await Promise.all(patients.flatMap((each, n) => [each.add(n, { code }), each.grant()]))
+  await net.institution().door.index('flush')
+  const search = `Observation?code=${CODES}|rare&_count=1`
+  const page = await visitor(search)
+  const told = await Promise.all(patients.map((each) => each.decisions()))
+  t.same(
+    told.flatMap(({ all }, n) => (all > 0 ? n : [])),
+    values(page),
+  )
+  t.same([values(page).length, page.json.total], [1, undefined])
+  t.match(await visitor(nextOf(page), { 'x-purpose-of-use': 'ETREAT' }), {
+    status: 400,
+    text: /repeat the search/,
+  })
+  t.same((await pagesOf(search)).flatMap(values).sort(), [0, 1, 2])
+  t.same((await pagesOf(`${search}&status=amended`)).flatMap(values), [1])
+  const sorted = await visitor(`${search}&_sort=-date`)
+  t.same([values(sorted), sorted.json.total], [[2], 3])
+})
+
+t.test('reading the Patient of a chart in volumes opens no other record', LONG, async (t) => {
+  const una = await newPatient()
+  const path = `Patient/${una.id}`
+  const put = (gender, meta) =>
+    write('PUT', path, { resourceType: 'Patient', id: una.id, gender, meta })
+  await put('other')
+  const args = { subject: fromHex(una.id), volumeBytes: 4096 }
+  await sendAndWait(net.institution().client, { contract: 'charts', call: 'advanceIndex', args })
+  const numbers = Array.from({ length: 12 }, (_, n) => n)
+  for (const n of numbers) await una.add(n)
+  await una.grant()
+  for (const _ of [1, 2]) t.equal((await visitor(path)).json.gender, 'other')
+  t.same(await una.decisions(), { bodies: 1, all: 2 }, 'one descriptor and one body')
+  await put('female')
+  t.equal((await visitor(path)).json.gender, 'female')
+  await put('female', RESTRICTED)
+  t.equal((await visitor(path)).status, 404)
+  t.same(values(await visitor(una.search)), [], 'the label of a Patient covers the chart')
+})
+
+t.jobs = 1
 await t.test(
   'no request that begins after a revocation or suspension gets data',
   LONG,
@@ -258,49 +304,6 @@ await t.test(
     }
   },
 )
-
-await t.test('across patients, only those on the page are disclosed', LONG, async (t) => {
-  const patients = await Promise.all([newPatient(), newPatient(), newPatient()])
-  const code = { coding: [{ system: CODES, code: 'rare' }] }
-  await Promise.all(patients.flatMap((each, n) => [each.add(n, { code }), each.grant()]))
-  await net.institution().door.index('flush')
-  const search = `Observation?code=${CODES}|rare&_count=1`
-  const page = await visitor(search)
-  const told = await Promise.all(patients.map((each) => each.decisions()))
-  t.same(
-    told.flatMap(({ all }, n) => (all > 0 ? n : [])),
-    values(page),
-  )
-  t.same([values(page).length, page.json.total], [1, undefined])
-  t.match(await visitor(nextOf(page), { 'x-purpose-of-use': 'ETREAT' }), {
-    status: 400,
-    text: /repeat the search/,
-  })
-  t.same((await pagesOf(search)).flatMap(values).sort(), [0, 1, 2])
-  t.same((await pagesOf(`${search}&status=amended`)).flatMap(values), [1])
-  const sorted = await visitor(`${search}&_sort=-date`)
-  t.same([values(sorted), sorted.json.total], [[2], 3])
-})
-
-await t.test('reading the Patient of a chart in volumes opens no other record', LONG, async (t) => {
-  const una = await newPatient()
-  const path = `Patient/${una.id}`
-  const put = (gender, meta) =>
-    write('PUT', path, { resourceType: 'Patient', id: una.id, gender, meta })
-  await put('other')
-  const args = { subject: fromHex(una.id), volumeBytes: 4096 }
-  await sendAndWait(net.institution().client, { contract: 'charts', call: 'advanceIndex', args })
-  const numbers = Array.from({ length: 12 }, (_, n) => n)
-  for (const n of numbers) await una.add(n)
-  await una.grant()
-  for (const _ of [1, 2]) t.equal((await visitor(path)).json.gender, 'other')
-  t.same(await una.decisions(), { bodies: 1, all: 2 }, 'one descriptor and one body')
-  await put('female')
-  t.equal((await visitor(path)).json.gender, 'female')
-  await put('female', RESTRICTED)
-  t.equal((await visitor(path)).status, 404)
-  t.same(values(await visitor(una.search)), [], 'the label of a Patient covers the chart')
-})
 
 await t.test('pages of a large chart hold each record once', LONG, async (t) => {
   const ida = await newPatient()

@@ -36,8 +36,9 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { NARROW, partsWith, WIDE } from '../helpers/scoped-parts.ts'
 
 t.setTimeout(0)
+t.jobs = 8
 const LONG = { timeout: 600_000 }
-const net = await startSampleNetwork(t, { members: 2 })
+const net = await startSampleNetwork(t, { members: 1 })
 const hospital = net.institution(1)
 const configFile = join(net.folderOf(1), 'custodian.yaml')
 const config = loadCustodianConfig(configFile)

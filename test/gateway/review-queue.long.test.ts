@@ -28,7 +28,7 @@ const LONG = { timeout: 600_000 }
 const HELD = 'AA MESSAGE_HELD'
 const SENDER = 'LAB at North'
 
-const net = await startSampleNetwork(t, { members: 2 })
+const net = await startSampleNetwork(t, { members: 1 })
 const { fhir, folderOf, gateway, institution, person, reopenGateway, restartGateway } = net
 const [port] = await freePorts(1)
 await restartGateway(1, { mllp: { port, client: 'development' } })

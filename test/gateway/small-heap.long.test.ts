@@ -6,7 +6,7 @@ import { BODY_BYTES_MAX } from '../../gateway/fhir/write/routes.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
-const net = await startSampleNetwork(t, { members: 2 })
+const net = await startSampleNetwork(t, { members: 1 })
 const CAP = '--max-old-space-size=1024'
 
 const listOf = (item, bytes) => Buffer.from(`{"a":[${item.repeat((bytes - 9) / item.length)}0]}`)

@@ -13,8 +13,9 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(0)
+t.jobs = 8
 const LONG = { timeout: 300_000 }
-const net = await startSampleNetwork(t, { members: 2 })
+const net = await startSampleNetwork(t, { members: 1 })
 const hospital = net.institution(1)
 
 async function send(...request) {
@@ -47,7 +48,7 @@ async function newPatient() {
   }
 }
 
-await t.test('a series outlasts a withdrawal and a PUT, and FHIR cancels it', LONG, async (t) => {
+t.test('a series outlasts a withdrawal and a PUT, and FHIR cancels it', LONG, async (t) => {
   const { id, feed, list, results } = await newPatient()
   const reading = (hour, value, status, taken) =>
     feed(oru(hour, order(status), result(value, status, { 14: at(taken) })))
@@ -72,43 +73,39 @@ await t.test('a series outlasts a withdrawal and a PUT, and FHIR cancels it', LO
   t.same(await results(), ['3 cancelled'])
 })
 
-await t.test(
-  "a document's entry is known by its identifier, and the newest wins",
-  LONG,
-  async (t) => {
-    const { person, list } = await newPatient()
-    for (const day of [1, 3, 2]) {
-      const subject = { reference: `urn:uuid:${randomUUID()}` }
-      const identifier = [{ system: 'urn:example:problems', value: '7' }]
-      const entry = [
-        {
-          resourceType: 'Composition',
-          status: 'final',
-          type: { text: 'Summary' },
-          title: 'Summary',
-          author: [subject],
-          subject,
-          date: `2024-03-0${day}`,
-        },
-        person,
-        ...['Gout', 'Asthma'].map((text) => ({
-          resourceType: 'Condition',
-          identifier,
-          subject,
-          code: { text },
-          note: [{ text: `${text} ${day}` }],
-        })),
-      ].map((resource) => ({
-        resource,
-        fullUrl: resource === person ? subject.reference : `urn:uuid:${randomUUID()}`,
-      }))
-      await send('POST', '$ingest', { resourceType: 'Bundle', type: 'document', entry })
-    }
-    t.same((await list('Condition')).map(({ note }) => note[0].text).sort(), ['Asthma 3', 'Gout 3'])
-  },
-)
+t.test("a document's entry is known by its identifier, and the newest wins", LONG, async (t) => {
+  const { person, list } = await newPatient()
+  for (const day of [1, 3, 2]) {
+    const subject = { reference: `urn:uuid:${randomUUID()}` }
+    const identifier = [{ system: 'urn:example:problems', value: '7' }]
+    const entry = [
+      {
+        resourceType: 'Composition',
+        status: 'final',
+        type: { text: 'Summary' },
+        title: 'Summary',
+        author: [subject],
+        subject,
+        date: `2024-03-0${day}`,
+      },
+      person,
+      ...['Gout', 'Asthma'].map((text) => ({
+        resourceType: 'Condition',
+        identifier,
+        subject,
+        code: { text },
+        note: [{ text: `${text} ${day}` }],
+      })),
+    ].map((resource) => ({
+      resource,
+      fullUrl: resource === person ? subject.reference : `urn:uuid:${randomUUID()}`,
+    }))
+    await send('POST', '$ingest', { resourceType: 'Bundle', type: 'document', entry })
+  }
+  t.same((await list('Condition')).map(({ note }) => note[0].text).sort(), ['Asthma 3', 'Gout 3'])
+})
 
-await t.test('an overtaken transaction is stored whole or not at all', LONG, async (t) => {
+t.test('an overtaken transaction is stored whole or not at all', LONG, async (t) => {
   const patient = await newPatient()
   const other = await newPatient()
   const observation = ({ id }, value, more = {}) => ({

@@ -26,8 +26,9 @@ import { msh, obr, obx, segment } from '../helpers/hl7v2.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
+t.jobs = 8
 const LONG = { timeout: 300_000 }
-const { fhir, institution } = await startSampleNetwork(t, { members: 2 })
+const { fhir, institution } = await startSampleNetwork(t, { members: 1 })
 const hospital = institution(1)
 const labeller = createLabeller()
 const SODIUM = { 3: '2951-2^Sodium^LN' }
@@ -469,9 +470,7 @@ t.test(
     t.match(late.text, /does not replace/)
     t.equal(late.status, 200)
     t.notMatch(late.text, /valueQuantity|final/)
-    await put(JSON.stringify({ ...observation('final', 3), id: 'o' }), {
-      subject: account,
-    })
+    await put(JSON.stringify({ ...observation('final', 3), id: 'o' }), { subject: account })
     await put(JSON.stringify({ ...observation('preliminary', 1), id: 'o' }), { subject: account })
     t.same(await values(account), [2.4, 3])
     await write(observation('preliminary', 1), { 'if-match': 'W/"1"' })

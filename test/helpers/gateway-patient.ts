@@ -7,7 +7,7 @@ import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
 
-/** Member 2 may read the chart. With `volumeBytes` null, its volumes have the usual size. */
+/** Member 2, if any, may read the chart. With `volumeBytes` null, its volumes have the usual size. */
 export async function enrolPatient(net, member, volumeBytes) {
   const hospital = net.institution(member)
   const wallet = createWallet({ chain: net.chain.id })
@@ -23,7 +23,9 @@ export async function enrolPatient(net, member, volumeBytes) {
   const tags = wallet.tags(0)
   const id = toHex(subject)
   const client = createClient({ chain: net.chain, transport: net.transport, account })
-  await grantConsent(client, { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 }, tags)
+  const isOnlyMember = net.network?.nodes.length === 1
+  if (!isOnlyMember)
+    await grantConsent(client, { grantee: { member: 2 }, purposes: ['TREAT'], days: 2 }, tags)
   const answer = await net.fhir(member, 'PUT', `Patient/${id}`, { resourceType: 'Patient', id })
   assert.ok(answer.status < 300, answer.text)
   if (volumeBytes !== null) {

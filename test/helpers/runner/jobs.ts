@@ -32,34 +32,42 @@ const ALONE =
  * of members.
  */
 const GROUPS = [
+  // The first two groups have one member each. Their feed cases name the same patients.
   [
     // Its searches without a patient open every chart of the hospital, and allow at most 100.
     'us-core',
-    'feeds',
-    'fhir-read',
-    'fhir-joins',
-    'read-sessions',
-    'merged',
-    'hospitals',
+    'feed-corpus',
+    'withheld-lists',
     'updates',
     'updates-fhir',
     'patient-index',
-    'ihe',
     'moved-visits',
     'feed-cases',
     'reread',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
   [
     'people',
+    'callers',
     'clients',
+    'candidates',
+    'review-queue',
     'fhir-write',
+    'feed-cases-mllp',
+    'small-heap',
+  ].map((name) => `test/gateway/${name}.long.test.ts`),
+  [
+    'feeds',
+    'us-core-operations',
+    'fhir-read',
+    'fhir-joins',
+    'read-sessions',
+    'merged',
+    'hospitals',
+    'ihe',
     'fhir-rest',
     'side-doors',
-    'candidates',
+    'candidates-across',
     'lifetime',
-    'review-queue',
-    'callers',
-    'small-heap',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
   [
     ...['journey', 'second-file', 'devices', 'feed', 'clients', 'apps', 'join'].map(

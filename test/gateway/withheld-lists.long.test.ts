@@ -5,14 +5,19 @@
 // first in everything but the watermark. All must agree with a model that knows only the writes.
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
+import t from 'tap'
 import { publishDirectory } from '../../client/index.ts'
+import { forEachBounded } from '../../primitives/bounded.ts'
 import { registerApplication } from '../helpers/applications.ts'
 import { eventually } from '../helpers/dev.ts'
 import { enrolPhysician } from '../helpers/physician.ts'
 import { registerReader } from '../helpers/reading-system.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 import { DAYS, ListWorld, nameOf, resourceOf, RESTRICTED, STATUSES } from './list-world.ts'
 
+t.setTimeout(0)
+const LISTS_AT_ONCE = 6
 const RUNS = { seed: 63, numRuns: bySize({ usual: 8, full: 400 }) }
 const RECORD_TYPES = Object.keys(STATUSES)
 const TYPES = ['Patient', ...RECORD_TYPES]
@@ -194,7 +199,8 @@ async function addWithheld(world, ida, joy, applications) {
   await world.revoke(former)
 }
 
-export async function withheldLists(t, net) {
+t.test('lists and writes reveal nothing that is withheld', { timeout: 1_800_000 }, async (t) => {
+  const net = await startSampleNetwork(t, { members: 1 })
   const [reader, app, doctor] = await Promise.all([
     registerReader(net, 1, 'Warehouse'),
     registerApplication(net, 1),
@@ -217,6 +223,7 @@ export async function withheldLists(t, net) {
   await world.add(ida, ['Observation', 'Task'], {}, applications.clinician)
 
   const { plain, random } = listsIn(world)
+  const lists = [...plain, ...random]
   const isPermitted = ({ isWithheld }) => !isWithheld
   async function read(list, token, isServed) {
     const pages = await pagesOf(net, list, token)
@@ -227,11 +234,11 @@ export async function withheldLists(t, net) {
   const isHers = (each) => isPermitted(each) && each.patient === ida
   async function readAll() {
     const answers = []
-    let token
-    for (const [at, list] of [...plain, ...random].entries()) {
-      if (at % 50 === 0) token = await reader.signIn()
-      answers.push(await read(list, token, isPermitted))
-    }
+    let signingIn
+    await forEachBounded([...lists.entries()], LISTS_AT_ONCE, async ([at, list]) => {
+      if (at % 50 === 0) signingIn = reader.signIn()
+      answers[at] = await read(list, await signingIn, isPermitted)
+    })
     for (const list of histories) answers.push(await read(list, applications.patient, isHers))
     return answers
   }
@@ -247,11 +254,13 @@ export async function withheldLists(t, net) {
   )
   await addWithheld(world, ida, joy, applications)
   assert.deepEqual(await readAll(), without)
-  const untested = [...plain, ...random].filter((list) => matchesOf(world, list).every(isPermitted))
+  const untested = lists.filter((list) => matchesOf(world, list).every(isPermitted))
   t.same(untested.map(pathOf), [], 'withheld records match every list, and have changed none')
   // The hospital's own system gets them, so it is the consents that keep them from the others.
-  for (const list of plain.filter(({ filters }) => filters.length > 0))
-    await read({ ...list, count: 100 }, {}, () => true)
+  const filtered = plain.filter(({ filters }) => filters.length > 0)
+  await forEachBounded(filtered, LISTS_AT_ONCE, (list) =>
+    read({ ...list, count: 100 }, {}, () => true),
+  )
 
   await world.add(await world.addPatient(TYPES), RECORD_TYPES)
   await world.correct(hospitals.filter((_, at) => at % 2 === 0))
@@ -259,4 +268,4 @@ export async function withheldLists(t, net) {
   await readAll()
   t.pass('pages are full where withheld records lie between permitted ones')
   await checkWrites(t, world, ida, applications)
-}
+})
