@@ -15,6 +15,8 @@ import { installed, run } from './cache.ts'
 
 const PACKAGE = 'seaweedfs=4.18'
 const START_MS_MAX = 240_000
+/** By default SeaweedFS listens on the machine's outside address. */
+const LOOPBACK = ['-ip=127.0.0.1', '-ip.bind=127.0.0.1']
 
 const isOnPath = (program: string, flag: string) => spawnSync(program, [flag]).error === undefined
 
@@ -39,12 +41,19 @@ export interface Seaweed {
   readonly config: S3Config & { readonly credentialsFile: string }
   /** Creates another bucket. */
   bucket(name: string): Promise<S3Config>
-  /** Kills the server and keeps its data. */
+  /** Kills the server that stores and serves the objects, and keeps its data. */
   kill(): Promise<void>
   /** Starts it again on the same ports, after killing it if it runs. */
   restart(): Promise<void>
   /** Kills it and removes its data. */
   stop(): Promise<void>
+}
+
+const isRunning = (child?: ChildProcess) => child?.exitCode === null && child.signalCode === null
+
+/** A polite stop takes 30 s. */
+async function end(child?: ChildProcess) {
+  if (isRunning(child) && child!.kill('SIGKILL')) await once(child!, 'exit')
 }
 
 export async function startSeaweed(): Promise<Seaweed> {
@@ -64,32 +73,38 @@ export async function startSeaweed(): Promise<Seaweed> {
     bucket: 'stele',
     credentialsFile: path('credentials'),
   }
-  const args = [
-    ...['server', `-dir=${folder}`, '-s3', `-s3.config=${path('s3.json')}`],
-    // By default it listens on the machine's outside address, and may report usage.
-    ...['-ip=127.0.0.1', '-ip.bind=127.0.0.1', '-s3.ip.bind=127.0.0.1'],
-    ...['-master.telemetry=false', '-s3.port.iceberg=0'],
-    ...['master', 'volume', 'filer', 's3'].flatMap((part, i) => [
-      `-${part}.port=${ports[2 * i]}`,
-      `-${part}.port.grpc=${ports[2 * i + 1]}`,
-    ]),
-    ...[`-filer.localSocket=${path('filer.sock')}`, `-s3.localSocket=${path('s3.sock')}`],
-    // One master needs no election, which would delay each restart.
-    ...['-master.peers=none', '-master.volumeSizeLimitMB=1024', '-volume.max=100'],
+  const portsOf = (prefix: string, i: number) => [
+    `-${prefix}port=${ports[2 * i]}`,
+    `-${prefix}port.grpc=${ports[2 * i + 1]}`,
   ]
-  let child: ChildProcess | undefined
-  const isRunning = () => child?.exitCode === null && child.signalCode === null
-  const killNow = () => child?.kill('SIGKILL')
-  process.on('exit', killNow)
+  const serverArgs = [
+    ...['server', `-dir=${folder}`, '-volume.max=100', '-s3', `-s3.config=${path('s3.json')}`],
+    ...['-master=false', `-master.peers=127.0.0.1:${ports[0]}.${ports[1]}`],
+    ...[...LOOPBACK, '-s3.ip.bind=127.0.0.1', '-master.telemetry=false', '-s3.port.iceberg=0'],
+    ...['master.', 'volume.', 'filer.', 's3.'].flatMap(portsOf),
+    ...[`-filer.localSocket=${path('filer.sock')}`, `-s3.localSocket=${path('s3.sock')}`],
+  ]
 
-  // A polite stop takes 30 s.
-  async function kill() {
-    if (isRunning() && killNow()) await once(child!, 'exit')
+  function launch(args: string[]) {
+    const log = openSync(path('log'), 'a')
+    const child = spawn(weed, args, { cwd: folder, stdio: ['ignore', log, log] })
+    closeSync(log)
+    return child
   }
 
+  // A master takes no write for 15 s after its start. It holds no objects, so it outlives each kill.
+  const master = launch([
+    ...['master', `-mdir=${folder}`, ...LOOPBACK, ...portsOf('', 0)],
+    ...['-telemetry=false', '-peers=none', '-volumeSizeLimitMB=1024'],
+  ])
+  let server: ChildProcess | undefined
+  const kill = () => end(server)
+  const endBoth = () => Promise.all([server, master].map(end))
+  process.on('exit', endBoth)
+
   async function stop() {
-    await kill()
-    process.off('exit', killNow)
+    await endBoth()
+    process.off('exit', endBoth)
     rmSync(folder, { recursive: true, force: true })
   }
 
@@ -101,9 +116,7 @@ export async function startSeaweed(): Promise<Seaweed> {
 
   async function restart() {
     await kill()
-    const log = openSync(path('log'), 'a')
-    child = spawn(weed, args, { cwd: folder, stdio: ['ignore', log, log] })
-    closeSync(log)
+    server = launch(serverArgs)
     const probe = new S3Client({ ...config, bucket: 'probe' }, { attempts: 1 })
     for (const deadline = Date.now() + START_MS_MAX; ; await sleep(200)) {
       try {
@@ -113,7 +126,7 @@ export async function startSeaweed(): Promise<Seaweed> {
         await probe.get('ready')
         return
       } catch (cause) {
-        if (isRunning() && Date.now() < deadline) continue
+        if ([server, master].every(isRunning) && Date.now() < deadline) continue
         const output = readFileSync(path('log'), 'utf8').slice(-3000)
         await stop()
         throw new Error(`SeaweedFS did not start:\n${output}`, { cause })
