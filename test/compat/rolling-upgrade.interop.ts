@@ -15,6 +15,7 @@ import { bytes, hex, texts, WALLET_PASSPHRASE } from './fixture.ts'
 import { CUSTODIAN_CONFIG, MEMBERS, Stele, waitUntil } from './network.ts'
 import { importFrom, RELEASE, RELEASE_FOLDER, THIS_CHECKOUT } from './release.ts'
 import { hasRelease, installRelease, RELEASE_ABSENT } from './released.ts'
+import { SteleInSharedProcesses } from './shared-processes.ts'
 
 const WRITERS = 3
 const WRITES_PER_STAGE = bySize({ usual: 3, full: 9 })
@@ -26,6 +27,14 @@ const expected = JSON.parse(readFileSync(join(RELEASE_FOLDER, 'expected.json'), 
 /** Enrols accounts until it is stopped. A write whose outcome is unknown is not acknowledged. */
 function startLoad(old, client) {
   const load = { acknowledged: [], unknown: [], isOver: false }
+  /** The writers do not pause while the test waits for this many writes. */
+  let wanted = 0
+  async function pause() {
+    const endMs = performance.now() + PAUSE_MS
+    const isDue = () => load.acknowledged.length < wanted || performance.now() > endMs
+    do await sleep(50)
+    while (!load.isOver && !isDue())
+  }
   async function write() {
     while (!load.isOver) {
       const keys = old.keysFromSeeds(
@@ -36,12 +45,12 @@ function startLoad(old, client) {
         ({ account }) => load.acknowledged.push(account),
         (error) => (error.retryable ? load.unknown.push(error.code) : Promise.reject(error)),
       )
-      await sleep(PAUSE_MS)
+      await pause()
     }
   }
   const writers = Promise.all(Array.from({ length: WRITERS }, write))
   load.advance = () => {
-    const wanted = load.acknowledged.length + WRITES_PER_STAGE
+    wanted = load.acknowledged.length + WRITES_PER_STAGE
     return Promise.race([
       writers,
       waitUntil('further writes', async () => load.acknowledged.length >= wanted),
@@ -64,7 +73,7 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
   const checkout = await installRelease()
   const folder = mkdtempSync(join(tmpdir(), 'stele-upgrade-'))
   const before = new Stele(checkout, folder)
-  const after = new Stele(THIS_CHECKOUT, folder)
+  const after = new SteleInSharedProcesses(folder)
   execFileSync('tar', [
     '-xzpf',
     join(RELEASE_FOLDER, 'network.tar.gz'),
@@ -141,7 +150,9 @@ t.test(`a network of ${RELEASE} is upgraded under load`, options, async (t) => {
   const votes = MEMBERS.slice(0, 3).map((name, at) => {
     after.configure(`${name}/custodian.yaml`, { rpc: nodes[at].rpc })
     const keys = ['--config', `${name}/custodian.yaml`, '--governance', `${name}/governance.json`]
-    return after.json('member', 'upgrade', '--wait', ...keys)
+    // The commands wait for each other, so only one can run in the shared process.
+    const stele = at === 0 ? after : new Stele(THIS_CHECKOUT, folder)
+    return stele.json('member', 'upgrade', '--wait', ...keys)
   })
   for (const vote of await Promise.all(votes)) t.has(vote, { state: 'active', protocol: 4 })
   await Promise.all([load.advance(), storeRecord(after)])
