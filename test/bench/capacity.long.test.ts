@@ -12,9 +12,11 @@ import { LAUNCHER } from '../../cli/devnet/children.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
 import { poll } from '../../primitives/retry.ts'
+import '../helpers/home.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
+process.env['STELE_NODE_FLAGS'] += ` --import=${import.meta.resolve('../helpers/short-erasure.js')}`
 const PATIENTS = bySize({ usual: 24, full: 1000 })
 const RARE = '2951-2'
 
@@ -96,7 +98,8 @@ t.test(
     )
     await t.rejects(people.readChart(1), /differs from its source/)
 
-    await people.erase(0)
+    // This patient claims her account only now, so her erasure has to wait.
+    await people.erase(12)
     const third = start()
     t.same(await third.ended, [5, null], 'the same export does not bring an erased patient back')
     t.match(third.stdout, 'records were erased')

@@ -30,17 +30,18 @@ const PEAK_MIB_MAX = 512
 /** No more than the file, so no command can have held it. */
 const COMMAND_MIB_MAX = Math.min(FILE_MIB, PEAK_MIB_MAX)
 const RESOURCES = 29
+const SHORT_ERASURE = `--import=${import.meta.resolve('../helpers/short-erasure.js')}`
 
 t.setTimeout(0)
 t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
-  const seaweed = await sharedSeaweed(t)
   const cleanup = new Cleanup()
   t.teardown(() => cleanup.run())
-  const site = await openSite(cleanup)
+  const [seaweed, site] = await Promise.all([sharedSeaweed(t), openSite(cleanup)])
   const { network, hospital } = site
   const { folder, data, rpc } = network.nodes[0].process
   const path = (name) => join(folder, name)
-  const commands = new CommandLine(folder)
+  // `stele verify` and a restarted node must apply the same delay as the node that made the blocks.
+  const commands = new CommandLine(folder, { NODE_OPTIONS: SHORT_ERASURE })
   cleanup.add(() => commands.stop())
   const objects = () => Array.fromAsync(new S3Client(seaweed.config).list('blobs/'))
   const isLarge = ({ size }) => size > FILE_MIB * MIB
@@ -60,6 +61,19 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
     return Math.round(Number(new RegExp(`${field}:\\s+(\\d+)`).exec(status)[1]) / 1024)
   }
 
+  // The file comes first, because a new server takes no object yet.
+  const written = createHash('sha256')
+  await pipeline(
+    function* () {
+      for (let i = 0; i < FILE_MIB; i++) {
+        const piece = randomBytes(MIB)
+        written.update(piece)
+        yield piece
+      }
+    },
+    createWriteStream(path('scan')),
+  )
+
   const moved = await site.importConsenting(1, RESOURCES)
   const config = parseDocument(readFileSync(path('config.yaml'), 'utf8'))
   config.set('vault', { driver: 's3', s3: seaweed.config })
@@ -73,20 +87,9 @@ t.test('a node with its vault on S3', { timeout: 880_000 }, async (t) => {
   })
   t.match(await commands.run(...move), { code: 0, stdout: /on s3/, stderr: /copy: (\d+) of \1 / })
   // The flags of other tests trade memory for time, and this test measures a user's memory.
-  await restartWith(network, [])
+  await restartWith(network, [SHORT_ERASURE])
 
   const [subject, added] = await site.importConsenting(2, RESOURCES)
-  const written = createHash('sha256')
-  await pipeline(
-    function* () {
-      for (let i = 0; i < FILE_MIB; i++) {
-        const piece = randomBytes(MIB)
-        written.update(piece)
-        yield piece
-      }
-    },
-    createWriteStream(path('scan')),
-  )
   const about = ['--subject', toHex(subject)]
   const put = ['record', 'put', '--config', 'custodian.yaml', '--file', 'scan']
   const resting = nodeMib('VmRSS')

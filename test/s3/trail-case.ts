@@ -10,7 +10,7 @@ import { eventually } from '../helpers/dev.ts'
 import { NODE_FLAGS } from '../helpers/home.ts'
 import { restartWith } from './restart-with.ts'
 
-const PRELOADS = ['./later-clock.js', './prompt-archive.js'].map(
+const PRELOADS = ['./later-clock.js', './prompt-archive.js', '../helpers/short-erasure.js'].map(
   (path) => `--import=${import.meta.resolve(path)}`,
 )
 

@@ -26,6 +26,7 @@ import { useSlowHeartbeat } from '../../helpers/up.ts'
 
 t.setTimeout(600_000)
 useSlowHeartbeat(t)
+process.env['STELE_NODE_FLAGS'] += ` --import=${import.meta.resolve('./prompt-calls.js')}`
 const STELE = resolve(import.meta.dirname, '../../../node/stele')
 const root = mkdtempSync(join(tmpdir(), 'join-'))
 const stops: (() => Promise<unknown>)[] = []
