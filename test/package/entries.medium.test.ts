@@ -1,15 +1,10 @@
 // Goal: the entry points export what they promise, and what stands in on Node 20 equals Node 24's own.
 import { argon2Sync } from 'node:crypto'
-import { execFile } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import { promisify } from 'node:util'
 import { build } from 'esbuild'
 import fc from 'fast-check'
 import t from 'tap'
-import { startChild } from '../../cli/devnet/children.ts'
-import { startDevNetwork } from '../../cli/devnet/dev-network.ts'
 import { portableArgon2id } from '../../keystore/argon2.ts'
 import * as entry from '../../node/index.ts'
 import { groupBy } from '../../primitives/group-by.ts'
@@ -17,9 +12,6 @@ import { groupBy } from '../../primitives/group-by.ts'
 t.setTimeout(290_000)
 
 const ROOT = resolve(import.meta.dirname, '../..')
-// A short path: that of the custodian's socket has at most 103 bytes.
-const directory = mkdtempSync(join(tmpdir(), 'st-'))
-t.teardown(() => rmSync(directory, { recursive: true, force: true }))
 
 t.test('stele/node has every name of the seven public paths', async (t) => {
   const paths =
@@ -91,34 +83,9 @@ t.test('groupBy equals Map.groupBy, order included', async (t) => {
   }
 })
 
-t.test(
-  'the example of docs/integrators/sdk.md stores the sample bundle and reads a record',
-  { timeout: 290_000 },
-  async (t) => {
-    const example = join(ROOT, 'docs/examples/first-record.ts')
-    const page = readFileSync(join(ROOT, 'docs/integrators/sdk.md'), 'utf8')
-    t.ok(
-      page.includes(`\`\`\`ts\n${readFileSync(example, 'utf8')}\`\`\``),
-      'the page shows the file',
-    )
-    const network = await startDevNetwork({ nodes: 1, directory: join(directory, 'net') })
-    t.teardown(network.stop)
-    const [{ folder }] = network.nodes
-    const config = join(folder, 'custodian.yaml')
-    t.teardown(
-      (await startChild('custodian', ['custodian', '--config', config, '--json'], folder)).stop,
-    )
-    const bundle = join(ROOT, 'examples/patient.json')
-    const args = ['--conditions=stele-source', example, config, bundle]
-    const { stdout } = await promisify(execFile)(process.execPath, args, {
-      env: { ...process.env, NODE_OPTIONS: '' },
-    })
-    const read = JSON.parse(stdout)
-    t.equal(read.resourceType, 'Observation')
-    t.strictSame(
-      read,
-      JSON.parse(readFileSync(bundle, 'utf8')).entry.find(({ resource }) => resource.id === read.id)
-        .resource,
-    )
-  },
-)
+// install.long.test.ts runs it.
+t.test('docs/integrators/sdk.md shows the whole example', async (t) => {
+  const example = readFileSync(join(ROOT, 'docs/examples/first-record.ts'), 'utf8')
+  const page = readFileSync(join(ROOT, 'docs/integrators/sdk.md'), 'utf8')
+  t.ok(page.includes(`\`\`\`ts\n${example}\`\`\``))
+})

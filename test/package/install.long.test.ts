@@ -20,6 +20,7 @@ import { SLOW_HEARTBEAT } from '../helpers/up.ts'
 import { checkNotices, checkVersions } from './contents.ts'
 import { followGuide } from './follow-guide.ts'
 import { openGuide } from './guide.ts'
+import { runExamples } from './run-examples.ts'
 import { runIn } from './run-in.ts'
 import { LETTER } from './threads.ts'
 import { useProgram } from './use-program.ts'
@@ -45,14 +46,16 @@ env.PATH = env.PATH.split(':')
 const run = (cwd, ...line) => runIn(cwd, env, ...line)
 const stele = (project, ...args) => run(project, join(project, 'node_modules/.bin/stele'), ...args)
 const tsc = (project, ...args) =>
-  run(
+  runIn(
     project,
+    { ...env, GOGC: '400' },
     process.execPath,
     join(ROOT, 'node_modules/typescript/bin/tsc'),
     '--strict',
     // Parallel checkers repeat each other's work. The package's declarations are still checked.
     '--singleThreaded',
     '--skipDefaultLibCheck',
+    '--listFiles',
     '--target',
     'es2022',
     ...args,
@@ -158,21 +161,15 @@ t.test('installed from a tarball', async (t) => {
   const examples = ['first-consent.ts', 'first-record.ts']
   for (const name of examples) copyFileSync(join(ROOT, 'docs/examples', name), join(project, name))
   const forBundler = ['--module', 'preserve', '--moduleResolution', 'bundler', '--noEmit']
-  await tsc(project, ...forBundler, ...examples)
-  await tsc(project, '--module', 'nodenext', ...examples)
+  // The declarations themselves are checked once, under Node's stricter rules.
+  const bundled = await tsc(project, ...forBundler, '--skipLibCheck', ...examples)
+  const checked = await tsc(project, '--module', 'nodenext', ...examples)
+  t.equal(bundled, checked, 'a bundler finds the same declarations as Node')
 
   await t.test('every process and thread runs, and so do the examples', async (t) => {
-    const { net, rpc, custodian, stop } = await useProgram(t, project, env)
-    for (const node of ['node', join(project, 'node_modules/.bin/node')]) {
-      const version = (await run(project, node, '--version')).trim()
-      t.match(await run(project, node, 'first-consent.js', rpc, net), /^receipt valid$/m, version)
-      t.match(
-        JSON.parse(await run(project, node, 'first-record.js', custodian)),
-        { resourceType: 'Observation' },
-        version,
-      )
-    }
-    await stop()
+    const network = await useProgram(t, project, env)
+    await runExamples(t, project, env, network)
+    await network.stop()
   })
 
   await t.test('the SDK has the thread that reads a PDF', async (t) => {

@@ -1,0 +1,24 @@
+// Runs the compiled examples of the SDK with the machine's Node, and with the package's own.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { runIn } from './run-in.ts'
+
+export async function runExamples(t, project, env, { net, rpc, custodian }) {
+  const sample = JSON.parse(readFileSync(join(project, 'node_modules/stele/examples/patient.json')))
+  const firstOf = (type) => sample.entry.find(({ resource }) => resource.resourceType === type)
+  const entry = ['Patient', 'Observation'].map(firstOf)
+  writeFileSync(join(project, 'small.json'), JSON.stringify({ ...sample, entry }))
+
+  async function runWith(node, ...bundle) {
+    const run = (...args) => runIn(project, env, node, ...args)
+    const version = (await run('--version')).trim()
+    t.match(await run('first-consent.js', rpc, net), /^receipt valid$/m, version)
+    const read = JSON.parse(await run('first-record.js', custodian, ...bundle))
+    const stored = sample.entry.find(({ resource }) => resource.id === read.id)
+    t.equal(read.resourceType, 'Observation', version)
+    t.strictSame(read, stored.resource, version)
+  }
+  // Each resource takes a transaction, so only one run stores the whole sample bundle.
+  await runWith('node')
+  await runWith(join(project, 'node_modules/.bin/node'), 'small.json')
+}
