@@ -47,7 +47,7 @@ function canBuild() {
 }
 
 /** The bundler runs in a process of its own, so that a service does not keep its memory. */
-export function buildBundle() {
+function buildBundle() {
   const { NODE_OPTIONS: _preloads, ...env } = process.env
   const script = join(ROOT, 'scripts/build-program.js')
   const { status } = spawnSync(process.execPath, [script], { env, stdio: ['ignore', 2, 2] })

@@ -1,8 +1,10 @@
 // Builds the package into dist/: the SDK, the program and the portal. npm runs this on install, on
 // pack and for a git dependency, with whatever Node the user has, so it is plain JavaScript.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { buildBundle } from '../cli/find-program.js'
+import { currentBundle } from '../cli/find-program.js'
 import { compileEntries, TSC } from './compile-entries.js'
 import { writeShippedLock } from './shipped-lock.js'
 
@@ -22,11 +24,26 @@ if (!existsSync(TSC)) {
 for (const name of existsSync(dist) ? readdirSync(dist) : [])
   if (!name.startsWith('portal')) rmSync(join(dist, name), { recursive: true })
 
-compileEntries()
-writeShippedLock(root)
+async function runScript(name) {
+  const { NODE_OPTIONS: _preloads, ...env } = process.env
+  const options = { env, stdio: ['ignore', 2, 2] }
+  const child = spawn(process.execPath, [join(import.meta.dirname, name)], options)
+  const [code, signal] = await once(child, 'exit')
+  if (code !== 0) throw new Error(`scripts/${name} ended with ${code ?? signal}`)
+}
+
+// The three parts take about equally long, and none reads what another writes.
+const others = Promise.allSettled(['build-program.js', 'build-portal.js'].map(runScript))
+try {
+  compileEntries()
+  writeShippedLock(root)
+} finally {
+  await others
+}
+for (const { status, reason } of await others) if (status === 'rejected') throw reason
+
 // The checkout runs the same bundle that the package ships.
-cpSync(buildBundle().folder, join(dist, 'program'), { recursive: true })
-await import('./build-portal.js')
+cpSync(currentBundle().folder, join(dist, 'program'), { recursive: true })
 
 const { versionOfSources } = await import('../dist/host/build-version.js')
 writeFileSync(join(dist, 'VERSION'), `${versionOfSources(root)}\n`)
