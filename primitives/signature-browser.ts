@@ -1,13 +1,17 @@
 import * as noble from '@noble/ed25519'
 import { sha512 } from '@noble/hashes/sha2.js'
+import { rememberingValid } from './valid-signatures.ts'
 
 noble.hashes.sha512 = sha512
+
+const verifyOnce = rememberingValid((key, message, signature) =>
+  noble.verify(signature, message, key, { zip215: true }))
 
 /** Ed25519 under ZIP215 (DESIGN §5.3), in portable code. */
 export function verify(publicKey: Uint8Array, message: Uint8Array, signature: Uint8Array): boolean {
   if (publicKey.length !== 32 || signature.length !== 64) return false
   try {
-    return noble.verify(signature, message, publicKey, { zip215: true })
+    return verifyOnce(publicKey, message, signature)
   } catch {
     return false // noble throws for points that do not decode; that is a refusal, not a fault.
   }
