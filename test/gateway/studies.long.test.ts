@@ -19,7 +19,7 @@ import { setScene, STEPS, VOLUNTEERS } from '../../examples/study/steps.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { GatewayContext } from '../../gateway/core/context.ts'
 import { gatewayKeyOf } from '../../gateway/gateway.ts'
-import { studyFiles, valuesIn } from '../../gateway/studies/stores.ts'
+import { requestedStudies, studyFiles, valuesIn } from '../../gateway/studies/stores.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { MODEL_PATIENTS, modelSteps } from '../datasets/models/on-network.ts'
 import { compareWithSql } from '../datasets/studies/on-network.ts'
@@ -34,7 +34,7 @@ import { countSteps } from './study-count-steps.ts'
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
 /** Each signed request costs two proofs. */
-const POLL_MS = { step: 200, end: 800 }
+const POLL_MS = 200
 const example = (name) =>
   parseStudy(readFileSync(new URL(`../../examples/study/${name}.yaml`, import.meta.url), 'utf8'))
 const TABLE = example('blood-sugar')
@@ -51,13 +51,25 @@ const stewards = await Promise.all(['weber', 'moreau', 'novak'].map((name) => ne
 const consenting = volunteersOf(VOLUNTEERS).slice(1)
 
 const request = (study) => api.requestStudy(researcher, at(4), { text: JSON.stringify(study) })
-const statusWhen = (name, holds, pauseMs = POLL_MS.step) =>
+const statusWhen = (name, holds) =>
   eventually(
-    () => sleep(pauseMs).then(() => api.getStudyStatus(researcher, at(4), name)),
+    () => sleep(POLL_MS).then(() => api.getStudyStatus(researcher, at(4), name)),
     holds,
     LONG.timeout,
   )
-const ended = (name) => statusWhen(name, ({ state }) => state !== 'running', POLL_MS.end)
+const requested = await requestedStudies(await storesOf(4))
+
+/** Watches the coordinator's file, which costs the network nothing, and then asks as the researcher. */
+async function ended(name) {
+  const status = () => api.getStudyStatus(researcher, at(4), name)
+  const { id } = await eventually(status, Boolean)
+  await eventually(
+    () => requested.get(id),
+    ({ end }) => end !== undefined,
+    LONG.timeout,
+  )
+  return eventually(status, ({ state }) => state !== 'running')
+}
 
 async function decide(name, member, approve = true) {
   const { client } = stewards[member - 1]
@@ -111,6 +123,9 @@ await t.test(
     t.equal((await request(TABLE)).tables.length, 2, 'repeating the request makes no further table')
   },
 )
+
+// The site holds this offer open for some seconds, so a later case looks at how it has ended.
+await request({ ...TABLE, name: 'silent', sites: [3], waitDays: 1e-6 })
 
 await countSteps(t, { net, scene, at, researcher, step, table: TABLE })
 
@@ -177,14 +192,8 @@ await t.test(
   async (t) => {
     const nobody = { ...TABLE, name: 'nobody', sites: [2], cohort: { ageMin: 100 } }
     const tooFew = { ...TABLE, name: 'too-few', sites: [2, 3], privacy: { k: 17 } }
-    const silent = { ...TABLE, name: 'silent', sites: [3], waitDays: 1e-6 }
     const regrouped = { ...TABLE, name: 'regrouped', sites: [2], privacy: { k: 4, overlaps: 0 } }
-    const ends = await Promise.all([
-      run(nobody),
-      run(tooFew),
-      request(silent).then(() => ended('silent')),
-      run(regrouped),
-    ])
+    const ends = await Promise.all([run(nobody), run(tooFew), ended('silent'), run(regrouped)])
     t.match(ends[0], {
       code: 'STUDY_COHORT_SMALL',
       message: /at Lakeside Clinic, fewer than 5.*too few are left after cohort.age/,
