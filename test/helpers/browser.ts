@@ -3,8 +3,19 @@ import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { delimiter, join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { chromium, errors } from 'playwright-core'
+import { editOnLoad } from './edit-on-load.js'
 import { shared } from './shared.ts'
+import { isSpare, takeSpare } from './spare-devices.ts'
+
+export { handOn } from './spare-devices.ts'
+
+// Playwright soon looks for an element only twice a second, and has no setting for that.
+editOnLoad(
+  /\/playwright-core\/lib\/coreBundle\.js$/,
+  '[20, 50, 100, 100, 500]',
+  '[20, 50, 100, 150]',
+)
+const { chromium, errors } = await import('playwright-core')
 
 const AXE = readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8')
 export const PHONE = { width: 360, height: 740 }
@@ -21,7 +32,24 @@ const SHOWN_CHARACTERS = 600
 const SHOWN_WAIT_MS = 10_000
 /** Set it to a folder to keep a picture of every screen. */
 const SCREENSHOTS = process.env['STELE_SCREENSHOTS']
-const FLAGS = ['--disable-gpu', '--disable-quic', '--disable-background-networking']
+/** A page is short-lived, so only its hottest code is optimized, and no core is free for V8's own threads. */
+const V8_FLAGS = [
+  '--sparkplug',
+  '--invocation-count-for-maglev=2000',
+  '--invocation-count-for-osr=5000',
+  '--invocation-count-for-turbofan=60000',
+  '--min-semi-space-size=16',
+  '--no-concurrent-recompilation',
+  '--single-threaded-gc',
+  '--no-flush-bytecode',
+  '--no-memory-reducer',
+]
+const FLAGS = [
+  '--disable-gpu',
+  '--disable-quic',
+  '--disable-background-networking',
+  `--js-flags=${V8_FLAGS.join(' ')}`,
+]
 
 /** The first is Chromium without its own windows and menus, which starts with far less work. */
 const BROWSERS = ['chromium-headless-shell', 'chromium', 'chromium-browser', 'google-chrome']
@@ -89,37 +117,50 @@ const launch = shared(async (t) => {
   return browser
 })
 
-/** Returns a function that opens a page on a new device: a browser profile of its own. */
+async function newDevice(browser, options) {
+  const context = await browser.newContext({ reducedMotion: 'reduce', ...options })
+  context.setDefaultTimeout(WAIT_MS)
+  const page = await context.newPage()
+  explainTimeouts(page, (self) => self)
+  explainTimeouts(page.locator('main'), (locator) => locator.page())
+  page.on('pageerror', (error) => page.faults.push(error.stack))
+  page.on('console', (message) => {
+    if (/Content Security Policy|Trusted/.test(message.text())) page.faults.push(message.text())
+  })
+  context.on('request', (request) =>
+    page.sent.push(
+      `${request.url()} ${JSON.stringify(request.headers())} ${request.postData() ?? ''}`,
+    ),
+  )
+  page.on('websocket', (socket) =>
+    socket.on('framesent', ({ payload }) => page.sent.push(String(payload))),
+  )
+  return page
+}
+
+/**
+ * Returns a function that opens a page on a device with empty storage: a browser profile that no
+ * other page uses. It is a wiped one from `handOn`, unless there is none or `options` are given.
+ */
 export async function startBrowser(t) {
   const browser = await launch(t)
   t.teardown(async () => {
-    const pages = t.passing() ? [] : browser.contexts().flatMap((context) => context.pages())
+    const inUse = browser.contexts().filter((context) => !context.pages().some(isSpare))
+    const pages = t.passing() ? [] : inUse.flatMap((context) => context.pages())
     for (const page of pages)
       console.error(`${page.url()} showed:\n${await page.locator('body').innerText()}`, page.faults)
-    await Promise.all(browser.contexts().map((context) => context.close()))
+    await Promise.all(inUse.map((context) => context.close()))
   })
-  return async function openDevice(url, viewport = PHONE, options = {}) {
-    const context = await browser.newContext({ viewport, reducedMotion: 'reduce', ...options })
-    context.setDefaultTimeout(WAIT_MS)
-    const page = await context.newPage()
-    explainTimeouts(page, (self) => self)
-    explainTimeouts(page.locator('main'), (locator) => locator.page())
+  return async function openDevice(url, viewport = PHONE, options) {
+    const { origin } = new URL(url)
+    const spare = options === undefined ? takeSpare(origin) : undefined
+    await spare?.setViewportSize(viewport)
+    const page = spare ?? (await newDevice(browser, { viewport, ...options }))
+    page.firstOrigin = origin
     /** Uncaught errors and violations of the content security policy. */
     page.faults = []
     /** The URL, headers and body of every request, and every WebSocket frame sent. */
     page.sent = []
-    page.on('pageerror', (error) => page.faults.push(error.stack))
-    page.on('console', (message) => {
-      if (/Content Security Policy|Trusted/.test(message.text())) page.faults.push(message.text())
-    })
-    context.on('request', (request) =>
-      page.sent.push(
-        `${request.url()} ${JSON.stringify(request.headers())} ${request.postData() ?? ''}`,
-      ),
-    )
-    page.on('websocket', (socket) =>
-      socket.on('framesent', ({ payload }) => page.sent.push(String(payload))),
-    )
     await page.goto(url)
     return page
   }

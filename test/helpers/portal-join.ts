@@ -5,6 +5,7 @@ export const press = (page, name) => page.getByRole('button', { name, exact: tru
 /** Gives the page a fingerprint reader that always succeeds. */
 export async function addPasskeyDevice(page, { hasPrf = true } = {}) {
   const browser = await page.context().newCDPSession(page)
+  page.passkeyDevice = browser
   await browser.send('WebAuthn.enable')
   await browser.send('WebAuthn.addVirtualAuthenticator', {
     options: {

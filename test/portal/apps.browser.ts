@@ -4,7 +4,15 @@ import t from 'tap'
 import { appointRepresentative } from '../../client/actions/guardians.ts'
 import { fromHex, grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
 import { createInvitation, listSharing, saveSharing } from '../../client/portal/index.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/browser.ts'
 import { addPasskeyDevice, identify, joinWithPasskey } from '../helpers/portal-join.ts'
 import { press, unlockWithPasskey } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
@@ -79,7 +87,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await see(page, 'descifra estos registros para Lab Diary')
     await press(page, 'No permitir')
     t.match(await outcomeOn(page), 'access_denied')
-    await page.context().close()
+    await handOn(page)
   })
 
   await t.test('she stops a sharing as a representative, and while suspended', LONG, async (t) => {
@@ -132,7 +140,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     await checkScreen(t, page, 'kept-limits')
     await press(page, /^Remove the limits/)
     await see(page, 'The limits are removed')
-    await page.context().close()
+    await handOn(page)
   })
 
   await t.test('a clinician picks a patient, or launches from a chart', LONG, async (t) => {
@@ -199,7 +207,7 @@ t.test('applications', { timeout: 3 * LONG.timeout }, async (t) => {
     const row = await page.getByRole('row', { name: /From the patient/ }).innerText()
     t.match(row, '70.5')
     t.notMatch(row, '72', "apart from the hospital's weights")
-    await page.context().close()
+    await handOn(page)
   })
 
   await approvalRules(t, net)

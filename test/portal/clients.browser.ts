@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import t from 'tap'
 import { listFhirClients } from '../../client/portal/index.ts'
-import { checkScreen, DESKTOP, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, DESKTOP, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { newClientKeys, signInSystem } from '../helpers/fhir-clients.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -48,4 +48,5 @@ await t.test('an administrator manages a client', { timeout: 900_000 }, async (t
   await click('Remove', page.getByRole('dialog'))
   await row.getByText('Removed').waitFor()
   t.equal(await field('Secret').count(), 0)
+  await handOn(page)
 })

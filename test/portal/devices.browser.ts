@@ -12,7 +12,7 @@ import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { chartRow } from '../../primitives/calls/chart-row.ts'
 import { encode } from '../../primitives/codec.ts'
 import { createSigner, ed25519KeyId } from '../../primitives/signature.ts'
-import { checkScreen, goTo, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, handOn, signInAs, startBrowser } from '../helpers/browser.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { eventually } from '../helpers/dev.ts'
@@ -367,4 +367,5 @@ t.test('a patient and a carer use the portal and the commands', { ...LONG }, asy
   await sdk.revokeConsent(ben.client, consent)
   await shows('no longer shares device data', carer)
   t.strictSame([...page.faults, ...carer.faults], [])
+  await handOn(page, carer)
 })

@@ -2,7 +2,15 @@
 import t from 'tap'
 import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/browser.ts'
 import { newNumber, pid, resultOf, sendAll } from '../helpers/feed.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -84,4 +92,5 @@ await t.test('a held message, a merge and its undo', { timeout: 1_200_000 }, asy
   await press('Undo merge', dialog)
   await see(page, 'The merge is undone.')
   t.same(await values(), [1, 2, 3])
+  await handOn(page)
 })

@@ -20,7 +20,7 @@ import { getKeyChange } from '../../client/family/index.ts'
 import * as sdk from '../../client/portal/index.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import { checkScreen, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { ruleOf, termsOf } from '../helpers/consent-world.ts'
 import { bytes32, signerOf } from '../helpers/contract-world.ts'
 import {
@@ -324,7 +324,7 @@ t.test('a patient joins, adds a hospital and a device, and recovers', LONG, asyn
   await fresh.getByRole('button', { name: 'Remove from this device' }).click()
   await press(fresh, 'Remove')
   await see(fresh, 'You join by invitation')
-  await Promise.all([phone, laptop, fresh].map((page) => page.context().close()))
+  await Promise.all([phone.context().close(), handOn(laptop, fresh)])
 })
 
 t.test('a patient shuts out a lost device', LONG, (t) => shutOutSteps(t, net, openDevice))

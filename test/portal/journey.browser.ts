@@ -2,7 +2,15 @@
 // a read that the patient sees as it happens, a revocation and a refusal.
 import t from 'tap'
 import { generatePatientBundle } from '../../interop/fhir/generator.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  see,
+  signInAs,
+  startBrowser,
+} from '../helpers/browser.ts'
 import { addPasskeyDevice, joinWithPasskey, press } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -116,6 +124,8 @@ t.test(
       [office, phone, ward].flatMap((page) => page.faults),
       [],
     )
+
+    await handOn(office, ward)
 
     const cached = await phone.evaluate(async () => {
       await navigator.serviceWorker.ready

@@ -12,11 +12,17 @@ import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { checkScreen, goTo, signInAs, startBrowser, optionalMenuItems } from '../helpers/browser.ts'
+import {
+  checkScreen,
+  goTo,
+  handOn,
+  optionalMenuItems,
+  signInAs,
+  startBrowser,
+} from '../helpers/browser.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { spawnStele } from '../helpers/stele.ts'
-import { safetySteps } from './chart/safety-steps.ts'
 import { homeScriptBytes } from './loaded-scripts.ts'
 
 t.setTimeout(0)
@@ -108,7 +114,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
       await arrive(heading)
       await see(words)
     }
-    await page.context().close()
+    await handOn(page)
   })
 
   await t.test('shares, sees the read, changes and stops, by keyboard alone', LONG, async (t) => {
@@ -217,7 +223,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
       /penicillin/i,
       'Home marks only the sensitive',
     )
-    await own.context().close()
+    await handOn(own)
 
     const at = { member: 1, portal: net.gateway(1).portal }
     const terms = { identifier: { value: 'MRN-1001' }, purpose: 'TREAT', days: 7, message: '' }
@@ -237,7 +243,7 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
     await desk.getByRole('button', { name: 'Send request' }).click()
     await desk.getByText('Your request has reached').waitFor()
     await checkScreen(t, desk, 'ask')
-    await desk.context().close()
+    await handOn(desk)
     const waiting = () => listAccessRequests(ana.client, at, signal)
     await eventually(waiting, ({ length }) => length === 2)
 
@@ -379,5 +385,4 @@ t.test('a patient', { timeout: 1_800_000 }, async (t) => {
   await page.context().close()
   await stopAll()
   t.strictSame(await groups(), [], 'refusals and institutions can be stopped too')
-  await t.test('is told what is left out', LONG, (t) => safetySteps(t, net, openDevice))
 })

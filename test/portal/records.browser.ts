@@ -18,7 +18,7 @@ import {
 } from '../../client/index.ts'
 import { withImportPlan } from '../../institution/ingest/fhir-import-plan.ts'
 import { importFhir } from '../../institution/ingest/fhir-import.ts'
-import { checkScreen, goTo, see, signInAs, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, handOn, see, signInAs, startBrowser } from '../helpers/browser.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -348,7 +348,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await heading(doctor, 'Emergency access has ended').waitFor()
     t.notMatch(await shown(doctor), /Silva|Okafor|penicillin/)
     t.strictSame(doctor.faults, [])
-    await doctor.context().close()
+    await handOn(doctor)
   })
 
   await t.test('a researcher gets only the search', LONG, async (t) => {
@@ -452,7 +452,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     t.ok(await listed('that belong to it will go too'))
     await confirm()
     t.same(await lastErased(), letter)
-    await patient.context().close()
+    await handOn(patient)
   })
 
   await t.test('the commands list what goes with a letter', LONG, async (t) => {

@@ -4,7 +4,7 @@ import t from 'tap'
 import { mergeAccounts, mergedAccounts } from '../../client/index.ts'
 import { createInvitation } from '../../client/portal/index.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { checkScreen, goTo, see, startBrowser } from '../helpers/browser.ts'
+import { checkScreen, goTo, handOn, see, startBrowser } from '../helpers/browser.ts'
 import { addPasskeyDevice, identify, joinWithPasskey, press } from '../helpers/portal-join.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 
@@ -48,4 +48,5 @@ t.test('a second file', { timeout: 600_000 }, async (t) => {
   t.same((await mergedAccounts(client, from)).accounts, [into, from])
   await goTo(page, '/activity')
   await see(page, 'Your hospital joined your file')
+  await handOn(page)
 })

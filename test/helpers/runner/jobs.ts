@@ -76,10 +76,13 @@ const GROUPS = [
     ...['validator', 'hl7v2', 'ccda', 'clients', 'gateway'].map(
       (name) => `test/outside/${name}.interop.ts`,
     ),
+    'test/portal/left-out.browser.ts',
+    'test/portal/writing-rules.long.test.ts',
   ],
-  ['gateway/studies.long.test', 'portal/staff.browser'].map((name) => `test/${name}.ts`),
-  ['research', 'features'].map((name) => `test/portal/${name}.browser.ts`),
-  ['patient', 'records'].map((name) => `test/portal/${name}.browser.ts`),
+  ['gateway/studies.long.test', 'portal/patient.browser', 'portal/records.browser'].map(
+    (name) => `test/${name}.ts`,
+  ),
+  ['research', 'features', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
   ['gateway/payments', 'e2e/drugs-demo', 'gateway/crashes', 'gateway/round-kills'].map(
     (name) => `test/${name}.long.test.ts`,
   ),

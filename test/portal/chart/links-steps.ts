@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseHealthLink } from '../../../client/portal/index.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const press = (page, name) => page.getByRole('button', { name, exact: true }).click()
@@ -48,7 +48,8 @@ export async function linkSteps(t, net, openDevice) {
   await checkScreen(t, phone, 'link-code')
   await press(phone, 'Close')
 
-  const desk = await openDevice(link, DESKTOP)
+  // Options give the doctor a browser that has never loaded the portal.
+  const desk = await openDevice(link, DESKTOP, {})
   async function open(passcode, outcome) {
     await desk.getByLabel('Your name and workplace').fill('Dr Ito, Osaka')
     await desk.getByLabel('Passcode').fill(passcode)
@@ -100,5 +101,5 @@ export async function linkSteps(t, net, openDevice) {
     t.match(await desk.locator('.summary').innerText(), /penicillin[^]*anastrozole/i)
     await checkScreen(t, desk, 'viewer-example')
   })
-  await Promise.all([phone, desk].map((page) => page.context().close()))
+  await Promise.all([handOn(phone), desk.context().close()])
 }

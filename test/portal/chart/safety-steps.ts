@@ -9,8 +9,9 @@ import { importFhir } from '../../../institution/ingest/fhir-import.ts'
 import { IMPORTER } from '../../../institution/charts/record-lookup.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo } from '../../helpers/browser.ts'
+import { checkScreen, goTo, handOn } from '../../helpers/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
+import { enrolPhysician } from '../../helpers/physician.ts'
 import { addPasskeyDevice, identify, keepRecoveryCode, press } from '../../helpers/portal-join.ts'
 
 const note = (id, contentType, text) => ({
@@ -29,7 +30,7 @@ const drug = (id, text, status) => ({
 })
 
 export async function safetySteps(t, net, openDevice) {
-  const [rao, castellano] = await Promise.all(['rao', 'castellano'].map(net.person))
+  const [rao, stranger] = await Promise.all([net.person('rao'), enrolPhysician(net, 2)])
   const { portal } = net.gateway()
   const invitee = { kind: 'patient', name: 'Una Vesely', birthDate: '1969-02-11' }
   const invited = await createInvitation(net.institution(1).client, { member: 1, portal }, invitee)
@@ -106,8 +107,8 @@ export async function safetySteps(t, net, openDevice) {
   await confirm()
   t.equal(await reads(), 'now scan ssri', 'a change starts from what was included')
 
-  await breakGlass(castellano.client, { subjects: [subject], details })
-  const inEmergency = () => reads(castellano, { purpose: 'BTG', capacity: 'emergency' })
+  await breakGlass(stranger.client, { subjects: [subject], details })
+  const inEmergency = () => reads(stranger, { purpose: 'BTG', capacity: 'emergency' })
   t.equal(await inEmergency(), '', 'she refused when she joined')
   await goTo(page, '/emergency')
   await allergies.check()
@@ -155,5 +156,5 @@ export async function safetySteps(t, net, openDevice) {
   await press(page, 'Yes, stop sharing')
   await see('You have stopped sharing with Dr Rao')
   await t.rejects(reads(), { code: 'CLIENT_ACCESS_DENIED' })
-  await page.context().close()
+  await handOn(page)
 }

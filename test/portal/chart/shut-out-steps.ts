@@ -6,7 +6,7 @@ import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../client/portal/index.ts'
 import { keepsKey } from '../../../gateway/portal/invitations/wallet-copies.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo, see } from '../../helpers/browser.ts'
+import { checkScreen, goTo, handOn, see } from '../../helpers/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { addPasskeyDevice, press, unlockWithPasskey } from '../../helpers/portal-join.ts'
 
@@ -195,5 +195,5 @@ export async function shutOutSteps(t, net, openDevice) {
   // Later files share this network, and count the doctor's patients.
   for (const { id } of await stele.listConsents(own))
     await stele.revokeConsent(own, stele.fromHex(id))
-  await Promise.all([phone, tablet].map((page) => page.context().close()))
+  await handOn(phone, tablet)
 }

@@ -40,7 +40,7 @@ export async function spanishSteps(t, network, openDevice) {
     { member: 1, portal },
     invitee,
   )
-  const phone = await openDevice(link)
+  const phone = await openDevice(link, PHONE, { locale: 'en-US' })
   await see(phone, 'Your date of birth')
   t.notMatch(scriptsOf(phone.sent).join(), 'Red de prueba', 'an English reader loads no Spanish')
   await press(phone, 'Español')

@@ -1,6 +1,6 @@
 // A note, a scan, a patient's own document, and a report with its answer, on the sample network.
 import { grantConsentEverywhere } from '../../../client/index.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 
 const NOTE = 'Rash on the <b>left</b> arm.\nCream, 25 µg.'
 const PNG = Buffer.from(
@@ -17,10 +17,8 @@ const attach = (page, name, buffer) =>
 /** `network` is from `startSampleNetwork`, and `openDevice` from `startBrowser`. */
 export async function writingSteps(t, network, openDevice) {
   const ana = await network.person('ana')
-  const pages = []
   async function open(name, member, path, viewport) {
     const page = await openDevice(network.gateway(member).portal, viewport)
-    pages.push(page)
     await signInAs(page, name, path)
     return page
   }
@@ -38,7 +36,9 @@ export async function writingSteps(t, network, openDevice) {
     await page.getByRole('link', { name: 'Add a note' }).click()
     return page
   }
-  await see(await startNote('rao', 'Dr Rao', 2), 'names no patient of Lakeside Clinic')
+  const stranger = await startNote('rao', 'Dr Rao', 2)
+  await see(stranger, 'names no patient of Lakeside Clinic')
+  await handOn(stranger)
 
   const doctor = await startNote('castellano', 'Dr Castellano', 3)
   await field(doctor, 'Title').fill('Skin check')
@@ -85,6 +85,7 @@ export async function writingSteps(t, network, openDevice) {
   await checkScreen(t, office, 'write-withdraw')
   await press(office.getByRole('dialog'), 'Withdraw')
   await see(office, 'The document is withdrawn.')
+  await handOn(office)
 
   const phone = await open('Ana Silva', 1, '/upload')
   await field(phone, 'Title').fill('Letter from Lisbon')
@@ -130,5 +131,5 @@ export async function writingSteps(t, network, openDevice) {
   await phone.getByRole('link', { name: 'See my reports' }).click()
   await see(phone, 'The doctor will write it again.')
   await checkScreen(t, phone, 'corrections')
-  await Promise.all(pages.map((page) => page.context().close()))
+  await handOn(doctor, phone, officer)
 }

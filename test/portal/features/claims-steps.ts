@@ -1,7 +1,7 @@
 // A claim through the portal: the hospital submits, the patient consents and disputes, the payer pays.
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { readClaimFile } from '../../../interop/claims/read.ts'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/claims')
@@ -82,5 +82,5 @@ export async function claimSteps(t, network, openDevice) {
   t.equal(readClaimFile(readFileSync(await saved.path())).remittances[0].total, 75_15)
   await open(phone, 'Bills')
   await see(phone, 'says that the bill is right')
-  await Promise.all([phone, hospital, payer].map((page) => page.context().close()))
+  await handOn(phone, hospital, payer)
 }

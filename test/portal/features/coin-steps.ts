@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { addVolunteers } from '../../../cli/demo/volunteers.ts'
 import { grantConsent } from '../../../client/actions/consent.ts'
 import * as api from '../../../client/portal/index.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { eventually } from '../../helpers/dev.ts'
 
 const STUDY = {
@@ -101,5 +101,5 @@ export async function coinSteps(t, network, openDevice) {
       'release,Lakeside Clinic,900,0,7100',
     ],
   )
-  await Promise.all([phone, office].map((page) => page.context().close()))
+  await handOn(phone, office)
 }

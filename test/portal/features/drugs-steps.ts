@@ -2,7 +2,14 @@
 import { readFileSync } from 'node:fs'
 import { captureEvents, dispenseDrug, recallLot } from '../../../client/portal/index.ts'
 import { registerProduct, setReorderLevel } from '../../../client/portal/index.ts'
-import { checkScreen, DESKTOP, goTo, signInAs, optionalMenuItems } from '../../helpers/browser.ts'
+import {
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  optionalMenuItems,
+  signInAs,
+} from '../../helpers/browser.ts'
 
 const gtin = '09521004000014'
 const REASON = 'Some vials have <b>glass</b> in them.'
@@ -66,5 +73,5 @@ export async function drugSteps(t, network, openDevice) {
   await check(office, 'DataMatrix', `(01)${gtin}(21)B1`, 'Genuine.')
   t.equal(await office.getByRole('row', { name: 'Only for its trading partners' }).count(), 5)
   await checkScreen(t, office, 'drugs')
-  await Promise.all([phone, office].map((page) => page.context().close()))
+  await handOn(phone, office)
 }

@@ -13,7 +13,7 @@ import {
 } from '../../../client/portal/index.ts'
 import { addRecentResult } from '../../../examples/anonymous/proof-steps.ts'
 import { toHex } from '../../../primitives/bytes.ts'
-import { checkScreen, DESKTOP, goTo, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, signInAs } from '../../helpers/browser.ts'
 
 const see = (page, words) => page.getByText(words).first().waitFor()
 const press = (page, name) => page.getByRole('button', { name }).click()
@@ -116,7 +116,7 @@ export async function proofsSteps(t, network, openDevice) {
   await goTo(office, new URL(await linkOn(phone)).hash.slice(1))
   await see(office, 'Aged 65 or over')
   t.strictSame([...phone.faults, ...office.faults], [])
-  await Promise.all([phone, office].map((page) => page.context().close()))
+  await handOn(phone, office)
   await sdkSteps(t, network, shown, ben)
 }
 

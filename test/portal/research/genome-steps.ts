@@ -1,6 +1,6 @@
 // A patient sees the limits from their form, changes them, and the Beacon follows.
 import { importGenomes } from '../../../institution/genomics/genome-import.ts'
-import { checkScreen, goTo, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, goTo, handOn, signInAs } from '../../helpers/browser.ts'
 
 const VCF = [
   '##fileformat=VCFv4.3',
@@ -47,5 +47,5 @@ export async function genomeSteps(t, network, openDevice) {
   t.notOk(await page.getByLabel('Not to make money').isChecked())
   t.ok(await page.getByLabel('Only until').isChecked(), 'the time limit from the form stays')
   t.strictSame(page.faults, [])
-  await page.context().close()
+  await handOn(page)
 }

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { parse } from 'csv-parse/sync'
 import { addVolunteers, volunteersOf } from '../../../cli/demo/volunteers.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { fitModel, requestModel } from './model-steps.ts'
 
 const VOLUNTEERS = 4
@@ -82,13 +82,15 @@ async function buildSurvival(t, page) {
 }
 
 export async function studySteps(t, net, openDevice) {
-  await addVolunteers(net.network.directory, VOLUNTEERS)
   const open = async (member, name, path) => {
     const page = await openDevice(net.gateway(member).portal, DESKTOP)
     await signInAs(page, name, path)
     return page
   }
-  const ben = await open(1, 'Ben Okafor', '/research')
+  const [ben] = await Promise.all([
+    open(1, 'Ben Okafor', '/research'),
+    addVolunteers(net.network.directory, VOLUNTEERS),
+  ])
   await tick(ben, /Use my data in studies/)
   await ben.getByRole('checkbox', { name: /Use my data in studies/, checked: true }).waitFor()
   for (const checked of [true, false]) {
@@ -203,5 +205,5 @@ export async function studySteps(t, net, openDevice) {
     'and is 5-anonymous',
   )
   await fitModel(t, net, researcher, stewards)
-  await Promise.all([ben, researcher, ...stewards].map((page) => page.context().close()))
+  await handOn(ben, researcher, ...stewards)
 }

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
 import { saveContext } from '../../../cli/demo/sample-context.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/trial')
@@ -94,5 +94,5 @@ export async function trialSteps(t, network, openDevice) {
   t.match(await row('misread diary'), /Changed: hours[^]*Edited/)
   await checkScreen(t, office, 'trial-report')
   t.strictSame(phone.faults, [])
-  await Promise.all([phone, office].map((page) => page.context().close()))
+  await handOn(phone, office)
 }

@@ -2,16 +2,21 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { summaryOf } from '../../../cli/support/chart-text.ts'
-import * as stele from '../../../client/index.ts'
-import * as api from '../../../client/portal/index.ts'
-import { bySize } from '../../helpers/size.ts'
+import t from 'tap'
+import { summaryOf } from '../../cli/support/chart-text.ts'
+import * as stele from '../../client/index.ts'
+import * as api from '../../client/portal/index.ts'
+import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { bySize } from '../helpers/size.ts'
+import { newPerson } from './apps/scene.ts'
 
+t.setTimeout(0)
 const { toHex, fromHex } = stele
 const FORBIDDEN = { code: 'GATEWAY_FORBIDDEN' }
 const SCAN_BYTES = bySize({ usual: 5_000_000, full: api.DOCUMENT_LIMITS.bytesMax })
 
-export async function writingRules(t, network) {
+t.test('the rules on documents and reports', { timeout: 600_000 }, async (t) => {
+  const network = await startSampleNetwork(t, { members: 2 })
   const { chain, transport } = network
   const { client: hospital, door } = network.institution(1)
   const at = { member: 1, portal: network.gateway(1).portal }
@@ -27,7 +32,11 @@ export async function writingRules(t, network) {
       client: stele.createClient({ chain, transport, account: wallet.account(0) }),
     }
   }
-  const [eva, nurse] = await Promise.all(['patient', 'clinician'].map(enrol))
+  const [eva, nurse, elsewhere] = await Promise.all([
+    enrol('patient'),
+    enrol('clinician'),
+    newPerson(network, 'patient', [2]),
+  ])
   const [ana, rao, adler, weber] = await Promise.all(
     ['ana', 'rao', 'adler', 'weber'].map(network.person),
   )
@@ -58,7 +67,7 @@ export async function writingRules(t, network) {
   for (const who of [rao, adler, eva]) await t.rejects(add(who), FORBIDDEN)
   for (const who of [nurse, adler, ana])
     await t.rejects(add(who, { ...paper, kind: 'own' }), FORBIDDEN)
-  for (const id of [ana.wallet.account(1).id, hospital.signer().id, nurse.id])
+  for (const id of [elsewhere.client.signer().id, hospital.signer().id, nurse.id])
     await t.rejects(add(nurse, { patient: toHex(id) }), { code: 'DOCUMENT_NO_CHART' })
   const find = (text, birthDate = '1984-06-02') =>
     api.findDocumentPatients(nurse.client, at, { text, birthDate })
@@ -177,4 +186,4 @@ export async function writingRules(t, network) {
   await t.rejects(add(nurse, { id: '3' }), { code: 'DOCUMENT_NO_CHART' })
   await certify('licence', 'lapsed')
   await t.rejects(find('MRN-1001'), { details: { barred: 'licence' } })
-}
+})
