@@ -1,3 +1,4 @@
+import { once } from 'node:events'
 import { explain } from '../../cli/support/output.ts'
 import type { NemesisCluster } from './cluster.ts'
 import type { Disturbance } from './mesh.ts'
@@ -56,7 +57,7 @@ export class FaultRunner {
         await pause(fault.forMs, signal)
         return this.#cluster.resume(victim!)
       }
-      case 'disk': return this.#fillDisk(told)
+      case 'disk': return this.#fillDisk(told, signal)
       default: {
         const victims = 'victim' in fault ? await this.#places([fault.victim]) : []
         told(`${faultText(fault)}${victims.length > 0 ? ` (${names(victims)})` : ''} for ${fault.forMs} ms`)
@@ -80,7 +81,7 @@ export class FaultRunner {
     await Promise.all(nodes.map((node) => this.#cluster.startNode(node).catch((error: unknown) => this.#log.violation(`node ${node + 1} did not start again: ${explain(error)}`))))
   }
 
-  async #fillDisk(told: (text: string) => void): Promise<void> {
+  async #fillDisk(told: (text: string) => void, signal: AbortSignal): Promise<void> {
     const { disk, diskNode } = this.#cluster
     if (disk === undefined || !this.#cluster.isUp(diskNode)) return told('the node with the small disk is down: its disk is not filled now')
     if (this.#isFull) return told('the small disk is full already')
@@ -88,10 +89,12 @@ export class FaultRunner {
     const ends = this.#cluster.endsOfFullDisk(diskNode, FULL_DISK_MS)
     this.#isFull = true
     disk.fill()
-    const code = await ends
+    // Ctrl-C stops the clients, and a node that writes nothing never meets its full disk.
+    const code = await Promise.race([ends, once(signal, 'abort').then(() => undefined)])
     const lastWords = this.#cluster.lastWords(diskNode)
     disk.free()
     this.#isFull = false
+    if (signal.aborted) return
     if (code === 'killed') return told(`node ${diskNode + 1} was killed before it met its full disk`)
     if (code === undefined) return this.#log.violation(`node ${diskNode + 1} went on for ${FULL_DISK_MS} ms with a full disk`)
     told(`node ${diskNode + 1} ended with ${code}: ${lastWords}`)
