@@ -76,7 +76,7 @@ export async function createCluster(directory: string, count: number, options: {
     async startNode(i, join) {
       if (join === undefined) stopped = false
       const { config: path, folder } = files.members[i]!
-      const config = { ...loadConfig(path), consensus: options.consensus ?? FAST, ...options.config }
+      const config = { ...loadConfig(path), ledger: LEAN.ledger, consensus: options.consensus ?? FAST, ...options.config }
       const keys = await readKeys(`${folder}/node.json`, 'node', passphrases[i]!)
       if (stopped && join !== undefined) throw new SteleError({ code: 'NODE_STOPPING', message: 'the cluster is stopping' })
       const fileSystem = options.fileSystemOf?.(i)

@@ -31,8 +31,11 @@ t.test('read index through driver, applier and port', async (t) => {
   }
   const left = cluster.nodes.findIndex((node) => node === leader)
   await Promise.all([0, 1, 2].filter((i) => i !== left).map((i) => cluster.stopNode(i)))
-  await t.rejects(new NodeReads(leader).linearizable(signal), { code: 'NO_LEADER', retryable: true }, 'alone it does not know what is committed')
   const { height } = leader.parts.world
+  const refused = { code: 'NO_LEADER', retryable: true }
+  await Promise.all([
+    t.rejects(new NodeReads(leader).linearizable(signal), refused, 'alone it does not know what is committed'),
+    t.rejects(new NodeReads(leader).linearizable(signal, height + 1), { code: 'NO_LEADER' }),
+  ])
   await t.resolves(new NodeReads(leader).linearizable(signal, height), 'a height that it has needs no quorum')
-  await t.rejects(new NodeReads(leader).linearizable(signal, height + 1), { code: 'NO_LEADER' })
 })

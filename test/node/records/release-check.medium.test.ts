@@ -8,6 +8,9 @@ import { bytes32, sectionOf, tagOf } from '../../helpers/contract-world.ts'
 import type { Actor } from '../../helpers/contract-world.ts'
 import { ReleaseScene } from '../../helpers/release-scene.ts'
 
+// The cases share no nodes and mostly wait, so they run side by side.
+t.jobs = 4
+
 const record = bytes32('record')
 
 t.test('whoever may write for a patient cannot open, under labels of its own, what the patient\'s institution was about to register', async (t) => {
