@@ -58,7 +58,7 @@ t.test('a node with a damaged block stays up, says which height, serves nothing,
   await flipBlock(3)
   const height = await write(0)
   t.ok(height > 6, 'the others go on')
-  await Promise.all([processes.stopNode(0), processes.stopNode(1)])
+  await Promise.all([processes.haltNode(0), processes.haltNode(1)])
   for (const attempt of [1, 2]) {
     const started = startSick()
     const { status, text } = await eventually(readiness, (answer) => answer.text.includes('repair'), 60_000)
@@ -105,7 +105,7 @@ t.test('damage met while running: nothing wrong is served, and the same process 
 
 t.test('SIGTERM ends a node in repair mode with exit code 0', async (t) => {
   await flipBlock(4)
-  await Promise.all([processes.stopNode(0), processes.stopNode(1)])
+  await Promise.all([processes.haltNode(0), processes.haltNode(1)])
   const started = startSick()
   await eventually(readiness, (answer) => answer.text.includes('repair'))
   const exit = gone(started)

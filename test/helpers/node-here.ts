@@ -1,11 +1,12 @@
 // A whole node in this process, for a test that sends it no signal. It serves its usual ports.
+import { randomInt } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { readGenesis } from '../../host/genesis-file.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { loadConfig } from '../../node/config/config.ts'
 import { NodeProcess } from '../../node/node-process.ts'
-import { LEAN } from './cluster.ts'
+import { LEAN, until } from './cluster.ts'
 import { warningLogger } from './warning-logger.ts'
 
 /** The nodes share one event loop, so a burst of work must not look like a lost leader. */
@@ -39,4 +40,18 @@ export async function startNodeHere(path, logger = warningLogger(dirname(path), 
       return running.stop()
     },
   }
+}
+
+/**
+ * Spares a new network of `count` nodes its first election timeout. `here` holds the parts of those
+ * in this process. If the campaign fails, that timeout still brings a leader.
+ */
+export async function electAtOnce(here, count) {
+  // A node follows nobody until it knows the members.
+  const isReady = ({ network, rosterPursuit }) =>
+    network.raft.reachable().length >= count - 1 && rosterPursuit.knowsMembers
+  await until(() => here.every(isReady))
+  const hasLeader = ({ driver }) => driver.status.leader !== 0
+  if (!here.every(hasLeader)) here[randomInt(here.length)].driver.campaign()
+  await until(() => here.every(hasLeader))
 }

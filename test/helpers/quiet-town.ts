@@ -2,7 +2,7 @@
 import { join } from 'node:path'
 import { Town } from '../../examples/reconfigure/town.ts'
 import { eventually } from './dev.ts'
-import { startNodeHere } from './node-here.ts'
+import { electAtOnce, startNodeHere } from './node-here.ts'
 import { createQuietNetwork, slowHeartbeat } from './quiet-network.ts'
 
 export class QuietTown extends Town {
@@ -27,6 +27,8 @@ export class QuietTown extends Town {
       this.posts.push({ member, node: member, name, folder, config, custodian, governance })
     }
     await Promise.all(this.posts.map((post) => this.boot(post)))
+    const here = this.posts.flatMap(({ child }) => child.parts ?? [])
+    await electAtOnce(here, count)
   }
 
   async boot(post) {
@@ -34,8 +36,8 @@ export class QuietTown extends Town {
       await slowHeartbeat(post.config)
       return super.boot(post)
     }
-    const { rpc, metrics, stop, halt } = await startNodeHere(post.config)
-    post.child = { ready: { rpc, metrics }, stop, halt }
+    const { rpc, metrics, parts, stop, halt } = await startNodeHere(post.config)
+    post.child = { ready: { rpc, metrics }, parts, stop, halt }
     post.rpc = rpc
   }
 

@@ -1,6 +1,5 @@
 // Whole nodes with their vaults and RPC servers in this process, so that a test can reach inside them.
 // They also cost less than processes, because they load and optimize their code once.
-import { randomInt } from 'node:crypto'
 import { appendFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
@@ -12,7 +11,7 @@ import { silentLogger } from '../../primitives/ports.ts'
 import { holderKeys } from '../../privacy/packs/share-messages.ts'
 import { until } from './cluster.ts'
 import { callRpc, eventually, institutionsOf } from './dev.ts'
-import { startNodeHere } from './node-here.ts'
+import { electAtOnce, startNodeHere } from './node-here.ts'
 import { createQuietNetwork } from './quiet-network.ts'
 
 const NAMES = ['hospital-a', 'clinic-b', 'lab-c', 'institute-d']
@@ -74,11 +73,7 @@ export async function startServingNodes(
   const processes = () => live().filter(({ child }) => child !== undefined)
 
   await Promise.all(members.map((_, i) => start(i)))
-  await until(() => here().every(({ network }) => network.raft.reachable().length >= count - 1))
-  const isLed = () => here().every(({ driver }) => driver.status.leader !== 0)
-  // This spares the first election timeout. If it fails, that timeout still brings a leader.
-  if (!isLed()) here()[randomInt(here().length)].driver.campaign()
-  await until(isLed)
+  await electAtOnce(here(), count)
 
   return {
     genesis: join(directory, 'genesis.json'),
@@ -95,6 +90,11 @@ export async function startServingNodes(
     async stopNode(i) {
       running.delete(i)
       await nodes[i].stop()
+    },
+    /** The same without handing the lead over, for when no successor is left. */
+    async haltNode(i) {
+      running.delete(i)
+      await nodes[i].halt()
     },
     /** The node runs where it first did, unless `isApart` says otherwise. */
     restart: start,
