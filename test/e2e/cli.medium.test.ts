@@ -1,10 +1,12 @@
 // Goal: a person or a script runs the network from the command line alone, and exit codes tell what happened.
-// Method: one network of real processes for all cases. At full size it starts `stele` for each command, as a shell would; otherwise it calls `runCli` in one process.
+// Method: one network for all cases. At full size each node and each command is a process. Otherwise the nodes run
+// in this process, and the commands share another.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { startQuietProcesses } from '../helpers/quiet-network.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 import { enrolmentOf } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
@@ -27,7 +29,8 @@ const directory = shortFolder(t)
 const shell = new CommandLine(directory)
 t.teardown(() => shell.stop())
 const run = bySize({ usual: (...args: string[]) => shell.run(...args), full: (...args: string[]) => spawnStele(args, { cwd: directory }) })
-const network = await startQuietProcesses(join(directory, 'network'), 3)
+const start = bySize({ usual: servingNodes(), full: startQuietProcesses })
+const network = await start(join(directory, 'network'), 3)
 t.teardown(() => network.stop())
 const rpc = (i: number): string[] => ['--rpc', network.nodes[i]!.rpc]
 

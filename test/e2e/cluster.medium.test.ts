@@ -10,9 +10,10 @@ import { callRpc, eventually, startProcesses } from '../helpers/dev.ts'
 import type { ClusterStatus } from '../../rpc/shapes/cluster.ts'
 import type { ProcessCluster } from '../helpers/dev.ts'
 import { enrolmentOf } from '../helpers/calls.ts'
+import { testDirectory } from '../helpers/directory.ts'
 
 const NODES = 4
-const processes: ProcessCluster = await startProcesses(t.testdir(), NODES)
+const processes: ProcessCluster = await startProcesses(testDirectory(t), NODES)
 t.teardown(() => processes.stop())
 
 /** Ids of all transactions that a node reported as committed. */

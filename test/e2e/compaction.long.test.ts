@@ -40,8 +40,11 @@ import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { watchRemnants } from '../helpers/remnants.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { hurryTasks, shortenRecoveryDelay } from '../helpers/short-waits.ts'
 
 t.setTimeout(590_000)
+shortenRecoveryDelay(t)
+hurryTasks(t, /^small packs/)
 
 const folder = join(shortFolder(t), 'network')
 const start = (_directory, count) =>
@@ -154,7 +157,9 @@ async function importedChart() {
   for (let from = 0; from < 640; from += 64) await write(from, 64)
   const args = { subject, volumeBytes: 4096 }
   await sdk.sendAndWait(hospital, { contract: 'charts', call: 'advanceIndex', args })
-  return { subject, write }
+  const [{ pack }] = (await sdk.getChartLog(hospital, subject)).chart.entries
+  const stateOf = (reader) => reader.get(compactions, reader.get(moves, pack.pack).pack).state
+  return { subject, write, compactionState: () => proven(stateOf) }
 }
 
 const keyOf = ({ pack, slot }) =>
@@ -182,10 +187,12 @@ async function copiesOf(...entries) {
 }
 
 const [halfMade, foreign, byHand] = await Promise.all([1, 2, 3].map(() => chartOf(3, 2)))
+// Both are compacted at the start, so that their delays pass together.
+const imported = await importedChart()
 const full = await chartOf(8, 64)
-let imported
 
 t.test('the custodian compacts by itself, and an erasure takes both copies', async (t) => {
+  await eventually(imported.compactionState, (state) => ['active', 'final'].includes(state))
   await eventually(full.compaction, ({ state }) => state === 'active')
   await killCustodian()
   await full.readsWhole(t, 1)
@@ -270,8 +277,6 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
     args: { dealings: [{ pack, dealing }] },
   })
   custodian = await startCustodian()
-  // For the next tests, so that both delays pass together.
-  imported = await importedChart()
   await eventually(full.compaction, ({ state }) => state === 'final')
   await eventually(
     () => proven((reader) => reader.get(dealings, pack)),
@@ -298,9 +303,7 @@ t.test('after the delay, the compacted pack alone is repaired, read and erased',
 })
 
 t.test('a study reads a compacted chart of volumes', async (t) => {
-  const [{ pack }] = (await sdk.getChartLog(hospital, imported.subject)).chart.entries
-  const stateOf = (reader) => reader.get(compactions, reader.get(moves, pack.pack).pack).state
-  await eventually(async () => (await proven(stateOf)) === 'final', Boolean)
+  await eventually(imported.compactionState, (state) => state === 'final')
   const has = (name) => ({ name, kind: 'presence', codes: [`urn:example|${name}`] })
   const columns = [{ name: 'sex', kind: 'sex' }, ...['from0', 'from576', 'absent'].map(has)]
   const study = JSON.stringify({ name: 'a', title: 'A', description: 'A', sites: [1], columns })

@@ -28,8 +28,10 @@ import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { callRpc, eventually } from '../helpers/dev.ts'
 import { passphraseOf } from '../helpers/institutions.ts'
 import { QuietTown } from '../helpers/quiet-town.ts'
+import { shortenRecoveryDelay } from '../helpers/short-waits.ts'
 
 t.setTimeout(290_000)
+shortenRecoveryDelay(t)
 delete process.env['NODE_OPTIONS']
 
 const custodians = new Map()

@@ -22,13 +22,13 @@ import { shortFolder } from '../helpers/custodian-door.ts'
 import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { hurryTasks, override } from '../helpers/short-waits.ts'
 
 t.setTimeout(290_000)
 
 // The tests only wait this delay out. Both nodes run in this process, so they agree on it.
-const { developmentFixedDelayMs } = PETITION_TIMES
-PETITION_TIMES.developmentFixedDelayMs = 2_000n
-t.teardown(() => Object.assign(PETITION_TIMES, { developmentFixedDelayMs }))
+override(t, PETITION_TIMES, { developmentFixedDelayMs: 1_000n })
+hurryTasks(t, /^requests for tag keys/, /^the node could not be watched/)
 
 const PASSPHRASE = 'correct horse battery staple'
 const WRONG = '0000-0000-0000-0000-0000-0000'

@@ -25,8 +25,10 @@ import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { storeFirstPack } from '../helpers/first-pack.ts'
 import { servingNodes } from '../helpers/serving-nodes.ts'
+import { shortenRecoveryDelay } from '../helpers/short-waits.ts'
 
 t.setTimeout(0)
+shortenRecoveryDelay(t)
 const SLOW = { timeout: 600_000 }
 const directory = shortFolder(t)
 const network = await servingNodes({ apart: [2] })(directory, 3)

@@ -16,9 +16,11 @@ import { idInChart, LABEL_KINDS } from '../../primitives/calls/pack-labels.ts'
 import { poll } from '../../primitives/retry.ts'
 import { convert, message, obr, obx } from '../helpers/hl7v2.ts'
 import { startSearchScene } from '../helpers/search-scene.ts'
+import { hurryTasks } from '../helpers/short-waits.ts'
 
 t.test('results are stored, corrected and never rolled back', async (t) => {
-  const { directory, enrol, importFile, hospitals } = await startSearchScene(t)
+  hurryTasks(t, /^stored records could not be linked/, /^erasures/, /could not be watched/)
+  const { directory, enrol, importFile, hospitals } = await startSearchScene(t, { members: 1 })
   const patient = await enrol(1, 'patient')
   const put = (text) => {
     writeFileSync(join(directory, 'feed.hl7'), text)

@@ -138,14 +138,15 @@ await t.test(
         .sort()
     const asked = { subject, purpose: 'TREAT', details: DETAILS }
     const options = { partial: true, keyWaitMs: 1_000 }
-    t.same(seen(await readChart(doctor.client, asked, options)), expected('N'))
-    t.same(
-      seen(await readChart(patient.client, { ...asked, purpose: 'PATRQT' }, options)),
-      expected('NV'),
-    )
-    await t.rejects(readChart(doctor.client, asked, { keyWaitMs: 0 }), {
-      code: /SHARES_TOO_FEW|VAULT_NOT_FOUND/,
-    })
+    const [permitted, own] = await Promise.all([
+      readChart(doctor.client, asked, options),
+      readChart(patient.client, { ...asked, purpose: 'PATRQT' }, options),
+      t.rejects(readChart(doctor.client, asked, { keyWaitMs: 0 }), {
+        code: /SHARES_TOO_FEW|VAULT_NOT_FOUND/,
+      }),
+    ])
+    t.same(seen(permitted), expected('N'))
+    t.same(seen(own), expected('NV'))
     const emergency = await breakGlass(
       doctor.client,
       { subjects: [subject], details: DETAILS },
@@ -274,7 +275,8 @@ async function sendAgain(t, patients) {
     '--reason',
     'duplicate',
   )
-  for (const each of patients) t.same(await contentOf(each), each.whole, each.name)
+  const contents = await Promise.all(patients.map(contentOf))
+  for (const [at, { whole, name }] of patients.entries()) t.same(contents[at], whole, name)
   const ids = patients.map(({ id }) => id)
   t.same(
     (await losses()).filter((each) => ids.includes(each.subject)),
@@ -325,35 +327,30 @@ await t.test(
     ]
     for (const pack of gone) await net.destroy(pack, 'shares')
 
+    // Each read waits for the missing shares, so they are sent together.
     async function checkReads(member, warning) {
-      for (const path of [
-        `Observation?patient=${id}`,
-        `Patient/${id}/$everything`,
-        `Condition?patient=${id}`,
-      ]) {
-        const { status, json, text } = await net.fhir(member, 'GET', path)
+      const get = (path) => net.fhir(member, 'GET', path)
+      async function checkList(path, expected) {
+        const { status, json, text } = await get(path)
         t.match({ status, text }, { status: 200, text: warning }, path)
-        t.same(
-          json.entry.flatMap(({ resource }) => resource.valueQuantity?.value ?? []),
-          path.startsWith('Condition') ? [] : [7],
-        )
+        const values = json.entry.flatMap(({ resource }) => resource.valueQuantity?.value ?? [])
+        t.same(values, expected)
       }
-      t.match(await net.fhir(member, 'GET', `Patient/${id}/$summary`), {
-        status: 200,
-        text: warning,
-      })
-      t.match((await net.fhir(member, 'GET', `Patient/${id}`)).headers.get('warning'), /missing/)
+      const [summarized, read] = await Promise.all([
+        get(`Patient/${id}/$summary`),
+        get(`Patient/${id}`),
+        checkList(`Observation?patient=${id}`, [7]),
+        checkList(`Patient/${id}/$everything`, [7]),
+        checkList(`Condition?patient=${id}`, []),
+      ])
+      t.match(summarized, { status: 200, text: warning })
+      t.match(read.headers.get('warning'), /missing/)
     }
-    await checkReads(2, /1 permitted records could not be read/)
-
     const narrow = { authorization: `Bearer ${net.narrowToken}` }
-    const { text: uncounted } = await net.fhir(
-      2,
-      'GET',
-      `Condition?patient=${id}`,
-      undefined,
-      narrow,
-    )
+    const [{ text: uncounted }] = await Promise.all([
+      net.fhir(2, 'GET', `Condition?patient=${id}`, undefined, narrow),
+      checkReads(2, /1 permitted records could not be read/),
+    ])
     t.match(uncounted, /"records could not be read/, 'a token for one type gets no count')
 
     // As in a restore, the node in the configuration does not run yet.

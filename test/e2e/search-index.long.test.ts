@@ -33,8 +33,10 @@ import { Segment, termInput, tokenOf } from '../../privacy/search/segment.ts'
 import { parseTerm } from '../../privacy/search/terms.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startImportScene } from '../helpers/import-scene.ts'
+import { hurryTasks } from '../helpers/short-waits.ts'
 
 t.setTimeout(290_000)
+hurryTasks(t, /search index could not be (?:updated|reported)/, /^the search keys/)
 const scene = await startImportScene(t, { members: 2 })
 const { client, door } = scene.hospital
 const config = loadCustodianConfig(scene.config)
@@ -177,19 +179,6 @@ t.test('after a crash, it indexes what was not flushed, and segments that it los
   t.same((await postings('type', 'Observation')).sort(), ['ana 2', 'ben 1', 'ben 1'])
 })
 
-t.test('a holder that lost its shares gets new ones, and the segments stay', async (t) => {
-  const before = await published()
-  const { folder } = scene.network.nodes[1]
-  const [files] = readdirSync(folder, { recursive: true }).filter((name) =>
-    name.endsWith('search/files'),
-  )
-  rmSync(join(folder, files), { recursive: true })
-  const after = await eventually(published, ({ dealing }) => dealing.number > before.dealing.number)
-  t.same([after.holders, after.segments], [[1, 2], before.segments])
-  t.same((await client.callSigned('index_state', { survey: true })).holding, [1, 2])
-  await t.rejects(ana.client.callSigned('index_state', {}), { code: 'RPC_FORBIDDEN' })
-})
-
 t.test('lost keys start a new index', async (t) => {
   const before = await published()
   rmSync(join(config.dataDir, 'search', 'keys'), { recursive: true })
@@ -296,6 +285,21 @@ t.test('a start scans nothing, and searchers hear of a rebuild', async (t) => {
     await idle()
     t.same(await found('late'), [1, true])
   })
+})
+
+// By now the custodian runs in this process, where it surveys the holders more often.
+t.test('a holder that lost its shares gets new ones, and the segments stay', async (t) => {
+  await settled()
+  const before = await published()
+  const { folder } = scene.network.nodes[1]
+  const [files] = readdirSync(folder, { recursive: true }).filter((name) =>
+    name.endsWith('search/files'),
+  )
+  rmSync(join(folder, files), { recursive: true })
+  const after = await eventually(published, ({ dealing }) => dealing.number > before.dealing.number)
+  t.same([after.holders, after.segments], [[1, 2], before.segments])
+  t.same((await client.callSigned('index_state', { survey: true })).holding, [1, 2])
+  await t.rejects(ana.client.callSigned('index_state', {}), { code: 'RPC_FORBIDDEN' })
 })
 
 t.test('those who search by identifier hear of a patient file that cannot be read', async (t) => {

@@ -18,8 +18,10 @@ import { until } from '../helpers/cluster.ts'
 import { eventually } from '../helpers/dev.ts'
 import { releaseRegardless } from '../helpers/dishonest-holder.ts'
 import { startServingNodes } from '../helpers/serving-nodes.ts'
+import { hurryTasks } from '../helpers/short-waits.ts'
 
 t.setTimeout(290_000)
+hurryTasks(t, /^the key shares could not be checked/)
 const { cluster, institutions, enrol, grant } = await startChartNetwork(t, 4, startServingNodes)
 const { nodes } = cluster
 /** The doctor asks this node first. */

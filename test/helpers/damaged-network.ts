@@ -19,6 +19,7 @@ import { startCustodianHere } from './custodian-here.ts'
 import { startGatewayHere } from './gateway-here.ts'
 import './home.ts'
 import { startedVaults, startServingNodes } from './serving-nodes.ts'
+import { shortenRecoveryDelay } from './short-waits.ts'
 
 /** Makes the gateway's key and approves its clients, as `stele up` does. */
 async function prepareGateway({ folder, passphrase }) {
@@ -32,6 +33,7 @@ async function prepareGateway({ folder, passphrase }) {
 }
 
 export async function startDamagedNetwork(t) {
+  shortenRecoveryDelay(t)
   const network = await startChartNetwork(t, 4, startServingNodes)
   const { nodes } = network.cluster
   const vaults = startedVaults.slice(-nodes.length)

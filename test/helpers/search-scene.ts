@@ -1,4 +1,4 @@
-// Four nodes and three custodians in this process, with their logs on disk and their RPC traffic kept.
+// Nodes and up to three custodians in this process, with their logs on disk and their RPC traffic kept.
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -40,9 +40,9 @@ function recordTraffic(t, ports) {
   return () => flows.map((parts) => ({ place: 'RPC traffic', bytes: Buffer.concat(parts) }))
 }
 
-export async function startSearchScene(t) {
+export async function startSearchScene(t, { members = 4 } = {}) {
   const directory = shortFolder(t)
-  const network = await startServingNodes(join(directory, 'n'), 4, { loggerOf: fileLogger })
+  const network = await startServingNodes(join(directory, 'n'), members, { loggerOf: fileLogger })
   const urls = network.nodes.map(({ rpc }) => rpc)
   const traffic = recordTraffic(
     t,

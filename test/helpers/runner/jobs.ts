@@ -110,11 +110,21 @@ const GROUPS = [
     'node/recovery/tail',
     'node/sync/snapshot-join',
     'e2e/evidence-gossip',
+    'node/api/custody-wait',
   ].map((name) => `test/${name}.long.test.ts`),
   ['dataset', 'family', 'search-index', 'search'].map((name) => `test/e2e/${name}.long.test.ts`),
-  ['equivocation', 'hand-over', 'lying-leader', 'refuses-alone', 'two-histories', 'races'].map(
-    (name) => `test/e2e/${name}.medium.test.ts`,
-  ),
+  [
+    'equivocation',
+    'hand-over',
+    'lying-leader',
+    'refuses-alone',
+    'two-histories',
+    'races',
+    'held-process',
+    'cli',
+    'bad-input',
+    'cluster',
+  ].map((name) => `test/e2e/${name}.medium.test.ts`),
   // These share a SeaweedFS server, which the last one kills.
   ['node', 'backup'].map((name) => `test/s3/${name}.s3.ts`),
   // These start their own nodes, and share the loading of the modules.
