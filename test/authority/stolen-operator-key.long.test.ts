@@ -28,7 +28,8 @@ import { DAY_MS } from '../../primitives/time.ts'
 import { DETAILS, startChartNetwork } from '../helpers/chart-network.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
-import { eventually, startProcesses } from '../helpers/dev.ts'
+import { eventually } from '../helpers/dev.ts'
+import { servingNodes } from '../helpers/serving-nodes.ts'
 
 t.setTimeout(0)
 const SLOW = { timeout: 600_000 }
@@ -45,7 +46,7 @@ const RUNBOOK = [
 ].map(([, block]) => block.trim().split(/\n\s*/))
 
 const directory = shortFolder(t)
-const net = await startChartNetwork(t, 2, (_, count) => startProcesses(directory, count))
+const net = await startChartNetwork(t, 2, (_, count) => servingNodes()(directory, count))
 const { cluster, clientOf } = net
 const [{ folder, name, metrics }] = cluster.nodes
 /** The thief's client. The hospital's commands sign with the same key. */

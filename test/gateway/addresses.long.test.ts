@@ -23,6 +23,7 @@ import { createAuthority } from '../helpers/certificates.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { preload } from '../helpers/preload.ts'
 import { startProduction } from '../helpers/production.ts'
 
 t.setTimeout(900_000)
@@ -41,7 +42,9 @@ async function configure({ sites, configOf, folderOf }) {
     copyFileSync(from, join(folderOf(2), `tls/${name}.pem`))
 }
 
-const net = await startProduction(t, folder, { members: 3, serving: [1, 2], configure })
+const isHere = (member, role) => role === 'custodian' || (role === 'node' && member !== 1)
+const net = await startProduction(t, folder, { members: 3, serving: [1, 2], configure, isHere })
+t.teardown(preload(import.meta.resolve('./prompt-addresses.js')))
 const [first, second, third] = net.sites
 /** Where the third member's portal moves. Like its first address, it has no listener. */
 const moved = `https://localhost:${(await freePorts(1))[0]}`

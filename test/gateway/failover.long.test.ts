@@ -35,7 +35,6 @@ const LEASE_SECONDS = bySize({ usual: 7, full: 3 })
 const HOST = '127.0.0.1'
 const directory = mkdtempSync(join(tmpdir(), 'stele-'))
 process.once('exit', () => rmSync(directory, { recursive: true, force: true }))
-const postgres = await startPostgres(t)
 const receiver = await startReceiver(t)
 
 /** The second gateway reaches the custodian over mutual TLS. */
@@ -58,7 +57,11 @@ async function configure({ configOf, folderOf }) {
     [{ ...feed, endpoints: [`${receiver.url}/`] }],
   )
 }
-const net = await startProduction(t, directory, { members: 1, configure })
+const isHere = (_member, role) => role !== 'gateway'
+const [net, postgres] = await Promise.all([
+  startProduction(t, directory, { members: 1, configure, isHere }),
+  startPostgres(t),
+])
 const site = net.site(1)
 const { client: operator } = net.institution(1)
 

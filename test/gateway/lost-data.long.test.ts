@@ -21,7 +21,11 @@ const LONG = { timeout: 600_000 }
 const WAIT_MS = 120_000
 const backup = { to: 'backups', stateDir: 'backup-state', passphraseFile: 'passphrase' }
 const configure = (net) => setYamlValue(net.configOf(1, 'node'), ['backup'], backup)
-const net = await startProduction(t, testDirectory(t), { members: 1, configure })
+const isHere = (_member, role) => role !== 'gateway'
+const [net, postgres] = await Promise.all([
+  startProduction(t, testDirectory(t), { members: 1, configure, isHere }),
+  startPostgres(t),
+])
 const at = (name) => join(net.folderOf(1), name)
 const commands = new CommandLine(at('.'), net.env)
 t.teardown(() => commands.stop())
@@ -109,7 +113,6 @@ t.test('a lost folder', LONG, async (t) => {
 })
 
 t.test('a database that goes back in time, and is then emptied', LONG, async (t) => {
-  const postgres = await startPostgres(t)
   const { database, sql } = postgres
   await setYamlValue(at('gateway.yaml'), ['database'], database)
   t.match(await stele('gateway move --config gateway.yaml'), { rows: Number })

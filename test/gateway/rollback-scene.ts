@@ -22,15 +22,14 @@ export class RollbackScene {
 
   async before() {
     const { net, at } = this
-    this.invitations = {
-      kept: await this.#invite('kept'),
-      cancelled: await this.#invite('cancelled'),
-      used: await this.#invite('used'),
-      staff: await this.#invite('staff', { kind: 'staff', name: this.name, role: 'nurse' }),
-    }
-    this.idle = await this.#join(await this.#invite('idle'))
-    this.busy = await this.#join(await this.#invite('busy'))
-    for (const person of [this.idle, this.busy]) await this.#newCode(person)
+    // Together, so that their writes share blocks.
+    const [staff, kept, cancelled, used, ...joining] = await Promise.all([
+      this.#invite('staff', { kind: 'staff', name: this.name, role: 'nurse' }),
+      ...['kept', 'cancelled', 'used', 'idle', 'busy'].map((kind) => this.#invite(kind)),
+    ])
+    const [idle, busy] = await Promise.all(joining.map((invitation) => this.#join(invitation)))
+    Object.assign(this, { idle, busy, invitations: { kept, cancelled, used, staff } })
+    await Promise.all([idle, busy].map((person) => this.#newCode(person)))
     const link = { file: 'a..b.c.d', salt: '00'.repeat(32), passcode: 'passcode', validMs: 3e6 }
     this.link = await callPortalSigned(this.busy.client, at, 'healthLink_create', link)
     assert.equal(await this.#openLink(), 200)
@@ -50,8 +49,7 @@ export class RollbackScene {
   async since() {
     const { operator, at, name, invitations } = this
     await portal.cancelInvitation(operator, at, invitations.cancelled.id)
-    await this.#join(invitations.used)
-    await this.#join(invitations.staff)
+    await Promise.all([this.#join(invitations.used), this.#join(invitations.staff)])
     await this.#newCode(this.busy)
     await this.#newCode(this.busy)
     await callPortalSigned(this.busy.client, at, 'healthLink_revoke', { id: this.link.id })

@@ -203,9 +203,11 @@ class ProductionNetwork {
     this.#institutions[member - 1] = await openInstitution(custodian, passphrase, urls)
     await masterKeyOf(custodian, passphrase, KEYSTORE_TEST_COST)
     await this.start(member, 'node')
-    await this.ready(member, 'node')
+    // A lone node need not wait for its election timeout.
+    if (this.sites.length === 1) this.child(member, 'node').parts?.driver.campaign()
+    // The custodian starts during the election.
+    await Promise.all([this.ready(member, 'node'), isServing && this.start(member, 'custodian')])
     if (!isServing) return
-    await this.start(member, 'custodian')
     await this.ready(member, 'custodian')
     const gateway = loadGatewayConfig(this.configOf(member, 'gateway'))
     await approveDevClients(gateway, await gatewayKeyOf(gateway, passphrase, KEYSTORE_TEST_COST))

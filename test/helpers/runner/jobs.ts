@@ -89,9 +89,14 @@ const GROUPS = [
   ['emergency', 'anonymous'].map((name) => `test/e2e/${name}.long.test.ts`),
   ['closing/marker', 'one-way-in/five-routes'].map((name) => `test/${name}.long.test.ts`),
   // These start their own networks, and share only the loading of the modules.
-  ['hospital/restore', 'custodian/standby', 'authority/stolen-operator-key'].map(
-    (name) => `test/${name}.long.test.ts`,
-  ),
+  [
+    'hospital/restore',
+    'custodian/standby',
+    'authority/stolen-operator-key',
+    'gateway/addresses',
+    'gateway/lost-data',
+    'gateway/failover',
+  ].map((name) => `test/${name}.long.test.ts`),
   // These run their own nodes in the test's process, and share only the loading of the modules.
   [
     'node/chain/contract-activation',
