@@ -9,6 +9,7 @@ import { freePorts } from '../../cli/devnet/free-ports.ts'
 import { anonymousClient } from '../../client/credentials/anonymous.ts'
 import * as stele from '../../client/index.ts'
 import * as api from '../../client/portal/index.ts'
+import { studyId } from '../../datasets/studies/definition.ts'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
 import { readKeys } from '../../keystore/keys.ts'
 import { ballotBytes } from '../../primitives/calls/membership.ts'
@@ -16,7 +17,8 @@ import { createSigner } from '../../primitives/signature.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { ruleOf, tagged, termsOf } from '../helpers/consent-world.ts'
 import { eventually } from '../helpers/dev.ts'
-import { startSampleNetwork } from '../helpers/sample-network.ts'
+import { startOwnNetwork } from '../helpers/sample-network.ts'
+import { ServiceHosts } from '../helpers/service-hosts.ts'
 
 const ISSUER = 'https://login.hospital.example'
 export const DETAILS = { who: 'Dr Osei', device: 'desk 2', reason: 'a visit' }
@@ -66,7 +68,8 @@ async function configureFhir(net) {
 }
 
 export async function startScene(t) {
-  const net = await startSampleNetwork(t)
+  // A case reads the first gateway's own log.
+  const net = await startOwnNetwork(t, { hosts: new ServiceHosts(['gateway 1']) })
   const [fhir] = await Promise.all([
     configureFhir(net),
     switchOnFeatures(net.network.directory, ['coin', 'claims', 'drugs', 'credentials']),
@@ -174,6 +177,15 @@ export async function startScene(t) {
       )
   }
 
+  /** Gateway 1 answers a new offer only after its steward's decision, or after several seconds. */
+  function declineOnArrival(offer) {
+    const decision = { study: studyId(offer), approve: false }
+    return eventually(
+      () => api.callPortalSigned(office(1), at(1), 'study_decide', decision),
+      Boolean,
+    )
+  }
+
   const scene = {
     net,
     fhir,
@@ -188,6 +200,7 @@ export async function startScene(t) {
     ballotOf,
     send,
     remove,
+    declineOnArrival,
   }
   return { ...scene, ...(await setUpFamily(scene)) }
 }

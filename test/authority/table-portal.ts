@@ -311,12 +311,8 @@ async function* credentials(scene) {
 }
 
 async function* studies(scene) {
-  const {
-    callers: { researcher },
-    at,
-    send,
-    address,
-  } = scene
+  const { at, send, address } = scene
+  const { researcher } = scene.callers
   const site = gatewayOf(scene, 1)
   const home = gatewayOf(scene, 4)
   const text = example('payments/rewarded-study.yaml')
@@ -357,9 +353,10 @@ async function* studies(scene) {
     requester: toHex(researcher.id),
     text: JSON.stringify(status.study),
   }
-  yield site.upload('study_step', { step: 'offer' }, Buffer.from(JSON.stringify(offer)), {
-    peers: [4],
-  })
+  const body = Buffer.from(JSON.stringify(offer))
+  const declined = scene.declineOnArrival(offer)
+  yield site.upload('study_step', { step: 'offer' }, body, { peers: [4] })
+  await declined
   yield site('study_export')
   yield site('study_mine')
   yield site('study_optOut', { study, optOut: true }, { by: 'patient' })
