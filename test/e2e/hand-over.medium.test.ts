@@ -11,8 +11,6 @@ import { keepingLogger } from '../helpers/log-lines.ts'
 import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(290_000)
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 3
 
 t.test('a leader stopped in order is followed at once, and the other takes writes', async (t) => {
   const logs = [0, 1, 2].map(() => keepingLogger())

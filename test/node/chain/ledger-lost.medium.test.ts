@@ -10,9 +10,6 @@ import { createCluster, until } from '../../helpers/cluster.ts'
 import type { TestCluster } from '../../helpers/cluster.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 4
-
 const SEGMENT_BYTES = 16_384 + 8_192
 const PARTS = ['ledger', 'state', 'presence.json', 'roster.json'] as const
 

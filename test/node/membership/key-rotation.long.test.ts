@@ -12,9 +12,6 @@ import type { TestCluster } from '../../helpers/cluster.ts'
 import { decide, officeOf, settled } from '../../helpers/governance.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 2
-
 /** New keys of node `i`'s institution, beside its old ones, and the change that asks for them. */
 async function newKeys({ files }: TestCluster, i: number): Promise<{ readonly change: MembershipChange; install(): void }> {
   const { folder, passphraseFile } = files.members[i]!

@@ -8,9 +8,6 @@ import { testDirectory } from '../../helpers/directory.ts'
 import { exchangeSecond, settled } from '../../helpers/governance.ts'
 import { keepingLogger } from '../../helpers/log-lines.ts'
 
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 3
-
 t.test('who returns has the nodes of now proved to it by the one that it still knows', async (t) => {
   const directory = testDirectory(t)
   const cluster = await createCluster(directory, 3)

@@ -43,8 +43,6 @@ import { additionOf, decide, newcomer, officeOf, settled } from '../../helpers/g
 import { testDirectory } from '../../helpers/directory.ts'
 
 t.setTimeout(290_000)
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 4
 
 const nothing: Presented = { certificates: [], logs: [] }
 

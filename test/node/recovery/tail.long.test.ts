@@ -14,8 +14,6 @@ import { keepingLogger } from '../../helpers/log-lines.ts'
 import { recovered } from '../../helpers/recovered.ts'
 
 t.setTimeout(290_000)
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 3
 
 const DAY_MS = 86_400_000
 type Left = Omit<Entry, 'index' | 'term'>

@@ -14,9 +14,6 @@ import { testDirectory } from '../../helpers/directory.ts'
 import { flipBit, recordsIn } from '../../helpers/flip.ts'
 import { exchangeSecond, settled } from '../../helpers/governance.ts'
 
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 3
-
 t.test('a block of a member that genesis does not name is fetched and proved', async (t) => {
   const directory = testDirectory(t)
   const cluster = await createCluster(directory, 3, { config: LEAN })

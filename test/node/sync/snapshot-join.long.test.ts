@@ -25,8 +25,6 @@ import { testDirectory } from '../../helpers/directory.ts'
 import { decide, officeOf } from '../../helpers/governance.ts'
 
 t.setTimeout(290_000)
-// The cases share no nodes and mostly wait, so they run side by side.
-t.jobs = 3
 
 const PARAMETERS = { snapshotBlocks: 8 }
 const CONFIG = { snapshots: { joinBehindBlocks: 12 } }
