@@ -23,6 +23,8 @@ const LANES = Number(process.env['TAP_JOBS'] ?? 2)
 const SLOWEST_SHOWN = 10
 /** The networks decide how long a run takes, and a busy neighbour delays each of their messages. */
 const LOW_PRIORITY = ['nice', '-n', '10']
+/** A file at that priority may take this many times longer before it counts as hung. */
+const LOW_PRIORITY_PATIENCE = 3
 /** Holds what the processes of this run prepare once for all of them. */
 const RUN_FOLDER = mkdtempSync(join(tmpdir(), 'stele-run-'))
 /** The scratch folders of the processes that run now. */
@@ -38,7 +40,8 @@ async function run(files: readonly string[], index: number, ports: string): Prom
     ...TEST_FILE_FLAGS,
     `--import=${join(ROOT, 'test/helpers/without-domains.ts')}`,
   ]
-  const limits = files.map(hangLimitMsOf)
+  const patience = fitsLowPriority(files) ? LOW_PRIORITY_PATIENCE : 1
+  const limits = files.map((file) => patience * hangLimitMsOf(file))
   const scratch = fitsMemory(files) ? newScratchFolder() : undefined
   if (scratch !== undefined) scratches.add(scratch)
   const env = {

@@ -98,7 +98,6 @@ t.test(
     )
     await t.rejects(people.readChart(1), /differs from its source/)
 
-    // This patient claims her account only now, so her erasure has to wait.
     await people.erase(12)
     const third = start()
     t.same(await third.ended, [5, null], 'the same export does not bring an erased patient back')

@@ -189,10 +189,10 @@ async function copiesOf(...entries) {
 const [halfMade, foreign, byHand] = await Promise.all([1, 2, 3].map(() => chartOf(3, 2)))
 // Both are compacted at the start, so that their delays pass together.
 const imported = await importedChart()
+await eventually(imported.compactionState, (state) => ['active', 'final'].includes(state))
 const full = await chartOf(8, 64)
 
 t.test('the custodian compacts by itself, and an erasure takes both copies', async (t) => {
-  await eventually(imported.compactionState, (state) => ['active', 'final'].includes(state))
   await eventually(full.compaction, ({ state }) => state === 'active')
   await killCustodian()
   await full.readsWhole(t, 1)

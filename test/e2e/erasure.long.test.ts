@@ -23,7 +23,6 @@ import {
 } from '../../client/actions/index.ts'
 import { dealKeys, findHolders } from '../../client/packs/deal-keys.ts'
 import { createWallet } from '../../client/wallet.ts'
-import { ERASURE_TIMES } from '../../contracts/charts/announce-erasure.ts'
 import { dealings, packs } from '../../contracts/charts/tables.ts'
 import { loadCustodianConfig } from '../../custodian-api/config/config.ts'
 import { CustodianKeys, masterKeyOf } from '../../custodian/stores/master-key.ts'
@@ -55,11 +54,9 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { startCustodianHere } from '../helpers/custodian-here.ts'
 import { eventually } from '../helpers/dev.ts'
 import { servingNodes } from '../helpers/serving-nodes.ts'
-import { override } from '../helpers/short-waits.ts'
 import { objectsIn } from '../vault/object-files.ts'
 
 t.setTimeout(590_000)
-override(t, ERASURE_TIMES, { developmentDelayMs: 10_000n })
 
 const start = servingNodes()
 const { cluster, chain, institutions, clientOf, enrol } = await startChartNetwork(t, 4, start)
@@ -118,7 +115,6 @@ await saveWallet(join(folder, 'ana.json'), wallet, 'secret', { cost: KEYSTORE_TE
 const patient = clientOf(wallet.account(0))
 const tags = wallet.tags(0)
 const asked = { subject, purpose: 'TREAT', details: DETAILS }
-const read = (record) => readRecord(patient, { ...asked, record, sections: [1], action: 'read' })
 
 const line = new CommandLine(folder, { STELE_PASSPHRASE: 'secret' })
 t.teardown(() => line.stop())
@@ -278,7 +274,12 @@ t.test('before an erasure the search finds the keys', async (t) => {
   t.same(await search(scan.record), EVERYWHERE)
   t.same(await search(old), ['custodian 1'])
   t.same(await search(foreign), ['custodian 2'])
-  const { sections } = await read(old)
+  const { sections } = await readRecord(patient, {
+    ...asked,
+    record: old,
+    sections: [1],
+    action: 'read',
+  })
   t.ok(sections.length > 0)
 })
 
@@ -352,6 +353,7 @@ t.test('the other entries of the pack and the other old record still open', asyn
     entries.map(({ record }) => toHex(record)),
     [toHex(kept.record)],
   )
+  const read = (record) => readRecord(patient, { ...asked, record, sections: [1], action: 'read' })
   t.same((await read(kept.record)).sections.at(-1).plaintext, kept.content)
   t.equal((await read(oldKept)).sections.at(-1).plaintext.length, 99)
   for (const record of erased) await t.rejects(read(record), { code: 'CLIENT_ACCESS_DENIED' })
@@ -484,6 +486,7 @@ t.test('the governance key brings back a chart that the operator key attacked', 
   t.match(await asHospital('patient', 'erase', '--yes'), { code: 0, stdout: /waiting until/ })
   const bo = await erasePatient(hospital, { subject: fromHex(invitation.account) })
 
+  const read = (record) => readRecord(patient, { ...asked, record, sections: [1], action: 'read' })
   for (const record of [kept.record, oldKept]) {
     await t.rejects(read(record), { code: 'CLIENT_ACCESS_DENIED' })
   }

@@ -112,8 +112,11 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     }
     const { account: subject } = await enrol(net.institution(), 'patient', card)
     wallet.setAccount(0, subject)
-    const { chain, transport } = net
-    const client = createClient({ chain, transport, account: wallet.account(0) })
+    const client = createClient({
+      chain: net.chain,
+      transport: net.transport,
+      account: wallet.account(0),
+    })
     const tags = wallet.tags(0)
     const grant = (member, more) =>
       grantConsent(client, { grantee: { member }, purposes: ['TREAT'], days: 2, ...more }, tags)
@@ -455,8 +458,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     await patientChecks(t)
   })
 
-  t.jobs = 3
-  t.test('$everything within dates of care', SLOW, async (t) =>
+  await t.test('$everything within dates of care', SLOW, async (t) =>
     careRangeSteps(t, net, { patient: await newPatient(), bundleOf, narrow: tokens.narrow }),
   )
 
@@ -465,7 +467,7 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     ['a generated', false, () => fileOf(generatePatientBundle(26, 0))],
     ['a Synthea', !synthea && CORPUS_ABSENT, () => join(synthea, readdirSync(synthea).sort()[0])],
   ]) {
-    t.test(`$everything returns ${name} bundle whole`, { ...SLOW, skip }, async (t) => {
+    await t.test(`$everything returns ${name} bundle whole`, { ...SLOW, skip }, async (t) => {
       const patient = await newPatient()
       await patient.put(file())
       await patient.grant(2, { confidentialityMax: 'V' })
@@ -505,7 +507,6 @@ t.test('reading through the gateway', { timeout: 1_800_000 }, async (t) => {
     })
   }
 
-  t.jobs = 1
   await t.test(
     'aliases are served at their gateway, until the patient is erased',
     SLOW,

@@ -4,8 +4,10 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import t from 'tap'
+import { withTransport } from '../../client/create-client.ts'
 import * as stele from '../../client/index.ts'
 import * as portal from '../../client/portal/index.ts'
+import { catchUp } from '../../client/proven-rows.ts'
 import { groups as groupRows } from '../../contracts/identity/groups.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { toHex } from '../../primitives/bytes.ts'
@@ -19,13 +21,14 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 const LONG = { timeout: 600_000 }
-const MEMBER = 1
+const MEMBER = 2
 const ISSUER = 'https://login.people.example'
 const FORBIDDEN = { code: 'GATEWAY_FORBIDDEN' }
 
-const net = await startSampleNetwork(t, { members: 1 })
+const net = await startSampleNetwork(t, { members: 2 })
 const institution = net.institution(MEMBER)
 const { client: operator } = institution
+// People ask the node that enrolled them. Another node may not know their accounts yet.
 const { chain, transport } = operator
 const folder = net.folderOf(MEMBER)
 const at = { member: MEMBER, portal: net.gateway(MEMBER).portal }
@@ -284,6 +287,8 @@ t.test(
     }
     t.equal((await signIn.get('Subscription')).status, 403)
     await t.rejects(portal.listStaff(wallet.client, at), FORBIDDEN)
+    // `listAudit` asks every node, and a node that lacks the suspension would answer.
+    await Promise.all(transport.nodes().map((node) => catchUp(withTransport(operator, node), {})))
     await t.rejects(stele.listAudit(officer.client), { code: 'RPC_UNAUTHENTICATED' })
     await t.rejects(portal.redeemInvitation(at, { token }, newKeys()), {
       code: 'INVITATION_UNKNOWN',

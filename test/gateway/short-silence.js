@@ -2,4 +2,4 @@
 // for its next message before they begin again. A wait that proves too short only costs another attempt.
 import { editOnLoad } from '../helpers/edit-on-load.js'
 
-editOnLoad(/\/(?:site-table|methods)\d*\.[jt]s$/, /(?<=const JOINT_WAIT_MS = )\w+/, '6_000')
+editOnLoad(/\/(?:site-table|methods)\d*\.[jt]s$/, /(?<=const JOINT_WAIT_MS = )\w+/, '15_000')

@@ -217,9 +217,7 @@ await t.test("a bundle's label closes the copy from the catalogue", LONG, async 
   await ok('DELETE', reference)
 })
 
-// The next three cases have different patients, and run together.
-t.jobs = 3
-t.test('scopes follow links, also at another hospital', LONG, async (t) => {
+await t.test('scopes follow links, also at another hospital', LONG, async (t) => {
   const vera = await newPatient('S-404')
   const { id, subject } = vera
   const shared = { ...terms, grantee: { member: 2 } }
@@ -273,9 +271,8 @@ t.test('scopes follow links, also at another hospital', LONG, async (t) => {
     const ask = (path) => net.fhir(member, 'GET', path, undefined, token)
     for (const name of all) {
       const derived = `Provenance/${provenanceId({ record: recordOf(name), version: 1 })}`
-      const paths = [name, `${name}/_history/1`, `${name}/_history`, derived]
-      for (const [at, { status }] of (await Promise.all(paths.map(ask))).entries())
-        t.equal(status, open.includes(name) ? 200 : 404, paths[at])
+      for (const path of [name, `${name}/_history/1`, `${name}/_history`, derived])
+        t.equal((await ask(path)).status, open.includes(name) ? 200 : 404, path)
     }
     const documents = open.filter((name) => name.startsWith('Doc'))
     t.equal(
@@ -329,29 +326,32 @@ t.test('scopes follow links, also at another hospital', LONG, async (t) => {
   await away.remove()
 })
 
-t.test("a health link's ordinary records lack the drug of a sensitive order", LONG, async (t) => {
-  const reference = await create({ resourceType: 'Medication', code: { text: 'Ibuprofen' } })
-  const order = { status: 'active', intent: 'order', subject, medicationReference: { reference } }
-  const name = await create({ resourceType: 'MedicationRequest', ...order })
-  const drugs = async () => {
-    const input = {
-      subject: recordOf(ilka.id),
-      purpose: 'PATRQT',
-      details: { who: 'Ilka', device: 'phone', reason: '' },
+await t.test(
+  "a health link's ordinary records lack the drug of a sensitive order",
+  LONG,
+  async (t) => {
+    const reference = await create({ resourceType: 'Medication', code: { text: 'Ibuprofen' } })
+    const order = { status: 'active', intent: 'order', subject, medicationReference: { reference } }
+    const name = await create({ resourceType: 'MedicationRequest', ...order })
+    const drugs = async () => {
+      const input = {
+        subject: recordOf(ilka.id),
+        purpose: 'PATRQT',
+        details: { who: 'Ilka', device: 'phone', reason: '' },
+      }
+      const { resources } = await stele.readChart(ilka.client, input)
+      const ordinary = await ordinaryResources([ilka.client], resources)
+      return ordinary.filter(({ descriptor }) => descriptor.resourceType === 'Medication').length
     }
-    const { resources } = await stele.readChart(ilka.client, input)
-    const ordinary = await ordinaryResources([ilka.client], resources)
-    return ordinary.filter(({ descriptor }) => descriptor.resourceType === 'Medication').length
-  }
-  t.equal(await drugs(), 1)
-  await ok('PATCH', name, [{ op: 'add', path: '/meta', value: meta }], PATCH)
-  t.equal(await drugs(), 0)
-  await ok('DELETE', reference)
-})
+    t.equal(await drugs(), 1)
+    await ok('PATCH', name, [{ op: 'add', path: '/meta', value: meta }], PATCH)
+    t.equal(await drugs(), 0)
+    await ok('DELETE', reference)
+  },
+)
 
-t.test('applications write', { timeout: 1_800_000 }, (t) => applicationWrites(t, net))
+await t.test('applications write', { timeout: 1_800_000 }, (t) => applicationWrites(t, net))
 
-t.jobs = 1
 await t.test('leaves the shared gateway as it was', LONG, async () => {
   await stele.revokeConsent(ilka.client, consent)
   await Promise.all([app.remove(), desk.remove()])

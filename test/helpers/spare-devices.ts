@@ -19,6 +19,7 @@ async function wipe(page) {
   await session.detach()
   await page.passkeyDevice?.detach()
   page.passkeyDevice = undefined
+  await page.emulateMedia({ media: null, colorScheme: 'light' })
   await page.mouse.move(0, 0)
   spares.add(page)
 }

@@ -46,7 +46,6 @@ const GROUPS = [
     'reread',
   ].map((name) => `test/gateway/${name}.long.test.ts`),
   [
-    'people',
     'callers',
     'clients',
     'candidates',
@@ -64,6 +63,7 @@ const GROUPS = [
     'merged',
     'hospitals',
     'ihe',
+    'people',
     'fhir-rest',
     'side-doors',
     'candidates-across',
