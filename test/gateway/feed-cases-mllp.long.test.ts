@@ -12,7 +12,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 import {
   checkCharts,
-  LONG,
+  long,
   messagesOf,
   results,
   testStreams,
@@ -30,15 +30,15 @@ await setYamlValue(join(net.folderOf(1), 'custodian.yaml'), ['senders'], senders
 await net.reopenGateway(1, { mllp: { port, client: 'development' } })
 const overMllp = (messages) => exchange(port, Buffer.concat(messages.map(framed)))
 
-t.test('HL7 v2 messages', LONG, (t) =>
+t.test('HL7 v2 messages', long(), (t) =>
   testStreams(t, net, async (message, { name, isTraining }) => {
     const [{ text }] = await overMllp([message])
     t.match(text, isTraining ? /\rMSA\|AR\|.*\|202\^/s : /\rMSA\|AA\|/, name)
   }),
 )
 
-t.test('one patient and several departments', LONG, async (t) => {
-  await t.test("an order's stale quote of a corrected result is not charted", LONG, async (t) => {
+t.test('one patient and several departments', long(), async (t) => {
+  await t.test("an order's stale quote of a corrected result is not charted", long(), async (t) => {
     const messages = [
       report(2, 'F', potassium('6')),
       report(3, 'C', potassium('4', 'C')),
@@ -48,13 +48,17 @@ t.test('one patient and several departments', LONG, async (t) => {
     await checkCharts(t, net, [['B-100', results, 'corrected 4']])
   })
 
-  await t.test('a death that came with a discharge goes with its cancellation', LONG, async (t) => {
-    const death = ['Patient', (it) => it.deceasedBoolean === true]
-    await overMllp([withPid(registration('A03', 5), { 30: 'Y' })])
-    await checkCharts(t, net, [['B-100', death, true]])
-    await overMllp([registration('A13', 6), withPid(radiology(7), { 30: 'Y' })])
-    await checkCharts(t, net, [['B-100', death, false]])
-  })
+  await t.test(
+    'a death that came with a discharge goes with its cancellation',
+    long(),
+    async (t) => {
+      const death = ['Patient', (it) => it.deceasedBoolean === true]
+      await overMllp([withPid(registration('A03', 5), { 30: 'Y' })])
+      await checkCharts(t, net, [['B-100', death, true]])
+      await overMllp([registration('A13', 6), withPid(radiology(7), { 30: 'Y' })])
+      await checkCharts(t, net, [['B-100', death, false]])
+    },
+  )
 })
 
 const segmentsOf = (message, name) =>
@@ -94,7 +98,7 @@ function storedResult({
 
 t.test(
   "Simulated Hospital's results keep their patient, value, unit and range",
-  { ...LONG, skip: HOSPITAL === undefined && CORPUS_ABSENT },
+  { ...long(), skip: HOSPITAL === undefined && CORPUS_ABSENT },
   async (t) => {
     const all = messagesOf(readFileSync(HOSPITAL, 'utf8'))
     t.equal(all.flatMap((message) => segmentsOf(message, 'OBX')).length, 2316)

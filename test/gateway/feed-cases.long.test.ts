@@ -4,7 +4,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import {
   caseText,
   checkCharts,
-  LONG,
+  long,
   person,
   results,
   search,
@@ -18,14 +18,14 @@ const net = await startSampleNetwork(t, { members: 1 })
 const { fhir } = net
 const ingest = (body, type) => fhir(1, 'POST', '$ingest', body, { 'content-type': type })
 
-t.test('HL7 v2 messages', LONG, (t) =>
+t.test('HL7 v2 messages', long(), (t) =>
   testStreams(t, net, async (message, { name, isTraining }) => {
     const { status, text } = await ingest(message, 'x-application/hl7-v2+er7')
     t.match(String(status), isTraining ? /^4/ : /^200/, name, { text })
   }),
 )
 
-t.test('C-CDA documents', LONG, async (t) => {
+t.test('C-CDA documents', long(), async (t) => {
   for (const name of [
     'current-drug-a',
     'later-document-a.1',
@@ -42,7 +42,7 @@ t.test('C-CDA documents', LONG, async (t) => {
   ])
 })
 
-t.test('FHIR transactions', LONG, async (t) => {
+t.test('FHIR transactions', long(), async (t) => {
   for (const name of ['local-day', 'long-id', 'next-page', 'binary-read'])
     t.equal((await fhir(1, 'POST', '', caseText(`${name}-a.json`))).status, 200)
   t.equal((await search(net, 'Observation?patient=H4X411&date=2025-03-08')).length, 1)

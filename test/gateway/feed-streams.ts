@@ -8,7 +8,8 @@ import { CROSSING_CASES, isMet } from '../helpers/crossing-cases.ts'
 import { eventually } from '../helpers/dev.ts'
 
 const CASES = join(import.meta.dirname, '../cases/feed')
-export const LONG = { timeout: 1_200_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+export const long = () => ({ timeout: 1_200_000 })
 const AT_ONCE = 16
 
 export const caseText = (name) => readFileSync(join(CASES, name), 'utf8')
@@ -127,7 +128,7 @@ export async function testStreams(t, net, deliver) {
 
   t.jobs = AT_ONCE
   for (const [name, charts] of Object.entries(MESSAGES))
-    t.test(name, LONG, (t) => checkCharts(t, net, charts))
+    t.test(name, long(), (t) => checkCharts(t, net, charts))
   for (const { name, expectations } of CROSSING_CASES)
-    t.test(`messages that cross: ${name}`, LONG, (t) => checkCrossing(t, net, expectations))
+    t.test(`messages that cross: ${name}`, long(), (t) => checkCrossing(t, net, expectations))
 }

@@ -28,7 +28,8 @@ import { bySize } from '../helpers/size.ts'
 import { chartsOfCommand, tangledExport } from '../helpers/tangled-export.ts'
 
 t.setTimeout(0)
-const LONG = { timeout: 600_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+const long = () => ({ timeout: 600_000 })
 const net = await startSampleNetwork(t, { members: 1 })
 const { client, door } = net.institution(1)
 const directory = toHex(client.signer().id)
@@ -112,7 +113,7 @@ async function recordPut(t, account, resources) {
   return records
 }
 
-await t.test('Synthea bundles', { ...LONG, skip: !synthea && CORPUS_ABSENT }, async (t) => {
+await t.test('Synthea bundles', { ...long(), skip: !synthea && CORPUS_ABSENT }, async (t) => {
   const names = readdirSync(synthea).sort()
   const [shared, people] = [/Information/, /^[A-Z]/].map((kind) =>
     names.filter((n) => kind.test(n)),
@@ -147,7 +148,7 @@ await t.test('Synthea bundles', { ...LONG, skip: !synthea && CORPUS_ABSENT }, as
 
 // The next six cases run together.
 t.jobs = 6
-t.test('create and update', LONG, async (t) => {
+t.test('create and update', long(), async (t) => {
   const { made, account, me } = await newPatient()
   const same = await send('POST', 'Patient', { ...made, id: undefined })
   t.match(same, { status: 200, json: { id: account, meta: made.meta } }, 'the same patient again')
@@ -198,7 +199,7 @@ t.test('create and update', LONG, async (t) => {
   t.equal((await send('PUT', `Observation/${many[0].id}`, many[0])).status, 410)
 })
 
-t.test('a bundle that is sent again does not undo a later update', LONG, async (t) => {
+t.test('a bundle that is sent again does not undo a later update', long(), async (t) => {
   const url = urn()
   const sent = bundle([post(patient(), url), post(observation(url, { valueInteger: 60 }))])
   const [account, id] = idsOf(await send('POST', '', sent))
@@ -213,7 +214,7 @@ t.test('a bundle that is sent again does not undo a later update', LONG, async (
   }
 })
 
-t.test('ids that the client chooses, and conditions', LONG, async (t) => {
+t.test('ids that the client chooses, and conditions', long(), async (t) => {
   const id = `p-${randomBytes(6).toString('hex')}`
   const visit = mrn()
   const person = patient({ id })
@@ -266,7 +267,7 @@ t.test('ids that the client chooses, and conditions', LONG, async (t) => {
   t.equal(json.entry[1].resource.id, id)
 })
 
-t.test('labels follow references, however the target was stored', LONG, async (t) => {
+t.test('labels follow references, however the target was stored', long(), async (t) => {
   const { made, account, me } = await newPatient()
   const records = await recordPut(t, account, [
     { ...made, id: 'p', meta: undefined },
@@ -297,7 +298,7 @@ t.test('labels follow references, however the target was stored', LONG, async (t
   t.same(exported, { [records.pulse]: records.pulse }, 'record put knows a record id')
 })
 
-t.test('a transaction is stored whole or not at all', LONG, async (t) => {
+t.test('a transaction is stored whole or not at all', long(), async (t) => {
   const { account, me } = await newPatient()
   const newcomer = patient()
   const url = urn()
@@ -347,7 +348,7 @@ t.test('a transaction is stored whole or not at all', LONG, async (t) => {
   t.same(statuses(await send('POST', '', bundle(batch, 'batch'))), [201, 422, 422, 404])
 })
 
-t.test('what a patient forbids to collect refuses the transaction', LONG, async (t) => {
+t.test('what a patient forbids to collect refuses the transaction', long(), async (t) => {
   const ben = await net.person('ben')
   const tags = createTagDictionary(await door.tagKey(ben.id))
   const code = { system: 'https://hospital.example/lab', code: randomUUID() }
@@ -365,7 +366,7 @@ t.test('what a patient forbids to collect refuses the transaction', LONG, async 
 })
 
 t.jobs = 1
-await t.test('bad input', LONG, async (t) => {
+await t.test('bad input', long(), async (t) => {
   const ben = `Patient/${toHex((await net.person('ben')).id)}`
   const cases = [
     [401, /token/, 'POST', 'Patient', patient(), { authorization: 'Bearer no' }],
@@ -416,7 +417,7 @@ await t.test('bad input', LONG, async (t) => {
   for (const each of stalled) each.destroy()
 })
 
-await t.test('bulk import, converted messages and conflicts', LONG, async (t) => {
+await t.test('bulk import, converted messages and conflicts', long(), async (t) => {
   const [a, b, doctor, hiv] = [0, 1, 2, 3].map(() => randomBytes(6).toString('hex'))
   const result = (source, value) =>
     observation(`Patient/${a}`, {
@@ -492,7 +493,7 @@ await t.test('bulk import, converted messages and conflicts', LONG, async (t) =>
 
 await t.test(
   'an import uses the catalogue, searches and the check of identity',
-  LONG,
+  long(),
   async (t) => {
     const [a, b, c, hiv, drug, weight] = Array.from({ length: 6 }, () => randomUUID())
     const known = patient()
@@ -539,7 +540,7 @@ await t.test(
   },
 )
 
-await t.test('an import stores the charts and levels of `record put`', LONG, async (t) => {
+await t.test('an import stores the charts and levels of `record put`', long(), async (t) => {
   const { resources, body } = tangledExport(114, bySize({ usual: 4, full: 40 }))
   const { json } = await send('POST', '$import', body, {
     'content-type': 'application/fhir+ndjson',
@@ -554,7 +555,7 @@ await t.test('an import stores the charts and levels of `record put`', LONG, asy
   }
 })
 
-await t.test('long ids and invalid resources', LONG, async (t) => {
+await t.test('long ids and invalid resources', long(), async (t) => {
   const [own, visit] = [0, 1].map(() => `e${randomBytes(60).toString('hex')}.3`)
   const me = `Patient/${own}`
   t.equal((await send('PUT', me, patient({ id: own }))).status, 201)
@@ -590,7 +591,7 @@ await t.test('long ids and invalid resources', LONG, async (t) => {
   t.has((await send('GET', `Observation/${visit}`)).json, odd)
 })
 
-await t.test('documents', LONG, async (t) => {
+await t.test('documents', long(), async (t) => {
   const subject = { reference: 'Patient/1' }
   const documentOf = (person, resources, more = {}) => {
     const head = {
@@ -636,7 +637,7 @@ await t.test('documents', LONG, async (t) => {
 })
 
 const ips = corpusPath('ips')
-await t.test('public patient summaries', { ...LONG, skip: !ips && CORPUS_ABSENT }, async (t) => {
+await t.test('public patient summaries', { ...long(), skip: !ips && CORPUS_ABSENT }, async (t) => {
   for (const name of readdirSync(ips).filter((each) => each.endsWith('.json'))) {
     const bytes = readFileSync(join(ips, name))
     const { entry } = JSON.parse(new TextDecoder().decode(bytes))
@@ -645,7 +646,7 @@ await t.test('public patient summaries', { ...LONG, skip: !ips && CORPUS_ABSENT 
   }
 })
 
-await t.test("the institution's own label list closes what it names", LONG, async (t) => {
+await t.test("the institution's own label list closes what it names", long(), async (t) => {
   const list = { words: [{ words: ['Rowan ward'], topic: 'mental-health', level: 'V' }] }
   writeFileSync(join(net.folderOf(1), 'labels.json'), JSON.stringify(list))
   await net.restartGateway(1, { labelLists: ['labels.json'] })
@@ -658,7 +659,7 @@ await t.test("the institution's own label list closes what it names", LONG, asyn
   t.strictSame(levels, ['V', 'N'])
 })
 
-await t.test('several systems write to one gateway', LONG, async (t) => {
+await t.test('several systems write to one gateway', long(), async (t) => {
   const config = loadGatewayConfig(net.gateway(1).config)
   const passphrase = readFileSync(join(net.folderOf(1), 'passphrase'), 'utf8').trim()
   const parts = { masterKey: await gatewayKeyOf(config, passphrase) }
@@ -781,50 +782,54 @@ await t.test('several systems write to one gateway', LONG, async (t) => {
   })
 })
 
-await t.test('a killed gateway loses nothing, and scopes apply to each entry', LONG, async (t) => {
-  const one = await newPatient()
-  const two = await newPatient()
-  const acknowledged = await create(observation(one.me))
-  await net.restartGateway(1)
-  t.equal((await send('GET', `Observation/${acknowledged.id}`)).status, 200)
+await t.test(
+  'a killed gateway loses nothing, and scopes apply to each entry',
+  long(),
+  async (t) => {
+    const one = await newPatient()
+    const two = await newPatient()
+    const acknowledged = await create(observation(one.me))
+    await net.restartGateway(1)
+    t.equal((await send('GET', `Observation/${acknowledged.id}`)).status, 200)
 
-  const development = { id: 'development', name: 'Development system', role: 'physician' }
-  const configured = (scopes) => ({
-    clients: [{ ...development, scopes, readBack: true, tokenFile: 'gateway-token' }],
-  })
-  const folder = join(net.folderOf(1), 'gateway', 'transactions', 'files')
-  const entries = () =>
-    readdirSync(folder, { recursive: true, withFileTypes: true }).filter(
-      (each) => each.isFile() && /^[0-9a-f]+$/.test(each.name),
-    )
-  // The entry appears before the first pack is made.
-  const { child } = net.gateway(1)
-  const watcher = setInterval(() => entries().length > 0 && child.process.kill('SIGKILL'), 1)
-  const both = bundle([one, two].map(({ me }) => post(observation(me))))
-  await t.rejects(send('POST', '', both), 'no answer')
-  clearInterval(watcher)
-  const [{ parentPath, name }] = entries()
-  t.notMatch(readFileSync(join(parentPath, name), 'latin1'), /Observation/, 'encrypted')
-  await net.restartGateway(1, configured('system/Observation.c system/Patient.c'))
-  await eventually(async () => entries().length === 0, Boolean, 300_000)
-  const counts = async () =>
-    (await Promise.all([one, two].map(({ account }) => versionsIn(account)))).map(
-      ({ length }) => length,
-    )
-  t.same(await counts(), [3, 2], 'the journal was finished')
-  t.same(statuses(await send('POST', '', both)), [200, 200], 'and the repeat stores nothing')
+    const development = { id: 'development', name: 'Development system', role: 'physician' }
+    const configured = (scopes) => ({
+      clients: [{ ...development, scopes, readBack: true, tokenFile: 'gateway-token' }],
+    })
+    const folder = join(net.folderOf(1), 'gateway', 'transactions', 'files')
+    const entries = () =>
+      readdirSync(folder, { recursive: true, withFileTypes: true }).filter(
+        (each) => each.isFile() && /^[0-9a-f]+$/.test(each.name),
+      )
+    // The entry appears before the first pack is made.
+    const { child } = net.gateway(1)
+    const watcher = setInterval(() => entries().length > 0 && child.process.kill('SIGKILL'), 1)
+    const both = bundle([one, two].map(({ me }) => post(observation(me))))
+    await t.rejects(send('POST', '', both), 'no answer')
+    clearInterval(watcher)
+    const [{ parentPath, name }] = entries()
+    t.notMatch(readFileSync(join(parentPath, name), 'latin1'), /Observation/, 'encrypted')
+    await net.restartGateway(1, configured('system/Observation.c system/Patient.c'))
+    await eventually(async () => entries().length === 0, Boolean, 300_000)
+    const counts = async () =>
+      (await Promise.all([one, two].map(({ account }) => versionsIn(account)))).map(
+        ({ length }) => length,
+      )
+    t.same(await counts(), [3, 2], 'the journal was finished')
+    t.same(statuses(await send('POST', '', both)), [200, 200], 'and the repeat stores nothing')
 
-  const mixed = bundle([post(observation(one.me)), post(condition(one.me))])
-  t.equal((await send('POST', '', mixed)).status, 403)
-  const headers = { 'if-none-exist': 'code=8867-4' }
-  t.equal((await send('POST', 'Observation', observation(one.me), headers)).status, 403)
-  both.entry[0].resource.status = 'amended'
-  t.equal((await send('POST', '', both)).status, 403, 'a create does not replace')
-  const known = await send('POST', 'Patient', {
-    resourceType: 'Patient',
-    identifier: one.made.identifier,
-  })
-  t.match(known, { status: 200, json: { resourceType: 'OperationOutcome' } })
-  t.notMatch(known.text, /Okafor/, 'a write-only caller reads nothing')
-  t.same(await counts(), [3, 2])
-})
+    const mixed = bundle([post(observation(one.me)), post(condition(one.me))])
+    t.equal((await send('POST', '', mixed)).status, 403)
+    const headers = { 'if-none-exist': 'code=8867-4' }
+    t.equal((await send('POST', 'Observation', observation(one.me), headers)).status, 403)
+    both.entry[0].resource.status = 'amended'
+    t.equal((await send('POST', '', both)).status, 403, 'a create does not replace')
+    const known = await send('POST', 'Patient', {
+      resourceType: 'Patient',
+      identifier: one.made.identifier,
+    })
+    t.match(known, { status: 200, json: { resourceType: 'OperationOutcome' } })
+    t.notMatch(known.text, /Okafor/, 'a write-only caller reads nothing')
+    t.same(await counts(), [3, 2])
+  },
+)

@@ -28,7 +28,8 @@ import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
 t.jobs = 8
-const LONG = { timeout: 600_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+const long = () => ({ timeout: 600_000 })
 const { fhir, folderOf, institution, restartGateway } = await startSampleNetwork(t, { members: 1 })
 const [port] = await freePorts(1)
 await restartGateway(1, { mllp: { port, client: 'development' } })
@@ -111,7 +112,7 @@ async function textOf(person) {
 const entryOf = async ({ subject }, id) =>
   historyOf((await getChartLog(hospital.client, subject)).chart, fromHex(id)).at(-1)
 
-t.test('all of a visit moves, and nothing of the wrong patient', LONG, async (t) => {
+t.test('all of a visit moves, and nothing of the wrong patient', long(), async (t) => {
   const [nora, tom] = await twoPatients()
   await ingest(
     admission(nora, 'V1'),
@@ -186,7 +187,7 @@ t.test('all of a visit moves, and nothing of the wrong patient', LONG, async (t)
   t.notMatch(await textOf(tom), '|6.8|', 'its original still closes with it')
 })
 
-t.test('what was erased or withdrawn does not come back by moving', LONG, async (t) => {
+t.test('what was erased or withdrawn does not come back by moving', long(), async (t) => {
   const [nora, tom] = await twoPatients()
   await asFile(
     admission(nora, 'V7'),
@@ -215,20 +216,24 @@ t.test('what was erased or withdrawn does not come back by moving', LONG, async 
   t.same(await linesOf(tom), [])
 })
 
-t.test('a late correction without PV1 does not undo an erasure after the move', LONG, async (t) => {
-  const [nora, tom] = await twoPatients()
-  await asFile(result(nora, 'V7', 'K1', 1), move(nora, tom, 'V7'))
-  const moved = (await chartOf(tom)).filter((each) => each.resourceType in LINES)
-  await eraseRecords(
-    hospital.client,
-    moved.map(({ id }) => fromHex(id)),
-    { subject: tom.subject },
-  )
-  await ingest(result(nora, '', 'K1', 2, 'C'))
-  t.same([await linesOf(nora), await linesOf(tom)], [[], []])
-})
+t.test(
+  'a late correction without PV1 does not undo an erasure after the move',
+  long(),
+  async (t) => {
+    const [nora, tom] = await twoPatients()
+    await asFile(result(nora, 'V7', 'K1', 1), move(nora, tom, 'V7'))
+    const moved = (await chartOf(tom)).filter((each) => each.resourceType in LINES)
+    await eraseRecords(
+      hospital.client,
+      moved.map(({ id }) => fromHex(id)),
+      { subject: tom.subject },
+    )
+    await ingest(result(nora, '', 'K1', 2, 'C'))
+    t.same([await linesOf(nora), await linesOf(tom)], [[], []])
+  },
+)
 
-t.test('a move joins what came ahead of it, and a resend finishes it', LONG, async (t) => {
+t.test('a move joins what came ahead of it, and a resend finishes it', long(), async (t) => {
   const [nora, tom] = await twoPatients()
   await asFile(admission(nora, 'V7'), result(nora, 'V7', 'K1', 1), result(nora, 'V7', 'K2', 2))
   const warfarin = (type, person, control) =>
@@ -263,7 +268,7 @@ t.test('a move joins what came ahead of it, and a resend finishes it', LONG, asy
   t.same([await linesOf(nora), await linesOf(tom)], [[], lines])
 })
 
-t.test('a doubtful or forbidden move changes nothing', LONG, async (t) => {
+t.test('a doubtful or forbidden move changes nothing', long(), async (t) => {
   const [nora, tom] = await twoPatients()
   await ingest(admission(nora, 'V7'))
   const right = move(nora, tom, 'V7')
@@ -281,7 +286,7 @@ t.test('a doubtful or forbidden move changes nothing', LONG, async (t) => {
   t.same([await linesOf(nora), await linesOf(tom)], [['DV7', 'V7'], []])
 })
 
-t.test('after any moves, resends and late messages, one chart has the visit', LONG, async (t) => {
+t.test('after any moves, resends and late messages, one chart has the visit', long(), async (t) => {
   for (const seed of bySize({ usual: [1], full: [1, 2, 3, 4, 5] })) {
     const random = new SeededRandom(seed)
     const people = [...(await twoPatients()), await register('Alder^Sam')]
@@ -312,7 +317,7 @@ t.test('after any moves, resends and late messages, one chart has the visit', LO
   }
 })
 
-t.test("a name that was cut short is charted, unless it may be her twin's", LONG, async (t) => {
+t.test("a name that was cut short is charted, unless it may be her twin's", long(), async (t) => {
   const full = await register('Featherstone^Christiane^Mae')
   await register(full.name)
   const short = { ...full, name: 'FEATHERS^CHRISTIA' }

@@ -14,7 +14,8 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 t.jobs = 8
-const LONG = { timeout: 600_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+const long = () => ({ timeout: 600_000 })
 const { fhir, gateway, institution } = await startSampleNetwork(t, { members: 1 })
 const { client, door } = institution()
 const IDA = 'Marlow^Ida||19800102'
@@ -45,7 +46,7 @@ const search = async (query) =>
   ((await fhir(1, 'GET', query)).json.entry ?? []).map(({ resource }) => resource)
 const sizeOf = async ({ account }) => (await mergedAccounts(client, account)).accounts.length
 
-t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
+t.test('merges, chains, unmerges and their resends', long(), async (t) => {
   const people = [IDA, IDA, 'Unknown^Female||19750101', 'Marlow^Eve||19800102']
   const [ida, double, unnamed, twin] = await Promise.all(people.map(admit))
   t.match(await send('A40', 2, ida.pid, twin.mrg), { doubt: { reason: 'merge-mismatch' } })
@@ -76,7 +77,7 @@ t.test('merges, chains, unmerges and their resends', LONG, async (t) => {
   t.match(await send('A40', 7, ida.pid, double.mrg), { doubt: { reason: 'merge-undone' } })
 })
 
-t.test('two claimed accounts wait for their wallets, and the feed goes on', LONG, async (t) => {
+t.test('two claimed accounts wait for their wallets, and the feed goes on', long(), async (t) => {
   const [one, two] = await Promise.all([IDA, IDA].map(admit))
   await Promise.all([one, two].map(claim))
   t.match(await send('A40', 2, one.pid, two.mrg), { warnings: [/both wallets/] })
@@ -85,7 +86,7 @@ t.test('two claimed accounts wait for their wallets, and the feed goes on', LONG
   t.match(await send('A37', 4, one.pid, `PID|2||${two.pid}`), { merges: [{ action: 'unmerge' }] })
 })
 
-t.test('the claimed account takes new records, whichever survives', LONG, async (t) => {
+t.test('the claimed account takes new records, whichever survives', long(), async (t) => {
   for (const survives of [false, true]) {
     const [kept, retired] = await Promise.all(['Brook^Ida||19800102', IDA].map(admit))
     const [hers, other] = survives ? [kept, retired] : [retired, kept]
@@ -125,7 +126,7 @@ t.test('the claimed account takes new records, whichever survives', LONG, async 
   }
 })
 
-t.test('an invitation leads on only to an account with her birth date', LONG, async (t) => {
+t.test('an invitation leads on only to an account with her birth date', long(), async (t) => {
   const [ida, namesake, double] = await Promise.all([IDA, 'Marlow^Ida||19620708', IDA].map(admit))
   const invite = () =>
     createInvitation(
@@ -140,7 +141,7 @@ t.test('an invitation leads on only to an account with her birth date', LONG, as
   t.same([await sizeOf(ida), (await invite()).account], [3, toHex(double.account)])
 })
 
-t.test('an A08 that changes nothing still outdates an older one', LONG, async (t) => {
+t.test('an A08 that changes nothing still outdates an older one', long(), async (t) => {
   const ida = await admit(IDA)
   const dead = (flag) => `${'|'.repeat(23)}${flag}`
   for (const minute of [2, 30]) await ingest('A08', minute, ida.pid + dead('N'))
@@ -154,7 +155,7 @@ t.test('an A08 that changes nothing still outdates an older one', LONG, async (t
   t.same([names[0], birthDates, deceased], ['Ida Marlow', ['1980-01-02'], false])
 })
 
-t.test('FHIR twins stay apart, and only an update by id corrects', LONG, async (t) => {
+t.test('FHIR twins stay apart, and only an update by id corrects', long(), async (t) => {
   const coding = [{ system: 'http://terminology.hl7.org/CodeSystem/v2-0203', code: 'SN' }]
   const policy = { type: { coding }, system: 'https://plan.example', value: randomUUID() }
   const [ida, eve] = ['ida', 'eve'].map((given) => ({

@@ -28,7 +28,8 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
-const LONG = { timeout: 1_800_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+const long = () => ({ timeout: 1_800_000 })
 /** Twelve try each of the three paths after a revocation and after a suspension. */
 const RACES = bySize({ usual: 12, full: 1000 })
 /** More than one decision opens. */
@@ -128,7 +129,7 @@ async function newPatient() {
 
 // The first three cases run together. The others change their caller or their gateway.
 t.jobs = 3
-t.test('a read session follows every change, for one caller and purpose', LONG, async (t) => {
+t.test('a read session follows every change, for one caller and purpose', long(), async (t) => {
   const ida = await newPatient()
   const first = await ida.add(1)
   const second = await ida.add(2)
@@ -178,7 +179,7 @@ t.test('a read session follows every change, for one caller and purpose', LONG, 
   )
 })
 
-t.test('across patients, only those on the page are disclosed', LONG, async (t) => {
+t.test('across patients, only those on the page are disclosed', long(), async (t) => {
   const patients = await Promise.all([newPatient(), newPatient(), newPatient()])
   const code = { coding: [{ system: CODES, code: 'rare' }] }
   await Promise.all(patients.flatMap((each, n) => [each.add(n, { code }), each.grant()]))
@@ -201,7 +202,7 @@ t.test('across patients, only those on the page are disclosed', LONG, async (t) 
   t.same([values(sorted), sorted.json.total], [[2], 3])
 })
 
-t.test('reading the Patient of a chart in volumes opens no other record', LONG, async (t) => {
+t.test('reading the Patient of a chart in volumes opens no other record', long(), async (t) => {
   const una = await newPatient()
   const path = `Patient/${una.id}`
   const put = (gender, meta) =>
@@ -224,7 +225,7 @@ t.test('reading the Patient of a chart in volumes opens no other record', LONG, 
 t.jobs = 1
 await t.test(
   'no request that begins after a revocation or suspension gets data',
-  LONG,
+  long(),
   async (t) => {
     const ida = await newPatient()
     const { id } = await ida.add(1)
@@ -260,7 +261,7 @@ await t.test(
 
 await t.test(
   "without its node's answer, the gateway serves nothing from memory",
-  LONG,
+  long(),
   async (t) => {
     const ida = await newPatient()
     const stored = await ida.add(1)
@@ -305,7 +306,7 @@ await t.test(
   },
 )
 
-await t.test('pages of a large chart hold each record once', LONG, async (t) => {
+await t.test('pages of a large chart hold each record once', long(), async (t) => {
   const ida = await newPatient()
   const doctor = await write('POST', 'Practitioner', {
     resourceType: 'Practitioner',

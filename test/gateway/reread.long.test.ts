@@ -37,7 +37,8 @@ import { NARROW, partsWith, WIDE } from '../helpers/scoped-parts.ts'
 
 t.setTimeout(0)
 t.jobs = 8
-const LONG = { timeout: 600_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+const long = () => ({ timeout: 600_000 })
 const net = await startSampleNetwork(t, { members: 1 })
 const hospital = net.institution(1)
 const configFile = join(net.folderOf(1), 'custodian.yaml')
@@ -98,7 +99,7 @@ const resultWith = async (subject, value) =>
 const isRight = (name, chart) =>
   CROSSING_CASES.find((each) => each.name === name).expectations.every((it) => isMet(it, chart))
 
-t.test('the command lists the changes, stores them, and then finds none', LONG, async (t) => {
+t.test('the command lists the changes, stores them, and then finds none', long(), async (t) => {
   const names = [
     'standing-order-cancelled',
     'cancel-refused',
@@ -125,7 +126,7 @@ t.test('the command lists the changes, stores them, and then finds none', LONG, 
   t.match(await command('--all', '--sender', 'LAB'), { code: 2, stderr: /give one of/ })
 })
 
-t.test('a stored A45 moves its visit, once', LONG, async (t) => {
+t.test('a stored A45 moves its visit, once', long(), async (t) => {
   const subject = await storeReleased('visit-moved')
   const moves = async (...flags) =>
     JSON.parse((await command('--subject', toHex(subject), '--json', ...flags)).stderr).moves
@@ -133,7 +134,7 @@ t.test('a stored A45 moves its visit, once', LONG, async (t) => {
   t.equal((await resultWith(subject, 6.8)).valueQuantity.code, 'mmol/L')
 })
 
-t.test('what was edited, withdrawn, erased or refused is left alone', LONG, async (t) => {
+t.test('what was edited, withdrawn, erased or refused is left alone', long(), async (t) => {
   const refuse = (client, tags, rule) =>
     setDirective(client, compileDirective({ effect: 'deny', ...rule }, tags, Date.now()))
   const ways = [
@@ -177,7 +178,7 @@ t.test('what was edited, withdrawn, erased or refused is left alone', LONG, asyn
   )
 })
 
-t.test('no level falls, and an original closes with its added record', LONG, async (t) => {
+t.test('no level falls, and an original closes with its added record', long(), async (t) => {
   const { subject } = await newPatient()
   for (const name of ['document', 'problem-list'])
     await storeReleased(name, subject, createLabeller({ minimum: 'V' }))
@@ -201,7 +202,7 @@ t.test('no level falls, and an original closes with its added record', LONG, asy
   t.not((await net.fhir(1, 'GET', `DocumentReference/${original.id}/_history/1`)).status, 200)
 })
 
-t.test('records are joined only once the parts can close with the whole', LONG, async (t) => {
+t.test('records are joined only once the parts can close with the whole', long(), async (t) => {
   const { subject } = await newPatient()
   await storeReleased('shorter-correction', subject)
   const call = async (method, ...rest) => {
@@ -221,7 +222,7 @@ t.test('records are joined only once the parts can close with the whole', LONG, 
   t.same(await chartOf(subject, 'Observation'), [])
 })
 
-t.test('an appointment is not charted if a message about it is gone', LONG, async (t) => {
+t.test('an appointment is not charted if a message about it is gone', long(), async (t) => {
   const subject = await storeReleased('appointment', (await newPatient()).subject)
   const { id } = (await chartOf(subject, 'Document')).find(
     ({ type }) => type.coding[0].code === 'SIU^S13',
@@ -235,7 +236,7 @@ t.test('an appointment is not charted if a message about it is gone', LONG, asyn
   t.same([result.changes, reasons(result)], [[], ['incomplete']])
 })
 
-t.test('nor is it if its cancellation must stay a document', LONG, async (t) => {
+t.test('nor is it if its cancellation must stay a document', long(), async (t) => {
   const subject = await storeReleased('appointment', (await newPatient()).subject)
   const { input } = releasedFeed('appointment').at(-1)
   const [part] = await partsWith(NARROW, input.replace('SIU^S13', 'SIU^S15'))
@@ -244,7 +245,7 @@ t.test('nor is it if its cancellation must stay a document', LONG, async (t) => 
   t.same([result.changes, reasons(result)], [[], ['incomplete']])
 })
 
-t.test('a problem is charted only when it is sent with its scope', LONG, async (t) => {
+t.test('a problem is charted only when it is sent with its scope', long(), async (t) => {
   const problem = [msh('PPR^PC1'), pid(newNumber(), 'Quill^Nora', '19700412'), 'PRB|AD|2024|B20|P1']
   async function send(subject, scope) {
     const [part] = await partsWith(scope, problem.join('\r'))
@@ -291,7 +292,7 @@ t.test('a problem is charted only when it is sent with its scope', LONG, async (
   }
 })
 
-t.test('narrow scopes do not bring a closed problem back as a document', LONG, async (t) => {
+t.test('narrow scopes do not bring a closed problem back as a document', long(), async (t) => {
   const head = [msh('PPR^PC1'), pid(newNumber(), 'Quill^Nora', '19700412')]
   const gout = 'PRB|AD|2024|M10^Gout^I10|P1'
   const uncollected = { effect: 'deny', actions: ['collect'], types: ['Condition'] }
@@ -320,7 +321,7 @@ t.test('narrow scopes do not bring a closed problem back as a document', LONG, a
   }
 })
 
-t.test('it survives a failure, and a message that comes between', LONG, async (t) => {
+t.test('it survives a failure, and a message that comes between', long(), async (t) => {
   const subject = await storeReleased('shorter-correction', (await newPatient()).subject)
   await t.rejects(
     reread(subject, () => assert.fail('crash')),
@@ -343,7 +344,7 @@ t.test('it survives a failure, and a message that comes between', LONG, async (t
   t.same((await reread(subject)).changes, [])
 })
 
-t.test('merged accounts are corrected, and each keeps its own records', LONG, async (t) => {
+t.test('merged accounts are corrected, and each keeps its own records', long(), async (t) => {
   await storeReleased('allergy-echo')
   const former = releasedFeed('allergy-echo')[0]
     .input.split('\r')
@@ -369,7 +370,7 @@ t.test('merged accounts are corrected, and each keeps its own records', LONG, as
   t.match(JSON.stringify(await chartOf(account, 'Allergy')), /anaphylaxis/i)
 })
 
-t.test('it does not guess the order of two messages of one file and time', LONG, async (t) => {
+t.test('it does not guess the order of two messages of one file and time', long(), async (t) => {
   const head = [msh('ADT^A08'), pid(newNumber(), 'Quill^Nora', '19700412')].join('\r')
   const file = ['East', 'West'].map((ward) =>
     convert(`${head}\r${segment('PV1', { 2: 'I', 3: ward, 19: 'V1' })}`),

@@ -14,7 +14,8 @@ import { testDirectory } from '../helpers/directory.ts'
 
 t.setTimeout(0)
 t.jobs = 8
-const LONG = { timeout: 300_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+const long = () => ({ timeout: 300_000 })
 const net = await startSampleNetwork(t, { members: 1 })
 const hospital = net.institution(1)
 
@@ -48,7 +49,7 @@ async function newPatient() {
   }
 }
 
-t.test('a series outlasts a withdrawal and a PUT, and FHIR cancels it', LONG, async (t) => {
+t.test('a series outlasts a withdrawal and a PUT, and FHIR cancels it', long(), async (t) => {
   const { id, feed, list, results } = await newPatient()
   const reading = (hour, value, status, taken) =>
     feed(oru(hour, order(status), result(value, status, { 14: at(taken) })))
@@ -73,7 +74,7 @@ t.test('a series outlasts a withdrawal and a PUT, and FHIR cancels it', LONG, as
   t.same(await results(), ['3 cancelled'])
 })
 
-t.test("a document's entry is known by its identifier, and the newest wins", LONG, async (t) => {
+t.test("a document's entry is known by its identifier, and the newest wins", long(), async (t) => {
   const { person, list } = await newPatient()
   for (const day of [1, 3, 2]) {
     const subject = { reference: `urn:uuid:${randomUUID()}` }
@@ -105,7 +106,7 @@ t.test("a document's entry is known by its identifier, and the newest wins", LON
   t.same((await list('Condition')).map(({ note }) => note[0].text).sort(), ['Asthma 3', 'Gout 3'])
 })
 
-t.test('an overtaken transaction is stored whole or not at all', LONG, async (t) => {
+t.test('an overtaken transaction is stored whole or not at all', long(), async (t) => {
   const patient = await newPatient()
   const other = await newPatient()
   const observation = ({ id }, value, more = {}) => ({

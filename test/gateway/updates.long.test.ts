@@ -27,7 +27,8 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 
 t.setTimeout(0)
 t.jobs = 8
-const LONG = { timeout: 300_000 }
+/** tap writes into the options of a case, so cases that run at once cannot share them. */
+const long = () => ({ timeout: 300_000 })
 const { fhir, institution } = await startSampleNetwork(t, { members: 1 })
 const hospital = institution(1)
 const labeller = createLabeller()
@@ -88,7 +89,7 @@ const withOldCustodian = (before = () => {}) =>
     keepPack: async (keys) => (await before(keys), hospital.door.keepPack(keys)),
   })
 
-t.test('no stored content comes back over the socket', LONG, async (t) => {
+t.test('no stored content comes back over the socket', long(), async (t) => {
   const number = newNumber()
   const pid = `${number}||Okafor^Ife||19790402|F|||7 Quince Yard`
   const { account } = await send(`${result(pid, 'P', '6.8125')}\rNTE|1||Quince jam`)
@@ -131,7 +132,7 @@ t.test('no stored content comes back over the socket', LONG, async (t) => {
   t.match((await fhir(1, 'GET', `Patient/${toHex(account)}`)).text, /Quince Yard/)
 })
 
-t.test('an update needs the operator key', LONG, async (t) => {
+t.test('an update needs the operator key', long(), async (t) => {
   const number = newNumber()
   const { account } = await send(result(number, 'P', '4.1'))
   const stranger = { ...hospital.client.signer(), signer: createSigner(randomBytes(32)) }
@@ -142,7 +143,7 @@ t.test('an update needs the operator key', LONG, async (t) => {
   t.same(await values(account), [4.1])
 })
 
-t.test("a writer's word list judges what it sends, and not what is stored", LONG, async (t) => {
+t.test("a writer's word list judges what it sends, and not what is stored", long(), async (t) => {
   const number = newNumber()
   const noted = (status, value) => `${result(number, status, value)}\rNTE|1||Quince jam`
   const { account } = await send(noted('P', '4.1'))
@@ -157,7 +158,7 @@ t.test("a writer's word list judges what it sends, and not what is stored", LONG
   t.same(await levels(noted('C', '4.2')), ['V'])
 })
 
-t.test('a FHIR write reaches the records that depend on it, once', LONG, async (t) => {
+t.test('a FHIR write reaches the records that depend on it, once', long(), async (t) => {
   const { account } = await send(message('ADT^A04', newNumber()))
   const patient = { reference: `Patient/${toHex(account)}` }
   const write = (body) => fhir(1, 'PUT', `${body.resourceType}/${body.id}`, body)
@@ -187,7 +188,7 @@ t.test('a FHIR write reaches the records that depend on it, once', LONG, async (
   })
 })
 
-t.test('a message is one request, which is repeated if its response is lost', LONG, async (t) => {
+t.test('a message is one request, which is repeated if its response is lost', long(), async (t) => {
   const number = newNumber()
   const { account } = await send(result(number, 'P', '1'))
   let requests = 0
@@ -201,7 +202,7 @@ t.test('a message is one request, which is repeated if its response is lost', LO
   t.match(await search(account, 'Observation'), [{ status: 'final', meta: { versionId: '2' } }])
 })
 
-t.test("the writer's labeller counts, and a lost key lowers no level", LONG, async (t) => {
+t.test("the writer's labeller counts, and a lost key lowers no level", long(), async (t) => {
   const list = { words: [{ words: ['medlar'], level: 'R' }] }
   const listed = createLabeller({ lists: [parseLabelLists(JSON.stringify(list))] })
   const packs = { getIntact: async () => undefined }
@@ -218,7 +219,7 @@ t.test("the writer's labeller counts, and a lost key lowers no level", LONG, asy
   }
 })
 
-t.test('the part that is split off a long report stays in its account', LONG, async (t) => {
+t.test('the part that is split off a long report stays in its account', long(), async (t) => {
   const old = newNumber()
   const number = newNumber()
   const many = Array.from({ length: 200 }, (_, at) => obx('NM', '1', { 3: `T${at}^Test^L` }))
@@ -234,7 +235,7 @@ t.test('the part that is split off a long report stays in its account', LONG, as
   t.same(reports, [toHex(from), toHex(from)])
 })
 
-t.test('a resend stores nothing, and a withdrawn value is not merged back', LONG, async (t) => {
+t.test('a resend stores nothing, and a withdrawn value is not merged back', long(), async (t) => {
   const number = newNumber()
   const first = result(number, 'P', '6.8')
   const { account } = await send(first)
@@ -249,7 +250,7 @@ t.test('a resend stores nothing, and a withdrawn value is not merged back', LONG
   t.notOk((await values(account)).includes(6.8))
 })
 
-t.test('a writer that is overtaken computes its update again', LONG, async (t) => {
+t.test('a writer that is overtaken computes its update again', long(), async (t) => {
   const number = newNumber()
   const here = withOldCustodian()
   const { account } = await send(result(number, 'P', '1'), here)
@@ -264,7 +265,7 @@ t.test('a writer that is overtaken computes its update again', LONG, async (t) =
 
 t.test(
   'a record without key tags is found under a new number, and stays closed',
-  LONG,
+  long(),
   async (t) => {
     const old = newNumber()
     const number = newNumber()
@@ -280,7 +281,7 @@ t.test(
   },
 )
 
-t.test('a correction reaches a merged account, also if it is cut short', LONG, async (t) => {
+t.test('a correction reaches a merged account, also if it is cut short', long(), async (t) => {
   const old = newNumber()
   const number = newNumber()
   const { account: from } = await send(result(old, 'F', '6.9'), withOldCustodian())
@@ -299,7 +300,7 @@ t.test('a correction reaches a merged account, also if it is cut short', LONG, a
 
 t.test(
   'appointments, problems and the file of a report are found and labelled',
-  LONG,
+  long(),
   async (t) => {
     const number = newNumber()
     const { account } = await send(message('ADT^A04', number))
@@ -327,7 +328,7 @@ t.test(
   },
 )
 
-t.test('a claimed account gets the labels of a merged one, and no content', LONG, async (t) => {
+t.test('a claimed account gets the labels of a merged one, and no content', long(), async (t) => {
   const own = newNumber()
   const number = newNumber()
   const here = withOldCustodian()
@@ -352,7 +353,7 @@ t.test('a claimed account gets the labels of a merged one, and no content', LONG
   t.same(historyOf(await chartOf(home), fromHex(child.id)).map(levelOf), ['V'])
 })
 
-t.test('labels follow references between merged accounts, also later', LONG, async (t) => {
+t.test('labels follow references between merged accounts, also later', long(), async (t) => {
   const old = newNumber()
   const number = newNumber()
   const { account: from } = await send(message('ADT^A04', old))
@@ -391,7 +392,7 @@ t.test('labels follow references between merged accounts, also later', LONG, asy
   t.equal(stored.confidentiality, 'V', 'closed from the start')
 })
 
-t.test('a version opens only in its own chart', LONG, async (t) => {
+t.test('a version opens only in its own chart', long(), async (t) => {
   const number = newNumber()
   const kept = new Map()
   const here = withOldCustodian((keys) => kept.set(toHex(keys.pack), keys))
@@ -404,7 +405,7 @@ t.test('a version opens only in its own chart', LONG, async (t) => {
   await t.rejects(readBodies(parts, forged, versions), { code: 'IMPORT_UPDATE_PENDING' })
 })
 
-t.test('the messages of a file apply in order, in few packs', LONG, async (t) => {
+t.test('the messages of a file apply in order, in few packs', long(), async (t) => {
   const number = newNumber()
   const { account } = await send(message('ADT^A01', `${number}||Trauma^Delta||19000101|U`))
   const others = [...'234567'].map((each) =>
@@ -430,7 +431,7 @@ t.test('the messages of a file apply in order, in few packs', LONG, async (t) =>
 
 t.test(
   'FHIR adds to the one Patient, shows a writer nothing, and keeps a final',
-  LONG,
+  long(),
   async (t) => {
     const number = newNumber()
     const { account } = await send(
@@ -478,7 +479,7 @@ t.test(
   },
 )
 
-t.test("a document's entry that names another person stays out", LONG, async (t) => {
+t.test("a document's entry that names another person stays out", long(), async (t) => {
   const [patient, own, other] = [0, 1, 2].map(() => ({ reference: `urn:uuid:${randomUUID()}` }))
   const entry = ({ reference }, resourceType, rest) => ({
     fullUrl: reference,
