@@ -12,11 +12,11 @@ import { LAUNCHER } from '../../cli/devnet/children.ts'
 import { getChartLog } from '../../client/actions/get-chart-log.ts'
 import { isStoredAsInternal } from '../../primitives/calls/chart-log.ts'
 import { poll } from '../../primitives/retry.ts'
-import '../helpers/home.ts'
+import { preload } from '../helpers/preload.ts'
 import { bySize } from '../helpers/size.ts'
 
 t.setTimeout(0)
-process.env['STELE_NODE_FLAGS'] += ` --import=${import.meta.resolve('../helpers/short-erasure.js')}`
+preload(import.meta.resolve('../helpers/short-erasure.js'))
 const PATIENTS = bySize({ usual: 24, full: 1000 })
 const RARE = '2951-2'
 

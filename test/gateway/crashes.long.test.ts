@@ -35,6 +35,7 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { newClerk, newNumber, pid, resultOf, sendAll, settledQueue } from '../helpers/feed.ts'
 import { enrolPatient, observationsAt } from '../helpers/gateway-patient.ts'
+import { preload } from '../helpers/preload.ts'
 import { SeededRandom } from '../helpers/raft-random.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
@@ -66,15 +67,8 @@ const patients = await Promise.all(range(3).map(() => enrolPatient(net, MEMBER, 
 const [port] = await freePorts(1)
 await setYamlValue(net.gateway(MEMBER).config, ['mllp'], { port, client: 'development' })
 
-/** Applies to the processes that start from now on. Returns the function that ends this. */
-function preload(name) {
-  const flags = process.env['STELE_NODE_FLAGS']
-  process.env['STELE_NODE_FLAGS'] = `${flags} --import=${new URL(name, import.meta.url)}`
-  return () => void (process.env['STELE_NODE_FLAGS'] = flags)
-}
-
 function withPreload(name, start) {
-  const end = preload(name)
+  const end = preload(new URL(name, import.meta.url))
   return start().finally(end)
 }
 
@@ -104,7 +98,8 @@ const CRASHES = {
   custodian: () => restartCustodian(kill),
 }
 
-if (DUE_ENTRIES < PACK_LIMITS.slots) t.teardown(preload(`small-loads.js?entries=${DUE_ENTRIES}`))
+if (DUE_ENTRIES < PACK_LIMITS.slots)
+  t.teardown(preload(new URL(`small-loads.js?entries=${DUE_ENTRIES}`, import.meta.url)))
 // These move into processes of their own, which have the preloaded modules.
 await Promise.all([restartNode(MEMBER, stop), restartCustodian(stop)])
 for (const id of MORE_HOLDERS) await restartNode(id, stop)

@@ -2,7 +2,7 @@
 // network starts.
 import { RECOVERY_TIMES } from '../../contracts/charts/custody.ts'
 import { Tasks } from '../../host/tasks.ts'
-import './home.ts'
+import { preload } from './preload.ts'
 
 const HASTE = 5
 
@@ -37,6 +37,5 @@ export function hurryTasks(t, ...patterns) {
 /** The delay of a key recovery is part of the state, so node processes get the same one. */
 export function shortenRecoveryDelay(t) {
   override(t, RECOVERY_TIMES, { developmentDelayMs: 100n })
-  const preload = `--import=${import.meta.resolve('./short-recovery.js')}`
-  override(t, process.env, { STELE_NODE_FLAGS: `${process.env['STELE_NODE_FLAGS']} ${preload}` })
+  t.teardown(preload(import.meta.resolve('./short-recovery.js')))
 }

@@ -66,7 +66,7 @@ const linesOf = (chart, types) =>
   Object.fromEntries(types.map((type) => [type, chartLines(chart, type)]))
 
 t.test('the cases of messages that cross', async (t) => {
-  // A move between patients needs their accounts, so only feed-cases.long.test.ts has it.
+  // A move between patients needs their accounts, so only gateway/feed-streams.ts has it.
   const ofOnePatient = CROSSING_CASES.filter(
     ({ messages }) => new Set(messages.map(patientOf)).size === 1,
   )

@@ -22,11 +22,12 @@ import { portsOf } from '../../../cli/setup/site.ts'
 import { poll, retry, sleep } from '../../../primitives/retry.ts'
 import { CommandLine } from '../../helpers/command-lines.ts'
 import { ServiceHosts } from '../../helpers/service-hosts.ts'
+import { preload } from '../../helpers/preload.ts'
 import { useSlowHeartbeat } from '../../helpers/up.ts'
 
 t.setTimeout(600_000)
 useSlowHeartbeat(t)
-process.env['STELE_NODE_FLAGS'] += ` --import=${import.meta.resolve('./prompt-calls.js')}`
+preload(import.meta.resolve('./prompt-calls.js'))
 const STELE = resolve(import.meta.dirname, '../../../node/stele')
 const root = mkdtempSync(join(tmpdir(), 'join-'))
 const stops: (() => Promise<unknown>)[] = []
