@@ -10,14 +10,7 @@ import { potassium, radiology, registration, report, withPid } from '../helpers/
 import { exchange, framed } from '../helpers/mllp.ts'
 import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
-import {
-  checkCharts,
-  long,
-  messagesOf,
-  results,
-  testStreams,
-  untilIndexed,
-} from './feed-streams.ts'
+import { checkCharts, long, messagesOf, results, testStreams } from './feed-streams.ts'
 
 t.setTimeout(0)
 t.jobs = 3
@@ -31,9 +24,9 @@ await net.reopenGateway(1, { mllp: { port, client: 'development' } })
 const overMllp = (messages) => exchange(port, Buffer.concat(messages.map(framed)))
 
 t.test('HL7 v2 messages', long(), (t) =>
-  testStreams(t, net, async (message, { name, isTraining }) => {
+  testStreams(t, net, async (t, message, { isTraining }) => {
     const [{ text }] = await overMllp([message])
-    t.match(text, isTraining ? /\rMSA\|AR\|.*\|202\^/s : /\rMSA\|AA\|/, name)
+    t.match(text, isTraining ? /\rMSA\|AR\|.*\|202\^/s : /\rMSA\|AA\|/)
   }),
 )
 
@@ -113,14 +106,11 @@ t.test(
         ([number], at) => at % step === 0 || number === survivor,
       ),
     )
-    await forEachBounded([...patients], 10, async ([, messages]) => {
+    await forEachBounded([...patients], 10, async ([number, messages]) => {
       t.same(
         (await overMllp(messages)).map(({ code }) => code),
         messages.map(() => 'CA'),
       )
-    })
-    await untilIndexed(net)
-    await forEachBounded([...patients], 10, async ([number, messages]) => {
       const expected = messages.flatMap((message) => segmentsOf(message, 'OBX')).map(sentResult)
       await checkCharts(t, net, [
         [number, ['Observation', (it) => (it.component ?? [it]).map(storedResult)], ...expected],

@@ -19,9 +19,9 @@ const { fhir } = net
 const ingest = (body, type) => fhir(1, 'POST', '$ingest', body, { 'content-type': type })
 
 t.test('HL7 v2 messages', long(), (t) =>
-  testStreams(t, net, async (message, { name, isTraining }) => {
+  testStreams(t, net, async (t, message, { isTraining }) => {
     const { status, text } = await ingest(message, 'x-application/hl7-v2+er7')
-    t.match(String(status), isTraining ? /^4/ : /^200/, name, { text })
+    t.match(String(status), isTraining ? /^4/ : /^200/, '$ingest', { text })
   }),
 )
 

@@ -2,10 +2,7 @@
 // together, and their writes share blocks and index segments.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { awaitIndex } from '../../institution/ingest/flush-index.ts'
-import { forEachBounded } from '../../primitives/bounded.ts'
 import { CROSSING_CASES, isMet } from '../helpers/crossing-cases.ts'
-import { eventually } from '../helpers/dev.ts'
 
 const CASES = join(import.meta.dirname, '../cases/feed')
 /** tap writes into the options of a case, so cases that run at once cannot share them. */
@@ -75,8 +72,6 @@ const MESSAGES = {
   ],
 }
 
-export const untilIndexed = (net) => eventually(() => awaitIndex(net.institution().door), Boolean)
-
 export async function search(net, query) {
   const { status, json, text } = await net.fhir(1, 'GET', `${query}&_count=1000`)
   if (status !== 200) throw new Error(text)
@@ -114,21 +109,21 @@ async function checkCrossing(t, net, expectations) {
   }
 }
 
-/** `deliver` sends one message, and checks that it is accepted unless it is for training. */
+/**
+ * `deliver` sends one message, and checks that it is accepted unless it is for training. A chart must
+ * be right as soon as its last message is acknowledged, so no case waits for the index.
+ */
 export async function testStreams(t, net, deliver) {
-  const files = Object.keys(MESSAGES).map((name) => ({
-    name,
-    messages: messagesOf(caseText(`${name}-a.hl7`)),
-  }))
-  await forEachBounded([...files, ...CROSSING_CASES], AT_ONCE, async ({ name, messages }) => {
-    for (const message of messages)
-      await deliver(message, { name, isTraining: message.split('|')[10] === 'T' })
-  })
-  await untilIndexed(net)
+  const testStream = (name, messages, check) =>
+    t.test(name, long(), async (t) => {
+      for (const message of messages)
+        await deliver(t, message, { isTraining: message.split('|')[10] === 'T' })
+      await check(t)
+    })
 
   t.jobs = AT_ONCE
   for (const [name, charts] of Object.entries(MESSAGES))
-    t.test(name, long(), (t) => checkCharts(t, net, charts))
-  for (const { name, expectations } of CROSSING_CASES)
-    t.test(`messages that cross: ${name}`, long(), (t) => checkCrossing(t, net, expectations))
+    testStream(name, messagesOf(caseText(`${name}-a.hl7`)), (t) => checkCharts(t, net, charts))
+  for (const { name, messages, expectations } of CROSSING_CASES)
+    testStream(`messages that cross: ${name}`, messages, (t) => checkCrossing(t, net, expectations))
 }
