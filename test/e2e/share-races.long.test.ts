@@ -13,9 +13,9 @@ import { startServingNodes } from '../helpers/serving-nodes.ts'
 import { bySize } from '../helpers/size.ts'
 
 const THRESHOLD = 3
-/** Each lane is a patient. The four cases make 120 races, or 1,000 at full size. */
+/** Each lane is a patient. Four cases of five rounds make 200 races, or 1,000 at full size. */
 const LANES = bySize({ usual: 10, full: 50 })
-const ROUNDS = bySize({ usual: 3, full: 5 })
+const ROUNDS = 5
 const ATTEMPTS_MAX = 1_000
 
 t.setTimeout(290_000)

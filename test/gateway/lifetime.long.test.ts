@@ -41,7 +41,7 @@ import { startSampleNetwork } from '../helpers/sample-network.ts'
 import { bySize } from '../helpers/size.ts'
 
 const SIZE = bySize({
-  usual: { singles: 96, bundles: 3, perBundle: 200, volumeBytes: 4096, timeout: 600_000 },
+  usual: { singles: 200, bundles: 3, perBundle: 200, volumeBytes: 4096, timeout: 600_000 },
   full: { singles: 100_000, bundles: 200, perBundle: 1000, volumeBytes: null, timeout: 7_200_000 },
 })
 const LONG = { timeout: SIZE.timeout }

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { eventually } from '../helpers/dev.ts'
 import { newClerk } from '../helpers/feed.ts'
-import { preload } from '../helpers/preload.ts'
 import { ROLES, startProduction } from '../helpers/production.ts'
 import { compare } from '../hospital/compare.ts'
 import { Connection, HOSPITAL, PATIENCE_MS, persist } from '../hospital/engine.ts'
@@ -48,17 +47,6 @@ function startFeed(run) {
         PATIENCE_MS,
       )
     },
-  }
-}
-
-function shortenPatience(net) {
-  const start = net.start.bind(net)
-  net.start = (member, role) => {
-    if (member !== 2 || role !== 'gateway') return start(member, role)
-    const endPreload = preload(import.meta.resolve('./short-patience.js'))
-    const starting = start(member, role)
-    endPreload()
-    return starting
   }
 }
 
@@ -119,7 +107,6 @@ export async function runOutages(t, { outages, folder, seed, share, protocol }, 
   // The second hospital reads the charts at the end.
   const serving = [...new Set([HOSPITAL, 2, ...outages.flatMap((each) => each.serving)])]
   function configure(net) {
-    shortenPatience(net)
     if (!isInside()) return
     startInGroups(net)
     net.nodeDisks = {}
