@@ -10,7 +10,7 @@ import {
 } from '../cli/demo/volunteers.ts'
 import { createClient, type Client } from '../client/create-client.ts'
 import * as api from '../client/portal/index.ts'
-import { parseStudy } from '../datasets/studies/study-file.ts'
+import { parseStudy } from '../add-ons/studies/datasets/study-file.ts'
 import { openWallet } from '../keystore/wallet-store.ts'
 import { poll } from '../primitives/retry.ts'
 import type { Cleanup } from './cleanup.ts'

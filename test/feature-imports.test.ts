@@ -126,14 +126,14 @@ t.test('add-ons and the core keep apart', async (t) => {
 
 t.test('an add-on may import no other, except coin if it pays', async (t) => {
   for (const [from, target] of [
-    ['gateway/drugs/x.ts', 'gateway/trials/trials-contract.ts'],
-    ['gateway/coin/x.ts', 'gateway/studies/stores.ts'],
+    ['gateway/drugs/x.ts', 'add-ons/trials/gateway/trials-contract.ts'],
+    ['gateway/coin/x.ts', 'add-ons/studies/gateway/stores.ts'],
     ['contracts/trials/x.ts', 'contracts/coin/contract.ts'],
-    ['datasets/studies/x.ts', 'client/trials/types.ts'],
-    ['cli/commands/drug/x.ts', 'cli/commands/device/options.ts'],
+    ['datasets/studies/x.ts', 'add-ons/trials/client/types.ts'],
+    ['cli/commands/drug/x.ts', 'add-ons/devices/cli/options.ts'],
   ])
     t.strictSame(addOnFaults(link(from, target)), [place({ from, target })])
-  t.strictSame(addOnFaults(link('cli/commands/claim/x.ts', 'client/coin/payments.ts')), [])
+  t.strictSame(addOnFaults(link('cli/commands/claim/x.ts', 'add-ons/coin/client/payments.ts')), [])
 })
 
 t.test('the core may import an add-on only in its lists', async (t) => {
@@ -145,26 +145,26 @@ t.test('the core may import an add-on only in its lists', async (t) => {
 
 t.test('the core may import the types of a study, and nothing else of it', async (t) => {
   const from = 'client/portal/x.ts'
-  const target = 'client/studies/study-types.ts'
+  const target = 'add-ons/studies/client/study-types.ts'
   t.strictSame(addOnFaults(link(from, target, 'type { Study }')), [])
   t.strictSame(addOnFaults(link(from, target)), [place({ from, target })])
-  t.equal(addOnFaults(link(from, 'client/studies/studies.ts', 'type { X }')).length, 1)
+  t.equal(addOnFaults(link(from, 'add-ons/studies/client/studies.ts', 'type { X }')).length, 1)
 })
 
 t.test('an entry of the package hides no add-on', async (t) => {
   const faultsOf = (from, clause) =>
     addOnFaults(linksOf(from, `import ${clause} from 'stele/portal'`))
   t.strictSame(faultsOf('portal/home/x.ts', '{ callPortal, requestStudy as ask }'), [
-    'portal/home/x.ts imports client/studies/studies.ts',
+    'portal/home/x.ts imports add-ons/studies/client/studies.ts',
   ])
   t.strictSame(faultsOf('portal/drugs/x.ts', 'type { Bill }'), [
-    'portal/drugs/x.ts imports client/claims/types.ts',
+    'portal/drugs/x.ts imports add-ons/claims/client/types.ts',
   ])
   t.ok(faultsOf('portal/home/x.ts', '* as all').length > 0)
   t.strictSame(faultsOf('portal/home/x.ts', '{ callPortal, type Study }'), [])
   t.strictSame(faultsOf('portal/studies/x.ts', '{ requestStudy }'), [])
   const byPath = link('cli/support/x.ts', 'client/credentials/index.ts', '{ anonymousStudyClient }')
-  t.strictSame(addOnFaults(byPath), ['cli/support/x.ts imports client/studies/anonymous.ts'])
+  t.strictSame(addOnFaults(byPath), ['cli/support/x.ts imports add-ons/studies/client/anonymous.ts'])
 })
 
 t.test(
@@ -205,8 +205,8 @@ t.test('cli/support/ holds only what two commands use, and imports no command', 
   const helper = 'cli/support/x.ts'
   const usedBy = (...files) =>
     unshared([...paths, helper], [...links, ...files.flatMap((from) => link(from, helper))])
-  t.ok(usedBy('cli/commands/drug/drug.ts', 'cli/commands/drug/packs.ts').includes(helper))
-  t.notOk(usedBy('cli/commands/drug/drug.ts', 'cli/commands/chart/chart.ts').includes(helper))
+  t.ok(usedBy('add-ons/drugs/cli/drug.ts', 'add-ons/drugs/cli/packs.ts').includes(helper))
+  t.notOk(usedBy('add-ons/drugs/cli/drug.ts', 'cli/commands/chart/chart.ts').includes(helper))
   // architecture.test.ts applies this to every import.
   t.notOk(mayImport(helper, 'cli/commands/chart/chart.ts', true))
 })

@@ -15,7 +15,7 @@ import { inspectTransaction } from '../../primitives/transaction.ts'
 import { freeBytesOf } from '../../storage/disk-space.ts'
 import type { Backups } from '../backup/backups.ts'
 import type { CandidateIndex } from '../candidates/candidate-index.ts'
-import type { Genomes } from '../genomics/genomes.ts'
+import type { Genomes } from '../../add-ons/genomics/custodian/genomes.ts'
 import { findDuplicates } from '../patients/duplicates.ts'
 import { findLikelyDuplicates } from '../patients/likely-duplicates.ts'
 import type { PackRepair } from '../repair/pack-repair.ts'
@@ -185,11 +185,11 @@ export const HANDLERS: Handlers = {
   readHeld: (request, { client, keys }) => readHeld({ client, packs: keys.packs }, request),
   aliasMemos: (request, { client, keys }) => readAliasMemos({ client, packs: keys.packs }, request),
   async readFact(request, { client, keys }) {
-    const { readFact } = await import('../record-proofs/read-fact.ts')
+    const { readFact } = await import('../../add-ons/record-proofs/custodian/read-fact.ts')
     return readFact({ client, packs: keys.packs }, request)
   },
   async findVisits(request, { client, keys }) {
-    const { findVisits } = await import('../claims/find-visits.ts')
+    const { findVisits } = await import('../../add-ons/claims/custodian/find-visits.ts')
     return findVisits({ client, packs: keys.packs }, request)
   },
   proposeRecords: (request, { candidates }) => candidates.propose(request.subject, request),
@@ -200,7 +200,7 @@ export const HANDLERS: Handlers = {
     return { consenting, unreadable, cohort }
   },
   async studyOutcomes(request, { client, keys, config, genomes }) {
-    const { studyRows } = await import('../studies/rows.ts')
+    const { studyRows } = await import('../../add-ons/studies/custodian/rows.ts')
     const { labels } = keys.patients
     const tagKeyOf = (account: Uint8Array) => keys.tagKey(account)
     return studyRows(

@@ -3,7 +3,7 @@
  *
  * A cited diagnosis may arrive or be closed long after its stay. So every stay that such a diagnosis
  * could close gets a copy, and the copy lists what must hold when a study uses it. This module
- * judges the stay's own content, and `custodian/studies/closed-stays.ts` judges its references.
+ * judges the stay's own content, and `add-ons/studies/custodian/closed-stays.ts` judges its references.
  */
 import { objectOf, textAt, textsAt, valuesAt, type Json } from '../../clinical/json.ts'
 import { utf8Bytes } from '../../primitives/bytes.ts'

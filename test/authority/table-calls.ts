@@ -8,7 +8,7 @@ import { monthAt } from '../../contracts/coin/months.ts'
 import { heads } from '../../contracts/charts/tables.ts'
 import { accounts } from '../../contracts/identity/accounts.ts'
 import { versionInForce } from '../../contracts/policy/in-force.ts'
-import { idOf } from '../../gateway/drugs/codes.ts'
+import { idOf } from '../../add-ons/drugs/gateway/codes.ts'
 import {
   erasureDecisionBytes,
   keyRecoveryBytes,

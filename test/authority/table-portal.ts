@@ -1,7 +1,7 @@
 // One well-formed request for each method of the portal's API. table-network.long.test.ts describes a case.
 import { createHash, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
-import { parseTrialFile, protocolOf, reportedOf } from '../../cli/commands/trial/file.ts'
+import { parseTrialFile, protocolOf, reportedOf } from '../../add-ons/trials/cli/file.ts'
 import { anonymousClient } from '../../client/credentials/anonymous.ts'
 import { postToPortal, signedMethod } from '../../client/gateway/call.ts'
 import * as stele from '../../client/index.ts'

@@ -5,7 +5,7 @@ import { coinAddress, coinClient, parseCoinAddress } from '../../client/portal/i
 import { statementCsv } from '../../client/portal/index.ts'
 import { exportBackup, importWallet } from '../../client/wallet-file.ts'
 import { createWallet } from '../../client/wallet.ts'
-import { parseStudy } from '../../datasets/studies/study-file.ts'
+import { parseStudy } from '../../add-ons/studies/datasets/study-file.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 
 const chain = { id: bytes32('chain') }

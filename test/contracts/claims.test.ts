@@ -4,7 +4,7 @@ import t from 'tap'
 import { SAMPLE_SETTINGS } from '../../cli/demo/features.ts'
 import { claims, fingerprints, memberClaims, memberCounts } from '../../contracts/claims/tables.ts'
 import { balanceOf } from '../../contracts/coin/movements.ts'
-import { counted } from '../../gateway/claims/disputes.ts'
+import { counted } from '../../add-ons/claims/gateway/disputes.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import {
   claimIdOf,

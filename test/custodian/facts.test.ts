@@ -1,6 +1,6 @@
 // Which value of a chart the hospital attests.
 import t from 'tap'
-import { findFact } from '../../custodian/record-proofs/find-fact.ts'
+import { findFact } from '../../add-ons/record-proofs/custodian/find-fact.ts'
 import { SYSTEM } from '../../interop/fhir/codings.ts'
 import { dayOf, fixedPoint } from '../../privacy/record-proofs/statement.ts'
 

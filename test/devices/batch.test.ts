@@ -2,8 +2,8 @@
 import { createHash, createPublicKey, verify } from 'node:crypto'
 import fc from 'fast-check'
 import t from 'tap'
-import { isBatchSigned, pointFault, provePoint, signBatch } from '../../client/devices/batch.ts'
-import { verifyPointProof } from '../../client/devices/batch.ts'
+import { isBatchSigned, pointFault, provePoint, signBatch } from '../../add-ons/devices/client/batch.ts'
+import { verifyPointProof } from '../../add-ons/devices/client/batch.ts'
 import { createSigner } from '../../primitives/signature.ts'
 
 const signer = createSigner(new Uint8Array(32).fill(7))

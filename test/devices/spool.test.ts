@@ -1,9 +1,9 @@
 // The gateway's spool, and its rules for flushes and alerts.
 import fc from 'fast-check'
 import t from 'tap'
-import { Owners } from '../../gateway/devices/owners.ts'
-import { applyRule, DEVICE_LIMITS, divideSpool } from '../../gateway/devices/rules.ts'
-import { isFlushDue, isFull, pointsIn } from '../../gateway/devices/rules.ts'
+import { Owners } from '../../add-ons/devices/gateway/owners.ts'
+import { applyRule, DEVICE_LIMITS, divideSpool } from '../../add-ons/devices/gateway/rules.ts'
+import { isFlushDue, isFull, pointsIn } from '../../add-ons/devices/gateway/rules.ts'
 import { Store } from '../../gateway/core/store.ts'
 
 const MINUTE = 60_000

@@ -1,7 +1,7 @@
 // Compares the ledger's drug tracing with the model of the supply chain.
 import { escrows } from '../../contracts/coin/tables.ts'
 import { holdings, items, orders } from '../../contracts/drugs/tables.ts'
-import { judge } from '../../gateway/drugs/verify.ts'
+import { judge } from '../../add-ons/drugs/gateway/verify.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { demand } from './finding.ts'
 import { plain } from './model/facts.ts'

@@ -28,6 +28,6 @@ export const SUPPLY_FIXES = {
     check: 'report',
     seed: 185,
     keep: [0],
-    edits: [{ file: 'gateway/drugs/verify.ts', find: '!isRightful', put: 'true' }],
+    edits: [{ file: 'add-ons/drugs/gateway/verify.ts', find: '!isRightful', put: 'true' }],
   },
 }

@@ -1,7 +1,7 @@
 // What the report makes of entries that a dishonest site commits without the gateway's checks.
 import t from 'tap'
-import { checkEntry, entryFindings, historiesOf } from '../../gateway/trials/findings.ts'
-import { bodyHash, commitmentOf } from '../../gateway/trials/site-store.ts'
+import { checkEntry, entryFindings, historiesOf } from '../../add-ons/trials/gateway/findings.ts'
+import { bodyHash, commitmentOf } from '../../add-ons/trials/gateway/site-store.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
 
 const DAY_MS = 86_400_000

@@ -1,10 +1,10 @@
 // The example claim and plan, and X12 files built from segments.
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { readPlan } from '../../institution/claims/plan.ts'
-import type { Claim, ClaimFile, Facts } from '../../interop/claims/model.ts'
-import { readClaimFile } from '../../interop/claims/read.ts'
-import { SYSTEMS } from '../../interop/claims/systems.ts'
+import { readPlan } from '../../add-ons/claims/institution/plan.ts'
+import type { Claim, ClaimFile, Facts } from '../../add-ons/claims/interop/model.ts'
+import { readClaimFile } from '../../add-ons/claims/interop/read.ts'
+import { SYSTEMS } from '../../add-ons/claims/interop/systems.ts'
 
 export const examplePath = (name: string): string =>
   fileURLToPath(new URL(`../../examples/claims/${name}`, import.meta.url))

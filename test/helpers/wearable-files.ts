@@ -1,6 +1,6 @@
 // Small wearable inputs, and what the reader makes of them.
-import type { WearableOptions } from '../../interop/wearables/options.ts'
-import { reportWearableFile } from '../../interop/wearables/read.ts'
+import type { WearableOptions } from '../../add-ons/devices/interop/options.ts'
+import { reportWearableFile } from '../../add-ons/devices/interop/read.ts'
 import type { Measure, Point } from '../../primitives/measures.ts'
 import { fileOf, type Content } from './fhir-files.ts'
 

@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import t from 'tap'
-import { adjudicate } from '../../interop/claims/adjudicate.ts'
-import { write835 } from '../../interop/claims/write-835.ts'
+import { adjudicate } from '../../add-ons/claims/interop/adjudicate.ts'
+import { write835 } from '../../add-ons/claims/interop/write-835.ts'
 import { example, FACTS, PAYMENT, PLAN, WRITER_CASES } from '../helpers/claim-files.ts'
 import { pythonWithPyx12 } from './python.ts'
 

@@ -72,7 +72,7 @@ t.test('so are roles, specialties and the decisions on a bill', async (t) => {
       .filter((name) => say(name).endsWith(name))
   t.strictSame([...kept(ROLES, rule.role), ...kept(SPECIALTIES, rule.specialty)], [])
   const source = readFileSync(
-    new URL('../../interop/claims/adjudicate.ts', import.meta.url),
+    new URL('../../add-ons/claims/interop/adjudicate.ts', import.meta.url),
     'utf8',
   )
   const sentences = source.match(/(?<=['"])[A-Z][a-z' ]+\.(?=['"])/g)

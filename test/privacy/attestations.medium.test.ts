@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import t from 'tap'
 import { withLibrary } from '#bbs'
-import { newChallenge, readChallenge, readProof } from '../../client/record-proofs/format.ts'
-import { describeStatement, parseStatement } from '../../client/record-proofs/words.ts'
+import { newChallenge, readChallenge, readProof } from '../../add-ons/record-proofs/client/format.ts'
+import { describeStatement, parseStatement } from '../../add-ons/record-proofs/client/words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import {
   attest,

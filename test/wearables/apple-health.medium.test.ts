@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
-import { BATCH_POINTS_MAX, reportWearableFile } from '../../interop/wearables/read.ts'
+import { BATCH_POINTS_MAX, reportWearableFile } from '../../add-ons/devices/interop/read.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { appleExport, appleRecord, readWearable } from '../helpers/wearable-files.ts'
 

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
-import { TimeZone } from '../../interop/wearables/times.ts'
+import { TimeZone } from '../../add-ons/devices/interop/times.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
 import { readWearable } from '../helpers/wearable-files.ts'
 

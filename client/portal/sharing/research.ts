@@ -3,7 +3,7 @@ import { grantConsent, revokeConsent } from '../../actions/consent.ts'
 import { isCurrent, storedConsents, type StoredConsent } from '../../directives/stored.ts'
 import { equalBytes } from '../../../primitives/bytes.ts'
 import { createTagDictionary } from '../../../privacy/tags.ts'
-import type { Study } from '../../studies/study-types.ts'
+import type { Study } from '../../../add-ons/studies/client/study-types.ts'
 import { accountsOf, atEach, hasChart } from './accounts.ts'
 import type { HospitalOutcome, Sharer, SharerAccount } from './accounts.ts'
 

@@ -1,9 +1,9 @@
 // Imports many definitions with one reading of the vocabulary, and adds up the outcomes.
-import { importDefinition } from '../../../datasets/studies/atlas/import.ts'
-import { translate } from '../../../datasets/studies/atlas/translate.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
-import { readVocabulary } from '../../../datasets/studies/vocabulary/athena.ts'
-import { expandConceptSet } from '../../../datasets/studies/vocabulary/expand.ts'
+import { importDefinition } from '../../../add-ons/studies/datasets/atlas/import.ts'
+import { translate } from '../../../add-ons/studies/datasets/atlas/translate.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
+import { readVocabulary } from '../../../add-ons/studies/datasets/vocabulary/athena.ts'
+import { expandConceptSet } from '../../../add-ons/studies/datasets/vocabulary/expand.ts'
 
 /** Inclusion rules, additional criteria or nested criteria, also in a definition written as a string. */
 const RULES = /"(?:InclusionRules|AdditionalCriteria|CorrelatedCriteria)\\*":(?:\s|\\[nrt]|\[)*\{/

@@ -1,7 +1,7 @@
 // Sites add up real numbers exactly, through a carrier that can neither read nor change them.
 import fc from 'fast-check'
 import t from 'tap'
-import { Channel } from '../../../datasets/studies/models/channel.ts'
+import { Channel } from '../../../add-ons/studies/datasets/models/channel.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import { fixedBytes } from '../../../primitives/codec.ts'
 import { FIXED_POINT_MAX, fromFixedPoint, toFixedPoint } from '../../../privacy/dp/fixed-point.ts'

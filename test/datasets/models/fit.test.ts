@@ -1,13 +1,13 @@
 // Models across sites: their numbers, and what they refuse.
 import fc from 'fast-check'
 import t from 'tap'
-import { patientDifference } from '../../../datasets/studies/models/differences.ts'
-import { modelFiles } from '../../../datasets/studies/models/model-files.ts'
-import { maximize, ROUNDS_MAX } from '../../../datasets/studies/models/newton.ts'
-import { incompleteText, modelRisk } from '../../../datasets/studies/models/risk.ts'
-import { modelWarnings } from '../../../datasets/studies/models/warnings.ts'
-import { cohortOnly } from '../../../datasets/studies/count.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { patientDifference } from '../../../add-ons/studies/datasets/models/differences.ts'
+import { modelFiles } from '../../../add-ons/studies/datasets/models/model-files.ts'
+import { maximize, ROUNDS_MAX } from '../../../add-ons/studies/datasets/models/newton.ts'
+import { incompleteText, modelRisk } from '../../../add-ons/studies/datasets/models/risk.ts'
+import { modelWarnings } from '../../../add-ons/studies/datasets/models/warnings.ts'
+import { cohortOnly } from '../../../add-ons/studies/datasets/count.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
 import { bySize } from '../../helpers/size.ts'
 import {
   flag,

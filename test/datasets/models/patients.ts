@@ -1,6 +1,6 @@
 // Made-up patients of three hospitals, as numbers, as rows and as FHIR, and three models of them.
 import { createHash } from 'node:crypto'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
 
 const SNOMED = 'http://snomed.info/sct'
 const HYPERTENSION = '38341003'

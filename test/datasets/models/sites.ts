@@ -1,5 +1,5 @@
 // Runs the sessions of several sites in one process, and carries their messages.
-import { modelSession } from '../../../datasets/studies/models/session.ts'
+import { modelSession } from '../../../add-ons/studies/datasets/models/session.ts'
 import { systemRandom } from '../../../host/system.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 import { rowOf } from './patients.ts'

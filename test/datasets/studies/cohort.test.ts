@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { stepsOf } from '../../../datasets/studies/criteria.ts'
-import { loadEngine } from '../../../datasets/studies/row.ts'
+import { stepsOf } from '../../../add-ons/studies/datasets/criteria.ts'
+import { loadEngine } from '../../../add-ons/studies/datasets/row.ts'
 import {
   cells,
   coding,

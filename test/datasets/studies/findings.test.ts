@@ -1,15 +1,15 @@
 // What a researcher learns beside a table and from a count, and what stays hidden.
 import t from 'tap'
-import { totalCount, withNoise } from '../../../datasets/studies/count.ts'
+import { totalCount, withNoise } from '../../../add-ons/studies/datasets/count.ts'
 import {
   findingsOf,
   noisyMatches,
   siteFindings,
   smallCohortText,
-} from '../../../datasets/studies/findings.ts'
-import { studySections } from '../../../datasets/studies/report.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
-import { flagsOfOutcome, tally } from '../../../datasets/studies/tallies.ts'
+} from '../../../add-ons/studies/datasets/findings.ts'
+import { studySections } from '../../../add-ons/studies/datasets/report.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
+import { flagsOfOutcome, tally } from '../../../add-ons/studies/datasets/tallies.ts'
 import { seededBytes, uniformFromBytes } from '../../../privacy/dp/uniform.ts'
 
 const DIABETES = 'http://snomed.info/sct|44054006'

@@ -1,8 +1,8 @@
 // Builds one patient's records, and runs a study of one column on them.
-import { withCodeRules } from '../../../datasets/studies/code-checks.ts'
-import { valuesOf } from '../../../datasets/studies/columns.ts'
-import { loadEngine } from '../../../datasets/studies/row.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
+import { withCodeRules } from '../../../add-ons/studies/datasets/code-checks.ts'
+import { valuesOf } from '../../../add-ons/studies/datasets/columns.ts'
+import { loadEngine } from '../../../add-ons/studies/datasets/row.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
 import { factsOfBundle, TODAY } from './sources.ts'
 
 export const DIABETES = 'http://snomed.info/sct|44054006'

@@ -3,17 +3,17 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
 import t from 'tap'
-import { factsOf } from '../../../datasets/studies/facts.ts'
-import { riskOf } from '../../../datasets/studies/risk.ts'
-import { loadEngine } from '../../../datasets/studies/row.ts'
+import { factsOf } from '../../../add-ons/studies/datasets/facts.ts'
+import { riskOf } from '../../../add-ons/studies/datasets/risk.ts'
+import { loadEngine } from '../../../add-ons/studies/datasets/row.ts'
 import {
   linesOf,
   marginOf,
   seriesCsv,
   weekOf,
   weeksPaid,
-} from '../../../datasets/studies/series.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
+} from '../../../add-ons/studies/datasets/series.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const LOINC = 'http://loinc.org'

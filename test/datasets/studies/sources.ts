@@ -1,8 +1,8 @@
 // The example studies, and the bundles on which their rows are compared with SQL.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { readStudy } from '../../../cli/commands/study/check.ts'
-import { factsOf, isRead } from '../../../datasets/studies/facts.ts'
+import { readStudy } from '../../../add-ons/studies/cli/check.ts'
+import { factsOf, isRead } from '../../../add-ons/studies/datasets/facts.ts'
 import { readBundle } from '../../../interop/fhir/bundle.ts'
 import { planImport } from '../../../interop/fhir/plan.ts'
 import { memorySpool } from '../../../interop/fhir/resource-store.ts'

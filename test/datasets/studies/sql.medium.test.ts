@@ -1,6 +1,6 @@
 // The engine's rows for the three example studies equal those of an independent SQL query.
 import t from 'tap'
-import { loadEngine } from '../../../datasets/studies/row.ts'
+import { loadEngine } from '../../../add-ons/studies/datasets/row.ts'
 import { CORPUS_ABSENT } from '../../helpers/corpus.ts'
 import { bySize } from '../../helpers/size.ts'
 import { generatedBundle } from './generated-charts.ts'

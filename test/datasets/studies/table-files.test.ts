@@ -1,7 +1,7 @@
 // A study's table loads as numbers, and its own columns stay as they were released.
 import { parquetReadObjects } from 'hyparquet'
 import t from 'tap'
-import { readStudyTable } from '../../../client/studies/released-table.ts'
+import { readStudyTable } from '../../../add-ons/studies/client/released-table.ts'
 import {
   anonymize,
   releaseHash,
@@ -9,9 +9,9 @@ import {
   releaseRows,
   tableFromColumns,
 } from '../../../contracts/anonymization/kernel/index.ts'
-import { definitionOf } from '../../../datasets/studies/definition.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
-import { tableFiles } from '../../../datasets/studies/table-files.ts'
+import { definitionOf } from '../../../add-ons/studies/datasets/definition.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
+import { tableFiles } from '../../../add-ons/studies/datasets/table-files.ts'
 import { sha256Hex } from '../../../primitives/hash.ts'
 
 const stroke = { event: 'diagnosis', codes: ['http://snomed.info/sct|230690007'] }

@@ -1,8 +1,8 @@
 // A record without an exact day decides nothing that depends on that day.
 import fc from 'fast-check'
 import t from 'tap'
-import { dataWarnings, siteFindings } from '../../../datasets/studies/findings.ts'
-import { flagsOfOutcome, tally } from '../../../datasets/studies/tallies.ts'
+import { dataWarnings, siteFindings } from '../../../add-ons/studies/datasets/findings.ts'
+import { flagsOfOutcome, tally } from '../../../add-ons/studies/datasets/tallies.ts'
 import { diagnosis, ONSET, outcomes, presence, STROKE, studyOf } from './one-patient.ts'
 
 const STROKES = { event: 'diagnosis', codes: [STROKE] }

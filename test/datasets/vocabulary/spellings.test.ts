@@ -1,15 +1,15 @@
 // Codes as published lists write them, against records that write them in another way.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { codeFaults } from '../../../client/studies/code-checks.ts'
-import { readCodeSet } from '../../../client/studies/code-set.ts'
+import { codeFaults } from '../../../add-ons/studies/client/code-checks.ts'
+import { readCodeSet } from '../../../add-ons/studies/client/code-set.ts'
 import {
   codeWarnings,
   isSameRequest,
   withCodeRules,
-} from '../../../datasets/studies/code-checks.ts'
-import { loadEngine } from '../../../datasets/studies/row.ts'
-import { parseStudy } from '../../../datasets/studies/study-file.ts'
+} from '../../../add-ons/studies/datasets/code-checks.ts'
+import { loadEngine } from '../../../add-ons/studies/datasets/row.ts'
+import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
 import { codeSystemUri } from '../../../primitives/code-systems.ts'
 import { diagnosis, presence } from '../studies/one-patient.ts'
 import { EXAMPLES, factsOfBundle, TODAY } from '../studies/sources.ts'

@@ -1,7 +1,7 @@
 // A script. The named patient accepts her invitations to trials, with the calls that the portal makes.
 import { findContext, readContexts } from '../../../cli/support/context-file.ts'
 import { ownAccounts, withPortal } from '../../../cli/support/open-portal.ts'
-import { consentToTrial, listOwnTrials } from '../../../client/trials/index.ts'
+import { consentToTrial, listOwnTrials } from '../../../add-ons/trials/client/index.ts'
 
 const { people, rpc, genesis } = findContext(readContexts(), undefined)!
 const { wallet, passphraseFile } = people.find(({ name }) => name === process.argv[2])!

@@ -1,10 +1,10 @@
 // Goal: a plan decides each line by its rules, and every cent of a charge is accounted for.
 import fc from 'fast-check'
 import t from 'tap'
-import { readPlan } from '../../../institution/claims/plan.ts'
-import { adjudicate, claimFingerprint, lineKeys } from '../../../interop/claims/adjudicate.ts'
-import type { Claim, Facts } from '../../../interop/claims/model.ts'
-import { write835 } from '../../../interop/claims/write-835.ts'
+import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
+import { adjudicate, claimFingerprint, lineKeys } from '../../../add-ons/claims/interop/adjudicate.ts'
+import type { Claim, Facts } from '../../../add-ons/claims/interop/model.ts'
+import { write835 } from '../../../add-ons/claims/interop/write-835.ts'
 import { example, FACTS, PAYMENT, PLAN, read, VISIT, withLines } from '../../helpers/claim-files.ts'
 
 /** For each line: the payment, then the adjustments. */

@@ -1,10 +1,10 @@
 // Goal: minutes, date ranges and repeated lines are paid for what was done, however they are billed.
 import fc from 'fast-check'
 import t from 'tap'
-import { readPlan } from '../../../institution/claims/plan.ts'
-import { adjudicate, claimFingerprint, lineKeys } from '../../../interop/claims/adjudicate.ts'
-import type { Claim, LineKey } from '../../../interop/claims/model.ts'
-import { toFhirClaim } from '../../../interop/claims/write-fhir.ts'
+import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
+import { adjudicate, claimFingerprint, lineKeys } from '../../../add-ons/claims/interop/adjudicate.ts'
+import type { Claim, LineKey } from '../../../add-ons/claims/interop/model.ts'
+import { toFhirClaim } from '../../../add-ons/claims/interop/write-fhir.ts'
 import { PAYMENT, PLAN, read, uncited837 } from '../../helpers/claim-files.ts'
 
 const fees = [

@@ -1,8 +1,8 @@
 // Goal: what the writers produce is valid, and reads back as the same claim or payment.
 import t from 'tap'
-import { adjudicate } from '../../../interop/claims/adjudicate.ts'
-import { write835 } from '../../../interop/claims/write-835.ts'
-import { toFhirClaim, writeClaimResponse } from '../../../interop/claims/write-fhir.ts'
+import { adjudicate } from '../../../add-ons/claims/interop/adjudicate.ts'
+import { write835 } from '../../../add-ons/claims/interop/write-835.ts'
+import { toFhirClaim, writeClaimResponse } from '../../../add-ons/claims/interop/write-fhir.ts'
 import { loadValidator } from '../../../interop/validation/validate.ts'
 import { FACTS, PAYMENT, PLAN, read, VISIT, WRITER_CASES } from '../../helpers/claim-files.ts'
 

@@ -1,13 +1,13 @@
 // How the fuzzer's worker reads VCF, EPCIS and GS1 codes, and what must hold for each result.
 import assert from 'node:assert/strict'
-import { GenomeIndex } from '../../../custodian/genomics/genome-index.ts'
-import { hashesOf } from '../../../interop/epcis/aliases.ts'
-import { eventHashes } from '../../../interop/epcis/hash.ts'
-import { readEpcis } from '../../../interop/epcis/read.ts'
-import { sampleHeader, sampleLine } from '../../../interop/genomics/split.ts'
-import { readVcf } from '../../../interop/genomics/vcf.ts'
-import { parseGs1Code } from '../../../interop/gs1/code.ts'
-import { readingsWithSeparators } from '../../../interop/gs1/lost-separators.ts'
+import { GenomeIndex } from '../../../add-ons/genomics/custodian/genome-index.ts'
+import { hashesOf } from '../../../add-ons/drugs/interop/epcis/aliases.ts'
+import { eventHashes } from '../../../add-ons/drugs/interop/epcis/hash.ts'
+import { readEpcis } from '../../../add-ons/drugs/interop/epcis/read.ts'
+import { sampleHeader, sampleLine } from '../../../add-ons/genomics/interop/split.ts'
+import { readVcf } from '../../../add-ons/genomics/interop/vcf.ts'
+import { parseGs1Code } from '../../../add-ons/drugs/interop/gs1/code.ts'
+import { readingsWithSeparators } from '../../../add-ons/drugs/interop/gs1/lost-separators.ts'
 
 /** The custodian must be able to index whatever an import stores. */
 async function vcf(bytes) {

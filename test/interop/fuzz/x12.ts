@@ -1,9 +1,9 @@
 // X12 for the fuzzer: our samples, how to mutate them, and what must hold for a claim that is read.
 import assert from 'node:assert/strict'
-import { adjudicate } from '../../../interop/claims/adjudicate.ts'
-import { readClaimFile } from '../../../interop/claims/read.ts'
-import { write835 } from '../../../interop/claims/write-835.ts'
-import { toFhirClaim } from '../../../interop/claims/write-fhir.ts'
+import { adjudicate } from '../../../add-ons/claims/interop/adjudicate.ts'
+import { readClaimFile } from '../../../add-ons/claims/interop/read.ts'
+import { write835 } from '../../../add-ons/claims/interop/write-835.ts'
+import { toFhirClaim } from '../../../add-ons/claims/interop/write-fhir.ts'
 import {
   example,
   FACTS,

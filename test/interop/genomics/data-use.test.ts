@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
-import { allowsUse, duoId, duoTermOf, parseLimits } from '../../../interop/genomics/data-use.ts'
-import { readSampleSheet } from '../../../interop/genomics/sample-sheet.ts'
+import { allowsUse, duoId, duoTermOf, parseLimits } from '../../../add-ons/genomics/interop/data-use.ts'
+import { readSampleSheet } from '../../../add-ons/genomics/interop/sample-sheet.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 
 const NOW = Date.parse('2030-06-15T12:00Z')

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
-import { parseTrialFile, protocolOf, reportedOf } from '../../../cli/commands/trial/file.ts'
-import { outcomeChanges } from '../../../interop/trials/outcome-changes.ts'
+import { parseTrialFile, protocolOf, reportedOf } from '../../../add-ons/trials/cli/file.ts'
+import { outcomeChanges } from '../../../add-ons/trials/interop/outcome-changes.ts'
 import { OUTCOME_RANKS } from '../../../primitives/trial-protocol.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'
-import { readClaimFile } from '../../../interop/claims/read.ts'
+import { readClaimFile } from '../../../add-ons/claims/interop/read.ts'
 
 const EXAMPLES = resolve(import.meta.dirname, '../../../examples/claims')
 const press = (page, name) => page.getByRole('button', { name }).click()

@@ -4,7 +4,7 @@ import { loadavg } from 'node:os'
 import { readChart } from '../../../client/actions/read-chart.ts'
 import { withdrawRecords } from '../../../client/actions/withdraw-records.ts'
 import { callPortalSigned } from '../../../client/gateway/call.ts'
-import { readProof, writeProof } from '../../../client/record-proofs/format.ts'
+import { readProof, writeProof } from '../../../add-ons/record-proofs/client/format.ts'
 import {
   makeRecordProof,
   newChallenge,

@@ -1,5 +1,5 @@
 // A patient sees the limits from their form, changes them, and the Beacon follows.
-import { importGenomes } from '../../../institution/genomics/genome-import.ts'
+import { importGenomes } from '../../../add-ons/genomics/institution/genome-import.ts'
 import { checkScreen, goTo, handOn, signInAs } from '../../helpers/browser.ts'
 
 const VCF = [

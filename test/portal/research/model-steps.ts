@@ -1,9 +1,9 @@
 // An imported definition and a model through the portal.
 import { readFileSync } from 'node:fs'
 import { addVolunteers, volunteersOf } from '../../../cli/demo/volunteers.ts'
-import { STUDY_FILE_CHARACTERS_MAX } from '../../../client/studies/studies.ts'
-import { importDefinition } from '../../../datasets/studies/atlas/import.ts'
-import { expandConceptSets } from '../../../datasets/studies/vocabulary/expand.ts'
+import { STUDY_FILE_CHARACTERS_MAX } from '../../../add-ons/studies/client/studies.ts'
+import { importDefinition } from '../../../add-ons/studies/datasets/atlas/import.ts'
+import { expandConceptSets } from '../../../add-ons/studies/datasets/vocabulary/expand.ts'
 import { checkScreen, see } from '../../helpers/browser.ts'
 
 /** A model with two parameters needs twenty patients. */

@@ -1,0 +1,136 @@
+/** The claim commands of providers' and payers' staff. Their gateway does the work. */
+import { InvalidArgumentError, Option, type Command } from 'commander'
+import { claimsOffice, CLAIM_UPLOAD_BYTES_MAX } from '../client/index.ts'
+import type { Bill, ClaimsOffice } from '../client/index.ts'
+import { markedEncoding } from '../../../host/text.ts'
+import { counted } from '../../../cli/support/chart-text.ts'
+import { portalOptions, withPortal, type PortalOptions } from '../../../cli/support/open-portal.ts'
+import { EXIT, plain, print, printJson, say } from '../../../cli/support/output.ts'
+import { memberNumber } from '../../../cli/support/references.ts'
+import { bytesOf } from './check.ts'
+import { billText, listText } from './text.ts'
+
+export function claimId(text: string): string {
+  if (/^[0-9a-f]{6,64}$/i.test(text)) return text.toLowerCase()
+  throw new InvalidArgumentError('Give the id of a claim, or its first 6 or more digits.')
+}
+
+export const add = (claim: Command, name: string, description: string, example: string): Command =>
+  portalOptions(claim.command(name).description(description)).addHelpText(
+    'after',
+    `\nExamples:\n  stele claim ${name} ${example}\n\nIt is safe to repeat. See docs/add-ons/claims.md.`,
+  )
+
+const withOffice = <T>(
+  options: PortalOptions,
+  work: (office: ClaimsOffice) => Promise<T>,
+): Promise<T> => withPortal(options, ({ client, at }) => work(claimsOffice(client, at)))
+
+export function registerStaff(claim: Command): void {
+  /** A command on one claim, which prints the claim afterwards. */
+  const step = <O>(
+    [name, description, example]: readonly [string, string, string],
+    act: (office: ClaimsOffice, id: string, options: O) => Promise<Bill>,
+  ): Command =>
+    add(claim, name, description, `7c41d09be2aa ${example}`)
+      .argument('<claim>', 'its id or id prefix', claimId)
+      .action((id: string, options: PortalOptions & O) =>
+        withPortal(options, async ({ client, at }) => {
+          const bill = await act(claimsOffice(client, at), id, options)
+          return options.json === true ? printJson(bill) : print(await billText(client, bill))
+        }),
+      )
+
+  claim.commandsGroup("A provider's clerks and administrators:")
+  add(claim, 'submit', 'send the claims of a file to a payer', 'examples/claims/ana.837 --as adler')
+    .argument('<file>', 'X12 837P or 837I, or FHIR Claim, at most 1 MiB')
+    .option('--payer <member>', 'by name or number (default: the only payer)', memberNumber)
+    .option(
+      '--patient <number>',
+      "record number (default: found by the claim's name and date of birth)",
+    )
+    .action(submit)
+  step(['withdraw', 'cancel a claim that has no decision yet', '--as adler'], (office, id) =>
+    office.withdraw(id),
+  )
+
+  claim.commandsGroup("A payer's staff with the role payer or administrator:")
+  add(
+    claim,
+    'plan',
+    'load the fee schedule, rules and members',
+    'examples/claims/plan.yaml --as diaz',
+  )
+    .argument('<file>', 'plan file; it replaces the earlier one')
+    .action(async (path: string, options: PortalOptions) => {
+      const bytes = await bytesOf(path, CLAIM_UPLOAD_BYTES_MAX)
+      const text = new TextDecoder(markedEncoding(bytes) ?? 'utf-8').decode(bytes)
+      const plan = await withOffice(options, (office) => office.setPlan(text))
+      if (options.json === true) return printJson(plan)
+      print(
+        `loaded a plan with ${counted(plan.fees, 'fee')} and ${counted(plan.members, 'member')}`,
+      )
+    })
+  step(['adjudicate', 'check the records, and decide each line', '--as diaz'], (office, id) =>
+    office.adjudicate(id),
+  )
+  step<{ elsewhere?: boolean }>(
+    ['pay', 'pay an adjudicated claim in coins', '--as diaz'],
+    (office, id, { elsewhere }) => office.pay(id, { inCoins: elsewhere !== true }),
+  ).option('--elsewhere', 'move no coins, and mark it as settled outside the ledger')
+  step<{ answer: string }>(
+    ['resolve', "answer a patient's dispute", '--answer uphold --as diaz'],
+    (office, id, { answer }) => office.resolve(id, { upheld: answer === 'uphold' }),
+  ).addOption(
+    new Option('--answer <word>', 'uphold cancels a claim that is not paid')
+      .choices(['uphold', 'reject'])
+      .makeOptionMandatory(),
+  )
+
+  claim.commandsGroup('Providers and payers:')
+  add(claim, 'list', "list your institution's claims, 100 at a time", '--as adler')
+    .addOption(new Option('--before <n>', 'continue an earlier list').argParser(Number))
+    .action(async (options: PortalOptions & { before?: number }) => {
+      const { before } = options
+      const page = await withOffice(options, (office) => office.list(before ? { before } : {}))
+      if (options.json === true) return printJson(page)
+      print(listText(page.claims))
+      if (page.next !== null) say(`for older claims, add --before ${page.next}`)
+    })
+  step(['show', 'show a claim with its lines', '--as adler'], (office, id) => office.show(id))
+  add(
+    claim,
+    'remittance',
+    'print the decision as a ClaimResponse or an 835',
+    '7c41d09be2aa --format x12 --as adler',
+  )
+    .argument('<claim>', 'its id or id prefix', claimId)
+    .addOption(
+      new Option('--format <name>', 'file format').choices(['fhir', 'x12']).default('fhir'),
+    )
+    .action(async (id: string, options: PortalOptions & { format: 'fhir' | 'x12' }) => {
+      const { format, json } = options
+      const text = await withOffice(options, (office) => office.remittance(id, format))
+      return json === true ? printJson({ format, text }) : print(text.trimEnd())
+    })
+}
+
+async function submit(
+  path: string,
+  options: PortalOptions & { payer?: number; patient?: string },
+): Promise<void> {
+  const file = await bytesOf(path, CLAIM_UPLOAD_BYTES_MAX)
+  // A member's name has become a number once the portal is open.
+  const results = await withOffice(options, (office) =>
+    office.submit(file, { payer: options.payer, patient: options.patient }),
+  )
+  if (results.some((result) => 'error' in result)) process.exitCode = EXIT.failure
+  if (options.json === true) return printJson({ results })
+  for (const result of results) {
+    const outcome =
+      'error' in result
+        ? `refused: ${result.error.code}: ${result.error.message}`
+        : `${result.isNew ? 'submitted' : `was sent before, and is ${result.claim.state},`} as claim ${result.claim.id.slice(0, 12)}`
+    print(plain(`${result.number} ${outcome}`))
+  }
+}

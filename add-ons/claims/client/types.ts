@@ -1,0 +1,55 @@
+/** What gateways say about insurance claims. Amounts are whole cents. */
+import type { DisputeReason, InsuranceClaimRow } from '../../../primitives/calls/claims.ts'
+
+export { DISPUTE_REASONS, isDisputable } from '../../../primitives/calls/claims.ts'
+export type { DisputeReason }
+
+/** For a claim file and for a plan file. */
+export const CLAIM_UPLOAD_BYTES_MAX: number = 1024 * 1024
+/** The records that count as evidence of a service. */
+export const SERVICE_TYPES = ['Encounter', 'Procedure'] as const
+
+export interface BillLine {
+  readonly number: number
+  readonly date: string
+  readonly code: string
+  readonly charge: number
+  /** `denial` is one of the words in docs/reference/add-ons/claims.md, and absent if the line is accepted. */
+  readonly decision?: {
+    readonly paid: number
+    readonly patientShare: number
+    readonly denial?: string
+    readonly reason: string
+  }
+}
+
+/** A claim as the ledger has it, with the details that the gateway holds. */
+export interface Bill extends Pick<InsuranceClaimRow, 'provider' | 'payer' | 'state' | 'dispute'> {
+  readonly id: string
+  readonly submittedMs: number
+  readonly total: number
+  readonly payable: number
+  /** Only for the patient, from the first dispute on, and from protocol 3 on. */
+  readonly disputesLeft?: number
+  /** Absent at the payer until it adjudicates, and once the patient is erased. */
+  readonly details?: {
+    /** The provider's own claim number. */
+    readonly number: string
+    readonly patient: string
+    readonly currency: string
+    readonly lines: readonly BillLine[]
+  }
+}
+
+export interface BillPage {
+  /** Newest first. */
+  readonly claims: readonly Bill[]
+  /** Pass it as `before` for the next page. Null on the last. */
+  readonly next: number | null
+}
+
+/** The result for one claim of a file. */
+export type Submission = { readonly number: string } & (
+  | { readonly claim: Bill; readonly isNew: boolean }
+  | { readonly error: { readonly code: string; readonly message: string } }
+)

@@ -1,0 +1,157 @@
+/** A gateway's copies of claims and decisions. An erasure of the patient or the claim deletes them. */
+import { Type } from 'typebox'
+import { Value } from 'typebox/value'
+import type { Bill } from '../client/types.ts'
+import type { Adjudication, Claim, Payer } from '../interop/model.ts'
+import { comparable } from '../interop/plan.ts'
+import { equalBytes } from '../../../primitives/bytes.ts'
+import type { GatewayContext } from '../../../gateway/core/context.ts'
+import { closedAmong } from '../../../gateway/core/contract-calls.ts'
+import type { Ended } from '../../../gateway/core/lifetime.ts'
+import type { Store } from '../../../gateway/core/store.ts'
+import { decisionHash, type Proven } from './claims-contract.ts'
+
+export const TEXT_BYTES_MAX: number = 1024 * 1024
+
+/** What the payer commits to, as JSON. */
+export interface Decision {
+  readonly salt: string
+  readonly time: string
+  readonly payer: Payer
+  readonly adjudication: Adjudication
+}
+
+export interface ClaimCopy {
+  /** The account, in hex. */
+  readonly patient: string
+  /** The FHIR Claim in the chart, to which the provider commits. */
+  readonly document: string
+  /** At the payer: the record of that document. Copies of earlier releases lack it. */
+  readonly record?: string
+  readonly claim: Claim
+  /** A try that timed out may still reach the ledger, so the payer keeps each one. */
+  readonly decisions: readonly string[]
+  /** At the provider: the status of the ClaimResponse in the chart. */
+  readonly response?: string
+}
+
+const words = Type.String({ maxLength: 400 })
+const cents = Type.Integer({ minimum: 0 })
+const amounts = { charge: cents, allowed: cents, paid: cents, patientShare: cents }
+const lineSchema = Type.Object({
+  ...amounts,
+  number: cents,
+  adjustments: Type.Array(Type.Object({ group: words, code: words, amount: cents })),
+  denial: Type.Optional(words),
+  reason: words,
+})
+const decisionSchema = Type.Object({
+  time: Type.String({ format: 'date-time' }),
+  payer: Type.Record(Type.Enum(['id', 'name', 'taxId', 'address', 'city', 'state', 'zip']), words),
+  adjudication: Type.Object({ ...amounts, outcome: words, lines: Type.Array(lineSchema) }),
+})
+
+/** The decision that the ledger commits to, if the copy has it and it fits the claim and the row. */
+export function decisionOf(row: Proven, { decisions, claim }: ClaimCopy): Decision | undefined {
+  const text = decisions.find(
+    (each) => row.decision && equalBytes(decisionHash(each), row.decision),
+  )
+  let decision: Decision
+  try {
+    decision = JSON.parse(text ?? 'null') as Decision
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined
+    throw error
+  }
+  if (!Value.Check(decisionSchema, decision as unknown)) return undefined
+  const { paid, lines } = decision.adjudication
+  const isBalanced =
+    BigInt(paid) === row.payable && lines.reduce((sum, line) => sum + line.paid, 0) === paid
+  return isBalanced && lines.length === claim.lines.length ? decision : undefined
+}
+
+export function billOf(row: Proven, copy: ClaimCopy | undefined): Bill {
+  const { id, provider, payer, state, dispute } = row
+  const submittedMs = Number(row.submittedMs)
+  const total = Number(row.total)
+  const payable = Number(row.payable)
+  const bill = { id, provider, payer, state, dispute, submittedMs, total, payable }
+  if (copy === undefined) return bill
+  const decided = decisionOf(row, copy)?.adjudication.lines
+  const { number, currency, patient } = copy.claim
+  const lines = copy.claim.lines.map(({ number, date, code, charge }, at) => {
+    return { number, date, code, charge, ...(decided && { decision: decided[at]! }) }
+  })
+  const name = `${patient.given} ${patient.family}`.trim()
+  return { ...bill, details: { number, patient: name, currency, lines } }
+}
+
+export interface Indexed {
+  readonly patient: string
+  /** The same for one insured person, whichever provider bills. */
+  readonly memberId: string
+  readonly response: string | undefined
+}
+
+export class ClaimCopies {
+  readonly #context: GatewayContext
+  #index: Promise<Map<string, Indexed>> | undefined
+
+  constructor(context: GatewayContext) {
+    this.#context = context
+  }
+
+  async put(id: string, copy: ClaimCopy): Promise<void> {
+    const index = await this.#indexed()
+    await (await this.#store()).put(id, copy)
+    index.set(id, indexedOf(copy))
+  }
+
+  async idsWhere(isWanted: (each: Indexed) => boolean): Promise<string[]> {
+    return [...(await this.#indexed())].filter(([, each]) => isWanted(each)).map(([id]) => id)
+  }
+
+  /** In the order of `ids`. It hides the claims of a patient whose erasure still waits. */
+  async get(ids: readonly string[]): Promise<(ClaimCopy | undefined)[]> {
+    const store = await this.#store()
+    const copies = await Promise.all(ids.map((id) => store.get(id)))
+    const patients = new Set(copies.flatMap((copy) => copy?.patient ?? []))
+    const closed = await closedAmong(this.#context, [...patients])
+    return copies.map((copy) => (copy && !closed.has(copy.patient) ? copy : undefined))
+  }
+
+  async #isErased(id: string, { patient, record }: ClaimCopy, ended: Ended): Promise<boolean> {
+    if (ended.hasPatient(patient)) return true
+    if (record !== undefined) return ended.erasedAtMs(patient, record) > 0
+    const records = await (await import('./chart.ts')).recordsOfClaim(this.#context, patient, id)
+    return records.some((each) => ended.erasedAtMs(patient, each) > 0)
+  }
+
+  #indexed(): Promise<Map<string, Indexed>> {
+    return (this.#index ??= this.#store().then(async (store) => {
+      const index = new Map<string, Indexed>()
+      for await (const [id, copy] of store.entries()) index.set(id, indexedOf(copy))
+      return index
+    }))
+  }
+
+  #store(): Promise<Store<ClaimCopy>> {
+    return this.#context.store('claims', {
+      bytesMax: 8 * TEXT_BYTES_MAX,
+      patientsOf: ({ patient }) => [patient],
+      without: async (copy, ended, id) =>
+        (await this.#isErased(id, copy, ended)) ? undefined : copy,
+      remove: async (id) => {
+        await (await this.#store()).delete(id)
+        const index = await this.#indexed()
+        index.delete(id)
+      },
+    })
+  }
+}
+
+const indexedOf = ({ patient, claim, response }: ClaimCopy): Indexed => ({
+  patient,
+  memberId: comparable(claim.memberId),
+  response,
+})

@@ -1,0 +1,20 @@
+/** Coins: a patient's own, and those of the institution. */
+import { isPatient, type Route } from '../../../portal/app/router.ts'
+import { text } from '../../../portal/text/coin-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/coins',
+    isFor: isPatient,
+    feature: 'coin',
+    menu: { label: text.coins, icon: 'coin', order: 52 },
+    load: () => import('./own.tsx'),
+  },
+  {
+    path: '/fees',
+    isFor: ({ staff }) => staff?.role === 'administrator' || staff?.role === 'clerk',
+    feature: 'coin',
+    menu: { label: text.coins, icon: 'coin', order: 260 },
+    load: () => import('./staff.tsx'),
+  },
+]

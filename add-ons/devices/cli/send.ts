@@ -1,0 +1,178 @@
+/** `stele device send` and `import`: the points of wearable files, as signed batches. */
+import { statSync } from 'node:fs'
+import type { Command } from 'commander'
+import {
+  flushDevices,
+  listDevices,
+  registerDevice,
+  sendBatch,
+} from '../client/api.ts'
+import {
+  BATCH_LIMITS,
+  pointFault,
+  secretOfSigner,
+  signBatch,
+} from '../client/batch.ts'
+import type { Batch, Destination, Reading } from '../client/batch.ts'
+import { listInputFiles, type ListedFile } from '../../../host/input-files.ts'
+import type { WearableOptions } from '../interop/options.ts'
+import { toHex } from '../../../primitives/bytes.ts'
+import { errorCode, SteleError } from '../../../primitives/error.ts'
+import type { Point } from '../../../primitives/measures.ts'
+import { createSigner, type Signer } from '../../../primitives/signature.ts'
+import { readDeviceKey } from './options.ts'
+import {
+  fetchSettings,
+  portalOptions,
+  withPortal,
+  type PortalOptions,
+} from '../../../cli/support/open-portal.ts'
+import { print, printJson, say, table } from '../../../cli/support/output.ts'
+import { urlOf } from '../../../cli/support/rpc-connection.ts'
+import { wearableOptions, wearableOptionsOf } from './wearable-options.ts'
+import type { WearableFlags } from './wearable-options.ts'
+
+const FILES_HELP = 'Open mHealth JSON, Apple Health export.xml or Fitbit CSV, folders, or -'
+const IMPORT_LABEL = 'Imported files'
+
+interface Input {
+  readonly files: readonly ListedFile[]
+  readonly options: WearableOptions
+}
+
+interface Sent {
+  points: number
+  batches: number
+  /** Points that the gateway would refuse, such as the total of a day that has not ended. */
+  leftOut: number
+  unmapped: number
+}
+
+export function registerDeviceSend(device: Command): void {
+  wearableOptions(device.command('send'))
+    .description("send the points of files with a registered device's key; needs no wallet")
+    .argument('<file...>', FILES_HELP)
+    .requiredOption('--key <file>', "the device's key file, from `stele device key`")
+    .requiredOption('--portal <url>', "address of the hospital's portal", urlOf)
+    .option('--json', 'print JSON')
+    .addHelpText(
+      'after',
+      '\nExample:\n  stele device send points.ndjson --key watch.key --portal https://portal.example.org',
+    )
+    .action(send)
+
+  portalOptions(wearableOptions(device.command('import')))
+    .description('store the points of files in your chart')
+    .argument('<file...>', FILES_HELP)
+    .addHelpText(
+      'after',
+      `
+Examples:
+  stele device import apple_health_export/export.xml --as ana
+  stele device import fitbit.csv --time-zone America/Chicago --as ana
+
+The points belong to a device named "${IMPORT_LABEL}", whose key derives from your wallet.
+It is safe to import a file again: each point counts once.`,
+    )
+    .action(importFiles)
+}
+
+async function send(
+  paths: readonly string[],
+  flags: WearableFlags & { readonly key: string; readonly portal: string; readonly json?: boolean },
+): Promise<void> {
+  const signer = readDeviceKey(flags.key)
+  const input = await checkInput(paths, flags)
+  const { chain, member } = await fetchSettings(flags.portal)
+  const at = { member, portal: new URL(flags.portal).origin }
+  const sent = await sendPoints(input, signer, { chain, member }, (batch) => sendBatch(at, batch))
+  report(sent, 'sent', flags)
+}
+
+async function importFiles(
+  paths: readonly string[],
+  flags: WearableFlags & PortalOptions,
+): Promise<void> {
+  const input = await checkInput(paths, flags)
+  await withPortal(flags, async ({ client, at }) => {
+    const signer = createSigner(secretOfSigner(client.signer().signer, 'imported files'))
+    const key = toHex(signer.publicKey)
+    const known = (await listDevices(client, at)).devices.find((each) => each.key === key)
+    await registerDevice(client, at, { key, label: known?.label ?? IMPORT_LABEL })
+    const deliver = (batch: Batch): Promise<unknown> =>
+      sendBatch(at, batch).catch(async (error: unknown) => {
+        if (errorCode(error) !== 'DEVICE_SPOOL_FULL') throw error
+        await flushDevices(client, at)
+        return sendBatch(at, batch)
+      })
+    const to = { chain: toHex(client.chain.id), member: at.member }
+    const sent = await sendPoints(input, signer, to, deliver)
+    await flushDevices(client, at)
+    report(sent, 'stored', flags)
+  })
+}
+
+/** Reads each file once without sending, so that a damaged one stores nothing. A pipe cannot be. */
+async function checkInput(paths: readonly string[], flags: WearableFlags): Promise<Input> {
+  const { reportWearableFile } = await import('../interop/read.ts')
+  const options = await wearableOptionsOf(flags)
+  const files: ListedFile[] = []
+  for (const file of await listInputFiles(paths)) {
+    try {
+      if (statSync(file.name, { throwIfNoEntry: false })?.isFile() === true)
+        await reportWearableFile(file, options)
+      files.push(file)
+    } catch (error) {
+      if (!file.inFolder || errorCode(error) !== 'WEARABLE_FORMAT') throw error
+      say(table([[`warning: skipped ${file.name}: ${(error as Error).message}`]]))
+    }
+  }
+  if (files.length > 0) return { files, options }
+  throw new SteleError({ code: 'WEARABLE_FORMAT', message: 'the input holds no wearable data' })
+}
+
+async function sendPoints(
+  { files, options }: Input,
+  signer: Signer,
+  to: Destination,
+  deliver: (batch: Batch) => Promise<unknown>,
+): Promise<Sent> {
+  const { reportWearableFile } = await import('../interop/read.ts')
+  const sent: Sent = { points: 0, batches: 0, leftOut: 0, unmapped: 0 }
+  const open = new Map<string, Pick<Batch, 'measure' | 'source'> & { points: Reading[] }>()
+  const close = async (name: string): Promise<void> => {
+    const content = open.get(name)!
+    open.delete(name)
+    await deliver(signBatch(signer, to, content))
+    sent.points += content.points.length
+    sent.batches++
+  }
+  const add = async (points: readonly Point[]): Promise<void> => {
+    for (const { measure, startMs, endMs, value, source: written = '' } of points) {
+      const point = [Math.round(startMs), Math.round(endMs), value] as const
+      if (pointFault(measure, point, Date.now()) !== undefined) {
+        sent.leftOut++
+        continue
+      }
+      const source = written.replaceAll(/\p{Cc}/gu, ' ').slice(0, BATCH_LIMITS.sourceCharsMax)
+      const name = `${measure} ${source}`
+      if (!open.has(name)) open.set(name, { measure, source, points: [] })
+      if (open.get(name)!.points.push(point) === BATCH_LIMITS.pointsMax) await close(name)
+    }
+  }
+  for (const file of files) {
+    const { unmapped, notes } = await reportWearableFile(file, options, add)
+    for (const { count } of unmapped) sent.unmapped += count
+    for (const note of notes) say(table([[`note: ${file.name}: ${note}`]]))
+  }
+  for (const name of open.keys()) await close(name)
+  return sent
+}
+
+function report(sent: Sent, verb: string, { json }: { readonly json?: boolean }): void {
+  if (json === true) printJson(sent)
+  else print(`${verb} ${sent.points} point${sent.points === 1 ? '' : 's'}`)
+  if (sent.leftOut > 0)
+    say(`warning: left out for a time in the future or before 1970: ${sent.leftOut}`)
+  if (sent.unmapped > 0) say(`note: not mapped: ${sent.unmapped}; \`stele device check\` says why`)
+}

@@ -1,0 +1,56 @@
+/** Recognizes wearable data by the start of a file. It is cheap, and loads no parser. */
+import { SteleError } from '../../../primitives/error.ts'
+import { withHead } from '../../../interop/fhir/json-values.ts'
+import { encodingOf } from '../../../interop/fhir/text.ts'
+import type { WearableFormat } from './report.ts'
+
+export const HEAD_BYTES = 16 * 1024
+
+export const FORMAT_NAMES: Readonly<Record<WearableFormat, string>> = {
+  'open-mhealth': 'Open mHealth data',
+  'apple-health': 'an Apple Health export',
+  fitbit: 'a Fitbit export',
+}
+
+export const headText = (head: Uint8Array): string =>
+  new TextDecoder(encodingOf(head)).decode(head.subarray(0, HEAD_BYTES))
+
+/** The line with the column names of a Fitbit table. */
+export const fitbitHeader = (text: string): string | undefined =>
+  text
+    .split(/[\r\n]/)
+    .find(
+      (line) =>
+        /(?:^|[,;\t|])[\s"]{0,9}(?:date|start[ _-]?time)[\s"]{0,9}(?:[,;\t|]|$)/i.test(line) &&
+        /steps|calories[ _-]?burned|minutes[ _-]?asleep|distance|weight|bmi/i.test(line),
+    )
+
+export function recognizeWearable(text: string): WearableFormat | undefined {
+  const first = text.trimStart()[0]
+  if (first === '<') return /<(?:!DOCTYPE\s+)?HealthData\b/.test(text) ? 'apple-health' : undefined
+  if (first === '{' || first === '[') {
+    const isPoint = /"schema_id"\s*:/.test(text) && !text.includes('"resourceType"')
+    return isPoint ? 'open-mhealth' : undefined
+  }
+  // A segment of HL7 v2 can look like a row of column names.
+  if (/(?:MSH|FHS|BHS)\|/.test(text)) return undefined
+  return fitbitHeader(text) === undefined ? undefined : 'fitbit'
+}
+
+/** The same bytes, for a reader of clinical records. Throws `FHIR_NOT_*` for wearable data. */
+export async function* refusingWearables(
+  source: AsyncIterable<Uint8Array>,
+): AsyncGenerator<Uint8Array> {
+  let isFirst = true
+  for await (const chunk of withHead(source, HEAD_BYTES)) {
+    const format = isFirst ? recognizeWearable(headText(chunk)) : undefined
+    if (format !== undefined) {
+      throw new SteleError({
+        code: format === 'open-mhealth' ? 'FHIR_NOT_A_BUNDLE' : 'FHIR_NOT_JSON',
+        message: `the file is ${FORMAT_NAMES[format]}; read it with \`stele device\`, starting with \`stele device check\``,
+      })
+    }
+    isFirst = false
+    yield chunk
+  }
+}

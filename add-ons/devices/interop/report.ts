@@ -1,0 +1,159 @@
+/** Collects the points of a file for the next batch, and counts them in bounded memory. */
+import { isPlausible, MEASURES, type Measure, type Point } from '../../../primitives/measures.ts'
+import { wearableError } from './errors.ts'
+import { tidy } from './units.ts'
+
+export type WearableFormat = 'open-mhealth' | 'apple-health' | 'fitbit'
+
+export interface Totals {
+  readonly count: number
+  readonly sum: number
+  readonly min: number
+  readonly max: number
+  readonly startMs: number
+  readonly endMs: number
+}
+
+export interface MeasureTotals extends Totals {
+  readonly measure: Measure
+  readonly loinc: string
+  readonly unit: string
+  /** Sources of a cumulative measure cover the same period, so `sum` may count things twice. */
+  readonly sourcesOverlap: boolean
+  readonly sources: readonly (Totals & { readonly source: string | null })[]
+}
+
+/** Values that gave no point. */
+export interface Unmapped {
+  /** The record type, schema or column, as the file names it, or else the measure. */
+  readonly type: string
+  readonly reason: string
+  readonly count: number
+  readonly firstLine: number
+}
+
+export interface WearableReport {
+  readonly file: string
+  readonly format: WearableFormat
+  readonly points: number
+  /** Records that the file holds twice, and that count once. */
+  readonly repeated: number
+  readonly measures: readonly MeasureTotals[]
+  readonly unmapped: readonly Unmapped[]
+  /** What the reader assumed, and what a user of the sums must know. */
+  readonly notes: readonly string[]
+}
+
+const SOURCES_MAX = 1000
+const TYPES_MAX = 1000
+const NAME_LENGTH_MAX = 200
+const TIME_RANGE_MS = [Date.UTC(1900, 0), Date.UTC(2200, 0)] as const
+
+type Mutable<T> = { -readonly [K in keyof T]: T[K] }
+
+/** A copy, because a substring keeps the whole chunk that it came from in memory. */
+export const detached = (text: string): string => Buffer.from(text).toString()
+
+export class Tally {
+  repeated = 0
+  readonly notes = new Set<string>()
+  #batch: Point[] = []
+  readonly #sources = new Map<string, string>()
+  readonly #totals = new Map<Measure, Map<string | undefined, Mutable<Totals>>>()
+  readonly #unmapped = new Map<string, Mutable<Unmapped>>()
+
+  /** Takes the point, or counts it as unmapped if it cannot be true. */
+  add({ measure, startMs, endMs, value, source: written }: Point, line: number): void {
+    if (endMs < startMs) return this.skip(measure, 'ends before it starts', line)
+    if (!(startMs >= TIME_RANGE_MS[0] && endMs < TIME_RANGE_MS[1])) {
+      return this.skip(measure, 'implausible time', line)
+    }
+    if (!isPlausible(measure, value)) return this.skip(measure, 'implausible value', line)
+    const source = written ? this.source(written, line) : undefined
+    this.#batch.push({ measure, startMs, endMs, value, ...(source && { source }) })
+    let bySource = this.#totals.get(measure)
+    if (bySource === undefined) this.#totals.set(measure, (bySource = new Map()))
+    const one = { count: 1, sum: value, min: value, max: value, startMs, endMs }
+    const before = bySource.get(source)
+    bySource.set(source, before === undefined ? one : combine(before, one))
+  }
+
+  skip(written: string, reason: string, line: number): void {
+    let type = written.slice(0, NAME_LENGTH_MAX)
+    if (this.#unmapped.size >= TYPES_MAX && !this.#unmapped.has(`${reason}\n${type}`)) {
+      type = 'other types'
+    }
+    const key = `${reason}\n${type}`
+    const known = this.#unmapped.get(key)
+    if (known !== undefined) known.count++
+    else
+      this.#unmapped.set(detached(key), { type: detached(type), reason, count: 1, firstLine: line })
+  }
+
+  /** The one copy of a source's name that all its points share. */
+  source(written: string, line: number): string {
+    const known = this.#sources.get(written.slice(0, NAME_LENGTH_MAX))
+    if (known !== undefined) return known
+    const name = detached(written.slice(0, NAME_LENGTH_MAX))
+    if (this.#sources.set(name, name).size <= SOURCES_MAX) return name
+    const details = { line, sourcesMax: SOURCES_MAX }
+    throw wearableError('WEARABLE_TOO_LARGE', 'the file names too many sources', details)
+  }
+
+  /** The points since the last call. */
+  take(): Point[] {
+    const batch = this.#batch
+    this.#batch = []
+    return batch
+  }
+
+  report(file: string, format: WearableFormat): WearableReport {
+    const measures = (Object.keys(MEASURES) as Measure[]).flatMap((measure) => {
+      const bySource = this.#totals.get(measure)
+      return bySource === undefined ? [] : [measureTotals(measure, bySource)]
+    })
+    const overlaps = measures
+      .filter(({ sourcesOverlap }) => sourcesOverlap)
+      .map(
+        ({ measure }) =>
+          `${MEASURES[measure].display}: the sources overlap in time and may have counted the same activity. Do not add them up.`,
+      )
+    return {
+      file,
+      format,
+      points: measures.reduce((points, { count }) => points + count, 0),
+      repeated: this.repeated,
+      measures,
+      unmapped: [...this.#unmapped.values()],
+      notes: [...this.notes, ...overlaps],
+    }
+  }
+}
+
+function combine(a: Totals, b: Totals): Totals {
+  return {
+    count: a.count + b.count,
+    sum: a.sum + b.sum,
+    min: Math.min(a.min, b.min),
+    max: Math.max(a.max, b.max),
+    startMs: Math.min(a.startMs, b.startMs),
+    endMs: Math.max(a.endMs, b.endMs),
+  }
+}
+
+function measureTotals(
+  measure: Measure,
+  bySource: ReadonlyMap<string | undefined, Totals>,
+): MeasureTotals {
+  const { loinc, unit, isCumulative } = MEASURES[measure]
+  const sources = [...bySource].map(([source = null, totals]) => ({
+    source,
+    ...totals,
+    sum: tidy(totals.sum),
+  }))
+  const sourcesOverlap =
+    isCumulative &&
+    sources.some((a) => sources.some((b) => a !== b && a.startMs < b.endMs && b.startMs < a.endMs))
+  const all = [...bySource.values()].reduce(combine)
+  return { measure, loinc, unit, ...all, sum: tidy(all.sum), sourcesOverlap, sources }
+}

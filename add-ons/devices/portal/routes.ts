@@ -1,0 +1,20 @@
+/** A patient's devices, and the alerts that reach a carer. */
+import { isPatient, type Route } from '../../../portal/app/router.ts'
+import { text } from '../../../portal/text/device-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/devices',
+    isFor: isPatient,
+    menu: { label: text.devices, icon: 'watch', order: 60 },
+    load: () => import('./devices.tsx'),
+  },
+  {
+    path: '/device-alerts',
+    isFor: ({ staff }) =>
+      staff?.kind === 'clinician' &&
+      !['administrator', 'clerk', 'payer', 'privacy-officer'].includes(staff.role ?? 'clerk'),
+    menu: { label: text.alerts, icon: 'pulse', order: 125 },
+    load: () => import('./alerts.tsx'),
+  },
+]

@@ -1,0 +1,21 @@
+/** Drug tracing: a patient's medicines, and the staff's packs, stock and recalls. */
+import { hasDrugRole } from 'stele/portal'
+import { isPatient, type Route } from '../../../portal/app/router.ts'
+import { text } from '../../../portal/text/drug-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/medicines',
+    isFor: isPatient,
+    feature: 'drugs',
+    menu: { label: text.medicines, icon: 'pill', order: 56 },
+    load: () => import('./own.tsx'),
+  },
+  {
+    path: '/drugs',
+    isFor: ({ staff }) => hasDrugRole('handle', staff?.role),
+    feature: 'drugs',
+    menu: { label: text.drugs, icon: 'pill', order: 280 },
+    load: () => import('./staff.tsx'),
+  },
+]

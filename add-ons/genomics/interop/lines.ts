@@ -1,0 +1,102 @@
+/** Turns the bytes of a plain, gzip or bgzip file into lines. */
+import { pipeline, Readable } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { errorCode } from '../../../primitives/error.ts'
+import { genomicsError } from './errors.ts'
+
+export const VCF_LIMITS = {
+  /** After decompression. */
+  bytesMax: 64 * 2 ** 30,
+  lineBytesMax: 16 * 2 ** 20,
+  headerBytesMax: 64 * 2 ** 20,
+  samplesMax: 10_000,
+  contigsMax: 100_000,
+  blankLinesMax: 1_000,
+} as const
+
+export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>
+
+/** The empty block that ends every complete bgzip file. */
+const BGZF_END = Buffer.from('1f8b08040000000000ff0600424302001b0003000000000000000000', 'hex')
+const NEWLINE = 10
+
+/** Line ends and a byte order mark are removed. Throws `VCF_INVALID` and `VCF_TOO_LARGE`. */
+export async function readLines(
+  chunks: Chunks,
+  onLine: (text: string, line: number) => void,
+): Promise<void> {
+  let line = 1
+  let total = 0
+  let pendingBytes = 0
+  let pending: Buffer[] = []
+  const invalid = (cause: string): Error =>
+    genomicsError('VCF_INVALID', `line ${line}: ${cause}`, { line })
+  const tooLarge = (cause: string): Error =>
+    genomicsError('VCF_TOO_LARGE', `line ${line}: ${cause}`, { line })
+  const take = (bytes: Buffer): void => {
+    pending.push(bytes)
+    pendingBytes += bytes.length
+    if (pendingBytes > VCF_LIMITS.lineBytesMax) throw tooLarge('a line may have at most 16 MiB')
+  }
+  for await (const chunk of decompress(chunks, invalid)) {
+    if (total === 0 && chunk.toString('latin1', 0, 4) === 'PK\x03\x04')
+      throw invalid('the file is a ZIP archive or a workbook; unpack it, or export it as VCF')
+    if (total === 0 && chunk.subarray(0, 16).includes(0))
+      throw invalid(
+        'the file is not UTF-8 text; convert BCF with bcftools, and save UTF-16 as UTF-8',
+      )
+    total += chunk.length
+    if (total > VCF_LIMITS.bytesMax) throw tooLarge('a file may hold at most 64 GiB of text')
+    let start = 0
+    for (let end; (end = chunk.indexOf(NEWLINE, start)) >= 0; start = end + 1, line++) {
+      take(chunk.subarray(start, end))
+      let text = (pending.length === 1 ? pending[0]! : Buffer.concat(pending)).toString()
+      ;[pending, pendingBytes] = [[], 0]
+      if (line === 1 && text.startsWith('\ufeff')) text = text.slice(1)
+      onLine(text.endsWith('\r') ? text.slice(0, -1) : text, line)
+    }
+    if (start < chunk.length) take(chunk.subarray(start))
+  }
+  if (pendingBytes === 0) return
+  if (line === 1 && pending[0]!.includes('\r')) throw invalid('lines must end with LF or CRLF')
+  throw invalid('the last line has no line end; add one if the file has not been cut off')
+}
+
+async function* decompress(
+  chunks: Chunks,
+  invalid: (cause: string) => Error,
+): AsyncGenerator<Buffer> {
+  const source = (async function* () {
+    for await (const chunk of chunks)
+      yield Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
+  })()
+  let head = Buffer.alloc(0)
+  while (head.length < BGZF_END.length) {
+    const next = await source.next()
+    if (next.done === true) break
+    head = Buffer.concat([head, next.value])
+  }
+  let tail = head
+  async function* whole(): AsyncGenerator<Buffer> {
+    try {
+      yield head
+      for await (const chunk of source) {
+        tail = Buffer.concat([tail.subarray(-BGZF_END.length), chunk.subarray(-BGZF_END.length)])
+        yield chunk
+      }
+    } finally {
+      await source.return()
+    }
+  }
+  if (head[0] !== 0x1f || head[1] !== 0x8b) return yield* whole()
+  try {
+    // The pipeline passes every error on to the loop that reads its last stream.
+    yield* pipeline(Readable.from(whole()), createGunzip({ chunkSize: 2 ** 18 }), () => {})
+  } catch (error) {
+    if (errorCode(error)?.startsWith('Z_') !== true) throw error
+    throw invalid('the compressed file is damaged or cut off')
+  }
+  const isBgzip = head[3] === 4 && head.toString('latin1', 12, 14) === 'BC'
+  if (isBgzip && !tail.subarray(-BGZF_END.length).equals(BGZF_END))
+    throw invalid('the bgzip file lacks its last block, so it has been cut off')
+}

@@ -1,0 +1,26 @@
+/** Keeps a VCF file of several people from being stored as one person's file. */
+import { errorCode } from '../../../primitives/error.ts'
+import { genomicsError } from './errors.ts'
+import { readLines, type Chunks } from './lines.ts'
+
+class HeaderEnd extends Error {}
+
+/** Reads only the header, which need not be valid. Throws `GENOME_SAMPLES_INVALID`. */
+export async function refuseCohortVcf(chunks: Chunks): Promise<void> {
+  let samples = 0
+  try {
+    await readLines(chunks, (text) => {
+      if (text.startsWith('##') || text.trim() === '') return
+      if (text.startsWith('#CHROM')) samples = text.trimEnd().split('\t').length - 9
+      throw new HeaderEnd()
+    })
+  } catch (error) {
+    // Any other file may be stored as it is.
+    if (!(error instanceof HeaderEnd) && errorCode(error)?.startsWith('VCF_') !== true) throw error
+  }
+  if (samples < 2) return
+  throw genomicsError(
+    'GENOME_SAMPLES_INVALID',
+    `this VCF file holds ${samples} samples, which must not go into one chart; use \`stele genome put\``,
+  )
+}

@@ -1,0 +1,98 @@
+/** Decides which value of a chart's FHIR resources the hospital attests for a topic. */
+import { isFromPatientsApplication } from '../../../clinical/origin.ts'
+import { readCoding, SYSTEM } from '../../../interop/fhir/codings.ts'
+import { asList, asObject, asText, type JsonObject } from '../../../interop/fhir/json.ts'
+import { DAY_MS } from '../../../primitives/time.ts'
+import {
+  dateNumber,
+  dayOf,
+  fixedPoint,
+  QUANTITY_MAX,
+  type Topic,
+} from '../../../privacy/record-proofs/statement.ts'
+import type { FactAnswer } from '../../../custodian-api/messages/record-proofs.ts'
+
+export const RESOURCE_TYPES = { age: 'Patient', result: 'Observation', vaccination: 'Immunization' }
+
+const DATE = /^\d{4}(?:-\d\d){0,2}$/
+/** Such an observation has no result. */
+const VOID = new Set<unknown>(['entered-in-error', 'cancelled', 'registered'])
+const FINAL = new Set<unknown>(['final', 'amended', 'corrected'])
+
+const found = (value: number): FactAnswer => ({ kind: 'found', value: BigInt(value) })
+const refused = (value: Extract<FactAnswer['value'], string>): FactAnswer => ({
+  kind: 'refused',
+  value,
+})
+
+/** `resources` are the chart's current ones of the topic's type. */
+export function findFact(resources: readonly JsonObject[], topic: Topic, day: number): FactAnswer {
+  if (topic.kind === 'result') return newestResult(resources, topic.value, day)
+  if (topic.kind === 'vaccination') {
+    const wanted = topic.value.products.map((each) => (each.includes('|') ? each : cvx(each)))
+    const isWanted = (each: JsonObject): boolean =>
+      each['status'] === 'completed' &&
+      each['isSubpotent'] !== true &&
+      codesOf(each['vaccineCode']).some((code) => wanted.includes(code))
+    return resources.some(isWanted) ? found(0) : refused('absent')
+  }
+  const dates = resources
+    .map((each) => asText(each['birthDate']) ?? '')
+    .filter((date) => DATE.test(date))
+  // Of dates that disagree, the latest never overstates the age.
+  return dates.length === 0 ? refused('absent') : found(Math.max(...dates.map(dateNumber)))
+}
+
+/** CVX writes 03 and 3 for the same product. */
+const cvx = (code: string): string => `${SYSTEM.cvx}|${code.replace(/^0+/, '')}`
+
+const codesOf = (concept: unknown): string[] =>
+  asList(asObject(concept)?.['coding'])
+    .flatMap((each) => readCoding(each) ?? [])
+    .map(({ system, code }) => (system === SYSTEM.cvx ? cvx(code) : `${system}|${code}`))
+
+/** Never falls back to an older result, which could hide a worse one. */
+function newestResult(
+  observations: readonly JsonObject[],
+  { code, unit, days }: Extract<Topic, { kind: 'result' }>['value'],
+  today: number,
+): FactAnswer {
+  const results = observations
+    .filter((each) => !VOID.has(each['status']) && !isFromPatientsApplication(each))
+    .flatMap((each) =>
+      [each, ...asList(each['component']).map(asObject)]
+        .filter((part) => codesOf(part?.['code']).includes(`${SYSTEM.loinc}|${code}`))
+        .map((part) => ({
+          ...timeOf(each),
+          isFinal: FINAL.has(each['status']),
+          quantity: asObject(part?.['valueQuantity']) ?? {},
+        })),
+    )
+  if (results.length === 0) return refused('absent')
+  const newestMs = results.reduce((most, { fromMs }) => Math.max(most, fromMs), -Infinity)
+  // Every result that may be the newest must give the same answer.
+  const answers = results
+    .filter(({ untilMs }) => untilMs >= newestMs)
+    .map(({ day, isFinal, quantity }) => {
+      const { value, comparator } = quantity
+      const isExact = typeof value === 'number' && Math.abs(value) <= QUANTITY_MAX && !comparator
+      if (!isFinal || !isExact || day === undefined || day > today + 1) return refused('unclear')
+      if ((quantity['code'] ?? quantity['unit']) !== unit) return refused('unit')
+      return today - day > days ? refused('old') : found(fixedPoint(value))
+    })
+  return answers.every(({ value }) => value === answers[0]!.value)
+    ? answers[0]!
+    : refused('unclear')
+}
+
+/** The earliest and latest moment that the date can mean, and its day if it names one. */
+function timeOf(observation: JsonObject): { fromMs: number; untilMs: number; day?: number } {
+  const { effectiveDateTime, effectiveInstant, effectivePeriod, issued } = observation
+  const { start, end } = asObject(effectivePeriod) ?? {}
+  const text = asText(effectiveDateTime ?? effectiveInstant ?? end ?? start ?? issued) ?? ''
+  const fromMs = /^\d{4}/.test(text) ? Date.parse(text) : NaN
+  if (Number.isNaN(fromMs)) return { fromMs: -Infinity, untilMs: Infinity }
+  if (text.length < 10) return { fromMs, untilMs: fromMs + (text.length < 7 ? 366 : 31) * DAY_MS }
+  const day = dayOf(Date.parse(text.slice(0, 10)))
+  return { fromMs, untilMs: text.length === 10 ? fromMs + DAY_MS - 1 : fromMs, day }
+}

@@ -1,0 +1,35 @@
+/** Reads one fact from the records that the institution itself stored for a patient. */
+import { followChartLog } from '../../../client/charts/log-cache.ts'
+import type { JsonObject } from '../../../interop/fhir/json.ts'
+import { flagsOf } from '../../../primitives/calls/chart-log.ts'
+import { decodeFlags } from '../../../primitives/calls/pack-labels.ts'
+import { readEntries, type ReadParts } from '../../../custodian/keys/read-entries.ts'
+import { resourceIn } from '../../../custodian/search/item-terms.ts'
+import { currentEntries } from '../../../custodian/search/read-items.ts'
+import { findFact, RESOURCE_TYPES } from './find-fact.ts'
+import type { FactAnswer, FactRequest } from '../../../custodian-api/messages/record-proofs.ts'
+
+const CHART_TIMEOUT_MS = 60_000
+
+export async function readFact(
+  parts: Omit<ReadParts, 'signal'>,
+  { subject, topic, day }: FactRequest,
+): Promise<FactAnswer> {
+  const signal = AbortSignal.timeout(CHART_TIMEOUT_MS)
+  const { chart } = await followChartLog(parts.client, subject, { signal })
+  // The hospital does not vouch for what a patient's own device measured.
+  const entries = currentEntries(chart).filter(
+    (entry) => !['device', 'genomic'].includes(decodeFlags(flagsOf(entry)).class),
+  )
+  const type = RESOURCE_TYPES[topic.kind]
+  const resources: JsonObject[] = []
+  let read = 0
+  for await (const { descriptor, bytes } of readEntries({ ...parts, signal }, entries)) {
+    read++
+    const json = descriptor.resourceType === type ? resourceIn(bytes, type) : undefined
+    if (json !== undefined) resources.push(json)
+  }
+  // A record that cannot be read may be the newest result.
+  if (read < entries.length) return { kind: 'refused', value: 'unreadable' }
+  return findFact(resources, topic, day)
+}

@@ -1,0 +1,57 @@
+/** Tells a steward what a model would use and reveal. It releases no rows, so none can be matched. */
+import type { Study, StudyRisk } from '../../client/study-types.ts'
+import { NO_MEASUREMENT } from '../columns.ts'
+import { floorOf } from '../findings.ts'
+import { consentHint } from '../unread.ts'
+import { total } from './matrix.ts'
+import { isComplete, outcomeOf, parameterCount, variablesOf, type Row } from './variables.ts'
+
+const K_LOW = 5
+const K_HIGH = 20
+
+/** A site needs k patients, or a model with it and one without it would differ by fewer. */
+export const modelFloor = (study: Study): number => Math.max(study.privacy.k, floorOf(study))
+
+/** Names the columns that too few patients have, and gives no count. */
+export function incompleteText(study: Study, rows: readonly Row[]): string {
+  const needed = modelFloor(study)
+  const sparse = study.columns
+    .filter((_, at) => rows.filter((row) => row[at] !== NO_MEASUREMENT).length < needed)
+    .map(({ name }) => name)
+  const hint =
+    sparse.length > 0 && rows.length >= needed
+      ? `; check the codes and unit of ${sparse.join(', ')}`
+      : ''
+  return `fewer than ${needed} patients of the cohort have a value in every column${hint}${consentHint(study)}`
+}
+
+export function modelRisk(study: Study, consenting: number, rows: readonly Row[]): StudyRisk {
+  const { k, overlaps, confidentiality } = study.privacy
+  const complete = rows.filter(isComplete)
+  const outcome = outcomeOf(study, variablesOf(study, complete))
+  const warnings = [
+    complete.length < modelFloor(study) && `The study would fail: ${incompleteText(study, rows)}.`,
+    'The coefficients and counts are exact. This is not differential privacy.',
+    study.sites.length === 2 &&
+      'With two sites, the other site learns your sums and counts, also small ones.',
+    k < K_LOW && `A coefficient may describe as few as ${k} patients.`,
+    k > K_HIGH &&
+      `It permanently blocks all later models whose patients here differ from its own by 1 to ${k - 1}.`,
+    overlaps > 0 &&
+      `Its patients may differ by fewer than ${k} from those of up to ${overlaps} earlier tables.`,
+    confidentiality !== 'N' && 'It reads sensitive records of patients whose consent covers them.',
+  ]
+  return {
+    consenting,
+    cohort: rows.length,
+    unique: 0,
+    before: { highest: 0, average: 0 },
+    drivers: [],
+    model: {
+      complete: complete.length,
+      ...(outcome.level !== undefined && { events: total(outcome.values) }),
+      parameters: parameterCount(study),
+    },
+    warnings: warnings.filter((warning) => warning !== false),
+  }
+}

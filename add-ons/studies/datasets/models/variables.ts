@@ -1,0 +1,99 @@
+/** Turns a study's rows into the numbers of a model. */
+import type { Study, StudyColumn } from '../../client/study-types.ts'
+import { NO_MEASUREMENT, valuesOf } from '../columns.ts'
+import type { Vector } from './matrix.ts'
+
+export type Row = readonly string[]
+
+/** A numeric column, or one value of a categorical column as 0 and 1. */
+export interface Variable {
+  readonly name: string
+  readonly column: string
+  readonly level?: string
+  /** The distance between its public bounds. */
+  readonly range: number
+  /** One for each of this site's patients. */
+  readonly values: Vector
+}
+
+const AGE_RANGE = 130
+/** The level of an outcome that counts as the event. */
+export const EVENT = 'yes'
+
+export const isFew = (count: number, k: number): boolean => count > 0 && count < k
+export const isComplete = (row: Row): boolean => !row.includes(NO_MEASUREMENT)
+export const isLevel = ({ level }: Variable): boolean => level !== undefined
+
+/** A `days` column gives its number, and two levels that say whether the event happened. */
+function variablesOfColumn(column: StudyColumn, cells: Row): Variable[] {
+  const { name } = column
+  const numeric = (range: number): Variable => ({
+    name,
+    column: name,
+    range,
+    values: cells.map((cell) => Number.parseFloat(cell)),
+  })
+  const indicator = (level: string, has: (cell: string) => boolean): Variable => ({
+    name: `${name}=${level}`,
+    column: name,
+    level,
+    range: 1,
+    values: cells.map((cell) => Number(has(cell))),
+  })
+  switch (column.kind) {
+    case 'age':
+      return [numeric(AGE_RANGE)]
+    case 'measurement':
+      return [numeric(column.max - column.min)]
+    case 'days':
+      return [
+        numeric(column.window.to),
+        indicator('no', (cell) => cell.endsWith('+')),
+        indicator(EVENT, (cell) => !cell.endsWith('+')),
+      ]
+    default:
+      return valuesOf(column).map((level) => indicator(level, (cell) => cell === level))
+  }
+}
+
+/** The list depends on the study alone, so it is the same at every site. `rows` are complete. */
+export const variablesOf = ({ columns }: Study, rows: readonly Row[]): Variable[] =>
+  columns.flatMap((column, at) =>
+    variablesOfColumn(
+      column,
+      rows.map((row) => row[at]!),
+    ),
+  )
+
+/** The variables that get a coefficient: all but the outcome and each column's first level. */
+export const covariatesOf = <V extends Variable>({ model }: Study, variables: readonly V[]): V[] =>
+  variables.filter(
+    (each, at) =>
+      each.column !== model!.outcome &&
+      (!isLevel(each) || variables[at - 1]?.column === each.column),
+  )
+
+/** The outcome's number for a linear model, and its event for the others. */
+export const outcomeOf = <V extends Variable>({ model }: Study, variables: readonly V[]): V =>
+  variables.findLast(({ column }) => column === model!.outcome)!
+
+/**
+ * For a Cox model, whether each of a site's rows is in a risk set. A patient who is censored before
+ * the site's first event is in none, and has no effect on the coefficients.
+ */
+export function rowsAtRisk(study: Study, rows: readonly Row[]): boolean[] | undefined {
+  if (study.model!.kind !== 'cox') return undefined
+  const variables = variablesOf(study, rows)
+  const events = outcomeOf(study, variables)
+  const days = variables.find(({ column }) => column === events.column)!.values
+  const first = days
+    .filter((_, at) => events.values[at] === 1)
+    .reduce((a, b) => Math.min(a, b), Infinity)
+  return days.map((day) => day >= first)
+}
+
+/** With the intercept. By default, it assumes that every level has patients. */
+export const parameterCount = (
+  study: Study,
+  variables: readonly Variable[] = variablesOf(study, []),
+): number => covariatesOf(study, variables).length + (study.model!.kind === 'cox' ? 0 : 1)

@@ -1,0 +1,18 @@
+/** Clinical trials: a patient's own, and those of a researcher's institution. */
+import { isPatient, type Route } from '../../../portal/app/router.ts'
+import { text } from '../../../portal/text/trial-menu.ts'
+
+export const routes: readonly Route[] = [
+  {
+    path: '/trials',
+    isFor: isPatient,
+    menu: { label: text.trials, icon: 'pill', order: 46 },
+    load: () => import('./own.tsx'),
+  },
+  {
+    path: '/trial-reports',
+    isFor: ({ staff }) => staff?.role === 'researcher',
+    menu: { label: text.trials, icon: 'pill', order: 175 },
+    load: () => import('./staff.tsx'),
+  },
+]
