@@ -7,7 +7,7 @@ import {
   openSampleInstitution,
   VOLUNTEER_SITES,
   volunteersOf,
-} from '../cli/demo/volunteers.ts'
+} from '../add-ons/studies/cli/volunteers.ts'
 import { createClient, type Client } from '../client/create-client.ts'
 import * as api from '../client/portal/index.ts'
 import { parseStudy } from '../add-ons/studies/datasets/study-file.ts'

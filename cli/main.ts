@@ -1,6 +1,6 @@
 import { Command, CommanderError } from 'commander'
 import { errorCode, SteleError } from '../primitives/error.ts'
-import { SUMMARIES } from './command-summaries.ts'
+import { SUMMARIES } from '../main/command-summaries.ts'
 import { EXIT, explain, printJson, say } from './support/output.ts'
 import { translateUncaught } from '../host/source-stacks.ts'
 import { STELE_VERSION } from '../host/version.ts'

@@ -12,7 +12,7 @@ export const PAGES: Readonly<Record<string, () => string | Promise<string>>> = {
   'reference/authority.md': renderAuthority,
   'errors.md': renderErrors,
   'reference/metrics.md': renderMetrics,
-  '../cli/command-summaries.ts': renderCommandSummaries,
+  '../main/command-summaries.ts': renderCommandSummaries,
   '../cli/support/error-tables.ts': renderErrorTables,
   '../primitives/rpc-types.ts': renderRpcTypes,
 }

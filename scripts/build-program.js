@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { BUNDLES, CURRENT, currentBundle, stampOf } from '../cli/find-program.js'
+import { BUNDLES, CURRENT, currentBundle, stampOf } from '../main/find-program.js'
 import { compileCacheFolder } from '../host/compile-cache.js'
 import { bundleProgram } from './bundle-program.js'
 
@@ -43,7 +43,7 @@ function openPaths() {
   const paths = new Set()
   for (const pid of fromProc(readdirSync, '')?.filter((name) => /^\d+$/.test(name)) ?? []) {
     const handles = fromProc(readdirSync, `${pid}/fd`)
-    const isStele = () => fromProc(readFileSync, `${pid}/cmdline`)?.includes('cli/launch.js')
+    const isStele = () => fromProc(readFileSync, `${pid}/cmdline`)?.includes('main/launch.js')
     if (handles === undefined && isStele()) return undefined
     for (const handle of handles ?? []) paths.add(fromProc(readlinkSync, `${pid}/fd/${handle}`))
   }

@@ -4,7 +4,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { currentBundle } from '../cli/find-program.js'
+import { currentBundle } from '../main/find-program.js'
 import { compileEntries, TSC } from './compile-entries.js'
 import { writeShippedLock } from './shipped-lock.js'
 

@@ -8,7 +8,7 @@ const ROOT = join(import.meta.dirname, '..')
 export const TSC = join(ROOT, 'node_modules/typescript/bin/tsc')
 const PROJECT = join(ROOT, 'node_modules/.cache/tsconfig.package.json')
 /** The launcher starts the bundle, and the build itself asks for the version. */
-const TOOLS = ['cli/launch.js', 'host/compile-cache.js', 'host/build-version.ts']
+const TOOLS = ['main/launch.js', 'host/compile-cache.js', 'host/build-version.ts']
 
 /** Returns the project's own files among those that the compiler read. */
 function compile(files) {

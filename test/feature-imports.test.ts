@@ -182,7 +182,7 @@ t.test(
       ['gateway/portal/x.ts', 'gateway/fhir/http.ts'],
       ['gateway/drugs/x.ts', 'gateway/portal-routes.ts'],
       ['custodian/keys/x.ts', 'custodian/stores/master-key.ts'],
-      ['custodian/search/x.ts', 'custodian/updates/serve.ts'],
+      ['custodian/search/x.ts', 'institution/updates/serve.ts'],
       ['institution/writes/x.ts', 'institution/ingest/fhir-import.ts'],
     ])
       t.strictSame(orderFaults(link(from, target)), [place({ from, target })])

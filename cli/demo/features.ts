@@ -10,7 +10,7 @@ import { toHex } from '../../primitives/bytes.ts'
 import type { FeatureRow } from '../../primitives/calls/features.ts'
 import { createSigner } from '../../primitives/signature.ts'
 import { dealOpeningKey } from '../../privacy/credentials/opening.ts'
-import { allowPayers } from './payer-policy.ts'
+import { allowPayers } from '../../add-ons/claims/cli/payer-policy.ts'
 import { INSTITUTIONS } from './people.ts'
 
 type Settings = FeatureRow['settings']

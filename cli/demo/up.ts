@@ -43,7 +43,7 @@ export async function runUp({
     }
     if (volunteers > 0) {
       onProgress(`importing ${volunteers} volunteers for studies at each of three hospitals`)
-      const { addVolunteers } = await import('./volunteers.ts')
+      const { addVolunteers } = await import('../../add-ons/studies/cli/volunteers.ts')
       await Promise.race([addVolunteers(network.directory, volunteers), stopped])
       signal.throwIfAborted()
     }

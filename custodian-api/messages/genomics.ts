@@ -1,6 +1,6 @@
 /** What the gateway asks the custodian about genomes. Genotypes stay in the custodian. */
-import { ASSEMBLIES } from '../../add-ons/genomics/interop/alleles.ts'
-import { RESEARCH_USES, TERMS_MAX } from '../../add-ons/genomics/interop/data-use.ts'
+import { ASSEMBLIES } from '../../interop/genomes/alleles.ts'
+import { RESEARCH_USES, TERMS_MAX } from '../../interop/genomes/data-use.ts'
 import { array, boolean, fixedBytes, oneOf, optional, struct } from '../../primitives/codec.ts'
 import { text, u32, type Infer } from '../../primitives/codec.ts'
 

@@ -36,8 +36,8 @@ import type { BlobRef } from '../../privacy/blob.ts'
 import { entriesInPack, joinEntries, loadPack, openEntry } from '../../privacy/packs/pack-format.ts'
 import type { ServedEntry } from '../../privacy/packs/pack-format.ts'
 import { keysToDeal } from '../keys/proven-keys.ts'
-import { download, unlessDamaged } from '../keys/read-entries.ts'
-import type { ReadParts } from '../keys/read-entries.ts'
+import { download, unlessDamaged } from '../../institution/charts/read-entries.ts'
+import type { ReadParts } from '../../institution/charts/read-entries.ts'
 
 const DOWNLOADS_AT_ONCE = 4
 

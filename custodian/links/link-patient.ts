@@ -14,7 +14,7 @@ import { historyOf, type ChartEntry } from '../../primitives/calls/chart-log.ts'
 import { retry } from '../../primitives/retry.ts'
 import { BACKUP_TIMES } from '../backup/backups.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import { findEntries, unlessDamaged } from '../keys/read-entries.ts'
+import { findEntries, unlessDamaged } from '../../institution/charts/read-entries.ts'
 import type { LeftoverParts } from './leftovers.ts'
 import type { AccountToLink, LinkCall, LinkPlan, OpenedRecord } from './link-plan.ts'
 

@@ -11,7 +11,7 @@ import { textAt } from '../../clinical/json.ts'
 import { isWithinConfidentiality } from '../../primitives/calls/labels.ts'
 import { createTagDictionary } from '../../privacy/tags.ts'
 import type { CustodianKeys } from '../stores/master-key.ts'
-import { readBodies } from '../updates/bodies.ts'
+import { readBodies } from '../../institution/updates/bodies.ts'
 
 const ADDRESS_PARTS = ['line', 'city', 'state', 'postalCode']
 

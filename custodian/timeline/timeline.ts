@@ -26,7 +26,7 @@ import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
 import type { ChartRow } from '../../primitives/calls/chart-row.ts'
 import type { RpcCustodySubjects } from '../../primitives/rpc-types.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import type { ReadEntry } from '../keys/read-entries.ts'
+import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import type { NewVersion, Place, TimelineStore } from './timeline-store.ts'
 import { UNOPENED, versionFactsOf, type VersionFacts } from './version-facts.ts'
 

@@ -11,7 +11,7 @@ import type { ListField } from '../../custodian-api/messages/timeline.ts'
 import { asObject, asText, valuesAt, type JsonObject } from '../../interop/fhir/json.ts'
 import { statedType } from '../../interop/fhir/stated-type.ts'
 import { tokensOf } from '../../interop/fhir/tokens.ts'
-import type { ReadEntry } from '../keys/read-entries.ts'
+import type { ReadEntry } from '../../institution/charts/read-entries.ts'
 import { resourceIn } from '../search/item-terms.ts'
 
 /** Stored as JSON. A change needs a new layout in `timeline-store.ts`. */

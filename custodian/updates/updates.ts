@@ -3,7 +3,7 @@ import type { Client } from '../../client/create-client.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'
-import type { ReadParts } from '../keys/read-entries.ts'
+import type { ReadParts } from '../../institution/charts/read-entries.ts'
 import type { CustodianDoorClient } from '../../custodian-api/socket-client.ts'
 
 export interface UpdateParts extends Pick<ReadParts, 'packs'> {
@@ -36,7 +36,7 @@ export class Updates {
       this.#running.add(reject)
       void this.#locks
         .run(toHex(subject), async () =>
-          (await import('./serve.ts')).serveUpdate(this.#parts, subject, request),
+          (await import('../../institution/updates/serve.ts')).serveUpdate(this.#parts, subject, request),
         )
         .then(resolve, reject)
         .finally(() => this.#running.delete(reject))

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
-import { addVolunteers } from '../../cli/demo/volunteers.ts'
+import { addVolunteers } from '../../add-ons/studies/cli/volunteers.ts'
 import type { HeldPayment, Voucher } from '../../client/portal/index.ts'
 import { retry } from '../../primitives/retry.ts'
 import type { Step } from '../shared/run-demo.ts'

@@ -10,7 +10,7 @@ import {
   volunteerClient,
   volunteersOf,
   type Volunteer,
-} from '../../cli/demo/volunteers.ts'
+} from '../../add-ons/studies/cli/volunteers.ts'
 import { listConsents, revokeConsent } from '../../client/actions/consent.ts'
 import type { Client } from '../../client/create-client.ts'
 import {

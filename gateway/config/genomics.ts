@@ -1,6 +1,6 @@
 /** The Beacon's part of the gateway's configuration. */
 import { Type } from 'typebox'
-import { CONFIRMABLE } from '../../add-ons/genomics/interop/data-use.ts'
+import { CONFIRMABLE } from '../../interop/genomes/data-use.ts'
 import { CLOSED } from '../../primitives/closed-object.ts'
 
 const epsilon = (value: number, maximum: number, description: string) =>

@@ -13,7 +13,7 @@ import { retry } from '../core/retry.ts'
 import { forgetStoredChart } from '../charts/stored-chart.ts'
 import { decodeMessage, encodeMessage, passBytes, UNKNOWN_LABELLER } from './messages.ts'
 import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
-import type { Operations } from '../../custodian/updates/serve.ts'
+import type { Operations } from './serve.ts'
 
 export interface Asker {
   readonly run: ImportRun
@@ -44,7 +44,7 @@ export async function inCustodian<Name extends keyof Operations>(
     return decodeMessage(
       response ??
         (await (
-          await import('../../custodian/updates/serve.ts')
+          await import('./serve.ts')
         ).serveUpdate(parts, subject, request)),
     )
   }

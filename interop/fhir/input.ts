@@ -2,7 +2,7 @@
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { errorCode, SteleError } from '../../primitives/error.ts'
-import { refusingWearables } from '../../add-ons/devices/interop/recognize.ts'
+import { refusingWearables } from '../recognize-wearables.ts'
 import { readOrConvert, type ConverterOptions } from './converters.ts'
 import { withHead } from './json-values.ts'
 import { asList, asObject, asText } from './json.ts'

@@ -64,7 +64,7 @@ t.test('the launcher takes the Node that lies beside it, or the one on the PATH 
   mkdirSync(join(root, 'node'))
   mkdirSync(join(root, 'cli'))
   copyFileSync(STELE, join(root, 'node/stele'))
-  writeFileSync(join(root, 'cli/launch.js'), 'console.log(process.argv0)')
+  writeFileSync(join(root, 'main/launch.js'), 'console.log(process.argv0)')
   const started = (): string => execFileSync(join(root, 'node/stele'), { encoding: 'utf8', env: { PATH: `${dirname(process.execPath)}:/usr/bin:/bin` } }).trim()
   t.equal(started(), 'node')
   const own = bundled.find((node) => node.includes(process.arch))!
@@ -97,6 +97,6 @@ t.test('an installed launcher finds a hoisted Node, takes none from other parent
     const nearest = nodeIn(folder)
     t.equal(started(), nearest)
   }
-  write('cli/launch.js', 'console.log("sources")')
+  write('main/launch.js', 'console.log("sources")')
   t.equal(started(), 'sources')
 })

@@ -15,7 +15,7 @@ const { NODE_OPTIONS: _preloads, ...env } = process.env
 
 const STARTS = {
   'node/stele': [join(root, 'node/stele')],
-  'node cli/launch.js': [process.execPath, '--inspect-port=0', join(root, 'cli/launch.js')],
+  'node main/launch.js': [process.execPath, '--inspect-port=0', join(root, 'main/launch.js')],
 }
 
 for (const [name, [program, ...start]] of Object.entries(STARTS)) {

@@ -64,7 +64,7 @@ registerHooks({ load: (url, context, next) => (console.error('loaded ' + url), n
 /** Runs the command line from its sources. `modules` are the files that it loaded. */
 function runAndList(...args) {
   const hook = `--import=data:text/javascript,${encodeURIComponent(LIST_MODULES)}`
-  const { status, stdout, stderr } = spawnSync(process.execPath, [hook, 'cli/launch.js', ...args], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [hook, 'main/launch.js', ...args], {
     cwd: new URL(ROOT),
     env: { ...process.env, NODE_OPTIONS: '', STELE_FROM_SOURCES: '1' },
     encoding: 'utf8',

@@ -2,7 +2,7 @@
 import { cpSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import t from 'tap'
-import { addVolunteers } from '../../cli/demo/volunteers.ts'
+import { addVolunteers } from '../../add-ons/studies/cli/volunteers.ts'
 import { getStateProof } from '../../client/index.ts'
 import { holderSecret } from '../../client/credentials/credentials.ts'
 import * as credentials from '../../client/credentials/index.ts'

@@ -1,7 +1,7 @@
 // The payments demo's steps, then vouchers across a crash and the gateway's refusals.
 import { readFileSync } from 'node:fs'
 import t from 'tap'
-import { volunteerClient, volunteersOf } from '../../cli/demo/volunteers.ts'
+import { volunteerClient, volunteersOf } from '../../add-ons/studies/cli/volunteers.ts'
 import * as api from '../../client/portal/index.ts'
 import { createWallet } from '../../client/wallet.ts'
 import { parseStudy } from '../../add-ons/studies/datasets/study-file.ts'

@@ -1,5 +1,5 @@
 /** A process that runs one command line after another, as told by its parent: starting Node costs more than most commands. */
-import { findProgram, importProgram } from '../../cli/find-program.js'
+import { findProgram, importProgram } from '../../main/find-program.js'
 
 const { runCli } = await importProgram(findProgram().url)
 

@@ -2,7 +2,7 @@
 // It is JavaScript, so that the process need not load Node's type stripper.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { subscribe } from 'node:diagnostics_channel'
-import { findProgram, importProgram } from '../../cli/find-program.js'
+import { findProgram, importProgram } from '../../main/find-program.js'
 
 const program = importProgram(findProgram().url)
 /** By the path of their configuration. */

@@ -1,8 +1,8 @@
 // Goal: a FHIR write reaches what depends on it, and messages go on with a record that it replaced.
 import t from 'tap'
 import { resourceEntry, taggerOf } from '../../institution/charts/resource-entry.ts'
-import { CurrentChart } from '../../custodian/updates/current-chart.ts'
-import { plan } from '../../custodian/updates/drafts.ts'
+import { CurrentChart } from '../../institution/updates/current-chart.ts'
+import { plan } from '../../institution/updates/drafts.ts'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { resume } from '../../interop/updates/resume.ts'
 import { settleWritten } from '../../interop/updates/written.ts'

@@ -6,7 +6,7 @@ import { build } from 'esbuild'
 import fc from 'fast-check'
 import t from 'tap'
 import { portableArgon2id } from '../../keystore/argon2.ts'
-import * as entry from '../../node/index.ts'
+import * as entry from '../../main/sdk/node.ts'
 import { groupBy } from '../../primitives/group-by.ts'
 
 t.setTimeout(290_000)
@@ -27,7 +27,7 @@ t.test('stele/node has every name of the seven public paths', async (t) => {
 
 t.test('what stele/node loads at once needs nothing that Node 20 lacks', async (t) => {
   const { metafile } = await build({
-    entryPoints: ['node/index.ts'],
+    entryPoints: ['main/sdk/node.ts'],
     absWorkingDir: ROOT,
     bundle: true,
     write: false,
@@ -38,7 +38,7 @@ t.test('what stele/node loads at once needs nothing that Node 20 lacks', async (
     conditions: ['stele-source'],
     logLevel: 'silent',
   })
-  const loaded = new Set(['node/index.ts'])
+  const loaded = new Set(['main/sdk/node.ts'])
   for (const file of loaded)
     for (const { path, kind } of metafile.inputs[file]?.imports ?? [])
       if (kind !== 'dynamic-import') loaded.add(path)

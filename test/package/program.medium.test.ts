@@ -10,7 +10,7 @@ import { testDirectory } from '../helpers/directory.ts'
 t.setTimeout(290_000)
 
 const ROOT = resolve(import.meta.dirname, '../..')
-const COPIED = `package.json tsconfig.json scripts cli/launch.js cli/find-program.js
+const COPIED = `package.json tsconfig.json scripts main/launch.js main/find-program.js
   host/compile-cache.js host/source-stacks.ts`
 
 const MAIN = `import { translateUncaught } from '../host/source-stacks.ts'
@@ -51,7 +51,7 @@ function checkout(t) {
   write('cli/commands/thread.ts', threadSaying('first'))
   write('cli/commands/data/word.txt', 'thread')
   const env = { NODE_COMPILE_CACHE: join(root, 'compiled') }
-  const launch = join(root, 'cli/launch.js')
+  const launch = join(root, 'main/launch.js')
   const run = (command, more) =>
     spawnSync(process.execPath, [launch, command], { env: { ...env, ...more }, encoding: 'utf8' })
   const start = (command) => spawn(process.execPath, [launch, command], { env })

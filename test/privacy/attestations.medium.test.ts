@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { withLibrary } from '#bbs'
 import { newChallenge, readChallenge, readProof } from '../../add-ons/record-proofs/client/format.ts'
-import { describeStatement, parseStatement } from '../../add-ons/record-proofs/client/words.ts'
+import { describeStatement, parseStatement } from '../../client/portal/statement-words.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import {
   attest,

@@ -7,7 +7,7 @@ import { isDateLike } from '../../../interop/table/dates.ts'
 import { isNumber } from '../../../interop/table/numbers.ts'
 import { cleanText, foldText, isMissingMarker, isMissingWord } from '../../../interop/table/text.ts'
 import { wearableError } from './errors.ts'
-import { fitbitHeader } from './recognize.ts'
+import { fitbitHeader } from '../../../interop/recognize-wearables.ts'
 import type { Tally } from './report.ts'
 
 export interface Cell {

@@ -8,7 +8,7 @@ import { wearableError, type WEARABLE_ERRORS } from './errors.ts'
 import { readFitbit } from './fitbit.ts'
 import { readOpenMHealth } from './omh.ts'
 import type { WearableOptions } from './options.ts'
-import { HEAD_BYTES, headText, recognizeWearable } from './recognize.ts'
+import { HEAD_BYTES, headText, recognizeWearable } from '../../../interop/recognize-wearables.ts'
 import { Tally, type WearableFormat, type WearableReport } from './report.ts'
 import { TimeZone } from './times.ts'
 

@@ -1,8 +1,8 @@
 /** `stele genome put`: stores each sample of a VCF file in its patient's chart. */
 import { Option, type Command } from 'commander'
 import type { SampleOutcome } from '../institution/genome-import.ts'
-import { ASSEMBLIES, type Assembly } from '../interop/alleles.ts'
-import { parseLimits } from '../interop/data-use.ts'
+import { ASSEMBLIES, type Assembly } from '../../../interop/genomes/alleles.ts'
+import { parseLimits } from '../../../interop/genomes/data-use.ts'
 import { openDesk } from '../../../cli/support/command-options.ts'
 import { institutionOptions } from '../../../cli/support/network-options.ts'
 import { flushOrWarn } from '../../../cli/support/flush-index.ts'

@@ -4,9 +4,9 @@
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib'
 import { ScratchStore } from '../../../host/scratch-store.ts'
-import { alleleOf, contigOf, trimAllele, type Allele } from '../interop/alleles.ts'
+import { alleleOf, contigOf, trimAllele, type Allele } from '../../../interop/genomes/alleles.ts'
 import { changesOf, isSameChange } from '../interop/changes.ts'
-import type { Site } from '../interop/site-types.ts'
+import type { Site } from '../../../interop/genomes/site-types.ts'
 import { hasPassed } from '../interop/split.ts'
 import { readVcf } from '../interop/vcf.ts'
 import type { VariantQuery } from '../../../custodian-api/messages/genomics.ts'

@@ -1,7 +1,7 @@
 /** The portal's API through which a patient sees and changes the limits on their genome. */
 import { Type } from 'typebox'
 import type { GenomeUse } from '../client/genomics.ts'
-import { parseLimits, TERMS_MAX } from '../interop/data-use.ts'
+import { parseLimits, TERMS_MAX } from '../../../interop/genomes/data-use.ts'
 import { SteleError } from '../../../primitives/error.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 import type { PortalApi } from '../../../gateway/core/api.ts'

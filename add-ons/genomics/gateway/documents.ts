@@ -1,6 +1,6 @@
 /** What the Beacon says about itself. None of it depends on a patient. */
 import { STELE_VERSION } from '../../../host/version.ts'
-import { duoId } from '../interop/data-use.ts'
+import { duoId } from '../../../interop/genomes/data-use.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 import type { GatewayContext } from '../../../gateway/core/context.ts'
 

@@ -1,9 +1,9 @@
 /** Reads a g_variants request, from a query string or a JSON body, into one canonical question. */
 import { BASES_MAX, type VariantQuery } from '../../../custodian-api/messages/genomics.ts'
-import { assemblyNamed, contigOf, trimAllele } from '../interop/alleles.ts'
-import { VARIANT_TYPES } from '../interop/alleles.ts'
-import { DISEASE, duoTermOf, RESEARCH_USES, type DataUse } from '../interop/data-use.ts'
-import { quote } from '../interop/errors.ts'
+import { assemblyNamed, contigOf, trimAllele } from '../../../interop/genomes/alleles.ts'
+import { VARIANT_TYPES } from '../../../interop/genomes/alleles.ts'
+import { DISEASE, duoTermOf, RESEARCH_USES, type DataUse } from '../../../interop/genomes/data-use.ts'
+import { quote } from '../../../interop/genomes/errors.ts'
 import { badRequest } from '../../../gateway/core/refusal.ts'
 
 const RANGE_MAX = 1_000_000

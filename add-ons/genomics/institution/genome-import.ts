@@ -1,9 +1,9 @@
 /** Imports a VCF file: checks all of it, finds each sample's patient, and then stores the genomes. */
 import { NO_IDENTITY } from '../../../custodian-api/patients/patient-identity.ts'
 import { ScratchStore } from '../../../host/scratch-store.ts'
-import { ASSEMBLIES, type Assembly } from '../interop/alleles.ts'
-import { genomicsError, quote } from '../interop/errors.ts'
-import type { Chunks } from '../interop/lines.ts'
+import { ASSEMBLIES, type Assembly } from '../../../interop/genomes/alleles.ts'
+import { genomicsError, quote } from '../../../interop/genomes/errors.ts'
+import type { Chunks } from '../../../interop/genomes/lines.ts'
 import type { SampleRow } from '../interop/sample-sheet.ts'
 import { sampleHeader, sampleLine } from '../interop/split.ts'
 import { readVcf } from '../interop/vcf.ts'

@@ -1,5 +1,5 @@
 /** How the notes of packed entries mark genomes and use limits, and what a record of limits holds. */
-import { parseLimits } from '../interop/data-use.ts'
+import { parseLimits } from '../../../interop/genomes/data-use.ts'
 import { concatBytes, equalBytes, utf8Bytes } from '../../../primitives/bytes.ts'
 
 /** Limits come from the patient's signed `form`, or from the `patient` directly. */

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { gzipSync } from 'node:zlib'
 import { READ_DEFAULTS } from '../../../client/actions/read-record.ts'
 import type { ScratchStore } from '../../../host/scratch-store.ts'
-import { genomicsError, quote } from '../interop/errors.ts'
+import { genomicsError, quote } from '../../../interop/genomes/errors.ts'
 import { concatBytes } from '../../../primitives/bytes.ts'
 import type { SampleGenome } from './genome-records.ts'
 

@@ -1,5 +1,5 @@
 /** Divides an allele into its single changes, so that joined and separate calls can be compared. */
-import { trimAllele, type Allele } from './alleles.ts'
+import { trimAllele, type Allele } from '../../../interop/genomes/alleles.ts'
 
 /** A longer allele is a structural variant, and is only compared as a whole. */
 const DIVIDED_BASES_MAX = 1_000

@@ -1,6 +1,6 @@
 /** Reads and checks the header of a VCF file. */
 import { AssemblyEvidence } from './assembly.ts'
-import { fail, quote } from './errors.ts'
+import { fail, quote } from '../../../interop/genomes/errors.ts'
 
 export interface FieldType {
   readonly number: string

@@ -1,9 +1,9 @@
 /** Reads the table that says which patient each sample is from, and with which use limits. */
 import { SteleError } from '../../../primitives/error.ts'
 import { scanRows } from '../../../interop/table/reader.ts'
-import { parseLimits } from './data-use.ts'
-import { genomicsError, quote } from './errors.ts'
-import { VCF_LIMITS, type Chunks } from './lines.ts'
+import { parseLimits } from '../../../interop/genomes/data-use.ts'
+import { genomicsError, quote } from '../../../interop/genomes/errors.ts'
+import { VCF_LIMITS, type Chunks } from '../../../interop/genomes/lines.ts'
 
 export interface SampleRow {
   /** An identifier, `system|identifier` or an account id. Empty: leave the sample out. */

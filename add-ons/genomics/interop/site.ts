@@ -1,8 +1,8 @@
 /** Reads one data line of a VCF file. Only a fault in a part that Stele stores refuses the line. */
-import { fail, quote } from './errors.ts'
+import { fail, quote } from '../../../interop/genomes/errors.ts'
 import type { FieldType, VcfHeader } from './header.ts'
 import type { Tolerate } from './warnings.ts'
-import type { Call, Site } from './site-types.ts'
+import type { Call, Site } from '../../../interop/genomes/site-types.ts'
 
 /** VCF reserves the eight lowest 32-bit integers. */
 const INTEGER = { min: -(2 ** 31) + 8, max: 2 ** 31 - 1 } as const

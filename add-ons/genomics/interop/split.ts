@@ -1,6 +1,6 @@
 /** Writes the part of a VCF file that is about one sample, and nothing about any other. */
-import type { Assembly } from './alleles.ts'
-import type { Call, Site } from './site-types.ts'
+import type { Assembly } from '../../../interop/genomes/alleles.ts'
+import type { Call, Site } from '../../../interop/genomes/site-types.ts'
 
 const FIELDS: Readonly<Record<string, string>> = {
   DP: 'Number=1,Type=Integer,Description="Read depth"',

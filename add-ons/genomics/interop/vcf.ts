@@ -1,13 +1,13 @@
 /** The VCF reader: checks a whole file as it streams, and summarises it. */
 import { errorCode } from '../../../primitives/error.ts'
-import { ASSEMBLIES } from './alleles.ts'
+import { ASSEMBLIES } from '../../../interop/genomes/alleles.ts'
 import { chromosomeLength } from './assembly.ts'
-import { fail, genomicsError, LineFault, quote } from './errors.ts'
+import { fail, genomicsError, LineFault, quote } from '../../../interop/genomes/errors.ts'
 import { beginHeader, readColumnLine, readMetaLine, type VcfHeader } from './header.ts'
-import { readLines, VCF_LIMITS, type Chunks } from './lines.ts'
+import { readLines, VCF_LIMITS, type Chunks } from '../../../interop/genomes/lines.ts'
 import { otherFormatOf } from './other-formats.ts'
 import { readSite } from './site.ts'
-import type { Site } from './site-types.ts'
+import type { Site } from '../../../interop/genomes/site-types.ts'
 import { tolerating, Warnings, type Tolerate } from './warnings.ts'
 
 /** How much of a file that is no VCF is read to name its format. */

@@ -1,5 +1,5 @@
 /** Collects the warnings about a VCF file, one for each topic. */
-import { LineFault } from './errors.ts'
+import { LineFault } from '../../../interop/genomes/errors.ts'
 
 const TOPICS_MAX = 20
 

@@ -18,7 +18,7 @@ import { flagsOf, tagsOf, type ChartEntry } from '../../../primitives/calls/char
 import { isWithinConfidentiality } from '../../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../../primitives/calls/pack-labels.ts'
 import { createTagDictionary, type TagDictionary } from '../../../privacy/tags.ts'
-import { findEntries, type ReadParts } from '../../../custodian/keys/read-entries.ts'
+import { findEntries, type ReadParts } from '../../../institution/charts/read-entries.ts'
 import type { LabelStore } from '../../../custodian/labels/label-store.ts'
 
 export interface StayParts extends ReadParts {

@@ -24,7 +24,7 @@ import { flagsOf, type ChartEntry } from '../../../primitives/calls/chart-log.ts
 import { isWithinConfidentiality } from '../../../primitives/calls/labels.ts'
 import { decodeFlags } from '../../../primitives/calls/pack-labels.ts'
 import type { Genomes } from '../../genomics/custodian/genomes.ts'
-import { readEntries } from '../../../custodian/keys/read-entries.ts'
+import { readEntries } from '../../../institution/charts/read-entries.ts'
 import { resourceIn } from '../../../custodian/search/item-terms.ts'
 import { currentEntries } from '../../../custodian/search/read-items.ts'
 import type { RowsAnswer, RowsRequest } from '../../../custodian-api/messages/studies.ts'

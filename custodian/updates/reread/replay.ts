@@ -9,7 +9,7 @@ import { keysOf, stillHasKey } from '../../../interop/updates/keys.ts'
 import { digestOf } from '../../../interop/updates/state.ts'
 import type { ChartView, Resource } from '../../../interop/updates/view.ts'
 import { groupBy } from '../../../primitives/group-by.ts'
-import { subjectOf, withSubject } from '../drafts.ts'
+import { subjectOf, withSubject } from '../../../institution/updates/drafts.ts'
 
 export interface Original {
   readonly resource: Resource

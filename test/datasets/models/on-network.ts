@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse } from 'csv-parse/sync'
-import { addVolunteers, volunteerClient, volunteersOf } from '../../../cli/demo/volunteers.ts'
+import { addVolunteers, volunteerClient, volunteersOf } from '../../../add-ons/studies/cli/volunteers.ts'
 import { listConsents, revokeConsent } from '../../../client/actions/consent.ts'
 import * as api from '../../../client/portal/index.ts'
 import { requestedStudies } from '../../../add-ons/studies/gateway/stores.ts'

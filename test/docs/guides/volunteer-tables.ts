@@ -5,7 +5,7 @@ import {
   openSampleInstitution,
   volunteerClient,
   volunteersOf,
-} from '../../../cli/demo/volunteers.ts'
+} from '../../../add-ons/studies/cli/volunteers.ts'
 import { toHex } from '../../../client/index.ts'
 
 for (const [name, member] of Object.entries({ a: 1, b: 2, c: 3 })) {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import t from 'tap'
-import { allowsUse, duoId, duoTermOf, parseLimits } from '../../../add-ons/genomics/interop/data-use.ts'
+import { allowsUse, duoId, duoTermOf, parseLimits } from '../../../interop/genomes/data-use.ts'
 import { readSampleSheet } from '../../../add-ons/genomics/interop/sample-sheet.ts'
 import { CORPUS_ABSENT, corpusPath } from '../../helpers/corpus.ts'
 

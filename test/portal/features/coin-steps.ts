@@ -1,6 +1,6 @@
 // Coins on the sample network: an administrator confirms Ben's fee, and Ben pays and takes a voucher.
 import { readFileSync } from 'node:fs'
-import { addVolunteers } from '../../../cli/demo/volunteers.ts'
+import { addVolunteers } from '../../../add-ons/studies/cli/volunteers.ts'
 import { grantConsent } from '../../../client/actions/consent.ts'
 import * as api from '../../../client/portal/index.ts'
 import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../../helpers/browser.ts'

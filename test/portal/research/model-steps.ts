@@ -1,6 +1,6 @@
 // An imported definition and a model through the portal.
 import { readFileSync } from 'node:fs'
-import { addVolunteers, volunteersOf } from '../../../cli/demo/volunteers.ts'
+import { addVolunteers, volunteersOf } from '../../../add-ons/studies/cli/volunteers.ts'
 import { STUDY_FILE_CHARACTERS_MAX } from '../../../add-ons/studies/client/studies.ts'
 import { importDefinition } from '../../../add-ons/studies/datasets/atlas/import.ts'
 import { expandConceptSets } from '../../../add-ons/studies/datasets/vocabulary/expand.ts'

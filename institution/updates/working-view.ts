@@ -3,7 +3,7 @@ import { keysOf, stillHasKey } from '../../interop/updates/keys.ts'
 import type { ChartView, Resource } from '../../interop/updates/view.ts'
 import { toHex } from '../../primitives/bytes.ts'
 import type { ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { ResourceDraft } from '../../institution/writes/pack-import.ts'
+import type { ResourceDraft } from '../writes/pack-import.ts'
 import type { Current, CurrentChart } from './current-chart.ts'
 
 /** A record as it is stored, as it is about to be, or both. */

@@ -1,5 +1,5 @@
 /** Keeps a VCF file of several people from being stored as one person's file. */
-import { errorCode } from '../../../primitives/error.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { genomicsError } from './errors.ts'
 import { readLines, type Chunks } from './lines.ts'
 

@@ -6,7 +6,7 @@
 import { textAt } from '../../clinical/json.ts'
 import { NO_IDENTITY, notesOf, withNotes } from '../../custodian-api/patients/patient-identity.ts'
 import { mergedAccounts } from '../../client/actions/merges.ts'
-import type { ImportRun } from '../../institution/writes/import-run.ts'
+import type { ImportRun } from '../writes/import-run.ts'
 import { digestOf } from '../../interop/updates/state.ts'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { KeyedLock } from '../../storage/keyed-lock.ts'

@@ -1,8 +1,8 @@
 /** Reads a statement from words, and says one in words. */
-import { encode } from '../../../primitives/codec.ts'
-import { SteleError } from '../../../primitives/error.ts'
-import { factError } from '../../../privacy/record-proofs/errors.ts'
-import { statementSchema, type Statement } from '../../../privacy/record-proofs/statement.ts'
+import { encode } from '../../primitives/codec.ts'
+import { SteleError } from '../../primitives/error.ts'
+import { factError } from '../../privacy/record-proofs/errors.ts'
+import { statementSchema, type Statement } from '../../privacy/record-proofs/statement.ts'
 
 /** Tests that have a name. Any other goes by its LOINC code. */
 export const KNOWN_TESTS = [

@@ -4,9 +4,9 @@ import type { PlannedResource } from '../../interop/fhir/plan.ts'
 import { citedIds } from '../../interop/updates/elements.ts'
 import { originOf } from '../../interop/updates/keys.ts'
 import { toHex } from '../../primitives/bytes.ts'
-import { InputLinks } from '../../institution/links/input-links.ts'
+import { InputLinks } from '../links/input-links.ts'
 import type { Known, WorkingView } from './working-view.ts'
-import type { ResourceDraft } from '../../institution/writes/pack-import.ts'
+import type { ResourceDraft } from '../writes/pack-import.ts'
 
 type Changed = Omit<Known, 'draft'> & { draft: ResourceDraft }
 

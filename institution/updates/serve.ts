@@ -7,7 +7,7 @@ import { invariant } from '../../primitives/assert.ts'
 import { SteleError } from '../../primitives/error.ts'
 import { sha256Hex } from '../../primitives/hash.ts'
 import { verify } from '../../primitives/signature.ts'
-import { ImportRun } from '../../institution/writes/import-run.ts'
+import { ImportRun } from '../writes/import-run.ts'
 import { isOutdated, type Update } from './apply-updates.ts'
 import { findLate, joinPatient, storeJoined } from './fhir-rules.ts'
 import {
@@ -15,8 +15,8 @@ import {
   encodeMessage,
   passBytes,
   UNKNOWN_LABELLER,
-} from '../../institution/updates/messages.ts'
-import type { Outline, UpdateRequest, UpdateResponse } from '../../institution/updates/messages.ts'
+} from './messages.ts'
+import type { Outline, UpdateRequest, UpdateResponse } from './messages.ts'
 import { applyConversionsAfterMoves, applyMessageAfterMoves } from './late-messages.ts'
 import { moveVisit } from './move-visit.ts'
 import { settle } from './settle.ts'

@@ -2,11 +2,11 @@
  * Judges a message that its sender's scopes keep a document by the records that it would have made.
  * Otherwise fewer rights would let a sender store what the patient has closed.
  */
-import { resourcesOf } from '../../institution/identity/claim.ts'
-import { findBarred } from '../../institution/tombstones/consult.ts'
-import type { SentConversion } from '../../institution/updates/messages.ts'
-import { collectable } from '../../institution/writes/collection.ts'
-import type { ImportRun } from '../../institution/writes/import-run.ts'
+import { resourcesOf } from '../identity/claim.ts'
+import { findBarred } from '../tombstones/consult.ts'
+import type { SentConversion } from './messages.ts'
+import { collectable } from '../writes/collection.ts'
+import type { ImportRun } from '../writes/import-run.ts'
 import { resolverOf } from '../../interop/fhir/facets.ts'
 import { recognise } from '../../interop/fhir/record.ts'
 import { packLevel } from '../../interop/fhir/spread.ts'

@@ -8,13 +8,13 @@ import { mergePatient } from '../../interop/updates/patient.ts'
 import { isStale } from '../../interop/updates/versions.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
-import { Overtaken, untilStored } from '../../institution/writes/chart-writes.ts'
-import { instanceOf } from '../../institution/charts/resource-entry.ts'
-import { findBar } from '../../institution/charts/version-rules.ts'
+import { Overtaken, untilStored } from '../writes/chart-writes.ts'
+import { instanceOf } from '../charts/resource-entry.ts'
+import { findBar } from '../charts/version-rules.ts'
 import { openChart, type Update } from './apply-updates.ts'
 import { type CurrentChart } from './current-chart.ts'
-import { atLeast, jsonOf, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
-import type { ResourceDraft } from '../../institution/writes/pack-import.ts'
+import { atLeast, jsonOf, keyTagsOf } from '../charts/tagged-chart.ts'
+import type { ResourceDraft } from '../writes/pack-import.ts'
 
 /** For each result, whether it would replace a newer one. */
 export async function findLate(

@@ -1,7 +1,7 @@
 /** Votes in the policy rule that claims need: payers may ask to read for payment. */
-import { getPolicy, proposePolicy, votePolicy } from '../../client/actions/policy.ts'
-import type { Institution } from '../../institution/core/institution.ts'
-import type { Signer } from '../../primitives/signature.ts'
+import { getPolicy, proposePolicy, votePolicy } from '../../../client/actions/policy.ts'
+import type { Institution } from '../../../institution/core/institution.ts'
+import type { Signer } from '../../../primitives/signature.ts'
 
 const RULE = `
 @id("payers")

@@ -10,9 +10,9 @@
  */
 import { textAt } from '../../clinical/json.ts'
 import { withdrawRecords } from '../../client/actions/withdraw-records.ts'
-import { otherAccounts } from '../../institution/charts/merged-charts.ts'
-import { newest } from '../../institution/charts/tagged-chart.ts'
-import { retry } from '../../institution/core/retry.ts'
+import { otherAccounts } from '../charts/merged-charts.ts'
+import { newest } from '../charts/tagged-chart.ts'
+import { retry } from '../core/retry.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import type { Identifier } from '../../interop/fhir/search.ts'
 import { typeOf } from '../../interop/updates/elements.ts'

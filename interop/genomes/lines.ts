@@ -1,7 +1,7 @@
 /** Turns the bytes of a plain, gzip or bgzip file into lines. */
 import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
-import { errorCode } from '../../../primitives/error.ts'
+import { errorCode } from '../../primitives/error.ts'
 import { genomicsError } from './errors.ts'
 
 export const VCF_LIMITS = {

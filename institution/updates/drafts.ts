@@ -14,13 +14,13 @@ import { digestOf, stateOf } from '../../interop/updates/state.ts'
 import type { Resource } from '../../interop/updates/view.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { latestVersion } from '../../institution/charts/stored-chart.ts'
+import { latestVersion } from '../charts/stored-chart.ts'
 import { type CurrentChart } from './current-chart.ts'
-import { atLeast, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
+import { atLeast, keyTagsOf } from '../charts/tagged-chart.ts'
 import { linkDrafts } from './link-drafts.ts'
-import type { SentConversion } from '../../institution/updates/messages.ts'
+import type { SentConversion } from './messages.ts'
 import { nameOf, type Known, type WorkingView } from './working-view.ts'
-import { type ResourceDraft } from '../../institution/writes/pack-import.ts'
+import { type ResourceDraft } from '../writes/pack-import.ts'
 
 export interface Drafted {
   readonly changed: readonly (Known & { readonly draft: ResourceDraft })[]

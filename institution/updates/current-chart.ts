@@ -10,16 +10,16 @@ import type { Resource } from '../../interop/updates/view.ts'
 import { bytesToText, equalBytes, toHex } from '../../primitives/bytes.ts'
 import { newestOf, recordIdOf } from '../../primitives/calls/chart-log.ts'
 import type { Chart, ChartEntry } from '../../primitives/calls/chart-log.ts'
-import type { RecordScope } from '../../institution/charts/record-lookup.ts'
-import { instanceOf, typeAndCodes } from '../../institution/charts/resource-entry.ts'
-import { type StoredChart } from '../../institution/charts/stored-chart.ts'
+import type { RecordScope } from '../charts/record-lookup.ts'
+import { instanceOf, typeAndCodes } from '../charts/resource-entry.ts'
+import { type StoredChart } from '../charts/stored-chart.ts'
 import {
   keyed,
   keyTagsOf,
   newest,
   TaggedChart,
   typed,
-} from '../../institution/charts/tagged-chart.ts'
+} from '../charts/tagged-chart.ts'
 import { readBodies, type BodyParts } from './bodies.ts'
 
 const READ_AT_ONCE = 512

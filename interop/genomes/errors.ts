@@ -1,5 +1,5 @@
 /** Codes of genomic files and their use limits. Code → what it means; what to do next. */
-import { SteleError } from '../../../primitives/error.ts'
+import { SteleError } from '../../primitives/error.ts'
 
 export const GENOMICS_ERRORS = {
   VCF_INVALID:

@@ -1,8 +1,8 @@
 /** Opens stored resources with the custodian's keys, and keeps those last read or written in memory. */
 import { LRUCache } from 'lru-cache'
 import type { ChartLog } from '../../client/actions/get-chart-log.ts'
-import { unlessBeforeUpgrade } from '../../institution/core/before-upgrade.ts'
-import { readEntries, type ReadParts } from '../keys/read-entries.ts'
+import { unlessBeforeUpgrade } from '../core/before-upgrade.ts'
+import { readEntries, type ReadParts } from '../charts/read-entries.ts'
 import { equalBytes, toHex } from '../../primitives/bytes.ts'
 import {
   flagsOf,
@@ -12,8 +12,8 @@ import {
 } from '../../primitives/calls/chart-log.ts'
 import { isInternal } from '../../primitives/calls/pack-labels.ts'
 import { groupBy } from '../../primitives/group-by.ts'
-import { updatePending, type StoredRecord } from '../../institution/writes/chart-writes.ts'
-import { retry } from '../../institution/core/retry.ts'
+import { updatePending, type StoredRecord } from '../writes/chart-writes.ts'
+import { retry } from '../core/retry.ts'
 
 export interface Body {
   readonly text: string

@@ -1,9 +1,9 @@
 /** A message that a chart has already stores nothing, but its sender is told what is closed of it. */
 import { newestOf } from '../../primitives/calls/chart-log.ts'
-import type { ImportRun } from '../../institution/writes/import-run.ts'
-import { everTagged, hasClosedRecords } from '../../institution/charts/log-index.ts'
-import { resourcesOf } from '../../institution/identity/claim.ts'
-import { instanceOf } from '../../institution/charts/resource-entry.ts'
+import type { ImportRun } from '../writes/import-run.ts'
+import { everTagged, hasClosedRecords } from '../charts/log-index.ts'
+import { resourcesOf } from '../identity/claim.ts'
+import { instanceOf } from '../charts/resource-entry.ts'
 import { draftDocumentOnly } from './document-only.ts'
 import { draftUpdate } from './drafts.ts'
 import { nameOf } from './working-view.ts'

@@ -19,7 +19,7 @@ import {
   openEntry,
   type ServedEntry,
 } from '../../privacy/packs/pack-format.ts'
-import type { PackKeyStore } from './pack-key-store.ts'
+import type { PackKeyStore } from '../../custodian/keys/pack-key-store.ts'
 
 /** Of a larger resource, only the descriptor is read. */
 const RESOURCE_BYTES_MAX = 16 * 1024 * 1024

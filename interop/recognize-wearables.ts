@@ -1,8 +1,8 @@
 /** Recognizes wearable data by the start of a file. It is cheap, and loads no parser. */
-import { SteleError } from '../../../primitives/error.ts'
-import { withHead } from '../../../interop/fhir/json-values.ts'
-import { encodingOf } from '../../../interop/fhir/text.ts'
-import type { WearableFormat } from './report.ts'
+import { SteleError } from '../primitives/error.ts'
+import { withHead } from './fhir/json-values.ts'
+import { encodingOf } from './fhir/text.ts'
+import type { WearableFormat } from '../add-ons/devices/interop/report.ts'
 
 export const HEAD_BYTES = 16 * 1024
 

@@ -1,7 +1,7 @@
 /** Drafts the records of a visit for their new chart. They keep their ids, which corrections find. */
 import { textAt } from '../../clinical/json.ts'
-import { latestVersion } from '../../institution/charts/stored-chart.ts'
-import { atLeast, keyTagsOf } from '../../institution/charts/tagged-chart.ts'
+import { latestVersion } from '../charts/stored-chart.ts'
+import { atLeast, keyTagsOf } from '../charts/tagged-chart.ts'
 import { parseWithDecimals } from '../../interop/fhir/decimals.ts'
 import { valuesAt } from '../../interop/fhir/json.ts'
 import type { Labeller } from '../../interop/labels/labeller.ts'
